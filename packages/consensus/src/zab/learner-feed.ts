@@ -116,7 +116,8 @@ export class LearnerFeed {
   #sendSlice(): void {
     const channel = this.#channel
     if (this.#isWaiting || this.isLive || channel.queuedBytes >= inFlightBytesMax) return
-    const until = channel.queuedBytes + sliceBytes
+    // The queue gives no more than may be on its way: a slice that asked for more would never be full.
+    const until = Math.min(channel.queuedBytes + sliceBytes, inFlightBytesMax)
     do {
       const long = this.#long
       let outcome: 'more' | 'done' | 'broken' = 'done'

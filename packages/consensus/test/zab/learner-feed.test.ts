@@ -19,9 +19,21 @@ const nameByType: ReadonlyMap<number, string> = new Map(
 
 /** A link that keeps what was written, and has it under way until it is drained. */
 class SlowLink implements PeerLink {
-  queuedBytes = 0
   readonly packets: string[] = []
   readonly #splitter = new QuorumPacketSplitter()
+  #queuedBytes = 0
+  #lookCount = 0
+
+  /** No time limit of a test ends a loop that never gives the turn back. */
+  get queuedBytes(): number {
+    assert.ok(++this.#lookCount < 1_000_000, 'the feed waits for the link in a loop')
+    return this.#queuedBytes
+  }
+
+  set queuedBytes(bytes: number) {
+    this.#queuedBytes = bytes
+    this.#lookCount = 0
+  }
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
     this.queuedBytes += end - start
@@ -132,6 +144,28 @@ describe('a learner’s feed', () => {
     feed.begin({ kind: 'log', reader, last: makeZxid(2, 0) })
     channel.flush()
     assert.deepEqual(link.packets, ['proposal 1:4', 'commit 1:4', 'proposal 2:1', 'commit 2:1'])
+  })
+
+  test('gives the turn back and sends a long queue whole, however much was under way before it', () => {
+    const zxids = Array.from({ length: 200 }, (_, index) => makeZxid(1, index + 1))
+    const bytes = new Uint8Array(10_000)
+    for (let underWayBytes = 0; underWayBytes < 1_300_000; underWayBytes += 30_000) {
+      const link = new SlowLink()
+      link.queuedBytes = underWayBytes
+      const { feed, goOn } = feedOf(link)
+      feed.awaitLongPart()
+      for (const zxid of zxids) feed.send(PacketType.proposal, zxid, bytes)
+      feed.begin({ kind: 'log', reader: readerOf([], small), last: 0 })
+      for (let round = 0; round < 4; round++) {
+        goOn()
+        link.queuedBytes = 0
+        feed.drained()
+      }
+      assert.deepEqual(
+        link.packets,
+        zxids.map((zxid) => `proposal ${zxidText(zxid)}`),
+      )
+    }
   })
 
   test('says so when the log ends before it should', () => {
