@@ -161,8 +161,9 @@ export class StateSpool {
   }
 
   #writeNext(): void {
-    const next = this.#queue.shift()
-    if (next === undefined) return this.#drained()
+    if (this.#queue.length === 0) return this.#drained()
+    // All at once: thousands of pieces may come during a sync, and with a disk that is done at once each would be a call within a call.
+    const next = joined(this.#queue.splice(0))
     this.#isWriting = true
     const written = this.#guarded(() => {
       this.#isWriting = false
@@ -243,4 +244,11 @@ export class StateSpool {
     this.#leaveFile()
     this.#options.failed(error)
   }
+}
+
+function joined(pieces: readonly Uint8Array[]): Uint8Array {
+  if (pieces.length === 1) return pieces[0]!
+  const writer = new JuteWriter(pieces.reduce((sum, { length }) => sum + length, 0))
+  for (const piece of pieces) writer.writeBytes(piece)
+  return writer.written()
 }

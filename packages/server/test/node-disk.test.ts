@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
-import type { DiskFile } from '@quorate/log'
+import { type DiskFile, StateSpool } from '@quorate/log'
 import { NodeDisk, type SyncMode } from '../src/node-disk.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-disk-'))
@@ -102,4 +103,19 @@ describe('NodeDisk', () => {
     assert.equal(stderr, '')
     assert.equal(disk.list(folder).length, 41)
   })
+})
+
+it('a state is written whole of which thousands of pieces come during one sync', async () => {
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
+  const disk = diskOf('threaded')
+  const spool = new StateSpool({ disk, directory, zxid: 1, attempt: 1, failed: reject })
+  // The start of a state with a million sessions.
+  const stream = randomBytes(7_000_000)
+  stream.writeInt32BE(1_000_000)
+  spool.push(stream, 0, 5_000_000)
+  for (let at = 5_000_000; at < stream.length; at += 100) spool.push(stream, at, at + 100)
+  spool.onDrained = resolve
+  await promise
+  assert.ok(readFileSync(spool.path).subarray(-stream.length).equals(stream))
+  spool.abort()
 })
