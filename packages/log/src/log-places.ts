@@ -1,5 +1,5 @@
 /**
- * Where records stand in log files that were read before, one for each megabyte or so: who reads from the middle of a file on need not
+ * Where records stand in log files that were written or read before, one for each megabyte or so: who reads from the middle of a file on need not
  * read and check all that is before it again. Good as long as the files do nothing but grow.
  */
 import type { Zxid } from '@quorate/protocol'

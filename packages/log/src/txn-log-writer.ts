@@ -19,6 +19,7 @@ import {
   writeFrame,
   writeLogHeader,
 } from './log-format.ts'
+import type { LogPlaces } from './log-places.ts'
 import { Preallocation } from './preallocation.ts'
 
 export interface TxnLogOptions {
@@ -29,6 +30,8 @@ export interface TxnLogOptions {
   readonly fileSizeMax: number
   /** False (`forceSync=no`): done is called after the write; a power failure may lose what was acknowledged. */
   readonly isSyncForced: boolean
+  /** Is told where records were written, for those who will read from there on. */
+  readonly places?: LogPlaces
 }
 
 export const txnLogDefaults: TxnLogOptions = {
@@ -40,8 +43,9 @@ export const txnLogDefaults: TxnLogOptions = {
 
 /** Records that go to one file with one write. */
 interface Batch {
-  /** Given: the batch is the start of a new file of this name. */
-  readonly startsFileAt: Zxid | undefined
+  readonly firstZxid: Zxid
+  /** It is the start of a new file, which is named for its first zxid. */
+  readonly startsFile: boolean
   bytes: Uint8Array
   length: number
 }
@@ -143,7 +147,7 @@ export class TxnLog {
     const last = this.#pending.at(-1)
     if (last !== undefined && !this.#startsFile) return last
     const bytes = this.#spares.pop() ?? new Uint8Array(batchBytesMin)
-    const batch: Batch = { startsFileAt: this.#startsFile ? zxid : undefined, bytes, length: 0 }
+    const batch: Batch = { firstZxid: zxid, startsFile: this.#startsFile, bytes, length: 0 }
     if (this.#startsFile) {
       writeLogHeader(bytes, 0)
       batch.length = logHeaderLength
@@ -158,8 +162,10 @@ export class TxnLog {
     if (batch === undefined) return this.#finishSync(done)
     this.#withFileFor(batch, (openError, file) => {
       if (file === undefined) return this.#fail(openError, done)
+      const offset = Math.max(file.position, logHeaderLength)
       file.append(batch.bytes, 0, batch.length, (error) => {
         if (error !== undefined) return this.#fail(error, done)
+        this.#options.places?.add(file.path, { zxid: batch.firstZxid, offset })
         this.#makeNameDurable(batch, (nameError) => {
           if (nameError !== undefined) return this.#fail(nameError, done)
           this.#keepSpare(batch.bytes)
@@ -183,13 +189,13 @@ export class TxnLog {
   }
 
   #hasNewFilePending(): boolean {
-    return this.#pending.some((batch) => batch.startsFileAt !== undefined)
+    return this.#pending.some((batch) => batch.startsFile)
   }
 
   /** Hands over the file that the batch goes to: the current one, or a new one in its place. */
   #withFileFor(batch: Batch, ready: (error: Error | undefined, file?: LogFile) => void): void {
-    const zxid = batch.startsFileAt
-    if (zxid === undefined) return ready(undefined, this.#file)
+    const zxid = batch.firstZxid
+    if (!batch.startsFile) return ready(undefined, this.#file)
     const before = this.#file
     if (before === undefined) return this.#createFile(zxid, ready)
     this.#file = undefined
@@ -215,8 +221,8 @@ export class TxnLog {
     ready(undefined, this.#file)
   }
 
-  #makeNameDurable({ startsFileAt }: Batch, done: Done): void {
-    if (startsFileAt === undefined || !this.#options.isSyncForced) done()
+  #makeNameDurable({ startsFile }: Batch, done: Done): void {
+    if (!startsFile || !this.#options.isSyncForced) done()
     else this.#disk.syncNames(this.#directory, done)
   }
 

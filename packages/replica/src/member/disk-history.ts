@@ -276,6 +276,7 @@ export class DiskHistory implements MemberHistory {
     return new TxnLog(this.#options.disk, this.#directories.logDirectory, {
       platform,
       ...logOptions,
+      places: this.#places,
     })
   }
 

@@ -18,7 +18,8 @@ test('the log is read from each of its transactions on, over all of its files', 
   assert.deepEqual(read(member.history, 0), zxidsOf(all), 'snapshot.0 is what the log goes on from')
 })
 
-test('what stands in front of a transaction is not read again for the next learner', () => {
+/** A log of a hundred long transactions. @returns how many bytes are read for those behind a counter */
+function longLog({ countPerSync }: { readonly countPerSync: number }): (counter: number) => number {
   const disk = new MemoryDisk()
   const { history } = started(disk)
   for (let counter = 1; counter <= 100; counter++) {
@@ -26,8 +27,8 @@ test('what stands in front of a transaction is not read again for the next learn
     const long = new Uint8Array(100_000)
     long.set(bytes)
     history.append({ zxid, bytes: long })
+    if (counter % countPerSync === 0) history.sync(() => {})
   }
-  history.sync(() => {})
   let readBytes = 0
   const openForRead = disk.openForRead.bind(disk)
   disk.openForRead = (path) => {
@@ -40,7 +41,7 @@ test('what stands in front of a transaction is not read again for the next learn
     }
     return file
   }
-  const readFrom = (counter: number): number => {
+  return (counter) => {
     readBytes = 0
     const after = makeZxid(1, counter)
     assert.deepEqual(
@@ -49,8 +50,16 @@ test('what stands in front of a transaction is not read again for the next learn
     )
     return readBytes
   }
+}
+
+test('what was synced in front of a transaction is not read for the first learner', () => {
+  assert.ok(longLog({ countPerSync: 2 })(95) < 4_000_000)
+})
+
+test('what stands in front of a transaction is not read again for the next learner', () => {
+  const readFrom = longLog({ countPerSync: 100 })
   assert.ok(readFrom(95) > 9_000_000)
-  for (const counter of [95, 99, 90]) assert.ok(readFrom(counter) < 4_000_000, `${readBytes}`)
+  for (const counter of [95, 99, 90]) assert.ok(readFrom(counter) < 4_000_000)
 })
 
 test('what a reader hands out are the bytes that were appended', () => {
