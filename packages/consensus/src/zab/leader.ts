@@ -316,6 +316,7 @@ export class Leader implements HandlerOwner {
       options,
       ports,
       window,
+      logSync: this.#parts.logSync,
       epoch: this.#epoch,
       isEstablished: () => this.#isEstablished,
       membershipText: () => purePlatform.utf8Encode(memberships.lastSeen.text),

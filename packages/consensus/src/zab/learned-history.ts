@@ -42,6 +42,8 @@ export class LearnedHistory {
   readonly #owner: LearnedHistoryOwner
   /** The leader takes such ACKs, and sends such COMMITs. */
   isCumulative = false
+  /** Logged since the last sync ended: they wait in memory for the next one. */
+  waitingBytes = 0
   /** Everything up to here has been acknowledged; undefined before the leader is accepted. */
   #ackedZxid: Zxid | undefined
 
@@ -72,6 +74,7 @@ export class LearnedHistory {
     const text = membershipTextIn(bytes, start, end)
     if (text !== undefined && !this.#isTaken(text)) return
     ports.history.append(window.push(zxid, bytes, start, end))
+    this.waitingBytes += end - start
     ports.host.requestTurnEnd()
   }
 
@@ -107,10 +110,16 @@ export class LearnedHistory {
   /** The leader is accepted: what it proposed after `zxid` is acknowledged as far as it is durable, now and later. */
   acknowledgeFrom(zxid: Zxid): void {
     this.#ackedZxid = zxid
-    this.acknowledge()
+    this.#acknowledge()
   }
 
-  acknowledge(): void {
+  /** A sync of the log has ended. */
+  synced(): void {
+    this.waitingBytes = 0
+    this.#acknowledge()
+  }
+
+  #acknowledge(): void {
     if (this.#ackedZxid === undefined) return
     const before = this.#ackedZxid
     const { durable } = this.#parts.logSync

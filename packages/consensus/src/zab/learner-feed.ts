@@ -5,6 +5,7 @@
  * 1. The queue holds references to proposals, not copies: a learner that takes long costs what its packets' bytes are, once
  *    for all learners.
  * 2. It is bounded: who falls too far behind has to start again.
+ * 3. While the link takes it, each turn sends more than twice what was queued since the last one: no load keeps a learner from catching up.
  */
 import { PacketType, type Zxid } from '@quorate/protocol'
 import type { Proposal } from '../engine.ts'
@@ -25,7 +26,9 @@ export type LongPart =
 
 /** Bytes on their way to a learner above which a long part waits. */
 const inFlightBytesMax = 1_048_576
-const sliceBytes = 131_072
+const sliceBytes = 65_536
+/** What a queued packet takes of the heap beside its data, roughly. */
+const entryBytes = 128
 /** Behind a SNAP's stream: proof that the learner has read all of it. */
 const signature = 'BenWasHere'
 
@@ -81,13 +84,14 @@ export class LearnerFeed {
   send(type: number, zxid: Zxid, data?: Uint8Array): void {
     if (this.isLive) return this.#channel.send(type, zxid, data)
     this.#queue.push({ type, zxid, data })
-    this.#queuedBytes += data?.length ?? 0
+    this.#queuedBytes += weightOf(data)
   }
 
   /** See {@link PacketChannel.sendCommit}. */
   sendCumulativeCommit(zxid: Zxid): void {
     if (this.isLive) this.#channel.sendCommit(zxid)
-    else this.send(PacketType.commit, zxid)
+    else if (this.#queue.at(-1)?.type !== PacketType.commit) this.send(PacketType.commit, zxid)
+    else this.#queue[this.#queue.length - 1] = { type: PacketType.commit, zxid, data: undefined }
   }
 
   sendCommitted({ zxid, bytes }: Proposal): void {
@@ -104,35 +108,44 @@ export class LearnerFeed {
   begin(long: LongPart): void {
     this.#isWaiting = false
     this.#long = long
-    this.#sendSlice()
+    this.#takeTurn(1)
   }
 
   /** The link has drained: there may be room for more of the long part. */
   drained(): void {
-    if (!this.#isNextDue) this.#sendSlice()
+    if (!this.#isNextDue) this.#takeTurn(1)
   }
 
-  /** One slice, unless too much is on its way. A kernel may take many at once, while everybody else waits for this server. */
-  #sendSlice(): void {
-    const channel = this.#channel
-    if (this.#isWaiting || this.isLive || channel.queuedBytes >= inFlightBytesMax) return
-    // The queue gives no more than may be on its way: a slice that asked for more would never be full.
-    const until = Math.min(channel.queuedBytes + sliceBytes, inFlightBytesMax)
-    do {
-      const long = this.#long
-      let outcome: 'more' | 'done' | 'broken' = 'done'
-      if (long === undefined) this.#sendQueued()
-      else outcome = long.kind === 'image' ? this.#sendImage(long) : this.#sendLog(long, until)
-      if (outcome === 'broken') return this.#broken()
-      if (outcome === 'done') this.#long = undefined
-    } while (!this.isLive && channel.queuedBytes < until)
-    if (this.isLive) return
+  /** No more slices than that: a kernel may take many at once, while everybody else waits for this server. */
+  #takeTurn(sliceCount: number): void {
+    if (this.#isWaiting || this.isLive) return
+    for (let slice = 0; slice < sliceCount; slice++) {
+      // The link tells when it has drained, but only if it was the link that held them.
+      if (this.#channel.queuedBytes >= inFlightBytesMax) this.#channel.flush()
+      if (this.#channel.queuedBytes >= inFlightBytesMax) return
+      if (!this.#sendSlice()) return this.#broken()
+      if (this.isLive) return
+      this.#channel.flush()
+    }
+    const queuedBytes = this.#queuedBytes
     this.#isNextDue = true
     this.#later(() => {
       this.#isNextDue = false
-      this.#sendSlice()
+      this.#takeTurn(slicesAfter(this.#queuedBytes - queuedBytes))
     })
-    channel.flush()
+  }
+
+  /** @returns false: the log has a gap */
+  #sendSlice(): boolean {
+    const until = this.#channel.queuedBytes + sliceBytes
+    for (let long = this.#long; long !== undefined; long = this.#long) {
+      const outcome = long.kind === 'image' ? this.#sendImage(long) : this.#sendLog(long, until)
+      if (outcome === 'broken') return false
+      if (outcome === 'done') this.#long = undefined
+      if (this.#channel.queuedBytes >= until) return true
+    }
+    this.#sendQueued(until)
+    return true
   }
 
   /** The learner is gone. */
@@ -174,17 +187,25 @@ export class LearnerFeed {
     return 'done'
   }
 
-  /** As much as may be on its way: the queue has to become shorter, whatever comes meanwhile. */
-  #sendQueued(): void {
+  #sendQueued(until: number): void {
     const channel = this.#channel
-    while (this.#queueStart < this.#queue.length && channel.queuedBytes < inFlightBytesMax) {
+    while (this.#queueStart < this.#queue.length && channel.queuedBytes < until) {
       const { type, zxid, data } = this.#queue[this.#queueStart++]!
       channel.send(type, zxid, data)
-      this.#queuedBytes -= data?.length ?? 0
+      this.#queuedBytes -= weightOf(data)
     }
     // Not at each one: that would move all of them every time.
     if (this.#queueStart * 2 < this.#queue.length) return
     this.#queue = this.#queue.slice(this.#queueStart)
     this.#queueStart = 0
   }
+}
+
+function weightOf(data: Uint8Array | undefined): number {
+  return entryBytes + (data?.length ?? 0)
+}
+
+/** How many slices a turn has when this much was queued since the last one. While nobody writes, no write waits behind a second one. */
+function slicesAfter(queuedBytes: number): number {
+  return queuedBytes === 0 ? 2 : 1 + Math.floor((2 * queuedBytes) / sliceBytes)
 }

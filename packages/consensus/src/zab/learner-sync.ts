@@ -4,6 +4,7 @@
  */
 import { makeZxid, PacketType, type Zxid } from '@quorate/protocol'
 import type { LearnerHandler } from './learner-handler.ts'
+import type { LogSync } from './log-sync.ts'
 import type { ProposalWindow } from './proposal-window.ts'
 import { planSync, type SyncPlan } from './sync-plan.ts'
 import type { StateImage, ZabOptions, ZabPorts } from './zab-ports.ts'
@@ -12,6 +13,7 @@ export interface LearnerSyncParts {
   readonly options: ZabOptions
   readonly ports: ZabPorts
   readonly window: ProposalWindow
+  readonly logSync: LogSync
   readonly epoch: number
   /** Whether a quorum has all that the epoch begins with. */
   readonly isEstablished: () => boolean
@@ -59,6 +61,8 @@ export class LearnerSync {
   #isDiskAllowed({ serverId, peerLastZxid: after }: LearnerHandler): boolean {
     const { snapshotSizeFactor } = this.#parts.options
     if (snapshotSizeFactor < 0 || after < 0 || this.#withoutLog.has(serverId)) return false
+    // The others may have committed more than the window keeps while one sync of this server was under way.
+    if (this.#parts.logSync.durable < this.#parts.window.floor) return false
     const { snapshotBytes, logBytes } = this.#parts.ports.history.sizesAfter(after)
     const limitBytes = Math.floor(snapshotBytes * snapshotSizeFactor)
     return limitBytes === 0 || logBytes <= limitBytes

@@ -38,6 +38,9 @@ import type { LearnerView } from './zab-ports.ts'
 
 type Phase = 'connecting' | 'awaits-epoch' | 'awaits-sync' | 'synchronising' | 'in-step' | 'serving'
 
+/** Bytes of transactions that may wait for the disk before the leader is made to wait. */
+const catchingUpBytesMax = 8 * 1_048_576
+
 export class Learner implements ChannelOwner {
   readonly #parts: RoleParts
   readonly #life: RoleLife
@@ -127,7 +130,7 @@ export class Learner implements ChannelOwner {
 
   start(): void {
     const { logSync, options } = this.#parts
-    logSync.onDurable = () => this.#history.acknowledge()
+    logSync.onDurable = () => this.#history.synced()
     this.#life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
     this.#dial()
   }
@@ -324,7 +327,7 @@ export class Learner implements ChannelOwner {
   }
 
   #takeWhileSynchronising(packet: ReceivedPacket): void {
-    if (this.#takeHistory(packet)) return
+    if (this.#takeHistory(packet)) return this.#boundLog()
     switch (packet.type) {
       case PacketType.newLeader:
         return this.#takeNewLeader(packet)
@@ -358,6 +361,16 @@ export class Learner implements ChannelOwner {
       default:
         return false
     }
+  }
+
+  /** Who catches up lets its leader wait for the disk. Who serves can't: its clients are better off at another server. */
+  #boundLog(): void {
+    const { waitingBytes } = this.#history
+    if (waitingBytes <= catchingUpBytesMax || this.#isBusy || this.#life.isOver) return
+    const { logSync, options } = this.#parts
+    if (this.#phase !== 'serving') this.#busy((done) => logSync.flush(done))
+    else if (waitingBytes > options.learnerQueueBytesMax)
+      this.#end('LOG_BEHIND', `${waitingBytes} bytes wait for a disk that is too slow for them`)
   }
 
   #takeNewLeader({ zxid, bytes, start, end }: ReceivedPacket): void {
@@ -435,7 +448,7 @@ export class Learner implements ChannelOwner {
   // Broadcast.
 
   #takeWhileServing(packet: ReceivedPacket): void {
-    if (this.#takeHistory(packet)) return
+    if (this.#takeHistory(packet)) return this.#boundLog()
     const { type, zxid, bytes, start, end } = packet
     switch (type) {
       case PacketType.ping:
@@ -491,14 +504,14 @@ export class Learner implements ChannelOwner {
   }
 
   /** Takes no packet until the operation is done. */
-  #busy(operation: (done: () => void) => void, then: () => void): void {
+  #busy(operation: (done: () => void) => void, then?: () => void): void {
     const channel = this.#channel
     this.#isBusy = true
     channel?.hold()
     this.#life.run(operation, () => {
       this.#isBusy = false
       this.#silence.heard()
-      then()
+      then?.()
       if (!this.#isBusy) channel?.release()
     })
   }

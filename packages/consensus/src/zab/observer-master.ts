@@ -72,6 +72,7 @@ export class ObserverMaster implements HandlerOwner {
       options,
       ports,
       window,
+      logSync: this.#parts.logSync,
       epoch: term.epoch,
       isEstablished: () => true,
       membershipText: () => purePlatform.utf8Encode(memberships.lastSeen.text),

@@ -172,7 +172,7 @@ export interface ZabOptions {
   readonly observerReconnectDelayMs: number
   /** Observers of a fleet whose leader or master is lost look for a leader spread over this time (`observer.election.DelayMs`). */
   readonly observerElectionDelayMs: number
-  /** Bytes that may wait for one learner before its connection is closed. */
+  /** Bytes that may wait for one learner, or in a learner for its disk, before its connection is closed. */
   readonly learnerQueueBytesMax: number
   /** The last counter of an epoch that a transaction gets; smaller in tests of the roll-over. */
   readonly zxidCounterMax: number

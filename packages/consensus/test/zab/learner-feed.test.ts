@@ -208,7 +208,7 @@ describe('a learner’s feed', () => {
     feed.begin({ kind: 'log', reader, last: makeZxid(1, 40) })
     for (let slices = 1; !feed.isLive; slices++) {
       assert.ok(link.queuedBytes < 250_000, `${link.queuedBytes}`)
-      assert.ok(slices <= 20)
+      assert.ok(slices <= 21)
       link.queuedBytes = 0
       feed.drained()
       assert.equal(link.queuedBytes, 0, 'the next slice has its turn already')
@@ -227,8 +227,8 @@ describe('a learner’s feed', () => {
     for (let i = 0; i < 5_000; i++) send()
     feed.begin({ kind: 'log', reader: readerOf([], small), last: 0 })
     for (let slices = 1; !feed.isLive; slices++) {
-      assert.ok(link.queuedBytes < 1_100_000, `${link.queuedBytes}`)
-      assert.ok(slices <= 20)
+      assert.ok(link.queuedBytes < 70_000, `${link.queuedBytes}`)
+      assert.ok(slices <= 100)
       link.queuedBytes = 0
       send()
       due.shift()!()
@@ -256,8 +256,39 @@ describe('a learner’s feed', () => {
     assert.deepEqual(link.packets, ['upToDate 0:0', 'ping 0:0'])
   })
 
-  test('tells when more waits than may', () => {
+  test('catches up under any load that the link takes', () => {
+    const link = Object.assign(new SlowLink(), { write: () => true })
+    const { feed, due } = feedOf(link, 16_000_000)
+    const data = new Uint8Array(10_000)
+    const zxids = Array.from({ length: 2_000 }, (_, i) => makeZxid(1, i + 1))
+    feed.begin({ kind: 'log', reader: readerOf(zxids, data), last: zxids.at(-1)! })
+    for (let counter = 1; !feed.isLive; due.shift()!()) {
+      for (let i = 0; i < 200; i++) feed.send(PacketType.inform, makeZxid(2, counter++), data)
+      assert.equal(feed.isOverfull, false)
+    }
+  })
+
+  test('queues one COMMIT for a row of them, and none before its proposal', () => {
+    const link = new SlowLink()
+    const { feed, goOn } = feedOf(link)
+    feed.awaitLongPart()
+    for (const counter of [1, 2]) feed.sendCumulativeCommit(makeZxid(1, counter))
+    feed.send(PacketType.proposal, makeZxid(1, 3), small)
+    feed.sendCumulativeCommit(makeZxid(1, 3))
+    feed.begin({ kind: 'log', reader: readerOf([], small), last: 0 })
+    goOn()
+    assert.deepEqual(link.packets, ['commit 1:2', 'proposal 1:3', 'commit 1:3'])
+  })
+
+  test('counts packets without data, too', () => {
     const { feed } = feedOf(new SlowLink(), 1_000)
+    feed.awaitLongPart()
+    for (let counter = 1; counter <= 10; counter++) feed.send(PacketType.commit, counter)
+    assert.ok(feed.isOverfull)
+  })
+
+  test('tells when more waits than may', () => {
+    const { feed } = feedOf(new SlowLink(), 1_500)
     feed.awaitLongPart()
     feed.send(PacketType.proposal, makeZxid(1, 1), new Uint8Array(900))
     assert.equal(feed.isOverfull, false)
