@@ -149,9 +149,8 @@ function withOptionalEnd<T extends object>(inner: Codec<T>): Codec<T & OptionalE
       const known = inner.decode(reader)
       const readOnly = reader.remaining > 0 ? reader.readBoolean() : undefined
       const isExtended = reader.remaining >= 8 && reader.readInt() === capabilitiesMagic
-      return isExtended
-        ? { ...known, readOnly, capabilities: reader.readInt() }
-        : { ...known, readOnly }
+      const end = isExtended ? { readOnly, capabilities: reader.readInt() } : { readOnly }
+      return Object.assign(known, end)
     },
   }
 }

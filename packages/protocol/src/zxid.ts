@@ -29,10 +29,10 @@ export function formatZxid(zxid: Zxid): string {
   return zxid < 0 ? BigInt.asUintN(64, BigInt(zxid)).toString(16) : zxid.toString(16)
 }
 
-/**
- * The same few sessions come again and again, and to make a bigint of two halves takes five allocations: the last ones made are
- * kept, in a place that their halves decide.
- */
+/** Where an id and its halves become each other: by arithmetic each step would allocate a bigint. */
+const scratch = new DataView(new ArrayBuffer(8))
+
+/** The same few sessions come again and again: the last ids made are kept, in a place that their halves decide. */
 const keptCount = 256
 const keptHighs = new Int32Array(keptCount)
 const keptLows = new Int32Array(keptCount)
@@ -41,7 +41,9 @@ const keptIds: SessionId[] = Array.from({ length: keptCount }, () => 0n as Sessi
 export function sessionIdOf(high: number, low: number): SessionId {
   const at = (low ^ (low >>> 8) ^ high ^ (high >>> 24)) & (keptCount - 1)
   if (keptHighs[at] === (high | 0) && keptLows[at] === (low | 0)) return keptIds[at]!
-  const id = ((BigInt(high >>> 0) << 32n) | BigInt(low >>> 0)) as SessionId
+  scratch.setInt32(0, high)
+  scratch.setInt32(4, low)
+  const id = scratch.getBigUint64(0) as SessionId
   keptHighs[at] = high
   keptLows[at] = low
   keptIds[at] = id
@@ -49,11 +51,13 @@ export function sessionIdOf(high: number, low: number): SessionId {
 }
 
 export function sessionIdHigh(id: SessionId): number {
-  return Number(id >> 32n) | 0
+  scratch.setBigUint64(0, id)
+  return scratch.getInt32(0)
 }
 
 export function sessionIdLow(id: SessionId): number {
-  return Number(id & 0xffff_ffffn) | 0
+  scratch.setBigUint64(0, id)
+  return scratch.getInt32(4)
 }
 
 export function readSessionId(bytes: Uint8Array, at: number): SessionId {
@@ -75,12 +79,16 @@ export function formatSessionId(id: SessionId): string {
  * server of an ensemble can check them without having stored them.
  */
 export function sessionPassword(id: SessionId): Uint8Array {
-  const mask = (1n << 48n) - 1n
-  let state = (id ^ 0xb3415c00n ^ 0x5deece66dn) & mask
+  // Its state of 48 bits in two parts of 24, whose products a number holds exactly. The multiplier is 0x5DE_ECE66D.
+  const seed = sessionIdLow(id) ^ 0xb341_5c00
+  let upper = (((sessionIdHigh(id) << 8) | (seed >>> 24)) ^ 0x5de) & 0xff_ffff
+  let lower = (seed ^ 0xec_e66d) & 0xff_ffff
   const password = new Uint8Array(16)
   for (let word = 0; word < 4; word++) {
-    state = (state * 0x5deece66dn + 0xbn) & mask
-    const value = Number((state >> 16n) & 0xffff_ffffn)
+    const product = lower * 0xec_e66d + 0xb
+    upper = (upper * 0xec_e66d + lower * 0x5de + Math.floor(product / 0x100_0000)) & 0xff_ffff
+    lower = product & 0xff_ffff
+    const value = (upper << 8) | (lower >>> 16)
     for (let i = 0; i < 4; i++) password[word * 4 + i] = value >>> (8 * i)
   }
   return password

@@ -80,3 +80,18 @@ test('session ids whose low bits are alike are told apart, in whichever order th
     }),
   )
 })
+
+test('the password of any session is what the generator of 48 bits makes of its id', () => {
+  fc.assert(
+    fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (id) => {
+      const expected = Buffer.alloc(16)
+      let state = id ^ 0xb341_5c00n ^ 0x5_deec_e66dn
+      for (let at = 0; at < 16; at += 4) {
+        state = BigInt.asUintN(48, state * 0x5_deec_e66dn + 0xbn)
+        expected.writeUInt32LE(Number(state >> 16n), at)
+      }
+      assert.equal(toHex(sessionPassword(id as SessionId)), expected.toString('hex'))
+    }),
+    { numRuns: 2_000 },
+  )
+})

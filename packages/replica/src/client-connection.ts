@@ -53,6 +53,8 @@ export interface ConnectionHost {
 }
 
 export class ClientConnection implements ConnectionView, Watcher {
+  /** Its place among the connections that its host has had, from 1. */
+  readonly ordinal: number
   readonly link: ClientLink
   readonly splitter: FrameSplitter
   readonly establishedAtMs: number
@@ -104,7 +106,8 @@ export class ClientConnection implements ConnectionView, Watcher {
   #lastFlushBytes = 0
   #replyStart = 0
 
-  constructor(link: ClientLink, host: ConnectionHost) {
+  constructor(link: ClientLink, host: ConnectionHost, ordinal: number) {
+    this.ordinal = ordinal
     this.link = link
     this.#host = host
     this.splitter = new FrameSplitter(host.juteMaxBuffer)

@@ -31,6 +31,7 @@ import { RequestThrottle } from './request-throttle.ts'
 import type { Authority, AuthorityHost } from './roles/authority.ts'
 import type { Session } from './session-tracker.ts'
 import { SilentConnections } from './silent-connections.ts'
+import { TransientMap } from './transient-map.ts'
 import { UnreadOutput } from './unread-output.ts'
 import type { OrderedRequest } from './write.ts'
 
@@ -78,8 +79,9 @@ export class ClientService<A extends Authority = Authority>
   readonly #router: RequestRouter
   readonly #throttle: RequestThrottle
   readonly #connecting: ConnectHandler
-  readonly #connections = new Set<ClientConnection>()
-  readonly #connectionsBySession = new Map<SessionId, ClientConnection>()
+  readonly #connections = new TransientMap<number, ClientConnection>()
+  #connectedCount = 0
+  readonly #connectionsBySession = new TransientMap<SessionId, ClientConnection>()
   /** Connections with output that no one has flushed yet. */
   #dirty: ClientConnection[] = []
   readonly #unread: UnreadOutput
@@ -139,14 +141,14 @@ export class ClientService<A extends Authority = Authority>
   }
 
   connected(link: ClientLink): ClientConnection {
-    const connection = new ClientConnection(link, this)
-    this.#connections.add(connection)
+    const connection = new ClientConnection(link, this, ++this.#connectedCount)
+    this.#connections.set(connection.ordinal, connection)
     return connection
   }
 
   /** Whether the connection is one of this service, and its end has not been told yet. */
   has(connection: ClientConnection): boolean {
-    return this.#connections.has(connection)
+    return this.#connections.get(connection.ordinal) === connection
   }
 
   /** The peer sent `bytes[start, end)`, which the caller may use again afterwards. */
@@ -197,7 +199,7 @@ export class ClientService<A extends Authority = Authority>
     for (const { session, isClosed } of this.#unread.takers())
       if (session !== undefined && !isClosed) this.authority.touch(session)
     this.authority.ticked()
-    for (const connection of this.#silent.find(this.#connections, this.nowMs))
+    for (const connection of this.#silent.find(this.connections(), this.nowMs))
       this.drop(
         connection,
         'CLIENT_SILENT',
@@ -208,7 +210,7 @@ export class ClientService<A extends Authority = Authority>
 
   /** The term is over: everybody is cut off, and nobody hears of this service any more. */
   stop(): void {
-    for (const connection of Array.from(this.#connections)) {
+    for (const connection of Array.from(this.connections())) {
       connection.close()
       this.#forget(connection)
     }
@@ -219,12 +221,12 @@ export class ClientService<A extends Authority = Authority>
   }
 
   connections(): Iterable<ClientConnection> {
-    return this.#connections
+    return this.#connections.values()
   }
 
   view(): ServerView {
     return this.#stats.view(this.#tree, {
-      outstandingCount: [...this.#connections].reduce((sum, it) => sum + it.outstandingCount, 0),
+      outstandingCount: [...this.connections()].reduce((sum, it) => sum + it.outstandingCount, 0),
       sessionCount: this.authority.sessionCount,
     })
   }
@@ -432,7 +434,7 @@ export class ClientService<A extends Authority = Authority>
   /** After the input of one connection: its replies leave, and writes make the turn end. */
   #finishInput(connection: ClientConnection): void {
     connection.flush()
-    if (this.#dirty.length === 1 && this.#dirty[0] === connection) this.#dirty.length = 0
+    if (this.#dirty.at(-1) === connection) this.#dirty.pop()
     this.#boundOutput(connection)
     this.#throttle.inputEnded(connection)
     this.requestTurnEndIfNeeded()
@@ -440,15 +442,14 @@ export class ClientService<A extends Authority = Authority>
 
   #forget(connection: ClientConnection): void {
     connection.isClosed = true
-    this.#connections.delete(connection)
+    this.#connections.delete(connection.ordinal, connection)
     this.#throttle.forget(connection)
     this.#unread.forget(connection)
     this.#tree.watches.removeAllOf(connection)
     this.#router.forget(connection)
     this.#order.forget(connection)
     const { session } = connection
-    if (session !== undefined && this.#connectionsBySession.get(session.id) === connection)
-      this.#connectionsBySession.delete(session.id)
+    if (session !== undefined) this.#connectionsBySession.delete(session.id, connection)
   }
 
   #flushAll(): void {

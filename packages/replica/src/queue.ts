@@ -1,6 +1,6 @@
 /** First in, first out. Taking from the front moves nothing: what was taken is cut off now and then. */
 export class Queue<T> {
-  #items: T[] = []
+  #items: (T | undefined)[] = []
   #start = 0
 
   get length(): number {
@@ -17,7 +17,9 @@ export class Queue<T> {
 
   shift(): T | undefined {
     if (this.length === 0) return undefined
-    const item = this.#items[this.#start++]
+    const item = this.#items[this.#start]
+    // Else the collector copies a thousand requests that are over, with their connections, each time it runs.
+    this.#items[this.#start++] = undefined
     if (this.#start > 1024 && this.#start * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#start)
       this.#start = 0

@@ -8,6 +8,7 @@
  * Times are ms on a monotonic clock.
  */
 import { type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol'
+import { TransientMap } from './transient-map.ts'
 
 /** A session id in two halves, as transactions carry it. */
 export interface SessionHalves {
@@ -39,7 +40,7 @@ export class Session implements SessionHalves {
 
 export class SessionTracker {
   readonly #tickMs: number
-  readonly #sessions = new Map<SessionId, Session>()
+  readonly #sessions = new TransientMap<SessionId, Session>()
   readonly #sessionsByExpiry = new Map<number, Set<Session>>()
 
   constructor(tickMs: number) {
@@ -100,7 +101,7 @@ export class SessionTracker {
     const session = this.#sessions.get(id)
     if (session === undefined) return
     this.#leaveBucket(session)
-    this.#sessions.delete(id)
+    this.#sessions.delete(id, session)
   }
 
   /** Sessions whose time is over, `countMax` at most. They stay in their bucket until {@link setClosing} or {@link touch}. */

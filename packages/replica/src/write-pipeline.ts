@@ -18,6 +18,7 @@ import {
 } from '@quorate/protocol'
 import type { Preparer, RequestContext, Tree } from '@quorate/tree'
 import type { ClientConnection } from './client-connection.ts'
+import { Queue } from './queue.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import type { ReplyOrder } from './reply-order.ts'
 import type { SessionHalves } from './session-tracker.ts'
@@ -61,8 +62,7 @@ export class WritePipeline {
   readonly #listener: PipelineListener
   readonly #order: ReplyOrder
   readonly #arena: TxnArena
-  #inFlight: InFlight[] = []
-  #inFlightStart = 0
+  readonly #inFlight = new Queue<InFlight>()
   #deliveredZxid: Zxid = 0
   #releasableZxid: Zxid = 0
 
@@ -95,7 +95,7 @@ export class WritePipeline {
 
   /** Proposals that have not been delivered. */
   get inFlightCount(): number {
-    return this.#inFlight.length - this.#inFlightStart
+    return this.#inFlight.length
   }
 
   /**
@@ -173,14 +173,14 @@ export class WritePipeline {
   /** The engine delivers: apply, tell watches, answer. */
   deliver(proposal: Proposal): void {
     const { bytes, zxid } = proposal
-    const head = this.#inFlight[this.#inFlightStart]
+    const head = this.#inFlight.first
     const own = head !== undefined && head.zxid === zxid ? head : undefined
     this.#tree.apply(bytes, 0, bytes.length, own?.contentCrc ?? -1)
     this.#preparer.applied(zxid)
     this.#deliveredZxid = zxid
     this.#listener.txnApplied(bytes.length)
     if (own === undefined) return
-    this.#shift()
+    this.#inFlight.shift()
     this.#answer(own, bytes)
   }
 
@@ -226,14 +226,6 @@ export class WritePipeline {
       this.requestBytes += bytes.length
     }
     this.#engine.submit({ zxid, bytes }, membership)
-  }
-
-  #shift(): void {
-    this.#inFlightStart++
-    if (this.#inFlightStart > 1024 && this.#inFlightStart * 2 > this.#inFlight.length) {
-      this.#inFlight = this.#inFlight.slice(this.#inFlightStart)
-      this.#inFlightStart = 0
-    }
   }
 
   #answer({ zxid, write, fenced }: InFlight, txn: Uint8Array): void {

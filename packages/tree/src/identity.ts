@@ -11,6 +11,9 @@ export type Identity = Id
 /** Passes every ACL check. */
 export const superIdentity: Identity = { scheme: 'super', id: '' }
 
+/** Spelled as Java does already, or no address: the text stays either way. */
+const plainIpv4 = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$/
+
 const authenticatedSchemes: ReadonlySet<string> = new Set(['digest', 'sasl', 'x509'])
 
 /** Whether the client has proved this identity by a secret: these are what the scheme `auth` stands for in an ACL. */
@@ -32,6 +35,7 @@ export function identitiesLength(identities: readonly Identity[]): number {
  * over an IPv6 socket as IPv4. Text that is no address is taken as it is, and no ACL matches it.
  */
 export function ipIdentity(remoteAddress: string): Identity {
+  if (plainIpv4.test(remoteAddress)) return { scheme: 'ip', id: remoteAddress }
   const address = parsePeerAddress(remoteAddress)
   return { scheme: 'ip', id: address === undefined ? remoteAddress : formatIpAddress(address) }
 }

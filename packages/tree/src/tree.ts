@@ -206,7 +206,11 @@ export class Tree {
     this.result.begin(type, this.outcomes.hasNotes)
     this.#applier.apply(type, reader, moment, contentCrc)
     this.result.end()
-    this.outcomes.record(moment, this.result)
+    // Who closes a session does not ask what became of that, and one that has only read is to leave nothing behind.
+    this.outcomes.record(
+      type === OpCode.closeSession ? { ...moment, cxid: 0 } : moment,
+      this.result,
+    )
     this.#state.lastZxid = zxid
     if (end - reader.position === txnDigestLength && type !== OpCode.error)
       this.#checkDigest(zxid, bytes, end)

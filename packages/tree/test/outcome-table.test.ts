@@ -290,3 +290,13 @@ describe('OutcomeTable against a model', () => {
     )
   })
 })
+
+test('a session that is closed without having written leaves no outcome', () => {
+  const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: false })
+  tree.createSystemNodes()
+  const type = OpCode.closeSession
+  const header = { clientId: one, cxid: 7, zxid: 1, time: 0, type }
+  const bytes = encode(txn, { header, body: { type, paths2Delete: [] }, digest: undefined })
+  tree.apply(bytes, 0, bytes.length)
+  assert.deepEqual([tree.endOf(one), tree.outcomes.count], ['closed', 0])
+})

@@ -163,7 +163,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
     if (this.#options.localSessionsEnabled) this.#locals.create(connection, id, timeoutMs)
     else {
       const write = this.#ownWrite(OpCode.createSession, new Session(id, 0))
-      this.#pipeline.createSession({ ...write, connecting: connection }, timeoutMs)
+      this.#pipeline.createSession(Object.assign(write, { connecting: connection }), timeoutMs)
     }
   }
 

@@ -31,6 +31,7 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../reply-order.ts'
 import type { SessionIds } from '../session-ids.ts'
 import { Session } from '../session-tracker.ts'
+import { TransientMap } from '../transient-map.ts'
 import { replyWithResult } from '../txn-reply.ts'
 import { endedFenceCxid, fenceCxid, type OrderedRequest } from '../write.ts'
 import type { Authority, AuthorityHost } from './authority.ts'
@@ -80,7 +81,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   readonly #check = new RequestCheck()
   readonly #forwarded = new Queue<Forwarded>()
   /** The latest of each session: thousands may come back while thousands of requests are under way. */
-  readonly #lastForwardedBySession = new Map<SessionId, Forwarded>()
+  readonly #lastForwardedBySession = new TransientMap<SessionId, Forwarded>()
   #forwardedBytes = 0
   /** What to do when the leader answers the next sync. */
   readonly #syncs = new Queue<() => void>()
@@ -242,8 +243,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
     if (isOwn) {
       this.#forwarded.shift()
       this.#forwardedBytes -= head.lengthBytes
-      const { id } = head.session
-      if (this.#lastForwardedBySession.get(id) === head) this.#lastForwardedBySession.delete(id)
+      this.#lastForwardedBySession.delete(head.session.id, head)
     }
     this.#tree.apply(bytes, 0, bytes.length)
     this.#host.txnApplied(bytes.length)
