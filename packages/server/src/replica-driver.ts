@@ -27,6 +27,7 @@ import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { monotonicMs } from './monotonic-ms.ts'
 import type { InspectedReplica } from './server-inspection.ts'
 import type { LogSink } from './server-log.ts'
+import { atTurnEnd } from './turn-end.ts'
 
 export interface ReplicaDriverOptions {
   readonly replica: ReplicaOptions
@@ -98,7 +99,7 @@ export class ReplicaDriver
   requestTurnEnd(): void {
     if (this.#isTurnEndDue) return
     this.#isTurnEndDue = true
-    setImmediate(() => {
+    atTurnEnd(() => {
       this.#isTurnEndDue = false
       if (this.#hasFailed) return
       this.#advanceClock()

@@ -4,14 +4,16 @@
  * Compatibility: the port is opened when the server can serve; Apache ZooKeeper opens it first, and a client may connect
  * to a server that never answers it.
  */
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
-import type { SessionAttempt } from '@quorate/replica'
+import { type AddressInfo, createServer, type Server } from 'node:net'
+import { type SessionAttempt, TransientMap } from '@quorate/replica'
 import { hasDescriptorLeft, isForClients } from '../descriptor-reserve.ts'
 import { listeningHost } from '../listening-host.ts'
 import type { FourLetterWord } from '../four-letter-words/word.ts'
 import { ExitCode } from '../exit-code.ts'
 import { ServerError } from '../server-error.ts'
-import { SocketAcceptor, type Receiver } from './accepted-socket.ts'
+import { acceptFrom } from '../sockets/acceptance.ts'
+import { clientSocketOf } from '../sockets/bare-socket.ts'
+import type { ClientSocket } from '../sockets/client-socket.ts'
 import { ConnectionLimits } from './connection-limits.ts'
 import { ConnectionThrottle, type ConnectionThrottleOptions } from './connection-throttle.ts'
 import type { Greeting } from './first-bytes.ts'
@@ -70,10 +72,8 @@ export class ClientPort<C> implements LinkOwner<C> {
   #server: Server = newServer()
   /** It accepts no more, wherever it may be moving to. */
   #isStopped = false
-  readonly #links = new Set<SocketLink<C>>()
-  /** In the order they were accepted; those that got a session meanwhile leave it at the next look. */
-  readonly #sessionless = new Set<SocketLink<C>>()
-  readonly #closingSinceMs = new Map<SocketLink<C>, number>()
+  readonly #links = new TransientMap<number, SocketLink<C>>()
+  #admittedCount = 0
   #emptied: (() => void) | undefined
 
   constructor(options: ClientPortOptions, handler: ClientPortHandler<C>) {
@@ -135,12 +135,11 @@ export class ClientPort<C> implements LinkOwner<C> {
       throw unavailable(where, error as NodeJS.ErrnoException)
     }
     server.removeAllListeners('error')
-    server.on('error', (error) => this.#reportAccept(error.message))
-    const acceptor = new SocketAcceptor(
-      (socket) => this.#accept(socket),
-      (status) => this.#reportAccept(`system error ${-status}`),
+    acceptFrom(
+      server,
+      (connection) => this.#accept(clientSocketOf(connection)),
+      (reason) => this.#reportAccept(reason),
     )
-    acceptor.attach(server)
     const { address, port } = boundTo(server)!
     return { address, port }
   }
@@ -150,42 +149,24 @@ export class ClientPort<C> implements LinkOwner<C> {
     this.#handler.report('warn', 'CLIENT_ACCEPT_FAILED', message)
   }
 
-  #accept(socket: Socket): Receiver | undefined {
-    if (!isForClients(descriptorOf(socket))) {
+  #accept(socket: ClientSocket): void {
+    if (!isForClients(socket.descriptor)) {
       this.rejectedCount++
       this.#reportAccept('the last file descriptors are kept for files and other servers')
-      socket.on('error', ignore)
-      socket.destroy()
-      return undefined
+      return socket.destroy()
     }
-    // A peer that is gone already has no address any more.
-    const address = plainAddress(socket.remoteAddress ?? '')
+    const { peer } = socket
+    const address = plainAddress(peer.address)
     const admission = address === '' ? 'gone' : this.#limits.admit(address)
     if (admission !== 'admitted') {
       if (admission !== 'gone') this.#reject(address, admission)
-      socket.on('error', ignore)
-      socket.destroy()
-      return undefined
+      return socket.destroy()
     }
-    socket.setNoDelay(true)
-    if (this.#options.keepsAlive) socket.setKeepAlive(true)
-    const link = new SocketLink<C>(socket, this, {
-      address,
-      port: socket.remotePort ?? 0,
-      acceptedAtMs: performance.now(),
-    })
-    this.#links.add(link)
-    this.#sessionless.add(link)
-    // 'close' follows an error; there is nothing to say of a peer that resets its connection.
-    socket.on('error', ignore)
-    socket.on('close', () => this.#closed(link))
-    socket.on('drain', () => {
-      if (link.drained() && link.connection !== undefined) this.#handler.drained(link.connection)
-    })
-    return (bytes, end) => {
-      this.receivedBytes += end
-      link.receive(bytes, 0, end)
-    }
+    const ordinal = ++this.#admittedCount
+    const link = new SocketLink<C>(socket, this, { address, port: peer.port, ordinal })
+    this.#links.set(ordinal, link)
+    socket.start(link)
+    if (this.#options.keepsAlive) socket.keepAlive()
   }
 
   #reject(address: string, limit: 'maxClientCnxns' | 'maxCnxns'): void {
@@ -196,11 +177,8 @@ export class ClientPort<C> implements LinkOwner<C> {
     this.#handler.report('warn', 'CLIENT_CONNECTIONS_EXCEEDED', message)
   }
 
-  #closed(link: SocketLink<C>): void {
-    link.isClosing = true
-    this.#links.delete(link)
-    this.#sessionless.delete(link)
-    this.#closingSinceMs.delete(link)
+  closed(link: SocketLink<C>): void {
+    this.#links.delete(link.ordinal, link)
     this.#release(link)
     if (link.connection !== undefined) this.#handler.disconnected(link.connection)
     if (this.#links.size === 0) this.#emptied?.()
@@ -224,25 +202,26 @@ export class ClientPort<C> implements LinkOwner<C> {
   }
 
   links(): Iterable<SocketLink<C>> {
-    return this.#links
+    return this.#links.values()
   }
 
   /** Closes connections that are overdue: those without a session, and those that do not take their last bytes. */
   sweep(nowMs: number): void {
     // The event loop accepts and closes whom it has no descriptor for, and tells nobody.
     if (!hasDescriptorLeft()) this.#reportAccept('no file descriptor is left')
-    for (const link of this.#sessionless) {
-      if (link.connection !== undefined && this.#handler.hasSession(link.connection)) {
-        this.#sessionless.delete(link)
-      } else if (nowMs - link.acceptedAtMs >= this.#options.sessionlessTimeoutMs) {
-        this.#sessionless.delete(link)
+    for (const link of this.links()) {
+      if (link.closingSinceMs !== undefined) {
+        if (nowMs - link.closingSinceMs >= lingerMs) link.destroy()
+      } else if (this.#isOverdue(link, nowMs)) {
         this.sessionlessExpiredCount++
         link.close()
       }
     }
-    for (const [link, sinceMs] of this.#closingSinceMs) {
-      if (nowMs - sinceMs >= lingerMs) link.destroy()
-    }
+  }
+
+  #isOverdue({ connection, acceptedAtMs }: SocketLink<C>, nowMs: number): boolean {
+    if (connection !== undefined && this.#handler.hasSession(connection)) return false
+    return nowMs - acceptedAtMs >= this.#options.sessionlessTimeoutMs
   }
 
   /** Accepts no more. Connections stay. */
@@ -253,14 +232,14 @@ export class ClientPort<C> implements LinkOwner<C> {
 
   /** Breaks every connection, whatever is still unsent. */
   destroyAll(): void {
-    for (const link of this.#links) link.destroy()
+    for (const link of this.links()) link.destroy()
   }
 
   /** Closes every connection, and resolves when the last is gone. */
   async closeAll(): Promise<void> {
     if (this.#links.size === 0) return
     const emptied = new Promise<void>((resolve) => (this.#emptied = resolve))
-    for (const link of this.#links) link.close()
+    for (const link of this.links()) link.close()
     const overdue = setTimeout(() => this.destroyAll(), stopLingerMs)
     await emptied
     clearTimeout(overdue)
@@ -274,6 +253,10 @@ export class ClientPort<C> implements LinkOwner<C> {
     this.#handler.received(connection, bytes, start, end)
   }
 
+  drained(connection: C): void {
+    this.#handler.drained(connection)
+  }
+
   answer(word: FourLetterWord, argument: Uint8Array): string {
     return this.#handler.answer(word, argument)
   }
@@ -284,20 +267,9 @@ export class ClientPort<C> implements LinkOwner<C> {
   }
 
   closing(link: SocketLink<C>): void {
-    this.#closingSinceMs.set(link, performance.now())
     // Its client may be back before the socket is closed. While there is something left to send, that may take long, and counts.
     if (link.queuedBytes === 0) this.#release(link)
   }
-}
-
-function ignore(): void {
-  // The 'close' event tells all that is needed.
-}
-
-/** 0 where the system does not tell. */
-function descriptorOf(socket: Socket): number {
-  const handle = Reflect.get(socket, '_handle') as { readonly fd?: number } | null | undefined
-  return handle?.fd ?? 0
 }
 
 /** IPv4 addresses that come in over an IPv6 socket are still IPv4 addresses, for limits and for ACLs. */

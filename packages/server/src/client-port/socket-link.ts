@@ -1,38 +1,37 @@
 /** One client's socket: sniffs its first bytes, then hands everything to the replica. */
-import type { Socket } from 'node:net'
 import { readInt32 } from '@quorate/protocol'
 import type { ClientLink } from '@quorate/replica'
 import { argumentLength, type FourLetterWord } from '../four-letter-words/word.ts'
+import type { ClientSocket, SocketListener } from '../sockets/client-socket.ts'
 import { type Greeting, greetingOf } from './first-bytes.ts'
-import { WaitingOutput } from './waiting-output.ts'
 
 /** What a link asks of the port it belongs to. `C` is the replica's connection. */
 export interface LinkOwner<C> {
   readonly juteMaxBuffer: number
+  /** Of all links, each of which adds its own. */
+  receivedBytes: number
   connected(link: SocketLink<C>): C | undefined
   received(connection: C, bytes: Uint8Array, start: number, end: number): void
   answer(word: FourLetterWord, argument: Uint8Array): string
   reportStranger(link: SocketLink<C>, greeting: Extract<Greeting, { kind: 'stranger' }>): void
+  drained(connection: C): void
   closing(link: SocketLink<C>): void
-}
-
-/** What Node's socket writes to. */
-interface WritingHandle {
-  /** All that it was handed. */
-  readonly bytesWritten: number
-  /** Of that what the system has not taken. */
-  readonly writeQueueSize: number
+  closed(link: SocketLink<C>): void
 }
 
 const longestOpening = 4 + 8
 /** Who has left more than this unread is not waited for when the connection ends. */
 const unsentBytesMax = 16 * 1_048_576
 
-export class SocketLink<C> implements ClientLink {
+export class SocketLink<C> implements ClientLink, SocketListener {
   readonly remoteAddress: string
   readonly remotePort: number
   /** When the socket was accepted, on the monotonic clock. */
-  readonly acceptedAtMs: number
+  readonly acceptedAtMs: number = performance.now()
+  /** Its place among the links that its port has had, from 1. */
+  readonly ordinal: number
+  /** When {@link close} was called, on the same clock. */
+  closingSinceMs: number | undefined
   /** The replica's connection, as soon as the first bytes look like a frame. */
   connection: C | undefined
   /** Whether a four-letter word was received: one packet, for `cons`. */
@@ -41,31 +40,43 @@ export class SocketLink<C> implements ClientLink {
   /** Whether it counts for the limits of connections. */
   isCounted = true
   isClosing = false
-  readonly #socket: Socket
+  readonly #socket: ClientSocket
   readonly #owner: LinkOwner<C>
   /** The first bytes while they are too few to tell what they are. */
   readonly #opening = new Uint8Array(longestOpening)
   #openingLength = 0
-  readonly #waiting = new WaitingOutput()
 
   constructor(
-    socket: Socket,
+    socket: ClientSocket,
     owner: LinkOwner<C>,
-    peer: { readonly address: string; readonly port: number; readonly acceptedAtMs: number },
+    peer: { readonly address: string; readonly port: number; readonly ordinal: number },
   ) {
     this.#socket = socket
     this.#owner = owner
     this.remoteAddress = peer.address
     this.remotePort = peer.port
-    this.acceptedAtMs = peer.acceptedAtMs
+    this.ordinal = peer.ordinal
   }
 
   get queuedBytes(): number {
-    return unsentBytes(this.#socket) + this.#waiting.length
+    return this.#socket.queuedBytes
   }
 
-  /** Takes what arrived. The bytes are only good during the call: the next read of any connection overwrites them. */
-  receive(bytes: Uint8Array, start: number, end: number): void {
+  received(bytes: Uint8Array, end: number): void {
+    this.#owner.receivedBytes += end
+    this.#receive(bytes, 0, end)
+  }
+
+  drained(): void {
+    if (this.connection !== undefined) this.#owner.drained(this.connection)
+  }
+
+  closed(): void {
+    this.isClosing = true
+    this.#owner.closed(this)
+  }
+
+  #receive(bytes: Uint8Array, start: number, end: number): void {
     if (this.isClosing) return
     if (this.connection !== undefined) this.#owner.received(this.connection, bytes, start, end)
     else this.#receiveOpening(bytes, start, end)
@@ -91,7 +102,7 @@ export class SocketLink<C> implements ClientLink {
     switch (greeting.kind) {
       case 'frames': {
         this.#connect(this.#opening, 0, this.#openingLength)
-        if (start < end) this.receive(bytes, start, end)
+        if (start < end) this.#receive(bytes, start, end)
         break
       }
       case 'word':
@@ -118,32 +129,13 @@ export class SocketLink<C> implements ClientLink {
     this.isWord = true
     this.pause()
     // Closed when it has left: a long list is no reason to cut its reader off. Who does not take it is without a session for too long.
-    this.#socket.write(this.#owner.answer(word, this.#opening.subarray(4, end)), () => this.close())
+    this.#socket.writeText(this.#owner.answer(word, this.#opening.subarray(4, end)), () =>
+      this.close(),
+    )
   }
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
-    const socket = this.#socket
-    if (!socket.writable) return true
-    if (socket.writableNeedDrain) {
-      this.#waiting.append(bytes, start, end)
-      return true
-    }
-    // A view over the same memory: nothing is copied. When the system has taken all of it the stream has nothing left.
-    socket.write(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start))
-    return socket.writableLength === 0
-  }
-
-  /**
-   * The socket has sent what it held: it gets what waits.
-   * @returns whether it takes more
-   */
-  drained(): boolean {
-    this.#sendWaiting()
-    return !this.#socket.writableNeedDrain
-  }
-
-  #sendWaiting(): void {
-    for (const block of this.#waiting.take()) this.#socket.write(block)
+    return this.#socket.write(bytes, start, end)
   }
 
   pause(): void {
@@ -161,13 +153,10 @@ export class SocketLink<C> implements ClientLink {
     if (this.isClosing) return
     this.isClosing = true
     this.isReading = false
+    this.closingSinceMs = performance.now()
     this.#owner.closing(this)
-    if (this.queuedBytes > unsentBytesMax) {
-      this.#socket.destroy()
-      return
-    }
-    if (this.#socket.writable) this.#sendWaiting()
-    this.#socket.destroySoon()
+    if (this.queuedBytes > unsentBytesMax) this.#socket.destroy()
+    else this.#socket.end()
   }
 
   /** Closes at once, whatever is still unsent. */
@@ -175,13 +164,4 @@ export class SocketLink<C> implements ClientLink {
     this.isClosing = true
     this.#socket.destroy()
   }
-}
-
-/** To the stream a long write is under way as a whole until the last of it has gone; here it shows that its peer takes it. */
-function unsentBytes(socket: Socket): number {
-  const { writableLength } = socket
-  if (writableLength === 0) return 0
-  const handle = Reflect.get(socket, '_handle') as WritingHandle | null | undefined
-  if (handle?.writeQueueSize === undefined) return writableLength
-  return socket.bytesWritten - handle.bytesWritten + handle.writeQueueSize
 }

@@ -36,6 +36,7 @@ import { PeerDial } from '../peer-ports/peer-dial.ts'
 import type { Enter } from '../peer-ports/peer-socket-link.ts'
 import type { PeerSockets } from '../peer-ports/peer-sockets.ts'
 import type { LogSink } from '../server-log.ts'
+import { atTurnEnd } from '../turn-end.ts'
 import { EarlyLearners } from './early-learners.ts'
 import { atPort } from './own-ports.ts'
 import { MemberTimers } from './member-timers.ts'
@@ -163,7 +164,7 @@ export class EnsembleDriver
   }
 
   requestTurnEnd(): void {
-    setImmediate(() => this.#enter(() => this.member.turnEnded()))
+    atTurnEnd(() => this.#enter(() => this.member.turnEnded()))
   }
 
   writeSnapshot(image: SnapshotImage, ended: () => void): void {

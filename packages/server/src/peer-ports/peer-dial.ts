@@ -9,7 +9,7 @@
 import { type NetConnectOpts, Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { DialListener, Dialling, HostPort } from '@quorate/consensus'
-import { readBuffer } from '../read-buffer.ts'
+import { readBuffer } from '../sockets/read-buffer.ts'
 import { type Enter, PeerSocketLink } from './peer-socket-link.ts'
 import type { PeerSockets } from './peer-sockets.ts'
 

@@ -8,7 +8,7 @@
 import { type AddressInfo, createServer, isIP, type Server } from 'node:net'
 import type { HostPort, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import { listeningHost } from '../listening-host.ts'
-import { SocketAcceptor } from '../client-port/accepted-socket.ts'
+import { type Accepted, acceptFrom, readingSocket } from '../sockets/acceptance.ts'
 import { ExitCode } from '../exit-code.ts'
 import { ServerError } from '../server-error.ts'
 import type { Enter } from './peer-socket-link.ts'
@@ -197,24 +197,21 @@ export class PeerPort {
   }
 
   async #listenOnce(host: string | undefined, port: number): Promise<Server> {
-    const { sockets, enter, accepted, acceptFailed } = this.#options
     const server = createServer({ pauseOnConnect: true })
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
       server.listen({ host, port }, resolve)
     })
     server.removeAllListeners('error')
-    server.on('error', (error) => acceptFailed(error.message))
-    const acceptor = new SocketAcceptor(
-      (socket) => {
-        const link = sockets.adopt(socket, enter)
-        link.offer(() => accepted(link))
-        return (bytes, end) => link.receive(bytes, end)
-      },
-      (status) => acceptFailed(`system error ${-status}`),
-    )
-    acceptor.attach(server)
+    acceptFrom(server, (connection) => this.#accept(connection), this.#options.acceptFailed)
     return server
+  }
+
+  #accept(connection: Accepted): void {
+    const { sockets, enter, accepted } = this.#options
+    const socket = readingSocket(connection, (bytes, end) => link.receive(bytes, end))
+    const link = sockets.adopt(socket, enter)
+    link.offer(() => accepted(link))
   }
 }
 

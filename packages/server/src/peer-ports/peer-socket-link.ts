@@ -1,6 +1,8 @@
 /** One connection with another server, on a TCP socket. */
 import type { Socket } from 'node:net'
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import { plainDescriptorOf, unsentBytes, writeAtOnce } from '../sockets/tcp-handle.ts'
+import { WaitingOutput } from '../sockets/waiting-output.ts'
 
 /** Everything that a member hears of comes through here; what comes after the member's end is dropped. */
 export type Enter = (event: () => void) => void
@@ -10,7 +12,9 @@ const lingerMs = 5_000
 
 export class PeerSocketLink implements PeerLink {
   readonly #socket: Socket
+  readonly #descriptor: number
   readonly #enter: Enter
+  readonly #waiting = new WaitingOutput()
   #listener: PeerLinkListener | undefined
   #isClosing = false
   /** The system has not taken everything yet. */
@@ -20,13 +24,14 @@ export class PeerSocketLink implements PeerLink {
 
   constructor(socket: Socket, enter: Enter) {
     this.#socket = socket
+    this.#descriptor = plainDescriptorOf(socket)
     this.#enter = enter
     socket.on('error', (error) => (this.#failure = error.message))
     socket.on('close', () => this.#closed())
   }
 
   get queuedBytes(): number {
-    return this.#socket.writableLength
+    return unsentBytes(this.#socket) + this.#waiting.length
   }
 
   /** From now on the listener hears of what happens on the connection. Call it before anything is read. */
@@ -48,8 +53,13 @@ export class PeerSocketLink implements PeerLink {
   write(bytes: Uint8Array, start: number, end: number): boolean {
     const socket = this.#socket
     if (!socket.writable) return true
-    // A view over the same memory: nothing is copied. When the system has taken all of it the stream has nothing left.
-    socket.write(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start), this.#written)
+    if (this.#hasQueued) {
+      this.#waiting.append(bytes, start, end)
+      return true
+    }
+    const rest =
+      socket.writableCorked > 0 ? start : writeAtOnce(this.#descriptor, bytes, start, end)
+    if (rest < end) socket.write(bytes.subarray(rest, end), this.#written)
     this.#hasQueued = socket.writableLength > 0
     return !this.#hasQueued
   }
@@ -57,8 +67,17 @@ export class PeerSocketLink implements PeerLink {
   /** Not by the event `drain`: a stream tells that only of much that was queued, and over TLS the least waits for a moment. */
   readonly #written = (error?: Error | null): void => {
     if (!this.#hasQueued || this.#socket.writableLength > 0 || error instanceof Error) return
+    if (this.#waiting.length > 0) return this.#sendWaiting()
     this.#hasQueued = false
     this.#enter(() => this.#listener?.drained())
+  }
+
+  #sendWaiting(): void {
+    const socket = this.#socket
+    if (!socket.writable) return
+    socket.cork()
+    for (const block of this.#waiting.take()) socket.write(block, this.#written)
+    socket.uncork()
   }
 
   pause(): void {
@@ -72,6 +91,7 @@ export class PeerSocketLink implements PeerLink {
   close(): void {
     if (this.#isClosing) return
     this.#isClosing = true
+    this.#sendWaiting()
     this.#socket.destroySoon()
     this.#linger = setTimeout(() => this.#socket.destroy(), lingerMs).unref()
   }

@@ -23,7 +23,7 @@ import {
   firstClient,
   serverCertificate,
 } from '../../../client/test/support/certificates.ts'
-import { SocketAcceptor } from '../../src/client-port/accepted-socket.ts'
+import { readingSocket } from '../../src/sockets/acceptance.ts'
 import { MemberTimers } from '../../src/ensemble/member-timers.ts'
 import { PeerDial } from '../../src/peer-ports/peer-dial.ts'
 import type { PeerSocketLink } from '../../src/peer-ports/peer-socket-link.ts'
@@ -48,15 +48,11 @@ async function listen(
 ): Promise<HostPort> {
   const server = createServer({ ...identity, pauseOnConnect: true })
   servers.push(server)
-  const acceptor = new SocketAcceptor(
-    (socket) => {
-      const link = sockets.adopt(socket, enter)
-      link.attach(accepted(link))
-      return (bytes, end) => link.receive(bytes, end)
-    },
-    () => {},
-  )
-  server.on('secureConnection', (socket) => acceptor.acceptStream(socket))
+  server.on('secureConnection', (socket) => {
+    const link = sockets.adopt(socket, enter)
+    link.attach(accepted(link))
+    readingSocket(socket, (bytes, end) => link.receive(bytes, end))
+  })
   server.on('tlsClientError', () => {})
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   return { host: '127.0.0.1', port: (server.address() as { port: number }).port }

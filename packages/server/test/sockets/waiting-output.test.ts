@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { WaitingOutput } from '../../src/client-port/waiting-output.ts'
+import { WaitingOutput } from '../../src/sockets/waiting-output.ts'
 
 test('what waits comes out as it came in, in few blocks', () => {
   const pieces = fc.array(fc.uint8Array({ maxLength: 40_000, size: 'max' }), { maxLength: 20 })

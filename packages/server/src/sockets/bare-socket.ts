@@ -1,0 +1,139 @@
+/**
+ * A client's connection on its handle alone. Most never have to wait for their peer, and to make, feed and end a stream costs more than
+ * all that a server does for a short session. For anything but reading, writing at once and closing it becomes a {@link StreamSocket},
+ * and stays one.
+ *
+ * 1. Handle and descriptor are not touched once the handle is closed or a stream has it: the descriptor may be another's by then.
+ */
+import { readSync } from 'node:fs'
+import { Socket } from 'node:net'
+import type { Accepted } from './acceptance.ts'
+import type { ClientSocket, SocketListener, SocketPeer } from './client-socket.ts'
+import { readBuffer } from './read-buffer.ts'
+import { StreamSocket } from './stream-socket.ts'
+import { isUsableBare, type TcpHandle, writeAtOnce } from './tcp-handle.ts'
+
+/** The cheapest socket that the runtime allows for a connection. */
+export function clientSocketOf(connection: Accepted): ClientSocket {
+  return connection instanceof Socket || !isUsableBare(connection)
+    ? new StreamSocket(connection)
+    : new BareSocket(connection)
+}
+
+export class BareSocket implements ClientSocket {
+  readonly peer: SocketPeer
+  readonly descriptor: number
+  /** Undefined: it is closed, or the stream's. */
+  #handle: TcpHandle | undefined
+  #stream: StreamSocket | undefined
+  #listener: SocketListener | undefined
+  #readBytes = 0
+  #isPaused = true
+  #isReceiving = false
+
+  constructor(handle: TcpHandle) {
+    const peer = { address: '', port: 0 }
+    handle.getpeername(peer)
+    this.peer = peer
+    this.descriptor = handle.fd
+    this.#handle = handle
+  }
+
+  get queuedBytes(): number {
+    return this.#stream?.queuedBytes ?? 0
+  }
+
+  start(listener: SocketListener): void {
+    const handle = this.#handle!
+    this.#listener = listener
+    handle.setNoDelay(true)
+    handle.onread = () => this.#hasRead()
+    handle.useUserBuffer(readBuffer)
+    this.resume()
+  }
+
+  keepAlive(): void {
+    this.#asStream()?.keepAlive()
+  }
+
+  write(bytes: Uint8Array, start: number, end: number): boolean {
+    const isBare = this.#handle !== undefined
+    const rest = isBare ? writeAtOnce(this.descriptor, bytes, start, end) : start
+    return rest === end || (this.#asStream()?.write(bytes, rest, end) ?? true)
+  }
+
+  writeText(text: string, sent: () => void): void {
+    const stream = this.#asStream()
+    if (stream === undefined) queueMicrotask(sent)
+    else stream.writeText(text, sent)
+  }
+
+  pause(): void {
+    this.#isPaused = true
+    this.#handle?.readStop()
+    this.#stream?.pause()
+  }
+
+  resume(): void {
+    if (!this.#isPaused) return
+    this.#isPaused = false
+    if (this.#handle === undefined) this.#stream?.resume()
+    else if (this.#handle.readStart() !== 0) this.destroy()
+  }
+
+  end(): void {
+    // To close over unread input resets the connection. Where there may well be some, a stream tells the peer of the end first.
+    if (this.#handle === undefined || this.#isPaused || this.#isReceiving) this.#asStream()?.end()
+    else this.destroy()
+  }
+
+  destroy(): void {
+    this.#stream?.destroy()
+    this.#handle?.close(() => this.#closed())
+    this.#handle = undefined
+  }
+
+  #closed(): void {
+    const listener = this.#listener
+    // The handle outlives a few collections, and would take all that belongs to the connection along.
+    this.#listener = undefined
+    listener?.closed()
+  }
+
+  #hasRead(): undefined {
+    if (this.#handle === undefined) return
+    const { bytesRead } = this.#handle
+    const length = bytesRead > this.#readBytes ? bytesRead - this.#readBytes : this.#readAgain()
+    this.#readBytes = bytesRead
+    if (length < 0) this.destroy()
+    if (length <= 0) return
+    this.#isReceiving = true
+    this.#listener!.received(readBuffer, length)
+    this.#isReceiving = false
+  }
+
+  /**
+   * The handle does not say why a read has brought nothing; the system does.
+   * @returns the bytes that have come since; −1: the connection is over
+   */
+  #readAgain(): number {
+    try {
+      const length = readSync(this.descriptor, readBuffer)
+      return length === 0 ? -1 : length
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code === 'EAGAIN' ? 0 : -1
+    }
+  }
+
+  /** Undefined: it was closed without one. */
+  #asStream(): StreamSocket | undefined {
+    const handle = this.#handle
+    if (handle === undefined) return this.#stream
+    this.#handle = undefined
+    handle.readStop()
+    this.#stream = new StreamSocket(handle)
+    this.#stream.start(this.#listener!)
+    if (this.#isPaused) this.#stream.pause()
+    return this.#stream
+  }
+}

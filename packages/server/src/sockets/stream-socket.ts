@@ -1,0 +1,80 @@
+/** A client's connection on a socket of Node's, which can wait for a peer that is slow to take what it is sent. */
+import type { Socket } from 'node:net'
+import { type Accepted, readingSocket } from './acceptance.ts'
+import type { ClientSocket, SocketListener, SocketPeer } from './client-socket.ts'
+import { plainDescriptorOf, unsentBytes, writeAtOnce } from './tcp-handle.ts'
+import { WaitingOutput } from './waiting-output.ts'
+
+export class StreamSocket implements ClientSocket {
+  readonly descriptor: number
+  readonly #socket: Socket
+  readonly #waiting = new WaitingOutput()
+  #listener: SocketListener | undefined
+
+  constructor(connection: Accepted) {
+    this.#socket = readingSocket(connection, (bytes, end) => this.#listener?.received(bytes, end))
+    this.descriptor = plainDescriptorOf(this.#socket)
+    // 'close' follows an error; there is nothing to say of a peer that resets its connection.
+    this.#socket.on('error', () => {})
+  }
+
+  get peer(): SocketPeer {
+    return { address: this.#socket.remoteAddress ?? '', port: this.#socket.remotePort ?? 0 }
+  }
+
+  get queuedBytes(): number {
+    return unsentBytes(this.#socket) + this.#waiting.length
+  }
+
+  start(listener: SocketListener): void {
+    const socket = this.#socket
+    this.#listener = listener
+    socket.setNoDelay(true)
+    socket.on('close', () => listener.closed())
+    socket.on('drain', () => {
+      this.#sendWaiting()
+      if (!socket.writableNeedDrain) listener.drained()
+    })
+  }
+
+  keepAlive(): void {
+    this.#socket.setKeepAlive(true)
+  }
+
+  write(bytes: Uint8Array, start: number, end: number): boolean {
+    const socket = this.#socket
+    if (!socket.writable) return true
+    if (socket.writableNeedDrain) {
+      this.#waiting.append(bytes, start, end)
+      return true
+    }
+    const rest = socket.writableLength > 0 ? start : writeAtOnce(this.descriptor, bytes, start, end)
+    if (rest < end) socket.write(bytes.subarray(rest, end))
+    return socket.writableLength === 0
+  }
+
+  writeText(text: string, sent: () => void): void {
+    this.#socket.write(text, sent)
+  }
+
+  pause(): void {
+    this.#socket.pause()
+  }
+
+  resume(): void {
+    this.#socket.resume()
+  }
+
+  end(): void {
+    if (this.#socket.writable) this.#sendWaiting()
+    this.#socket.destroySoon()
+  }
+
+  destroy(): void {
+    this.#socket.destroy()
+  }
+
+  #sendWaiting(): void {
+    for (const block of this.#waiting.take()) this.#socket.write(block)
+  }
+}
