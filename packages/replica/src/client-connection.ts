@@ -292,11 +292,11 @@ export class ClientConnection implements ConnectionView, Watcher {
   }
 
   /** Flushes and closes; nothing is read or written afterwards. */
-  close(): void {
+  close(ending?: 'asked'): void {
     if (this.isClosed) return
     this.flush()
     this.isClosed = true
-    this.link.close()
+    this.link.close(ending)
   }
 }
 

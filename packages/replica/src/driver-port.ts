@@ -17,8 +17,11 @@ export interface ClientLink {
   /** Stops and starts the calls of `received`; what the peer sends meanwhile waits in the socket. */
   pause(): void
   resume(): void
-  /** Closes after what was written has been sent. `Replica.disconnected` follows. */
-  close(): void
+  /**
+   * Closes after what was written has been sent. `Replica.disconnected` follows.
+   * @param ending `asked`: the client has closed its session, so that nothing more of it is on the way
+   */
+  close(ending?: 'asked'): void
 }
 
 /** Something worth a line in the log. */

@@ -370,7 +370,10 @@ export class Learner implements ChannelOwner {
     const { logSync, options } = this.#parts
     if (this.#phase !== 'serving') this.#busy((done) => logSync.flush(done))
     else if (waitingBytes > options.learnerQueueBytesMax)
-      this.#end('LOG_BEHIND', `${waitingBytes} bytes wait for a disk that is too slow for them`)
+      this.#end(
+        'LOG_BEHIND',
+        `${waitingBytes} bytes wait for the log's disk, more than may; it needs a faster one`,
+      )
   }
 
   #takeNewLeader({ zxid, bytes, start, end }: ReceivedPacket): void {

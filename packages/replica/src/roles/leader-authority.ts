@@ -400,7 +400,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
     const { connection } = request
     this.#order.ready(request, () => {
       connection.reply(request.xid, this.#tree.lastZxid, ErrorCode.Ok)
-      connection.close()
+      connection.close('asked')
     })
   }
 

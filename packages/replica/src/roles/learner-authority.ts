@@ -372,7 +372,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
     const { connection } = request
     this.#order.ready(request, () => {
       connection.reply(request.xid, this.#tree.lastZxid, ErrorCode.Ok)
-      connection.close()
+      connection.close('asked')
     })
   }
 

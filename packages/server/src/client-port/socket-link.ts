@@ -149,13 +149,15 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     this.#socket.resume()
   }
 
-  close(): void {
+  close(ending?: 'asked'): void {
     if (this.isClosing) return
     this.isClosing = true
     this.isReading = false
     this.closingSinceMs = performance.now()
     this.#owner.closing(this)
-    if (this.queuedBytes > unsentBytesMax) this.#socket.destroy()
+    // To destroy is cheaper, but over unread input it resets the connection.
+    const isAllSaid = ending === 'asked' && this.queuedBytes === 0
+    if (isAllSaid || this.queuedBytes > unsentBytesMax) this.#socket.destroy()
     else this.#socket.end()
   }
 

@@ -1,6 +1,6 @@
 /**
  * A client's connection on its handle alone. Most never have to wait for their peer, and to make, feed and end a stream costs more than
- * all that a server does for a short session. For anything but reading, writing at once and closing it becomes a {@link StreamSocket},
+ * all that a server does for a short session. For anything but reading, writing at once and being destroyed it becomes a {@link StreamSocket},
  * and stays one.
  *
  * 1. Handle and descriptor are not touched once the handle is closed or a stream has it: the descriptor may be another's by then.
@@ -29,7 +29,6 @@ export class BareSocket implements ClientSocket {
   #listener: SocketListener | undefined
   #readBytes = 0
   #isPaused = true
-  #isReceiving = false
 
   constructor(handle: TcpHandle) {
     const peer = { address: '', port: 0 }
@@ -82,9 +81,7 @@ export class BareSocket implements ClientSocket {
   }
 
   end(): void {
-    // To close over unread input resets the connection. Where there may well be some, a stream tells the peer of the end first.
-    if (this.#handle === undefined || this.#isPaused || this.#isReceiving) this.#asStream()?.end()
-    else this.destroy()
+    this.#asStream()?.end()
   }
 
   destroy(): void {
@@ -106,10 +103,7 @@ export class BareSocket implements ClientSocket {
     const length = bytesRead > this.#readBytes ? bytesRead - this.#readBytes : this.#readAgain()
     this.#readBytes = bytesRead
     if (length < 0) this.destroy()
-    if (length <= 0) return
-    this.#isReceiving = true
-    this.#listener!.received(readBuffer, length)
-    this.#isReceiving = false
+    else if (length > 0) this.#listener!.received(readBuffer, length)
   }
 
   /**

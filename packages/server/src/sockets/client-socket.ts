@@ -32,8 +32,8 @@ export interface ClientSocket {
   writeText(text: string, sent: () => void): void
   pause(): void
   resume(): void
-  /** Closes behind what was written. */
+  /** Tells the peer of the end and closes, when the system has taken what was written. */
   end(): void
-  /** Closes at once, whatever is still unsent. */
+  /** Closes at once, whatever the system has not taken yet. */
   destroy(): void
 }

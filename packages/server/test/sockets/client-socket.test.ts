@@ -57,6 +57,7 @@ for (const [name, kind] of Object.entries(kinds)) {
     it('knows its peer, hears it, answers and ends', async (t) => {
       const { near, far, heard } = await started(t, kind)
       assert.deepEqual([near.peer.address, near.peer.port], ['127.0.0.1', far.localPort])
+      near.keepAlive()
       far.write('ping')
       await until(t, () => heard.text === 'ping')
       near.write(short, 1, 6)
@@ -64,6 +65,13 @@ for (const [name, kind] of Object.entries(kinds)) {
       assert.equal(heard.closedCount, 0, 'not from within the call')
       assert.equal(await text(far), 'hello')
       await until(t, () => heard.closedCount === 1)
+    })
+
+    it('ends in order though something has come that it has not read', async (t) => {
+      const { near, far } = await started(t, kind)
+      far.write('unread')
+      near.end()
+      assert.equal(await text(far), '')
     })
 
     for (const leave of ['end', 'resetAndDestroy'] as const) {

@@ -32,7 +32,12 @@ describe('the default mix finds', { concurrency: 2 }, () => {
         seedCount: 3 * seedCount + 3,
         wallMsMax,
       })
-      assert.notEqual(found, undefined)
+      assert.ok(found !== undefined)
+      assert.doesNotMatch(
+        found.message,
+        /is not a function/,
+        'what is planted does not fit the code',
+      )
     })
   }
 })

@@ -15,7 +15,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
         file: 'consensus/src/zab/learned-history.ts',
         original: 'ports.history.append(window.push(zxid, bytes, start, end))\n',
         planted:
-          'ports.history.append(window.push(zxid, bytes, start, end))\n    this.acknowledge()\n',
+          'ports.history.append(window.push(zxid, bytes, start, end))\n    this.#acknowledge()\n',
       },
     ],
   },
