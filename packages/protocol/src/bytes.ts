@@ -25,14 +25,13 @@ export function highHalf(value: number): number {
 
 /** The lower half of a safe integer as a signed 32-bit number. */
 export function lowHalf(value: number): number {
-  return (value - Math.floor(value / 0x1_0000_0000) * 0x1_0000_0000) | 0
+  return value | 0
 }
 
 /** Writes a safe integer as a 64-bit long. */
 export function writeLong(bytes: Uint8Array, at: number, value: number): void {
-  const high = Math.floor(value / 0x1_0000_0000)
-  writeInt32(bytes, at, high)
-  writeInt32(bytes, at + 4, value - high * 0x1_0000_0000)
+  writeInt32(bytes, at, highHalf(value))
+  writeInt32(bytes, at + 4, lowHalf(value))
 }
 
 /** A 64-bit long as a number. The caller knows that it is safe (a zxid or time that was checked on its way in). */

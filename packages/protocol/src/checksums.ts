@@ -1,23 +1,32 @@
 /** CRC-32, Adler-32 and SHA-1 in plain TypeScript: the defaults of the {@link Platform} port. */
 
-const crcTables: readonly Uint32Array[] = buildCrcTables()
+/** Four tables in a row: what a byte adds that has none, one, two and three bytes behind it. */
+const crcTables: Int32Array = buildCrcTables()
 
 /** CRC-32 (IEEE 802.3, reflected), continued from `seed` (0 at the start). */
 export function crc32(seed: number, bytes: Uint8Array, start: number, end: number): number {
-  const [t0, t1, t2, t3] = crcTables as readonly [
-    Uint32Array,
-    Uint32Array,
-    Uint32Array,
-    Uint32Array,
-  ]
   let crc = ~seed
   let at = start
-  for (const whole = end - 3; at < whole; at += 4) {
-    crc ^= bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
-    crc = t3[crc & 0xff]! ^ t2[(crc >>> 8) & 0xff]! ^ t1[(crc >>> 16) & 0xff]! ^ t0[crc >>> 24]!
-  }
-  for (; at < end; at++) crc = t0[(crc ^ bytes[at]!) & 0xff]! ^ (crc >>> 8)
+  for (const whole = end - 3; at < whole; at += 4)
+    crc = crcStep(
+      crc ^ (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)),
+    )
+  for (; at < end; at++) crc = crcTables[(crc ^ bytes[at]!) & 0xff]! ^ (crc >>> 8)
   return ~crc >>> 0
+}
+
+/** The same of a whole view whose length is a multiple of four, which is read a word at a time. */
+export function crc32OfWords(seed: number, words: DataView): number {
+  let crc = ~seed
+  for (let at = 0, end = words.byteLength; at < end; at += 4)
+    crc = crcStep(crc ^ words.getInt32(at, true))
+  return ~crc >>> 0
+}
+
+function crcStep(word: number): number {
+  const tables = crcTables
+  const first = tables[768 + (word & 0xff)]! ^ tables[512 + ((word >>> 8) & 0xff)]!
+  return first ^ tables[256 + ((word >>> 16) & 0xff)]! ^ tables[word >>> 24]!
 }
 
 /** Adler-32, continued from `seed` (1 at the start). */
@@ -26,12 +35,7 @@ export function adler32(seed: number, bytes: Uint8Array, start: number, end: num
   const wordsEnd = alignedStart + ((end - alignedStart) & ~31)
   if (!isLittleEndian || wordsEnd <= alignedStart) return adlerBytes(seed, bytes, start, end)
   let sum = adlerBytes(seed, bytes, start, alignedStart)
-  sum = adlerWords(
-    sum,
-    wordsOf(bytes.buffer),
-    bytes.byteOffset + alignedStart,
-    wordsEnd - alignedStart,
-  )
+  sum = adlerWords(sum, wordsOf(bytes), bytes.byteOffset + alignedStart, wordsEnd - alignedStart)
   return adlerBytes(sum, bytes, wordsEnd, end)
 }
 
@@ -40,8 +44,13 @@ const isLittleEndian = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1
 
 /** The last buffer seen, as words: a log or snapshot checks many spans of one buffer, and a new view for each would cost more than it saves. */
 let viewed: Int32Array = new Int32Array(0)
+let viewedFor: Uint8Array | undefined
 
-function wordsOf(buffer: ArrayBufferLike): Int32Array {
+function wordsOf(bytes: Uint8Array): Int32Array {
+  // To ask an array for its buffer is a call into the engine.
+  if (bytes === viewedFor) return viewed
+  viewedFor = bytes
+  const { buffer } = bytes
   if (viewed.buffer !== buffer) viewed = new Int32Array(buffer, 0, buffer.byteLength >> 2)
   return viewed
 }
@@ -166,17 +175,16 @@ function sha1Round(i: number, b: number, c: number, d: number): [number, number]
   return [b ^ c ^ d, 0xca62c1d6]
 }
 
-function buildCrcTables(): Uint32Array[] {
-  const first = new Uint32Array(256)
+function buildCrcTables(): Int32Array {
+  const tables = new Int32Array(4 * 256)
   for (let n = 0; n < 256; n++) {
     let c = n
     for (let k = 0; k < 8; k++) c = c & 1 ? 0xedb88320 ^ (c >>> 1) : c >>> 1
-    first[n] = c
+    tables[n] = c
   }
-  const tables = [first]
-  for (let t = 1; t < 4; t++) {
-    const before = tables[t - 1]!
-    tables.push(before.map((c) => first[c & 0xff]! ^ (c >>> 8)))
+  for (let n = 256; n < tables.length; n++) {
+    const before = tables[n - 256]!
+    tables[n] = tables[before & 0xff]! ^ (before >>> 8)
   }
   return tables
 }

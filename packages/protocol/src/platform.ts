@@ -27,7 +27,8 @@ export const purePlatform: Platform = {
   adler32,
   sha1,
   copy(source, start, end, target, at) {
-    if (end - start >= nativeCopyLeast) target.set(source.subarray(start, end), at)
+    if (start === 0 && end === source.length) target.set(source, at)
+    else if (end - start >= nativeCopyLeast) target.set(source.subarray(start, end), at)
     else if (source !== target) for (let i = start; i < end; i++) target[at++] = source[i]!
     else target.copyWithin(at, start, end)
   },

@@ -10,7 +10,7 @@
  * A stream that is refused by an error can't go on: the connection has to be closed.
  */
 import { type Id, idRecord } from './acl.ts'
-import { readInt32 } from './bytes.ts'
+import { readInt32, spanEquals } from './bytes.ts'
 import { GatherBuffer } from './gather-buffer.ts'
 import { JuteError } from './jute-error.ts'
 import { JuteReader } from './jute-reader.ts'
@@ -52,6 +52,8 @@ export class QuorumPacketSplitter {
   #authinfoCountMax = 0
   readonly #reader: JuteReader
   readonly #gathered = new GatherBuffer()
+  #lastAuthinfo: readonly Id[] = []
+  #lastAuthinfoBytes = new Uint8Array(0)
 
   constructor(options: QuorumPacketSplitterOptions = {}) {
     this.limit(options)
@@ -152,12 +154,22 @@ export class QuorumPacketSplitter {
     const dataLength = reader.skipBuffer()
     const dataEnd = reader.position
     const count = reader.readCount()
-    let authinfo: Id[] | null = null
-    if (count >= 0) {
-      authinfo = []
-      for (let i = 0; i < count; i++) authinfo.push(idRecord.decode(reader))
-    }
+    const authinfo = count < 0 ? null : this.#readAuthinfo(count)
     return take(type, zxid, bytes, dataLength < 0 ? -1 : dataEnd - dataLength, dataEnd, authinfo)
+  }
+
+  /** Requests come in rows from one client, or from one machine: their identities are decoded once. */
+  #readAuthinfo(count: number): readonly Id[] {
+    if (count === 0) return []
+    const reader = this.#reader
+    const { bytes, position, end } = reader
+    if (!spanEquals(this.#lastAuthinfoBytes, bytes, position, end)) {
+      const authinfo: Id[] = []
+      for (let i = 0; i < count; i++) authinfo.push(idRecord.decode(reader))
+      this.#lastAuthinfo = authinfo
+      this.#lastAuthinfoBytes = new Uint8Array(bytes.subarray(position, end))
+    }
+    return this.#lastAuthinfo
   }
 }
 

@@ -95,5 +95,8 @@ function writeAuthinfo(writer: JuteWriter, authinfo: readonly Id[] | null): void
     return
   }
   writer.writeInt(authinfo.length)
-  for (const id of authinfo) idRecord.encode(writer, id)
+  for (const { scheme, id } of authinfo) {
+    writer.writeString(scheme)
+    writer.writeString(id)
+  }
 }

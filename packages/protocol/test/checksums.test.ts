@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import zlib from 'node:zlib'
-import { adler32, base64Encode, crc32, digestId, sha1 } from '@quorate/protocol'
+import { adler32, base64Encode, crc32, crc32OfWords, digestId, sha1 } from '@quorate/protocol'
 import * as fc from 'fast-check'
 
 /** Lengths around the block sizes of the three algorithms are drawn more often than others. */
@@ -32,6 +32,11 @@ test('CRC-32 is zlib’s, whole and continued', () => {
     fc.property(cut, ({ whole, at }) => {
       const expected = zlib.crc32(whole)
       assert.equal(crc32(0, whole, 0, whole.length), expected)
+      const head = whole.length % 4
+      assert.equal(
+        crc32OfWords(crc32(0, whole, 0, head), new DataView(whole.buffer, head)),
+        expected,
+      )
       assert.equal(crc32(crc32(0, whole, 0, at), whole, at, whole.length), expected)
     }),
   )

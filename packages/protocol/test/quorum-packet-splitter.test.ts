@@ -280,3 +280,20 @@ test('the hot writer writes what the codec writes', () => {
     }),
   )
 })
+
+test('each packet has its own identities, though all come through one buffer', () => {
+  const splitter = new QuorumPacketSplitter()
+  const writer = new JuteWriter()
+  for (const names of [['ann'], ['ann'], ['bob'], [], ['bob'], ['bob', 'ann'], ['bob']]) {
+    const sent = names.map((id) => ({ scheme: 'digest', id }))
+    writeQuorumPacket(writer.clear(), PacketType.request, -1, null, 0, 0, sent)
+    const taken: unknown[] = []
+    splitter.push(
+      Buffer.from(writer.bytes.buffer),
+      0,
+      writer.position,
+      (...fields) => taken.push(fields[5]) > 0,
+    )
+    assert.deepEqual(taken, [sent])
+  }
+})

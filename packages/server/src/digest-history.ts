@@ -1,4 +1,4 @@
-import type { Zxid } from '@quorate/protocol'
+import { lowHalf, type Zxid } from '@quorate/protocol'
 
 /** Every how many zxids Apache remembers the tree's digest, and how many of them it keeps. */
 const interval = 128
@@ -12,7 +12,7 @@ export class DigestHistory {
 
   /** The transaction `bytes[start, end)` has a digest at its end. */
   record(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
-    if (zxid % interval !== 0 || end - start < digestLength) return
+    if (lowHalf(zxid) % interval !== 0 || end - start < digestLength) return
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#entries.push([zxid, view.getBigInt64(end - digestLength)])
     if (this.#entries.length > entriesMax) this.#entries.shift()

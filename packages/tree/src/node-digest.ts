@@ -7,7 +7,7 @@
  *
  * The CRC over path and data is kept with each node, so a change of the stat alone never reads the data again.
  */
-import { type Platform, writeInt32, writeLong } from '@quorate/protocol'
+import { crc32OfWords, highHalf, lowHalf, type Platform } from '@quorate/protocol'
 import type { DigestHalves } from './snapshot-image.ts'
 
 /** The numbers of a node that its digest covers. */
@@ -26,7 +26,7 @@ export interface DigestedStat {
 
 export class NodeDigester {
   readonly #platform: Platform
-  readonly #stat = new Uint8Array(60)
+  readonly #stat = new DataView(new ArrayBuffer(60))
 
   constructor(platform: Platform) {
     this.#platform = platform
@@ -43,18 +43,23 @@ export class NodeDigester {
 
   digest(contentCrc: number, node: DigestedStat): number {
     const stat = this.#stat
-    writeLong(stat, 0, node.czxid)
-    writeLong(stat, 8, node.mzxid)
-    writeLong(stat, 16, node.pzxid)
-    writeLong(stat, 24, node.ctime)
-    writeLong(stat, 32, node.mtime)
-    writeInt32(stat, 40, node.version)
-    writeInt32(stat, 44, node.cversion)
-    writeInt32(stat, 48, node.aversion)
-    writeInt32(stat, 52, node.ownerHigh)
-    writeInt32(stat, 56, node.ownerLow)
-    return this.#platform.crc32(contentCrc, stat, 0, 60)
+    setLong(stat, 0, node.czxid)
+    setLong(stat, 8, node.mzxid)
+    setLong(stat, 16, node.pzxid)
+    setLong(stat, 24, node.ctime)
+    setLong(stat, 32, node.mtime)
+    stat.setInt32(40, node.version)
+    stat.setInt32(44, node.cversion)
+    stat.setInt32(48, node.aversion)
+    stat.setInt32(52, node.ownerHigh)
+    stat.setInt32(56, node.ownerLow)
+    return crc32OfWords(contentCrc, stat)
   }
+}
+
+function setLong(view: DataView, at: number, value: number): void {
+  view.setInt32(at, highHalf(value))
+  view.setInt32(at + 4, lowHalf(value))
 }
 
 const systemPrefix = Uint8Array.from('/zookeeper/', (letter) => letter.charCodeAt(0))

@@ -12,6 +12,7 @@ import { EphemeralBirths } from './ephemeral-births.ts'
 import { DigestSum, isBelowSystemRoot } from './node-digest.ts'
 import { absent } from './node-store.ts'
 import { pathHash } from './path-hash.ts'
+import { PendingIndex } from './pending-index.ts'
 import { PendingNode } from './pending-node.ts'
 import type { TreeState } from './tree-state.ts'
 
@@ -32,8 +33,7 @@ export class PendingChanges {
   queuedCount = 0
   removedCount = 0
   readonly #state: TreeState
-  /** Chains of pending nodes with the same hash. */
-  readonly #nodesByHash = new Map<number, PendingNode>()
+  #nodes = new PendingIndex()
   /** Every edit in order: the node and the proposal. */
   #editedNodes: PendingNode[] = []
   #editedBy: Zxid[] = []
@@ -58,7 +58,7 @@ export class PendingChanges {
   find(bytes: Uint8Array, start: number, end: number): PendingNode | undefined {
     if (end === start) return this.find(rootPath, 0, 1)
     const hash = pathHash(bytes, start, end)
-    const pending = this.#pending(hash, bytes, start, end)
+    const pending = this.#nodes.find(hash, bytes, start, end)
     if (pending !== undefined) return pending.exists ? pending : undefined
     const { nodes } = this.#state
     const node = nodes.findHashed(hash, bytes, start, end)
@@ -92,7 +92,7 @@ export class PendingChanges {
     options: { readonly zxid: Zxid; readonly aclId: number },
   ): PendingNode {
     const hash = pathHash(bytes, start, end)
-    let node = this.#pending(hash, bytes, start, end)
+    let node = this.#nodes.find(hash, bytes, start, end)
     if (node === undefined) {
       node = this.#spare.pop() ?? new PendingNode()
       node.setPath(hash, bytes, start, end)
@@ -171,45 +171,30 @@ export class PendingChanges {
   /** Leading has ended: what is in flight is applied, if at all, without a word to this. */
   abandon(): void {
     for (const { aclId } of this.edited()) this.#state.acls.release(aclId)
-    this.#nodesByHash.clear()
+    this.#nodes = new PendingIndex()
     this.#editedNodes = []
     this.#editedBy = []
     this.#editsApplied = 0
   }
 
   /** Nodes that proposals in flight create, change or delete, in no order. */
-  *edited(): IterableIterator<PendingNode> {
-    for (const first of this.#nodesByHash.values()) {
-      for (let node: PendingNode | undefined = first; node !== undefined; node = node.next)
-        yield node
-    }
-  }
-
-  #pending(hash: number, bytes: Uint8Array, start: number, end: number): PendingNode | undefined {
-    let node = this.#nodesByHash.get(hash)
-    while (node !== undefined && !node.hasPath(bytes, start, end)) node = node.next
-    return node
+  edited(): Iterable<PendingNode> {
+    return this.#nodes.all()
   }
 
   #keep(node: PendingNode): void {
     // It is one of the last ones found; the end of a session with many ephemerals finds them all first.
     const at = this.#views.lastIndexOf(node)
-    if (at !== -1) this.#views.splice(at, 1)
-    node.next = this.#nodesByHash.get(node.hash)
-    this.#nodesByHash.set(node.hash, node)
+    if (at !== -1) {
+      this.#views[at] = this.#views.at(-1)!
+      this.#views.pop()
+    }
+    this.#nodes.add(node)
     this.#state.acls.addReference(node.aclId)
   }
 
   #forget(node: PendingNode): void {
-    const first = this.#nodesByHash.get(node.hash)
-    if (first === node) {
-      if (node.next === undefined) this.#nodesByHash.delete(node.hash)
-      else this.#nodesByHash.set(node.hash, node.next)
-    } else {
-      let before = first!
-      while (before.next !== node) before = before.next!
-      before.next = node.next
-    }
+    this.#nodes.remove(node)
     this.#state.acls.release(node.aclId)
     this.#recycle(node)
   }

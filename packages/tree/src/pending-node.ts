@@ -8,8 +8,10 @@ export class PendingNode {
   /** The path is `bytes[0, pathLength)`. */
   bytes: Uint8Array = new Uint8Array(64)
   pathLength = 0
-  /** Another pending node with the same hash. */
+  /** Another pending node in the same bucket. */
   next: PendingNode | undefined
+  /** Among all pending nodes. */
+  place = 0
   exists = false
   /** The last proposal that changes it; 0: none, it is a mere view of the tree. */
   changedBy: Zxid = 0

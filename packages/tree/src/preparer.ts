@@ -257,12 +257,14 @@ export class Preparer {
       this.#changes.beginRequest()
     }
     if (!this.#changes.births.has(session)) return paths
+    const born: PendingNode[] = []
     for (const pending of this.#changes.edited()) {
       const isOwned =
         pending.ownerHigh === context.sessionHigh && pending.ownerLow === context.sessionLow
-      if (pending.exists && isOwned && pending.czxid > this.#state.lastZxid)
-        paths.push(pending.bytes.slice(0, pending.pathLength))
+      if (pending.exists && isOwned && pending.czxid > this.#state.lastZxid) born.push(pending)
     }
+    for (const { bytes, pathLength } of born.toSorted((a, b) => a.czxid - b.czxid))
+      paths.push(bytes.slice(0, pathLength))
     return paths
   }
 

@@ -61,8 +61,13 @@ export class Broadcast {
     if (this.#isCommitting) return
     this.#isCommitting = true
     const { window } = this.#parts
+    let agreed: Zxid = -1
     for (let head = window.head; head !== undefined; head = window.head) {
-      if (this.#isHandedOver || this.#parts.isOver() || !this.#hasQuorums(head.zxid)) break
+      if (this.#isHandedOver || this.#parts.isOver()) break
+      if (head.zxid > agreed) {
+        if (!this.#hasQuorums(head.zxid)) break
+        agreed = this.#agreedWith(head.zxid)
+      }
       this.#commit(head)
     }
     this.#isCommitting = false
@@ -83,6 +88,17 @@ export class Broadcast {
     if (!committed.quorums.isQuorum(isIn)) return false
     const pending = this.#pending
     return pending === undefined || zxid < pending.zxid || pending.membership.quorums.isQuorum(isIn)
+  }
+
+  /** Up to where all have acknowledged who have this one: they are the quorum of those behind it, too, while the membership stays. */
+  #agreedWith(zxid: Zxid): Zxid {
+    if (this.#pending !== undefined) return zxid
+    let agreed = this.#parts.window.lastZxid
+    for (const voter of this.#parts.ports.memberships.committed.quorums.voterIds) {
+      const acked = this.#ackedBy(voter)
+      if (acked >= zxid && acked < agreed) agreed = acked
+    }
+    return agreed
   }
 
   #ackedBy(serverId: number): Zxid {

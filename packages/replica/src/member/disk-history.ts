@@ -163,8 +163,7 @@ export class DiskHistory implements MemberHistory {
   append(proposal: Proposal): void {
     if (this.#hasFailed) return
     const { zxid, bytes } = proposal
-    let isAppended = false
-    this.#attempt(() => {
+    try {
       if (zxid > this.#lastZxid && !isSuccessor(this.#lastZxid, zxid)) {
         throw new LogError(
           'LOG_HOLE',
@@ -176,10 +175,11 @@ export class DiskHistory implements MemberHistory {
       }
       this.#log.append(zxid, bytes)
       this.#lastZxid = zxid
-      isAppended = true
-    })
+    } catch (error) {
+      return this.#fail(asError(error))
+    }
     // Outside: what it throws is no failure of the disk.
-    if (isAppended) this.#options.observer?.appended(zxid, bytes, 0, bytes.length)
+    this.#options.observer?.appended(zxid, bytes, 0, bytes.length)
   }
 
   /** A sync that is asked for while one is under way, by a role after the one that began it, follows it. */
