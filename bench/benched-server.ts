@@ -187,12 +187,17 @@ function configuration(server: BenchedServer, snapCount: number): readonly strin
   ]
 }
 
+/** The system may name a port again on which its server does not listen yet. */
+const givenPorts = new Set<number>()
+
 export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as { readonly port: number }
   server.close()
   await once(server, 'close')
+  if (givenPorts.has(port)) return await freePort()
+  givenPorts.add(port)
   return port
 }
 
