@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { listLogs, TxnLog } from '@quorate/log'
+import { listLogs, rethrow, TxnLog } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import { NodeDisk } from '@quorate/server'
-import { createTxn, rethrow } from '../../../packages/log/test/log-builder.ts'
+import { createTxn } from '../../../packages/log/test/log-builder.ts'
 import { HistoryGatherer } from './committed-history.ts'
 
 const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })

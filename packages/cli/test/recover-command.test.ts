@@ -6,7 +6,7 @@ import { createServer } from 'node:net'
 import { basename, join } from 'node:path'
 import { afterEach, before, describe, it } from 'node:test'
 import type { ZooKeeper } from '@quorate/client'
-import { nodeConfigurationDisk } from '@quorate/server'
+import { blockingConfigurationDisk } from '@quorate/server'
 import { run } from '../src/recover-command.ts'
 import { scratchFolder } from './ensemble/scratch-folder.ts'
 import { LostMajority } from './recover/lost-majority.ts'
@@ -262,11 +262,11 @@ describe('quorate recover', () => {
       join(data, 'version-2', 'currentEpoch'),
     ]
     const originals = files.map((file) => readFileSync(file, 'utf8'))
-    const replace = nodeConfigurationDisk.replace.bind(nodeConfigurationDisk)
+    const replace = blockingConfigurationDisk.replace.bind(blockingConfigurationDisk)
     let left = 0
-    mock.method(nodeConfigurationDisk, 'replace', (path: string, bytes: Uint8Array) => {
+    mock.method(blockingConfigurationDisk, 'replace', (...change: Parameters<typeof replace>) => {
       if (left-- === 0) throw new Error('the power failed')
-      replace(path, bytes)
+      replace(...change)
     })
     const codes: number[] = []
     while (codes.at(-1) !== 0) {

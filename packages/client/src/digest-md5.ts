@@ -4,7 +4,7 @@
  *
  * MD5 protects nobody who listens on the line from guesses: use it over TLS.
  */
-import { utf8Decode, utf8Encode } from '@quorate/protocol'
+import { concatBytes, utf8Decode, utf8Encode } from '@quorate/protocol'
 import type { SaslExchange, SaslMechanism } from './sasl.ts'
 
 export interface DigestMd5Options {
@@ -78,8 +78,8 @@ class DigestMd5Exchange implements SaslExchange {
   }: Readonly<Record<'realm' | 'nonce' | 'cnonce', string>>): string {
     const { username, password, md5 } = this.#options
     const user = [username, realm, password].map((part) => hashedText(part))
-    const key = md5(joined([user[0]!, colon, user[1]!, colon, user[2]!]))
-    return this.#hex(joined([key, utf8Encode(`:${nonce}:${cnonce}`)]))
+    const key = md5(concatBytes([user[0]!, colon, user[1]!, colon, user[2]!]))
+    return this.#hex(concatBytes([key, utf8Encode(`:${nonce}:${cnonce}`)]))
   }
 
   #hex(bytes: Uint8Array): string {
@@ -95,16 +95,6 @@ const colon = new Uint8Array([0x3a])
 function hashedText(text: string): Uint8Array {
   const codes = Array.from({ length: text.length }, (_, i) => text.charCodeAt(i))
   return codes.every((code) => code <= 0xff) ? new Uint8Array(codes) : utf8Encode(text)
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(parts.reduce((length, part) => length + part.length, 0))
-  let at = 0
-  for (const part of parts) {
-    bytes.set(part, at)
-    at += part.length
-  }
-  return bytes
 }
 
 /**

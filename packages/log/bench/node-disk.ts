@@ -15,13 +15,10 @@ export const nodeDisk: Disk = {
   makeDirectory: (path) => void fs.mkdirSync(path, { recursive: true }),
   rename: (from, to) => fs.renameSync(from, to),
   remove: (path) => fs.unlinkSync(path),
-  syncDirectory(path) {
+  syncNames(path, done) {
     const fd = fs.openSync(path, 'r')
     fs.fsyncSync(fd)
     fs.closeSync(fd)
-  },
-  syncNames(directory, done) {
-    this.syncDirectory(directory)
     done()
   },
 }

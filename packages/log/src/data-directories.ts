@@ -5,7 +5,7 @@
  *     <dataDir>/version-2/snapshot.<hex zxid>[.gz|.snappy]
  */
 import { formatZxid, type Zxid } from '@quorate/protocol'
-import type { Disk } from './disk.ts'
+import type { Disk, Done } from './disk.ts'
 
 export interface DataFile {
   readonly name: string
@@ -108,8 +108,14 @@ function parseHex(text: string): Zxid | undefined {
   return Number.isSafeInteger(value) ? value : undefined
 }
 
-/** Removes files of one directory, in this order, and makes that durable. */
-export function removeFiles(disk: Disk, directory: string, files: readonly DataFile[]): void {
+/** Removes files of one directory, in this order, and makes that durable. A `Step`: it may throw. */
+export function removeFiles(
+  disk: Disk,
+  directory: string,
+  files: readonly DataFile[],
+  done: Done,
+): void {
   for (const file of files) disk.remove(file.path)
-  if (files.length > 0) disk.syncDirectory(directory)
+  if (files.length > 0) disk.syncNames(directory, done)
+  else done()
 }

@@ -12,16 +12,14 @@ export interface Disk {
   /** Names in a directory, in no order; empty when the directory does not exist. */
   list(directory: string): readonly string[]
   /**
-   * Makes the directory and its parents, and makes the entry of each one that it made, and of the directory itself,
-   * durable before it returns: without its entry all that is synced in a directory is lost.
+   * Makes the directory and its parents, and makes the entry of each one that it made durable before it returns: without its
+   * entry all that is synced in a directory is lost.
    */
   makeDirectory(path: string): void
-  /** Atomically puts `from` in the place of `to`. Durable only after {@link syncDirectory}. */
+  /** Atomically puts `from` in the place of `to`. Durable only after {@link syncNames}. */
   rename(from: string, to: string): void
   remove(path: string): void
-  /** Makes names created, renamed and removed in this directory durable. Nothing else happens meanwhile. */
-  syncDirectory(path: string): void
-  /** The same for a server that has others to hear: calls `done` when it is done, maybe before it returns. */
+  /** Makes names created, renamed and removed in this directory durable, then calls `done`, maybe before it returns. */
   syncNames(directory: string, done: Done): void
 }
 

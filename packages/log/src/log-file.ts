@@ -9,6 +9,7 @@ import type { Disk, DiskFile, Done } from './disk.ts'
 import { asError } from './log-error.ts'
 import { unsyncedBytesMax } from './log-format.ts'
 import { type Preallocation, preallocationStep } from './preallocation.ts'
+import { handOver } from './steps.ts'
 
 const zeros = new Uint8Array(preallocationStep)
 
@@ -123,19 +124,5 @@ export class LogFile {
   #sync(done: Done): void {
     if (this.#isSyncForced) handOver((handed) => this.#file.sync(handed), done)
     else done()
-  }
-}
-
-/** What the disk throws goes to `done` as well; what `done` itself throws does not. */
-export function handOver(operation: (done: Done) => void, done: Done): void {
-  let isDone = false
-  try {
-    operation((error) => {
-      isDone = true
-      done(error)
-    })
-  } catch (error) {
-    if (isDone) throw error
-    done(asError(error))
   }
 }

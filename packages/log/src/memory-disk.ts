@@ -156,6 +156,7 @@ export class MemoryDisk implements Disk {
     this.#changeNames(directoryOf(path), (names) => names.delete(path))
   }
 
+  /** {@link syncNames} for who prepares a disk. */
   syncDirectory(path: string): void {
     for (const { directory, change } of this.#nameChanges) {
       if (directory === path) change(this.#durableNames)

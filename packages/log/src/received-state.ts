@@ -17,7 +17,8 @@ import {
   removeFiles,
   snapshotName,
 } from './data-directories.ts'
-import type { Disk } from './disk.ts'
+import type { Disk, Done } from './disk.ts'
+import { inSteps, type Step } from './steps.ts'
 
 /** The version-2 folders. */
 export interface HistoryDirectories {
@@ -32,11 +33,17 @@ export function adoptReceivedState(
   disk: Disk,
   directories: HistoryDirectories,
   state: { readonly temporary: string; readonly zxid: Zxid },
+  done: Done,
 ): void {
   const { dataDirectory } = directories
-  disk.rename(state.temporary, `${dataDirectory}/${prefix}${formatZxid(state.zxid)}`)
-  disk.syncDirectory(dataDirectory)
-  finishReceivedState(disk, directories)
+  const name = `${prefix}${formatZxid(state.zxid)}`
+  inSteps(
+    [
+      renaming(disk, state.temporary, dataDirectory, name),
+      (next) => finishReceivedState(disk, directories, next),
+    ],
+    done,
+  )
 }
 
 /** The file that the next start makes the whole history of, if an {@link adoptReceivedState} was interrupted. */
@@ -48,18 +55,26 @@ export function pendingReceivedState(disk: Disk, dataDirectory: string): DataFil
   return undefined
 }
 
-/** Does what an interrupted {@link adoptReceivedState} left to do, if anything. */
-export function finishReceivedState(disk: Disk, directories: HistoryDirectories): void {
+/** Does what an interrupted {@link adoptReceivedState} left to do, if anything. A {@link Step}: it may throw. */
+export function finishReceivedState(disk: Disk, directories: HistoryDirectories, done: Done): void {
   const { dataDirectory, logDirectory } = directories
-  for (const name of disk.list(dataDirectory)) {
-    const zxid = receivedZxid(name)
-    if (zxid === undefined) continue
-    // Newest first: a version that knows nothing of the file finds a shorter history then, not one with a hole.
-    removeFiles(disk, logDirectory, listLogs(disk, logDirectory).toReversed())
-    removeFiles(disk, dataDirectory, listSnapshots(disk, dataDirectory))
-    const snapshot = snapshotName(zxid)
-    disk.rename(`${dataDirectory}/${name}`, `${dataDirectory}/${snapshot}`)
-    disk.syncDirectory(dataDirectory)
+  const received = pendingReceivedState(disk, dataDirectory)
+  if (received === undefined) return done()
+  inSteps(
+    [
+      // Newest first: a version that knows nothing of the file finds a shorter history then, not one with a hole.
+      (next) => removeFiles(disk, logDirectory, listLogs(disk, logDirectory).toReversed(), next),
+      (next) => removeFiles(disk, dataDirectory, listSnapshots(disk, dataDirectory), next),
+      renaming(disk, received.path, dataDirectory, snapshotName(received.zxid)),
+    ],
+    done,
+  )
+}
+
+function renaming(disk: Disk, path: string, directory: string, name: string): Step {
+  return (done) => {
+    disk.rename(path, `${directory}/${name}`)
+    disk.syncNames(directory, done)
   }
 }
 

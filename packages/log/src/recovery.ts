@@ -18,7 +18,8 @@ import type { Disk, Done } from './disk.ts'
 import { asError, LogError } from './log-error.ts'
 import { finishReceivedState } from './received-state.ts'
 import { isPlausibleSnapshot, readSnapshot, type SnapshotSections } from './snapshot-reader.ts'
-import { type LogTail, settleTail } from './torn-tail.ts'
+import { inSteps } from './steps.ts'
+import { settleTail } from './torn-tail.ts'
 import { TxnLogReader } from './txn-log-reader.ts'
 
 /** Where the recovered state goes. */
@@ -70,13 +71,9 @@ export type RecoveryDone = (error: Error | undefined, recovery?: Recovery) => vo
 /** More that fail are not a coincidence. */
 const snapshotsTriedMax = 100
 
-/** Loads and replays before it returns, then makes durable what it found, and calls `done`, maybe before it returns. */
+/** Loads and replays, makes durable what it found, and calls `done`, maybe before it returns. */
 export function recover(options: RecoveryOptions, done: RecoveryDone): void {
-  try {
-    new RecoveryRun(options).run(done)
-  } catch (error) {
-    done(asError(error))
-  }
+  new RecoveryRun(options).run(done)
 }
 
 class RecoveryRun {
@@ -88,6 +85,7 @@ class RecoveryRun {
   readonly #failed: SnapshotFile[] = []
   #replayedCount = 0
   #replayedBytes = 0
+  #recovery: Recovery | undefined
 
   constructor(options: RecoveryOptions) {
     this.#options = options
@@ -96,17 +94,39 @@ class RecoveryRun {
   }
 
   run(done: RecoveryDone): void {
-    const { disk } = this.#options
+    inSteps(
+      [
+        (next) => this.#settleDirectories(next),
+        (next) => this.#finishReceivedState(next),
+        (next) => this.#recover(next),
+      ],
+      (error) => (error === undefined ? done(undefined, this.#recovery) : done(error)),
+    )
+  }
+
+  /** A killed process may never have synced what it made, renamed and removed: a start relies on that, and removes what it replaces. */
+  #settleDirectories(done: Done): void {
+    const { disk, dataDirectory, logDirectory } = this.#options
     disk.makeDirectory(this.#data)
     disk.makeDirectory(this.#log)
-    // A killed process may never have synced what it renamed and removed: a start relies on that, and removes what it replaces.
-    for (const directory of new Set([this.#data, this.#log])) disk.syncDirectory(directory)
+    const directories = [...new Set([dataDirectory, logDirectory, this.#data, this.#log])]
+    inSteps(
+      directories.map((directory) => (next) => disk.syncNames(directory, next)),
+      done,
+    )
+  }
+
+  #finishReceivedState(done: Done): void {
     if (this.#data !== this.#log) this.#refuseMixedDirectories()
-    finishReceivedState(disk, { dataDirectory: this.#data, logDirectory: this.#log })
+    const directories = { dataDirectory: this.#data, logDirectory: this.#log }
+    finishReceivedState(this.#options.disk, directories, done)
+  }
+
+  #recover(done: Done): void {
     this.#removeLeftovers()
     const loaded = this.#loadNewest()
     const reader = this.#replay(loaded?.snapshot.zxid ?? 0)
-    const recovery: Recovery = {
+    this.#recovery = {
       snapshotZxid: loaded?.snapshot.zxid,
       sections: loaded?.sections,
       lastZxid: reader.zxid,
@@ -117,14 +137,10 @@ class RecoveryRun {
     const tails = this.#options.settlesLog === false ? [] : reader.tails
     const last = tails.at(-1)
     if (last?.kind === 'torn') this.#reports.push({ type: 'tailCut', ...last })
-    this.#settle(tails, (error) => (error === undefined ? done(undefined, recovery) : done(error)))
-  }
-
-  /** All of them: an Apache server that was killed may have synced neither its last file nor the one before. */
-  #settle([tail, ...rest]: readonly LogTail[], done: Done): void {
-    if (tail === undefined) return done()
-    settleTail(this.#options.disk, this.#log, tail, (error) =>
-      error === undefined ? this.#settle(rest, done) : done(error),
+    // All of them: an Apache server that was killed may have synced neither its last file nor the one before.
+    inSteps(
+      tails.map((tail) => (next) => settleTail(this.#options.disk, this.#log, tail, next)),
+      done,
     )
   }
 

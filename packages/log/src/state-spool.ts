@@ -8,13 +8,20 @@
  *
  * There is no digest section in what comes from Apache's servers: their images may hold effects of later transactions.
  */
-import { formatZxid, JuteWriter, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import {
+  concatBytes,
+  formatZxid,
+  JuteWriter,
+  type Platform,
+  purePlatform,
+  type Zxid,
+} from '@quorate/protocol'
 import type { Disk, Done } from './disk.ts'
 import { asError, LogError } from './log-error.ts'
-import { handOver } from './log-file.ts'
 import { LongFile } from './long-file.ts'
 import { snapshotDigestVersion, writeSeal, writeSnapshotHeader } from './snapshot-format.ts'
 import { StateStreamScanner, type StateTailPlace } from './state-stream-scanner.ts'
+import { handOver } from './steps.ts'
 
 export interface StateSpoolOptions {
   readonly disk: Disk
@@ -163,7 +170,8 @@ export class StateSpool {
   #writeNext(): void {
     if (this.#queue.length === 0) return this.#drained()
     // All at once: thousands of pieces may come during a sync, and with a disk that is done at once each would be a call within a call.
-    const next = joined(this.#queue.splice(0))
+    const pieces = this.#queue.splice(0)
+    const next = pieces.length === 1 ? pieces[0]! : concatBytes(pieces)
     this.#isWriting = true
     const written = this.#guarded(() => {
       this.#isWriting = false
@@ -244,11 +252,4 @@ export class StateSpool {
     this.#leaveFile()
     this.#options.failed(error)
   }
-}
-
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  if (pieces.length === 1) return pieces[0]!
-  const writer = new JuteWriter(pieces.reduce((sum, { length }) => sum + length, 0))
-  for (const piece of pieces) writer.writeBytes(piece)
-  return writer.written()
 }

@@ -16,8 +16,6 @@
 import { type Platform, readInt32, readUint32, txnHeaderLength, txnType } from '@quorate/protocol'
 import { chunkBytesDefault } from './chunk-reader.ts'
 import type { Disk, DiskFile, Done } from './disk.ts'
-import { asError } from './log-error.ts'
-import { handOver } from './log-file.ts'
 import {
   endMarker,
   frameLength,
@@ -29,6 +27,7 @@ import {
   txnZxid,
   unsyncedBytesMax,
 } from './log-format.ts'
+import { closing, handOver, inSteps } from './steps.ts'
 
 /** What {@link looksLikeRecord} looks at. */
 const headLength = frameStartLength + txnHeaderLength
@@ -89,29 +88,22 @@ export function judgeTail(place: TailPlace): LogTail {
  * takes pages for clean that never reached the disk, and the next sync passes them over and succeeds.
  */
 export function settleTail(disk: Disk, directory: string, tail: LogTail, done: Done): void {
-  try {
-    if (tail.offset <= logHeaderLength) {
-      disk.remove(tail.file)
-      disk.syncDirectory(directory)
-      return done()
-    }
-    const file = disk.openForWrite(tail.file, { truncate: false })
-    const settled: Done = (failure) => {
-      try {
-        file.close()
-        disk.syncDirectory(directory)
-      } catch (error) {
-        return done(failure ?? asError(error))
-      }
-      done(failure)
-    }
-    handOver((handed) => {
+  inSteps([(next) => settleFile(disk, tail, next), (next) => disk.syncNames(directory, next)], done)
+}
+
+function settleFile(disk: Disk, tail: LogTail, done: Done): void {
+  if (tail.offset <= logHeaderLength) {
+    disk.remove(tail.file)
+    return done()
+  }
+  const file = disk.openForWrite(tail.file, { truncate: false })
+  handOver(
+    (handed) => {
       if (tail.kind !== 'clean') file.truncate(tail.offset)
       rewrite(file, tail.offset, handed)
-    }, settled)
-  } catch (error) {
-    done(asError(error))
-  }
+    },
+    closing(file, done),
+  )
 }
 
 /** Writes what may never have reached the disk again, which lies in the last bytes before `end`, and syncs. */

@@ -10,11 +10,11 @@
 import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { listLogs, listSnapshots, removeFiles } from './data-directories.ts'
 import type { Disk, Done } from './disk.ts'
-import { asError, LogError } from './log-error.ts'
-import { handOver } from './log-file.ts'
+import { LogError } from './log-error.ts'
 import { isSuccessor, logHeaderLength } from './log-format.ts'
 import { isPlausibleSnapshot } from './snapshot-reader.ts'
 import { TxnLogReader } from './txn-log-reader.ts'
+import { closing, handOver, inSteps, type Step } from './steps.ts'
 
 export interface TruncateLogOptions {
   readonly disk: Disk
@@ -37,25 +37,25 @@ interface Cut {
  * Hands LOG_TRUNCATE_IMPOSSIBLE to `done` when the history does not hold that zxid, or no snapshot is old enough.
  */
 export function truncateLog(options: TruncateLogOptions, done: Done): void {
-  try {
+  handOver((handed) => {
     const cut = findCut(options)
-    const { disk, dataDirectory, logDirectory, zxid } = options
-    const snapshots = listSnapshots(disk, dataDirectory)
-    removeFiles(
-      disk,
-      dataDirectory,
-      snapshots.filter((snapshot) => snapshot.zxid > zxid),
-    )
-    if (cut === undefined) return done()
-    const logs = listLogs(disk, logDirectory)
-    const kept = logs.findIndex((log) => log.path === cut.file)
-    const first = cut.offset <= logHeaderLength ? kept : kept + 1
-    removeFiles(disk, logDirectory, logs.slice(first).toReversed())
-    if (first === kept) done()
-    else cutFile(disk, cut, done)
-  } catch (error) {
-    done(asError(error))
-  }
+    const steps = [dropSnapshots(options), ...(cut === undefined ? [] : dropRecords(options, cut))]
+    inSteps(steps, handed)
+  }, done)
+}
+
+function dropSnapshots({ disk, dataDirectory, zxid }: TruncateLogOptions): Step {
+  const newer = listSnapshots(disk, dataDirectory).filter((snapshot) => snapshot.zxid > zxid)
+  return (done) => removeFiles(disk, dataDirectory, newer, done)
+}
+
+function dropRecords({ disk, logDirectory }: TruncateLogOptions, cut: Cut): readonly Step[] {
+  const logs = listLogs(disk, logDirectory)
+  const keepsSome = cut.offset > logHeaderLength
+  const first = logs.findIndex((log) => log.path === cut.file) + (keepsSome ? 1 : 0)
+  const remove: Step = (done) =>
+    removeFiles(disk, logDirectory, logs.slice(first).toReversed(), done)
+  return keepsSome ? [remove, (done) => cutFile(disk, cut, done)] : [remove]
 }
 
 /** Where the first record after the zxid starts; undefined when there is none. */
@@ -113,16 +113,11 @@ function impossible(options: TruncateLogOptions, found: string, cause?: LogError
 
 function cutFile(disk: Disk, cut: Cut, done: Done): void {
   const file = disk.openForWrite(cut.file, { truncate: false })
-  const synced: Done = (failure) => {
-    try {
-      file.close()
-    } catch (error) {
-      return done(failure ?? asError(error))
-    }
-    done(failure)
-  }
-  handOver((handed) => {
-    file.truncate(cut.offset)
-    file.sync(handed)
-  }, synced)
+  handOver(
+    (handed) => {
+      file.truncate(cut.offset)
+      file.sync(handed)
+    },
+    closing(file, done),
+  )
 }

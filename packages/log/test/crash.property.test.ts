@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { MemoryDisk, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
-import { createTxn, directory, randomOf, rethrow } from './log-builder.ts'
+import { MemoryDisk, rethrow, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
+import { createTxn, directory, randomOf } from './log-builder.ts'
 
 const action = fc.oneof(
   { weight: 6, arbitrary: fc.record({ type: fc.constant('append'), size: fc.nat(3_000) }) },

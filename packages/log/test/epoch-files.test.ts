@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryDisk, readEpoch, readPendingCurrentEpoch, writeEpoch } from '@quorate/log'
-import { rethrow } from './log-builder.ts'
+import { MemoryDisk, readEpoch, readPendingCurrentEpoch, rethrow, writeEpoch } from '@quorate/log'
 
 const directory = '/data/version-2'
 

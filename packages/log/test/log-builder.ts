@@ -1,7 +1,7 @@
 /** Transactions and log files for the tests. */
 import { readFileSync } from 'node:fs'
 import { encode, OpCode, openAcl, type SessionId, txn, type Zxid } from '@quorate/protocol'
-import { TxnLogReader, type MemoryDisk, TxnLog, type TxnLogOptions } from '@quorate/log'
+import { type MemoryDisk, rethrow, TxnLog, type TxnLogOptions, TxnLogReader } from '@quorate/log'
 
 export const directory = '/log/version-2'
 
@@ -47,10 +47,6 @@ export function readZxids(disk: MemoryDisk, after: Zxid = 0): Zxid[] {
 
 export function range(first: Zxid, last: Zxid): Zxid[] {
   return Array.from({ length: last - first + 1 }, (_, i) => first + i)
-}
-
-export function rethrow(error?: Error): void {
-  if (error !== undefined) throw error
 }
 
 /** Evenly spread numbers in [0, 1), the same for the same seed (mulberry32). */

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Disk, MemoryDisk } from '@quorate/log'
-import { rethrow } from './log-builder.ts'
+import { type Disk, MemoryDisk, rethrow } from '@quorate/log'
 
 const path = '/d/file'
 

@@ -4,13 +4,13 @@ import {
   listSnapshots,
   MemoryDisk,
   readSnapshot,
+  rethrow,
   SnapshotWriter,
   type SnapshotWriterOptions,
   writeSnapshot,
 } from '@quorate/log'
 import { encode, OpCode, txn } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
-import { rethrow } from './log-builder.ts'
 import { RecordingTree } from './recording-tree.ts'
 import { newTree, outcomesOf, session, treeWithChanges } from './outcome-trees.ts'
 

@@ -7,12 +7,13 @@ import {
   type MemoryDiskOptions,
   readSnapshot,
   recover,
+  rethrow,
   SnapshotWriter,
   StateSpool,
   truncateLog,
   writeSnapshot,
 } from '@quorate/log'
-import { directory, range, rethrow, writeLog } from './log-builder.ts'
+import { directory, range, writeLog } from './log-builder.ts'
 import { RecordingTree } from './recording-tree.ts'
 
 test('a spooled state is a snapshot file that loads to what the leader had', () => {
@@ -159,7 +160,7 @@ test('an adopted state takes the place of everything, of a snapshot of its zxid 
   const temporary = `${directory}/snapshot.6.received-1.tmp`
   disk.install(temporary, snapshotBytes(6))
   const directories = { dataDirectory: directory, logDirectory: directory }
-  adoptReceivedState(disk, directories, { temporary, zxid: 6 })
+  adoptReceivedState(disk, directories, { temporary, zxid: 6 }, rethrow)
   disk.crash()
   assert.deepEqual(disk.list(directory), ['snapshot.6'])
   assert.deepEqual(disk.contents(`${directory}/snapshot.6`), snapshotBytes(6))

@@ -2,8 +2,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { MemoryDisk, purge, recover, type Recovery, SnapshotWriter, TxnLog } from '@quorate/log'
-import { createTxn, randomOf, rethrow } from './log-builder.ts'
+import {
+  MemoryDisk,
+  purge,
+  recover,
+  type Recovery,
+  rethrow,
+  SnapshotWriter,
+  TxnLog,
+} from '@quorate/log'
+import { createTxn, randomOf } from './log-builder.ts'
 import { RecordingTree } from './recording-tree.ts'
 
 const folder = '/log/version-2'

@@ -7,13 +7,14 @@ import {
   recover,
   type Recovery,
   type RecoveryOptions,
+  rethrow,
   SnapshotWriter,
   truncateLog,
   TxnLog,
   writeSnapshot,
 } from '@quorate/log'
 import { listLogs } from '../src/data-directories.ts'
-import { createTxn, fixture, range, rethrow, writeLog } from './log-builder.ts'
+import { createTxn, fixture, range, writeLog } from './log-builder.ts'
 import { RecordingTree } from './recording-tree.ts'
 
 const data = '/log/version-2'

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encode, OpCode, type SessionId, txn, txnType, type Zxid } from '@quorate/protocol'
-import { MemoryDisk, TxnLog, TxnLogReader } from '@quorate/log'
-import { createTxn, directory, readZxids, rethrow, writeLog } from './log-builder.ts'
+import { MemoryDisk, rethrow, TxnLog, TxnLogReader } from '@quorate/log'
+import { createTxn, directory, readZxids, writeLog } from './log-builder.ts'
 
 const recordLength = 13 + createTxn(1).length
 const headerLength = 16

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { MemoryDisk, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
-import { createTxn, directory, randomOf, rethrow } from './log-builder.ts'
+import { MemoryDisk, rethrow, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
+import { createTxn, directory, randomOf } from './log-builder.ts'
 
 /** A start that is cut short after so many operations of the disk. */
 const interruption = fc.record({ operations: fc.nat(2), isPowerFailure: fc.boolean() })

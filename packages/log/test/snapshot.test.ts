@@ -7,6 +7,7 @@ import {
   listSnapshots,
   MemoryDisk,
   readSnapshot,
+  rethrow,
   type SnapshotFile,
   type SnapshotSections,
   SnapshotWriter,
@@ -14,7 +15,7 @@ import {
   writeSnapshot,
 } from '@quorate/log'
 import type { SnapshotImage } from '@quorate/tree'
-import { fixture, rethrow } from './log-builder.ts'
+import { fixture } from './log-builder.ts'
 import { RecordingTree } from './recording-tree.ts'
 
 const directory = '/data/version-2'

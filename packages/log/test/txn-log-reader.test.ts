@@ -1,16 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encode, OpCode, type SessionId, txn, txnHeader } from '@quorate/protocol'
-import { LogFileReader, MemoryDisk, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
-import {
-  createTxn,
-  directory,
-  fixture,
-  range,
-  readZxids,
-  rethrow,
-  writeLog,
-} from './log-builder.ts'
+import { LogFileReader, MemoryDisk, rethrow, settleTail, TxnLog, TxnLogReader } from '@quorate/log'
+import { createTxn, directory, fixture, range, readZxids, writeLog } from './log-builder.ts'
 import { unsyncedBytesMax } from '../src/log-format.ts'
 
 const paddedLog = fixture('log.1.from-3.9.6')

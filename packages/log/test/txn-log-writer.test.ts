@@ -1,17 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Done, LogFileReader, MemoryDisk, TxnLog, TxnLogReader } from '@quorate/log'
+import { type Done, LogFileReader, MemoryDisk, rethrow, TxnLog, TxnLogReader } from '@quorate/log'
 import { preallocationStep } from '../src/preallocation.ts'
 import { encode, JuteReader, OpCode, type SessionId, txn } from '@quorate/protocol'
-import {
-  createTxn,
-  directory,
-  fixture,
-  range,
-  readZxids,
-  rethrow,
-  writeLog,
-} from './log-builder.ts'
+import { createTxn, directory, fixture, range, readZxids, writeLog } from './log-builder.ts'
 
 test('the records of a log of Apache 3.9 are written to the same bytes', () => {
   const bytes = fixture('log.1.from-3.9.6')

@@ -56,3 +56,14 @@ export function spanEquals(
   for (let i = 0; i < key.length; i++) if (key[i] !== bytes[start + i]) return false
   return true
 }
+
+/** A copy of the pieces, one behind the other. */
+export function concatBytes(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const piece of pieces) {
+    bytes.set(piece, at)
+    at += piece.length
+  }
+  return bytes
+}

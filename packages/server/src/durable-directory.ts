@@ -2,34 +2,23 @@
  * Directories whose names survive a power failure. A directory that was made is an entry of its parent, and the files in it,
  * however well synced, are lost together with an entry that the disk never got.
  */
-import { fsync, fsyncSync, mkdirSync, openSync, statSync } from 'node:fs'
+import { mkdirSync, openSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import type { Done } from '@quorate/log'
+import { type Done, rethrow } from '@quorate/log'
 import { closeDescriptor, withDescriptor } from './descriptor-reserve.ts'
+import { syncDescriptor, type SyncMode } from './sync-mode.ts'
 
 /** Makes names created, renamed and removed in this directory durable. */
-export function syncDirectory(path: string): void {
-  const directory = withDescriptor(() => openSync(path, 'r'))
-  try {
-    fsyncSync(directory)
-  } catch (error) {
-    if (!isUnknownOperation(error)) throw error
-  } finally {
-    closeDescriptor(directory)
-  }
-}
-
-/** The same on another thread. */
-export function syncDirectoryAside(path: string, done: Done): void {
+export function syncNames(path: string, mode: SyncMode, done: Done): void {
   let directory: number
   try {
     directory = withDescriptor(() => openSync(path, 'r'))
   } catch (error) {
     return done(error as Error)
   }
-  fsync(directory, (error) => {
+  syncDescriptor(directory, mode, (error) => {
     closeDescriptor(directory)
-    done(error === null || isUnknownOperation(error) ? undefined : error)
+    done(error === undefined || isUnknownOperation(error) ? undefined : error)
   })
 }
 
@@ -50,7 +39,7 @@ export function makeDurableDirectory(path: string): void {
     // Somebody else may have made it at the same moment.
     if (!isDirectory(path)) throw error
   }
-  syncDirectory(parent)
+  syncNames(parent, 'blocking', rethrow)
 }
 
 function isDirectory(path: string): boolean {

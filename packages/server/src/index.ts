@@ -22,7 +22,7 @@ export {
 } from '@quorate/consensus'
 export {
   type ConfigurationDisk,
-  nodeConfigurationDisk,
+  blockingConfigurationDisk,
 } from './membership-store/configuration-disk.ts'
 export { dynamicFilePath, formatDynamicFile } from './membership-store/dynamic-file.ts'
 export { FileMembershipStore } from './membership-store/file-membership-store.ts'
@@ -30,11 +30,12 @@ export type { MembershipFiles } from './membership-store/membership-files.ts'
 export { DataLock, lockDirectories, type Releasable } from './data-lock.ts'
 export type { Machine } from './machine.ts'
 export type { ServerMode } from './four-letter-words/inspected-server.ts'
-export { makeDurableDirectory, syncDirectory } from './durable-directory.ts'
+export { makeDurableDirectory } from './durable-directory.ts'
 export { ExitCode } from './exit-code.ts'
 export { nativeDecompressor } from './native-gzip.ts'
 export { nativePlatform } from './native-platform.ts'
-export { NodeDisk, type NodeDiskOptions, type SyncMode } from './node-disk.ts'
+export { NodeDisk, type NodeDiskOptions } from './node-disk.ts'
+export type { SyncMode } from './sync-mode.ts'
 export type { RunningServer } from './running-server.ts'
 export { startServer, startServerAlone } from './start-server.ts'
 export { type RecoveredTree, recoverTree } from './recovered-tree.ts'

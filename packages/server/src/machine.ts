@@ -8,7 +8,7 @@ import type { Disk } from '@quorate/log'
 import { lockDirectories, type Releasable } from './data-lock.ts'
 import {
   type ConfigurationDisk,
-  nodeConfigurationDisk,
+  NodeConfigurationDisk,
 } from './membership-store/configuration-disk.ts'
 import { NodeDisk, type NodeDiskOptions } from './node-disk.ts'
 
@@ -31,7 +31,7 @@ export interface Machine {
 export const thisMachine: Machine = {
   lock: lockDirectories,
   openDisk: (options) => new NodeDisk(options),
-  configurationDisk: nodeConfigurationDisk,
+  configurationDisk: new NodeConfigurationDisk('threaded'),
   async freeBytes(directory) {
     const { bavail, bsize, files, ffree } = await statfs(directory)
     // A file system that makes its inodes as it goes may count none.

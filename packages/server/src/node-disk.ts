@@ -12,16 +12,10 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs'
-import { dirname } from 'node:path'
 import type { Disk, DiskFile, Done } from '@quorate/log'
 import { closeDescriptor, reserveDescriptors, withDescriptor } from './descriptor-reserve.ts'
-import { makeDurableDirectory, syncDirectory, syncDirectoryAside } from './durable-directory.ts'
-
-/**
- * How a sync is carried out. `blocking` holds the event loop until the disk is done: the fewest steps, and best while
- * few writers wait for it. `threaded` lets the loop serve reads and gather further writes meanwhile.
- */
-export type SyncMode = 'blocking' | 'threaded'
+import { makeDurableDirectory, syncNames } from './durable-directory.ts'
+import type { SyncMode } from './sync-mode.ts'
 
 export interface NodeDiskOptions {
   /** Asked before every sync. */
@@ -63,8 +57,6 @@ export class NodeDisk implements Disk {
 
   makeDirectory(path: string): void {
     makeDurableDirectory(path)
-    // A process that was killed between making it and the sync may have left it there.
-    syncDirectory(dirname(path))
   }
 
   rename(from: string, to: string): void {
@@ -75,18 +67,8 @@ export class NodeDisk implements Disk {
     unlinkSync(path)
   }
 
-  syncDirectory(path: string): void {
-    syncDirectory(path)
-  }
-
   syncNames(directory: string, done: Done): void {
-    if (this.#options.chooseSyncMode() === 'threaded') return syncDirectoryAside(directory, done)
-    try {
-      syncDirectory(directory)
-    } catch (error) {
-      return done(error as Error)
-    }
-    done()
+    syncNames(directory, this.#options.chooseSyncMode(), done)
   }
 }
 

@@ -3,7 +3,7 @@
  * nothing else to do meanwhile, and the shorter way counts; with many there are always reads to serve. A disk that has
  * just been slow is never waited for: sessions must be heard.
  */
-import type { SyncMode } from './node-disk.ts'
+import type { SyncMode } from './sync-mode.ts'
 
 const connectionsWithoutOtherWork = 4
 const slowSyncMs = 5

@@ -6,9 +6,9 @@ import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, afterEach, describe, it, mock } from 'node:test'
-import { recover } from '@quorate/log'
+import { recover, rethrow } from '@quorate/log'
 import { lockDirectories } from '../src/data-lock.ts'
-import { syncDirectory } from '../src/durable-directory.ts'
+import { syncNames } from '../src/durable-directory.ts'
 import { NodeDisk } from '../src/node-disk.ts'
 
 const directory = fs.mkdtempSync(join(tmpdir(), 'quorate-durable-'))
@@ -75,7 +75,8 @@ describe('the directories of a fresh server', () => {
     const path = join(directory, 'left/version-2')
     fs.mkdirSync(path, { recursive: true })
     const { durable } = watchSyncs([path])
-    new NodeDisk({ chooseSyncMode: () => 'blocking' }).makeDirectory(path)
+    const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+    recover({ disk, dataDirectory: dirname(path), logDirectory: dirname(path), target }, rethrow)
     assert.deepEqual([...durable], [path])
   })
 
@@ -88,6 +89,6 @@ describe('the directories of a fresh server', () => {
     syncBuiltinESMExports()
     new NodeDisk({ chooseSyncMode: () => 'blocking' }).makeDirectory(path)
     code = 'EIO'
-    assert.throws(() => syncDirectory(path), { code })
+    assert.throws(() => syncNames(path, 'blocking', rethrow), { code })
   })
 })

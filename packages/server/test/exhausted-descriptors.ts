@@ -4,8 +4,8 @@
  */
 import { openSync } from 'node:fs'
 import { devNull } from 'node:os'
-import { TxnLog } from '@quorate/log'
-import { nodeConfigurationDisk } from '../src/membership-store/configuration-disk.ts'
+import { rethrow, TxnLog } from '@quorate/log'
+import { blockingConfigurationDisk } from '../src/membership-store/configuration-disk.ts'
 import { NodeDisk } from '../src/node-disk.ts'
 
 const directory = process.argv[2]
@@ -32,6 +32,6 @@ for (let zxid = 1; zxid <= 40; zxid++) {
 }
 
 takeAll()
-nodeConfigurationDisk.replace(`${directory}/zoo.cfg`, new Uint8Array(8))
+blockingConfigurationDisk.replace(`${directory}/zoo.cfg`, new Uint8Array(8), rethrow)
 takeAll()
-nodeConfigurationDisk.read(`${directory}/zoo.cfg`)
+blockingConfigurationDisk.read(`${directory}/zoo.cfg`)

@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { type DiskFile, StateSpool } from '@quorate/log'
-import { NodeDisk, type SyncMode } from '../src/node-disk.ts'
+import { NodeDisk } from '../src/node-disk.ts'
+import type { SyncMode } from '../src/sync-mode.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-disk-'))
 after(() => rmSync(directory, { recursive: true }))
@@ -83,7 +84,7 @@ describe('NodeDisk', () => {
     disk.makeDirectory(folder)
     disk.openForWrite(join(folder, 'one'), { truncate: true }).close()
     disk.rename(join(folder, 'one'), join(folder, 'two'))
-    disk.syncDirectory(folder)
+    disk.syncNames(folder, assert.ifError)
     assert.deepEqual(disk.list(folder), ['two'])
     disk.remove(join(folder, 'two'))
     assert.deepEqual(disk.list(folder), [])

@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryDisk, SnapshotWriter, TxnLog, writeSnapshot } from '@quorate/log'
+import { MemoryDisk, rethrow, SnapshotWriter, TxnLog, writeSnapshot } from '@quorate/log'
 import { encode, OpCode, openAcl, purePlatform, type SessionId, txn } from '@quorate/protocol'
 import { recoverTree, resolveConfig } from '@quorate/server'
 import { Tree } from '@quorate/tree'
 
 const directory = '/data/version-2'
 const { config } = resolveConfig({ file: { path: 'test', text: 'dataDir=/data\nclientPort=0\n' } })
-
-function rethrow(error?: Error): void {
-  if (error !== undefined) throw error
-}
 
 /** Makes a node, and returns the transaction with the digest that the tree has behind it. */
 function create(tree: Tree): Uint8Array {

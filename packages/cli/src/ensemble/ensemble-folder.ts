@@ -13,13 +13,14 @@
  */
 import { readFileSync, realpathSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { rethrow } from '@quorate/log'
 import {
   ConfigError,
   DataLock,
   FileMembershipStore,
   makeDurableDirectory,
   type MembershipFiles,
-  nodeConfigurationDisk,
+  blockingConfigurationDisk,
   resolveConfig,
   ServerError,
 } from '@quorate/server'
@@ -216,7 +217,7 @@ function writeFile(file: string, text: string): void {
   if (readIfThere(file) === text) return
   try {
     makeDurableDirectory(dirname(file))
-    nodeConfigurationDisk.replace(file, Buffer.from(text))
+    blockingConfigurationDisk.replace(file, Buffer.from(text), rethrow)
   } catch (error) {
     throw new EnsembleError('ENSEMBLE_FOLDER_UNUSABLE', (error as Error).message, { cause: error })
   }

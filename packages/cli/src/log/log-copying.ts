@@ -6,7 +6,7 @@
  */
 import { existsSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { chopLog, type LogCopy, recoverLog } from '@quorate/log'
+import { chopLog, type LogCopy, recoverLog, rethrow } from '@quorate/log'
 import { formatZxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import { toolDisk } from '../tool-disk.ts'
@@ -30,7 +30,7 @@ export async function copyLog(
       if (action === 'chop') chopLog(toolDisk, { path, to, zxid }, done, nativePlatform)
       else recoverLog(toolDisk, { path, to }, done, nativePlatform)
     })
-    toolDisk.syncDirectory(dirname(to))
+    toolDisk.syncNames(dirname(to), rethrow)
     return copy
   } catch (error) {
     rmSync(to, { force: true })

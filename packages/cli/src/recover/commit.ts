@@ -11,14 +11,14 @@
 import { Buffer } from 'node:buffer'
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { type EpochName, versionDirectory, writeEpoch } from '@quorate/log'
+import { type EpochName, rethrow, versionDirectory, writeEpoch } from '@quorate/log'
 import {
   dynamicFilePath,
   FileMembershipStore,
   formatDynamicFile,
   lockDirectories,
   makeDurableDirectory,
-  nodeConfigurationDisk,
+  blockingConfigurationDisk,
   type Releasable,
 } from '@quorate/server'
 import { toolDisk } from '../tool-disk.ts'
@@ -85,8 +85,9 @@ class Commit {
     const folder = join(recordFolder(survivor.dataDir, this.#plan.epoch), 'before')
     makeDurableDirectory(folder)
     for (const file of this.#filesBefore(survivor)) {
-      const bytes = nodeConfigurationDisk.read(file)
-      if (bytes !== undefined) nodeConfigurationDisk.replace(join(folder, basename(file)), bytes)
+      const bytes = blockingConfigurationDisk.read(file)
+      if (bytes !== undefined)
+        blockingConfigurationDisk.replace(join(folder, basename(file)), bytes, rethrow)
     }
   }
 
@@ -121,7 +122,7 @@ class Commit {
       membership: newMembership.text,
     }
     const text = `${JSON.stringify(record, undefined, 2)}\n`
-    nodeConfigurationDisk.replace(recordPath(dataDir, epoch), Buffer.from(text))
+    blockingConfigurationDisk.replace(recordPath(dataDir, epoch), Buffer.from(text), rethrow)
   }
 
   #writeMembership({ dataDir, configuration }: Survivor): void {
@@ -130,7 +131,7 @@ class Commit {
       join(recordFolder(dataDir, epoch), 'zoo.cfg'),
       newMembership.version,
     )
-    nodeConfigurationDisk.replace(copy, Buffer.from(formatDynamicFile(newMembership)))
+    blockingConfigurationDisk.replace(copy, Buffer.from(formatDynamicFile(newMembership)), rethrow)
     if (configuration === undefined) return
     const { path, files } = configuration
     const store = FileMembershipStore.open({ ...files, areKept: true }, ({ message }) => {
@@ -156,9 +157,9 @@ function raiseEpoch(survivor: Survivor, name: EpochName, value: number): Promise
 
 /** A single voter would run standalone, where nobody hears of the new membership from it, and nobody can join it. */
 function keepPeerPorts(path: string): void {
-  const text = nodeConfigurationDisk.read(path)
+  const text = blockingConfigurationDisk.read(path)
   if (text === undefined) throw new Error(`${path} is gone`)
   // The last line may have no end, or go on with the next one.
   const added = Buffer.from('\n\nstandaloneEnabled=false\n')
-  nodeConfigurationDisk.replace(path, Buffer.concat([text, added]))
+  blockingConfigurationDisk.replace(path, Buffer.concat([text, added]), rethrow)
 }

@@ -9,7 +9,7 @@ import {
   FileMembershipStore,
   type Membership,
   type MembershipFiles,
-  nodeConfigurationDisk,
+  blockingConfigurationDisk,
   parseMyId,
   type ResolvedConfig,
   resolveConfig,
@@ -48,13 +48,10 @@ export interface SurvivorConfiguration {
 export type LocatedSurvivor = Omit<Survivor, 'history' | 'commits'>
 
 const readOnlyDisk: ConfigurationDisk = {
-  read: (path) => nodeConfigurationDisk.read(path),
-  replace() {
-    // What a server would tidy up at its start stays.
-  },
-  remove() {
-    // As above.
-  },
+  read: (path) => blockingConfigurationDisk.read(path),
+  // What a server would tidy up at its start stays.
+  replace: (_path, _bytes, done) => done(),
+  remove: (_path, done) => done(),
 }
 
 /** @throws RecoverError */

@@ -10,7 +10,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
-import { nodeConfigurationDisk, resolveConfig } from '@quorate/server'
+import { blockingConfigurationDisk, resolveConfig } from '@quorate/server'
 import { EnsembleFolder } from '../../src/ensemble/ensemble-folder.ts'
 import { type EnsemblePlan, zooCfg } from '../../src/ensemble/ensemble-plan.ts'
 import { planOf } from './sample-plan.ts'
@@ -67,7 +67,7 @@ describe('folder of an ensemble', () => {
   it('leaves no empty files after a power failure: each is durable, and written when it is another one', ({
     mock,
   }) => {
-    const replace = mock.method(nodeConfigurationDisk, 'replace')
+    const replace = mock.method(blockingConfigurationDisk, 'replace')
     const path = join(scratch, 'durable')
     const folder = EnsembleFolder.open(path)
     folder.keep(planOf(1))

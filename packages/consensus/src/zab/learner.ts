@@ -372,7 +372,7 @@ export class Learner implements ChannelOwner {
     else if (waitingBytes > options.learnerQueueBytesMax)
       this.#end(
         'LOG_BEHIND',
-        `${waitingBytes} bytes wait for the log's disk, more than may; it needs a faster one`,
+        `${waitingBytes} bytes wait for the log's disk, and ${options.learnerQueueBytesMax} may; it needs a faster one`,
       )
   }
 

@@ -7,6 +7,7 @@
  * 3. Truncation, installation and loading happen one at a time, with no sync under way and the log closed; appends after them go to a
  *    new file (ZOOKEEPER-1154, 1489).
  * 4. After a failure of the disk `failed` is told once, and nothing else is called or written any more (ZOOKEEPER-3701).
+ * 5. Neither a transaction nor an epoch reaches the disk before the memberships that this server had taken by then (ADR 18).
  */
 import type { Appointment, Proposal, ProposalReader, StateReceiver } from '@quorate/consensus'
 import {
@@ -24,6 +25,7 @@ import {
   snapshotWriterDefaults,
   type SnapshotWriterOptions,
   StateSpool,
+  type StepQueue,
   truncateLog,
   TxnLog,
   type TxnLogOptions,
@@ -48,6 +50,8 @@ export interface DiskHistoryOptions {
   /** dataDir and dataLogDir; their files are in the folder version-2. */
   readonly dataDirectory: string
   readonly logDirectory: string
+  /** Changes of the membership that are not durable yet. */
+  readonly membershipWrites: StepQueue
   readonly treeOptions: TreeOptions
   readonly platform: Platform
   /** Transactions kept in {@link DiskHistory.recent} (`commitLogCount`). */
@@ -195,7 +199,7 @@ export class DiskHistory implements MemberHistory {
   }
 
   writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, done: () => void): void {
-    this.#epochs.write(name, epoch, done)
+    this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))
   }
 
   /** What is appended from now on goes to a new file: a snapshot is taken. */
@@ -251,19 +255,13 @@ export class DiskHistory implements MemberHistory {
 
   /** Up to what is durable now: transactions that were appended since, or whose sync is under way, come from memory. */
   readAfter(after: Zxid): ProposalReader | undefined {
-    let reader: ProposalReader | undefined
-    this.#attempt(() => {
-      reader = openHistoryLog(this.#directories, { after, upTo: this.#durableZxid })
-    })
-    return reader
+    const range = { after, upTo: this.#durableZxid }
+    return this.#attempt(() => openHistoryLog(this.#directories, range))
   }
 
   sizesAfter(after: Zxid): { readonly snapshotBytes: number; readonly logBytes: number } {
-    let sizes = { snapshotBytes: 0, logBytes: 0 }
-    this.#attempt(() => {
-      sizes = historySizes(this.#directories, after)
-    })
-    return sizes
+    const sizes = this.#attempt(() => historySizes(this.#directories, after))
+    return sizes ?? { snapshotBytes: 0, logBytes: 0 }
   }
 
   /** Makes what was appended durable and closes the log. Nothing is to be called afterwards. */
@@ -282,6 +280,8 @@ export class DiskHistory implements MemberHistory {
 
   #proceed(): void {
     if (this.#hasFailed || this.#isSyncing || this.#isBusy) return
+    const { membershipWrites } = this.#options
+    if (!membershipWrites.isIdle) return membershipWrites.whenIdle(() => this.#proceed())
     if (this.#syncWaiters.length > 0) return this.#startSync()
     const task = this.#tasks.shift()
     if (task === undefined) return
@@ -382,17 +382,17 @@ export class DiskHistory implements MemberHistory {
     installed: () => void,
   ): void {
     this.#closeLog(() => {
-      let tree: Tree | undefined
-      this.#attempt(() => {
-        // Loaded before anything is removed: a state that can't be loaded may not cost the one that could.
-        tree = this.#loadReceived(state.temporary, state.zxid)
-        adoptReceivedState(this.#options.disk, this.#directories, state)
+      // Loaded before anything is removed: a state that can't be loaded may not cost the one that could.
+      const tree = this.#attempt(() => this.#loadReceived(state.temporary, state.zxid))
+      if (tree === undefined) return
+      adoptReceivedState(this.#options.disk, this.#directories, state, (error) => {
+        if (error !== undefined) this.#fail(error)
+        if (this.#hasFailed) return
+        this.#replayed = { replayedCount: 0, replayedBytes: 0 }
+        this.#adopt(tree, state.zxid, [])
+        this.#options.observer?.loaded(tree, 'replaced')
+        installed()
       })
-      if (this.#hasFailed || tree === undefined) return
-      this.#replayed = { replayedCount: 0, replayedBytes: 0 }
-      this.#adopt(tree, state.zxid, [])
-      this.#options.observer?.loaded(tree, 'replaced')
-      installed()
     })
   }
 
@@ -405,11 +405,13 @@ export class DiskHistory implements MemberHistory {
     return tree
   }
 
-  #attempt(run: () => void): void {
+  /** @returns undefined when it has failed, and this history with it */
+  #attempt<T>(run: () => T): T | undefined {
     try {
-      run()
+      return run()
     } catch (error) {
       this.#fail(asError(error))
+      return undefined
     }
   }
 

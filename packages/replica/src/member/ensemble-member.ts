@@ -91,12 +91,13 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     this.#options = options
     this.#driver = driver
     const { platform, serverId } = options.replica
-    const { disk, dataDirectory, logDirectory } = driver
+    const { disk, dataDirectory, logDirectory, membershipWrites } = driver
     const historyOptions: DiskHistoryOptions = {
       ...options.history,
       disk,
       dataDirectory,
       logDirectory,
+      membershipWrites,
       platform,
       recentCountMax: options.zab.commitLogCount,
       failed: (error) => driver.failed(error),

@@ -10,7 +10,7 @@ import type {
   MembershipStore,
   Role,
 } from '@quorate/consensus'
-import type { Disk } from '@quorate/log'
+import type { Disk, StepQueue } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import type { SnapshotImage, Tree } from '@quorate/tree'
 import type { ReplicaReport } from '../driver-port.ts'
@@ -48,6 +48,8 @@ export interface MemberDriver {
   readonly dataDirectory: string
   readonly logDirectory: string
   readonly memberships: MembershipStore
+  /** Changes of {@link memberships} that are not durable yet. */
+  readonly membershipWrites: StepQueue
   /** Calls `run` after `delayMs`, behind all input that is there by then. */
   after(delayMs: number, run: () => void): Appointment
   /** Connects to a server's quorum port. */

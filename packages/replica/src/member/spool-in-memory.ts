@@ -29,8 +29,6 @@ export class SpoolInMemory implements Disk, DiskFile {
 
   remove(): void {}
 
-  syncDirectory(): void {}
-
   syncNames(_directory: string, done: Done): void {
     done()
   }

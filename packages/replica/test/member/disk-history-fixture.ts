@@ -8,6 +8,7 @@ import {
   type Done,
   MemoryDisk,
   SnapshotWriter,
+  StepQueue,
   writeSnapshot,
 } from '@quorate/log'
 import {
@@ -108,12 +109,14 @@ export function randomOf(seed: number): () => number {
 
 /** A member's history and what it told. */
 export class TestHistory {
+  readonly membershipWrites = new StepQueue()
   readonly history: DiskHistory
   failures: Error[] = []
   abortCount = 0
 
   constructor(disk: Disk, options: Partial<DiskHistoryOptions> = {}) {
     this.history = new DiskHistory({
+      membershipWrites: this.membershipWrites,
       disk,
       dataDirectory: root,
       logDirectory: root,
@@ -208,14 +211,14 @@ export class DyingDisk implements Disk {
     this.memory.remove(path)
   }
 
-  syncDirectory(path: string): void {
+  #syncDirectory(path: string): void {
     this.#count()
     this.memory.syncDirectory(path)
   }
 
   syncNames(directory: string, done: Done): void {
     try {
-      this.syncDirectory(directory)
+      this.#syncDirectory(directory)
     } catch (error) {
       return done(error as Error)
     }

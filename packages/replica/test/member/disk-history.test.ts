@@ -52,6 +52,30 @@ test('what was synced is there after a crash, with the newest transactions in me
   assert.deepEqual(history.replayed.replayedCount, 30)
 })
 
+test('neither a transaction nor an epoch gets to the disk before the memberships taken so far', () => {
+  const disk = new MemoryDisk()
+  const { history, membershipWrites } = started(disk)
+  const writes: (() => void)[] = []
+  const changeMembership = (): void =>
+    membershipWrites.add((done) => void writes.push(done), assert.ifError)
+  const told: string[] = []
+  const [first, second] = proposals(1, [1, 2])
+  changeMembership()
+  history.append(first)
+  history.sync(() => told.push('log'))
+  history.writeEpoch('acceptedEpoch', 1, () => told.push('epoch'))
+  // The sync that waits will take this one along.
+  changeMembership()
+  history.append(second)
+  writes[0]()
+  assert.equal(told.length, 0)
+  assert.deepEqual(disk.list(folder).toSorted(), ['acceptedEpoch', 'currentEpoch', 'snapshot.0'])
+  writes[1]()
+  assert.deepEqual(told, ['log', 'epoch'])
+  disk.crash()
+  assert.equal(started(disk).history.lastZxid, second.zxid)
+})
+
 test('a transaction that was logged but not delivered is applied between two terms', () => {
   const { history } = started(new MemoryDisk())
   const logged = proposals(1, [1, 2])

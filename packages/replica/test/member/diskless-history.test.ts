@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DiskError, MemoryDisk } from '@quorate/log'
+import { DiskError, MemoryDisk, StepQueue } from '@quorate/log'
 import { makeZxid, purePlatform } from '@quorate/protocol'
 import { DisklessHistory, type HistoryObserver } from '@quorate/replica'
 import {
@@ -29,6 +29,7 @@ function fixture(disk = new MemoryDisk()) {
     loaded: (_tree, cause) => causes.push(cause),
   }
   const history = new DisklessHistory({
+    membershipWrites: new StepQueue(),
     disk,
     dataDirectory: root,
     logDirectory: root,

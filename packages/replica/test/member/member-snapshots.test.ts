@@ -22,7 +22,6 @@ class SlowLog {
       makeDirectory: (path) => memory.makeDirectory(path),
       rename: (from, to) => memory.rename(from, to),
       remove: (path) => memory.remove(path),
-      syncDirectory: (path) => memory.syncDirectory(path),
       syncNames: (path, done) => memory.syncNames(path, done),
       openForWrite: (path, options) => {
         const file = memory.openForWrite(path, options)

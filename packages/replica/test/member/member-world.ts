@@ -9,7 +9,7 @@ import {
   type PeerLinkListener,
   zabDefaults,
 } from '@quorate/consensus'
-import { MemoryDisk, SnapshotWriter } from '@quorate/log'
+import { MemoryDisk, SnapshotWriter, StepQueue } from '@quorate/log'
 import { purePlatform } from '@quorate/protocol'
 import {
   EnsembleMember,
@@ -95,6 +95,7 @@ export class MemberMachine implements MemberDriver, ClientWorld {
   readonly reports: ReplicaReport[] = []
   readonly closed: TestClient[] = []
   readonly memberships
+  readonly membershipWrites = new StepQueue()
   readonly world: MemberWorld
   isUp = false
   /** The next start is one on a disk that takes nothing. */

@@ -18,7 +18,7 @@ import type {
   PeerLinkListener,
   Role,
 } from '@quorate/consensus'
-import type { Disk } from '@quorate/log'
+import type { Disk, StepQueue } from '@quorate/log'
 import type {
   ClientConnection,
   HistoryObserver,
@@ -46,6 +46,7 @@ export interface EnsembleDriverOptions {
   readonly dataDirectory: string
   readonly logDirectory: string
   readonly memberships: MembershipStore
+  readonly membershipWrites: StepQueue
   readonly sockets: PeerSockets
   /** Dials other servers. */
   readonly machine: Pick<Machine, 'connect'>
@@ -138,6 +139,10 @@ export class EnsembleDriver
 
   get memberships(): MembershipStore {
     return this.#options.memberships
+  }
+
+  get membershipWrites(): StepQueue {
+    return this.#options.membershipWrites
   }
 
   get historyObserver(): HistoryObserver | undefined {

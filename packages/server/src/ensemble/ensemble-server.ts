@@ -3,7 +3,7 @@
  * other. Who starts it has locked its directories.
  */
 import type { Member, MembershipStore, Role } from '@quorate/consensus'
-import type { Disk } from '@quorate/log'
+import type { Disk, StepQueue } from '@quorate/log'
 import { ClientConnection, EnsembleMember, type EnsembleMemberOptions } from '@quorate/replica'
 import { ClientPort } from '../client-port/client-port.ts'
 import type { EnsembleConfig } from '../config/ensemble-config.ts'
@@ -66,6 +66,7 @@ export class EnsembleServer {
   readonly #meters: ServerMeters = new ServerMeters(monotonicMs())
   readonly #reports: ServerReports
   readonly #memberships: MembershipStore
+  readonly #membershipWrites: StepQueue
   readonly #sockets = new PeerSockets({ keepAliveDelayMs })
   readonly #digests = new DigestHistory()
   readonly #proposalSizes = new ProposalSizes()
@@ -99,7 +100,7 @@ export class EnsembleServer {
 
   private constructor(
     { config, ensemble, log, machine = thisMachine, isDiskless = false }: EnsembleServerOptions,
-    memberships: MembershipStore,
+    memberships: FileMembershipStore,
   ) {
     this.#config = config
     this.#ensemble = ensemble
@@ -112,6 +113,7 @@ export class EnsembleServer {
       fsyncWarningMs: config.fsyncWarningMs,
     })
     this.#memberships = new AnnouncedMemberships(memberships, () => this.#ports.follow(this.#own))
+    this.#membershipWrites = memberships.writes
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
     // Pings and the hand-over of leadership go on while the disk works: no sync ever holds the loop.
     this.#disk = machine.openDisk({
@@ -171,6 +173,7 @@ export class EnsembleServer {
       dataDirectory: dataDir,
       logDirectory: dataLogDir,
       memberships: this.#memberships,
+      membershipWrites: this.#membershipWrites,
       sockets: this.#sockets,
       machine: this.#machine,
       observerMasterPort: this.#ensemble.observerMasterPort,
@@ -356,6 +359,8 @@ export class EnsembleServer {
     this.#snapshots.stop()
     await this.#clientPort.closeAll()
     await this.#sockets.closeAll()
+    // A history that has failed, or has no disk, has not waited for them; and the next start reads these files.
+    await new Promise<void>((resolve) => this.#membershipWrites.whenIdle(resolve))
   }
 }
 
@@ -364,7 +369,7 @@ function openMemberships(
   { membershipFiles }: EnsembleConfig,
   log: LogSink,
   { configurationDisk }: Machine,
-): MembershipStore {
+): FileMembershipStore {
   try {
     return FileMembershipStore.open(membershipFiles, (line) => log.write(line), configurationDisk)
   } catch (error) {

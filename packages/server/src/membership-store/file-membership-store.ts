@@ -6,15 +6,17 @@
  * 3. A membership comes into force by three steps, each durable before the next: its file is written, zoo.cfg is pointed at it, and
  *    the proposed one is removed. A server that fails between any two finds the old one in force and the new one proposed, or the
  *    new one in force.
+ * 4. A change holds in memory at once. The files follow in the order of the changes, as {@link FileMembershipStore.writes}.
  *
  * What cannot be written is reported, and holds in memory: the transaction that brought it is in the log, which tells it again
  * after a restart.
  */
 import type { Membership, MembershipStore } from '@quorate/consensus'
+import { type Done, inSteps, type Step, StepQueue } from '@quorate/log'
 import { ConfigError } from '../config/config-problem.ts'
 import { parseZooCfg } from '../config/zoo-cfg.ts'
 import type { LogLine } from '../server-log.ts'
-import { type ConfigurationDisk, nodeConfigurationDisk } from './configuration-disk.ts'
+import { type ConfigurationDisk, blockingConfigurationDisk } from './configuration-disk.ts'
 import {
   dynamicFilePath,
   formatDynamicFile,
@@ -30,6 +32,8 @@ import { editZooCfg } from './zoo-cfg-edit.ts'
 type Report = (line: LogLine) => void
 
 export class FileMembershipStore implements MembershipStore {
+  /** What is still on its way to the files. */
+  readonly writes: StepQueue = new StepQueue()
   readonly #files: MembershipFiles
   /** Undefined: nothing is written. */
   readonly #configFile: string | undefined
@@ -47,7 +51,7 @@ export class FileMembershipStore implements MembershipStore {
   static open(
     files: MembershipFiles,
     report: Report,
-    disk: ConfigurationDisk = nodeConfigurationDisk,
+    disk: ConfigurationDisk = blockingConfigurationDisk,
   ): FileMembershipStore {
     const store = new FileMembershipStore(files, report, disk)
     store.#load()
@@ -75,8 +79,11 @@ export class FileMembershipStore implements MembershipStore {
   setCommitted(membership: Membership): void {
     this.#committed = membership
     const configFile = this.#configFile
-    if (membership.text === this.#written.text || configFile === undefined) return
-    this.#attempt('put in force', () => this.#writeCommitted(configFile))
+    if (configFile === undefined) return
+    const isLast = this.#lastSeen.version <= membership.version
+    this.#attempt('put in force', (done) =>
+      this.#writeCommitted(configFile, membership, isLast, done),
+    )
   }
 
   setLastSeen(membership: Membership): void {
@@ -84,7 +91,12 @@ export class FileMembershipStore implements MembershipStore {
     this.#lastSeen = membership
     const configFile = this.#configFile
     if (!isNew || configFile === undefined) return
-    this.#attempt('proposed', () => this.#writeLastSeen(configFile))
+    const path = nextFilePath(configFile)
+    const isProposed = membership.version > this.#committed.version
+    this.#attempt('proposed', (done) => {
+      if (isProposed) this.#disk.replace(path, Buffer.from(formatNextFile(membership)), done)
+      else this.#disk.remove(path, done)
+    })
   }
 
   #load(): void {
@@ -94,7 +106,7 @@ export class FileMembershipStore implements MembershipStore {
     if (bytes === undefined) throw unreadable(configFile)
     const dynamicFile = dynamicFileIn(textOf(bytes), configFile)
     if (dynamicFile === undefined) {
-      this.#attempt('found', () => this.#disk.replace(`${configFile}.bak`, bytes))
+      this.#attempt('found', (done) => this.#disk.replace(`${configFile}.bak`, bytes, done))
       return
     }
     const dynamicBytes = this.#disk.read(dynamicFile)
@@ -111,7 +123,7 @@ export class FileMembershipStore implements MembershipStore {
     try {
       const next = parseNextFile(this.#membershipText(path, bytes))
       if (next.version > this.#committed.version) this.#lastSeen = next
-      else this.#attempt('proposed', () => this.#disk.remove(path))
+      else this.#attempt('proposed', (done) => this.#disk.remove(path, done))
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       this.#report({
@@ -127,17 +139,33 @@ export class FileMembershipStore implements MembershipStore {
     return { path, text: textOf(bytes), isMultiAddressEnabled }
   }
 
-  #writeCommitted(configFile: string): void {
-    const membership = this.#committed
+  /** @param isLast no later one had been proposed when it came into force */
+  #writeCommitted(configFile: string, membership: Membership, isLast: boolean, done: Done): void {
+    if (membership.text === this.#written.text) return done()
+    const disk = this.#disk
     const dynamicFile = dynamicFilePath(configFile, membership.version)
-    this.#disk.replace(dynamicFile, Buffer.from(formatDynamicFile(membership)))
+    inSteps(
+      [
+        (next) => disk.replace(dynamicFile, Buffer.from(formatDynamicFile(membership)), next),
+        (next) => disk.replace(configFile, this.#zooCfgFor(configFile, membership), next),
+        (next) => {
+          this.#written = membership
+          if (isLast) disk.remove(nextFilePath(configFile), next)
+          else next()
+        },
+      ],
+      done,
+    )
+  }
+
+  #zooCfgFor(configFile: string, membership: Membership): Uint8Array {
     const zooCfg = this.#disk.read(configFile)
     if (zooCfg === undefined) throw unreadable(configFile)
     const { serverId } = this.#files
     const member = membership.memberById.get(serverId)
     const memberBefore = this.#written.memberById.get(serverId)
     const edited = editZooCfg(Buffer.from(zooCfg).toString('latin1'), {
-      dynamicFile,
+      dynamicFile: dynamicFilePath(configFile, membership.version),
       client: {
         isErased: member?.clientAddress !== undefined,
         restored: memberBefore?.clientAddress,
@@ -147,29 +175,18 @@ export class FileMembershipStore implements MembershipStore {
         restored: memberBefore?.secureClientAddress,
       },
     })
-    this.#disk.replace(configFile, Buffer.from(edited, 'latin1'))
-    this.#written = membership
-    if (this.#lastSeen.version <= membership.version) this.#disk.remove(nextFilePath(configFile))
+    return Buffer.from(edited, 'latin1')
   }
 
-  #writeLastSeen(configFile: string): void {
-    const path = nextFilePath(configFile)
-    if (this.#lastSeen.version > this.#committed.version)
-      this.#disk.replace(path, Buffer.from(formatNextFile(this.#lastSeen)))
-    else this.#disk.remove(path)
-  }
-
-  #attempt(what: string, write: () => void): void {
-    try {
-      write()
-    } catch (error) {
-      const { message } = error as Error
+  #attempt(what: string, write: Step): void {
+    this.writes.add(write, (error) => {
+      if (error === undefined) return
       this.#report({
         level: 'error',
         code: 'MEMBERSHIP_NOT_WRITTEN',
-        message: `the membership ${what} can't be written to the files of the configuration (${message}); make ${this.#configFile} and its directory writable for the server; the membership holds in memory`,
+        message: `the membership ${what} can't be written to the files of the configuration (${error.message}); make ${this.#configFile} and its directory writable for the server; the membership holds in memory`,
       })
-    }
+    })
   }
 }
 

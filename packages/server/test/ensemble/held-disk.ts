@@ -22,7 +22,6 @@ export class HeldDisk {
       makeDirectory: (path) => disk.makeDirectory(path),
       rename: (from, to) => disk.rename(from, to),
       remove: (path) => disk.remove(path),
-      syncDirectory: (path) => disk.syncDirectory(path),
       syncNames: (path, done) => disk.syncNames(path, done),
     }
   }

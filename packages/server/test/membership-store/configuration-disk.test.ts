@@ -3,7 +3,8 @@ import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
-import { nodeConfigurationDisk as disk } from '../../src/membership-store/configuration-disk.ts'
+import { rethrow } from '@quorate/log'
+import { blockingConfigurationDisk as disk } from '../../src/membership-store/configuration-disk.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'quorate-configuration-'))
 after(() => rmSync(root, { recursive: true }))
@@ -17,11 +18,11 @@ describe('the configuration on disk', () => {
   it('reads what was written, and nothing where there is nothing', () => {
     const path = join(root, 'one')
     assert.equal(textOf(path), undefined)
-    disk.replace(path, Buffer.from('1'))
-    disk.replace(path, Buffer.from('22'))
+    disk.replace(path, Buffer.from('1'), rethrow)
+    disk.replace(path, Buffer.from('22'), rethrow)
     assert.equal(textOf(path), '22')
-    disk.remove(path)
-    disk.remove(path)
+    disk.remove(path, rethrow)
+    disk.remove(path, rethrow)
     assert.equal(textOf(path), undefined)
     assert.deepEqual(readdirSync(root), [])
   })
@@ -33,25 +34,25 @@ describe('the configuration on disk', () => {
       chmodSync(path, mode)
       // As a server that failed there leaves it.
       writeFileSync(`${path}.tmp`, '')
-      disk.replace(path, Buffer.from('x'))
+      disk.replace(path, Buffer.from('x'), rethrow)
       assert.equal(statSync(path).mode & 0o777, mode)
     }
     const umask = process.umask(0o077)
     try {
-      disk.replace(path, Buffer.from('y'))
+      disk.replace(path, Buffer.from('y'), rethrow)
       assert.equal(statSync(path).mode & 0o777, 0o644)
     } finally {
       process.umask(umask)
     }
-    disk.remove(path)
+    disk.remove(path, rethrow)
   })
 
   it('is not misled by what a write that was cut short left behind', () => {
     const path = join(root, 'two')
     writeFileSync(`${path}.tmp`, 'much longer than the new one')
-    disk.replace(path, Buffer.from('x'))
+    disk.replace(path, Buffer.from('x'), rethrow)
     assert.equal(textOf(path), 'x')
-    disk.remove(path)
+    disk.remove(path, rethrow)
   })
 
   it('passes on a failure to read', () => {

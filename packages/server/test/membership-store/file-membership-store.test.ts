@@ -175,7 +175,7 @@ describe('FileMembershipStore', () => {
       file: { path: zooCfg, text: disk.text(zooCfg)! },
       readFile: (path) => disk.text(path),
     })
-    disk.remove('/c/zoo.cfg.dynamic.5')
+    disk.remove('/c/zoo.cfg.dynamic.5', assert.ifError)
     const { membershipFiles } = config.ensemble!
     assert.throws(() => FileMembershipStore.open(membershipFiles, () => {}, disk), {
       code: 'CONFIG_UNREADABLE',
@@ -184,6 +184,29 @@ describe('FileMembershipStore', () => {
 })
 
 describe('a server that fails at any moment', () => {
+  it('finds changes that have outrun the disk in the order in which they were made', () => {
+    const disk = diskWith({ [zooCfg]: keys + servers })
+    const store = start(disk)
+    store.setCommitted(membershipAt(5))
+    const moments = disk.momentsOf(() =>
+      disk.slowly(() => {
+        for (const version of [6, 7]) {
+          store.setLastSeen(membershipAt(version))
+          store.setCommitted(membershipAt(version))
+        }
+        store.setLastSeen(membershipAt(8))
+        assert.equal(versions(store), '7/8')
+        assert.equal(store.writes.isIdle, false)
+      }),
+    )
+    const found = moments.map((moment) => versions(start(moment)))
+    assert.deepEqual(
+      found.filter((each, i) => each !== found[i - 1]),
+      ['5/5', '5/6', '6/6', '6/7', '7/7', '7/8'],
+    )
+    assert.equal(store.writes.isIdle, true)
+  })
+
   it('starts with the membership before or after the change that was under way', () => {
     const step = fc.record({
       proposes: fc.integer({ min: 1, max: 4 }),

@@ -1,9 +1,11 @@
 /** A disk for configuration files that tells what it held between any two of its steps. */
+import type { Done } from '@quorate/log'
 import type { ConfigurationDisk } from '../../src/membership-store/configuration-disk.ts'
 
 export class MemoryConfigurationDisk implements ConfigurationDisk {
   failsWrites = false
   readonly #files: Map<string, string>
+  #held: (() => void)[] | undefined
   #moments: MemoryConfigurationDisk[] | undefined
 
   constructor(files: Readonly<Record<string, string>>) {
@@ -23,14 +25,20 @@ export class MemoryConfigurationDisk implements ConfigurationDisk {
     return text === undefined ? undefined : Buffer.from(text)
   }
 
-  replace(path: string, bytes: Uint8Array): void {
-    if (this.failsWrites) throw new Error('EROFS: read-only file system')
-    this.#changed(() => this.#files.set(path, Buffer.from(bytes).toString()))
+  replace(path: string, bytes: Uint8Array, done: Done): void {
+    this.#change(() => this.#files.set(path, Buffer.from(bytes).toString()), done)
   }
 
-  remove(path: string): void {
-    if (this.failsWrites) throw new Error('EROFS: read-only file system')
-    this.#changed(() => this.#files.delete(path))
+  remove(path: string, done: Done): void {
+    this.#change(() => this.#files.delete(path), done)
+  }
+
+  /** No change that is asked for during `run` is made before that has returned. */
+  slowly(run: () => void): void {
+    this.#held = []
+    run()
+    for (const change of this.#held) change()
+    this.#held = undefined
   }
 
   /** What the disk holds before the change, after each of its steps, and in the end. */
@@ -42,9 +50,15 @@ export class MemoryConfigurationDisk implements ConfigurationDisk {
     return moments
   }
 
-  #changed(apply: () => void): void {
-    apply()
-    this.#moments?.push(this.#copy())
+  #change(apply: () => void, done: Done): void {
+    const change = (): void => {
+      if (this.failsWrites) return done(new Error('EROFS: read-only file system'))
+      apply()
+      this.#moments?.push(this.#copy())
+      done()
+    }
+    if (this.#held === undefined) change()
+    else this.#held.push(change)
   }
 
   #copy(): MemoryConfigurationDisk {

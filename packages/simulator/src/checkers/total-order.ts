@@ -33,6 +33,8 @@ interface ServerLog {
   synchronisedBy: string | undefined
   /** What its log held when it was told to cut it; until it tells what it has loaded. */
   cutFrom: HistoryEntry | undefined
+  /** It was told to take another state; until it tells what it has loaded, or is told something else. */
+  isReplacing: boolean
   /** What the leaders that planned its synchronisations had committed then, by leader. */
   plans: Map<string, readonly HistoryEntry[]>
   /** Whether it has told anything that only members of ensembles tell. */
@@ -52,7 +54,7 @@ interface ServerLog {
  * 6. A log is cut exactly where it leaves what the leader had committed when it planned that, and a state that replaces
  *    another has all of it. What else the leader commits
  *    meanwhile it commits without this server, and sends it again; commit-quorum has an eye on that. A server that crashes while it
- *    cuts its log comes back with it cut or not.
+ *    cuts its log, or replaces its state, comes back with that done or not.
  */
 export class TotalOrder implements Checker {
   readonly name = 'total-order'
@@ -151,6 +153,7 @@ export class TotalOrder implements Checker {
     const server = this.#server(name)
     server.synchronisedBy = by
     server.cutFrom = kind === 'TRUNC' ? server.logged : undefined
+    server.isReplacing = kind === 'SNAP'
   }
 
   #loaded({ server: name, cause, view }: Loaded): string | undefined {
@@ -163,13 +166,15 @@ export class TotalOrder implements Checker {
     server.applied = entry
     // What is only in memory leaves the disk as it is.
     if (cause === 'held') return undefined
-    const { durableZxid, cutFrom } = server
+    const { durableZxid, cutFrom, isReplacing } = server
+    server.isReplacing = false
     server.cutFrom = undefined
     if (durableZxid <= entry.zxid) return undefined
     server.durableZxid = entry.zxid
     if (cutFrom !== undefined) return this.#cutProblem(server, entry, cutFrom, isStart)
     // A state that a leader sent may leave a branch that was never committed, or what was not yet when it was planned.
-    const isNoOlder = cause === 'replaced' && this.#hasAllOfAPlan(server, entry)
+    const isReplaced = cause === 'replaced' || (isStart && isReplacing)
+    const isNoOlder = isReplaced && this.#hasAllOfAPlan(server, entry)
     return this.#history.isCommitted(durableZxid) && !isNoOlder
       ? `loads ${formatZxid(entry.zxid)} and had made the committed ${formatZxid(durableZxid)} durable`
       : undefined
@@ -290,6 +295,7 @@ export class TotalOrder implements Checker {
       term: undefined,
       synchronisedBy: undefined,
       cutFrom: undefined,
+      isReplacing: false,
       plans: new Map(),
       isMember: false,
     }

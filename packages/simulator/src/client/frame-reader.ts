@@ -1,4 +1,4 @@
-import { readInt32 } from '@quorate/protocol'
+import { concatBytes, readInt32 } from '@quorate/protocol'
 
 const nothing: Uint8Array = new Uint8Array(0)
 
@@ -8,7 +8,7 @@ export class FrameReader {
 
   /** The frames that end in these bytes, without their lengths. They may be views of the bytes, which nobody may change. */
   push(bytes: Uint8Array): readonly Uint8Array[] {
-    const all = this.#kept.length === 0 ? bytes : joined(this.#kept, bytes)
+    const all = this.#kept.length === 0 ? bytes : concatBytes([this.#kept, bytes])
     const frames: Uint8Array[] = []
     let at = 0
     while (all.length - at >= 4) {
@@ -20,11 +20,4 @@ export class FrameReader {
     this.#kept = at === all.length ? nothing : all.slice(at)
     return frames
   }
-}
-
-function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const all = new Uint8Array(a.length + b.length)
-  all.set(a)
-  all.set(b, a.length)
-  return all
 }

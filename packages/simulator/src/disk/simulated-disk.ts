@@ -93,6 +93,14 @@ export class SimulatedDisk implements Disk {
     this.#memory.install(path, bytes)
   }
 
+  /** The same in the time that a sync takes. Nothing of it is there if the process ends before. */
+  replace(path: string, bytes: Uint8Array, done: Done): void {
+    this.#afterSync(path, () => {
+      this.install(path, bytes)
+      done()
+    })
+  }
+
   /** The file as a reader sees it; undefined when there is none. */
   contents(path: string): Uint8Array | undefined {
     return this.#memory.has(path) ? this.#memory.contents(path) : undefined
@@ -178,35 +186,54 @@ export class SimulatedDisk implements Disk {
     this.#memory.remove(path)
   }
 
-  syncDirectory(path: string): void {
-    this.#memory.syncDirectory(path)
-    this.onDirectorySynced?.(path)
+  syncNames(directory: string, done: Done): void {
+    this.#afterSync(directory, () => {
+      this.#memory.syncDirectory(directory)
+      this.onDirectorySynced?.(directory)
+      done()
+    })
   }
 
-  syncNames(directory: string, done: Done): void {
-    this.syncDirectory(directory)
-    done()
+  #afterSync(path: string, synced: () => void): void {
+    const complete = (): void => {
+      if (!this.#isInterrupted()) synced()
+    }
+    this.#host.after(
+      this.#queue(this.conditions.syncMostUs),
+      'input',
+      '% is synced',
+      complete,
+      path,
+    )
   }
 
   /** The MemoryDisk completes in the order of the requests; so each request has one event, none before the one before it. */
   #complete(mostUs: number, what: string, a: Part, b?: Part): void {
+    this.#host.after(this.#queue(mostUs), 'input', what, this.#completeNext, a, b)
+  }
+
+  /** @returns how long it takes from now */
+  #queue(mostUs: number): number {
     const { nowUs } = this.#host
     this.#lastCompletionUs = Math.max(
       this.#lastCompletionUs,
       nowUs + this.#random.between(20, mostUs),
     )
-    this.#host.after(this.#lastCompletionUs - nowUs, 'input', what, this.#completeNext, a, b)
+    return this.#lastCompletionUs - nowUs
   }
 
   readonly #completeNext = (): void => {
+    if (!this.#isInterrupted()) this.#memory.completeNext()
+  }
+
+  #isInterrupted(): boolean {
     for (const [name, interruption] of this.#interruptions) {
       if (!interruption.counts() || --interruption.left > 0) continue
       this.#interruptions.delete(name)
       interruption.action()
-      if (interruption.goesOn) break
-      return
+      return !interruption.goesOn
     }
-    this.#memory.completeNext()
+    return false
   }
 
   #newMemory(): MemoryDisk {

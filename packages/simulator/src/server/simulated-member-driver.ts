@@ -15,7 +15,7 @@ import {
   type Role,
   serverOfLearner,
 } from '@quorate/consensus'
-import { purge, SnapshotWriter, versionDirectory } from '@quorate/log'
+import { purge, SnapshotWriter, type StepQueue, versionDirectory } from '@quorate/log'
 import { purePlatform, type SessionId, type Zxid } from '@quorate/protocol'
 import type {
   ClientConnection,
@@ -38,6 +38,7 @@ import { EndpointLink } from './endpoint-link.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { KnownTxns } from './known-txns.ts'
 import { attach, PeerDial } from './peer-links.ts'
+import type { SimulatedMemberships } from './simulated-memberships.ts'
 
 export type LoadCause = Parameters<HistoryObserver['loaded']>[1]
 
@@ -79,7 +80,7 @@ export interface MemberDriverParts {
   readonly network: Network
   readonly host: Host
   readonly disk: SimulatedDisk
-  readonly memberships: MembershipStore
+  readonly memberships: SimulatedMemberships
   readonly knownTxns: KnownTxns
   readonly tickTimeMs: number
   readonly settings: Pick<
@@ -102,6 +103,7 @@ export class SimulatedMemberDriver implements MemberDriver, HistoryObserver, Ter
   readonly logDirectory: string = directory
   readonly disk: SimulatedDisk
   readonly memberships: MembershipStore
+  readonly membershipWrites: StepQueue
   readonly historyObserver: HistoryObserver
   readonly termObserver: TermObserver
   readonly member: Member
@@ -119,6 +121,7 @@ export class SimulatedMemberDriver implements MemberDriver, HistoryObserver, Ter
     this.#parts = parts
     this.disk = parts.disk
     this.memberships = parts.memberships
+    this.membershipWrites = parts.memberships.writes
     this.historyObserver = this
     this.termObserver = this
     this.member = parts.createMember(this)

@@ -1,5 +1,6 @@
-/** A server's dynamic configuration file and its `.next`, on the simulated disk: they outlive every crash, and go with the disk. */
+/** A server's dynamic configuration file and its `.next`, on the simulated disk: a change takes its time, and a crash meanwhile takes it back. */
 import type { Membership, MembershipStore } from '@quorate/consensus'
+import { rethrow, StepQueue } from '@quorate/log'
 import { utf8Decode, utf8Encode } from '@quorate/protocol'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 
@@ -9,6 +10,7 @@ const committedPath = '/configuration/zoo.cfg.dynamic'
 const lastSeenPath = `${committedPath}.next`
 
 export class SimulatedMemberships implements MembershipStore {
+  readonly writes: StepQueue = new StepQueue()
   readonly #disk: SimulatedDisk
   readonly #changed: (membership: Membership) => void
   #committed: Membership
@@ -45,14 +47,18 @@ export class SimulatedMemberships implements MembershipStore {
     const isNew = membership.text !== this.#committed.text
     this.#committed = membership
     if (!isNew) return
-    this.#disk.install(committedPath, utf8Encode(membership.text))
+    this.#write(committedPath, membership)
     this.#changed(membership)
   }
 
   setLastSeen(membership: Membership): void {
     if (membership.text === this.#lastSeen.text) return
     this.#lastSeen = membership
-    this.#disk.install(lastSeenPath, utf8Encode(membership.text))
+    this.#write(lastSeenPath, membership)
+  }
+
+  #write(path: string, { text }: Membership): void {
+    this.writes.add((done) => this.#disk.replace(path, utf8Encode(text), done), rethrow)
   }
 }
 

@@ -316,6 +316,8 @@ test('a log is cut exactly where the leader that planned it wanted', () => {
   assert.match(order(history, planned(epoch + 1), cuts('server2', epoch + 2))!, /up to 1:1/)
 })
 
+const restarts = (zxid: Zxid): Observation[] => [ends('server2'), loads('server2', zxid)]
+
 const replaces = (zxid: Zxid): Observation => ({
   type: 'loaded',
   server: 'server2',
@@ -332,6 +334,10 @@ test('total-order: a state that replaces another has all that its leader had com
     ...planned(epoch + 2, 'SNAP'),
     delivers('server1', epoch + 3),
   ]
+  // A start finishes what a crash has interrupted: that excuses this state, and only once.
+  assert.equal(order(history, restarts(epoch + 2)), undefined)
+  assert.match(order(history, restarts(epoch + 1))!, /loads 1:1 and had made/)
+  assert.match(order(history, restarts(epoch + 3), restarts(epoch + 2))!, /loads 1:2 and had made/)
   assert.equal(order(history, replaces(epoch + 2)), undefined)
   assert.match(order(history, replaces(epoch + 1))!, /loads 1:1 and had made the committed 1:3/)
   assert.match(order(history, loads('server2', epoch + 2))!, /loads 1:2 and had made the/)

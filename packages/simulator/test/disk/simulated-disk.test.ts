@@ -18,7 +18,8 @@ function writtenDisk(seed: number, isSynced: boolean): { world: TestWorld; disk:
   assert.deepEqual(done, [], 'nothing is done at once')
   world.runAll()
   assert.deepEqual(done, isSynced ? ['write', 'sync'] : ['write'])
-  if (isSynced) disk.syncDirectory('/data')
+  if (isSynced) disk.syncNames('/data', assert.ifError)
+  world.runAll()
   return { world, disk }
 }
 

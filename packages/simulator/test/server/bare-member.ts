@@ -29,6 +29,7 @@ export class BareMember implements Member, ConsensusHost {
     this.#driver = driver
     this.#serverId = serverId
     this.#history = new DiskHistory({
+      membershipWrites: driver.membershipWrites,
       disk: driver.disk,
       dataDirectory: driver.dataDirectory,
       logDirectory: driver.logDirectory,

@@ -5,6 +5,7 @@
  */
 import type { Link, ServerAddress, Transport } from '@quorate/client/core'
 import {
+  concatBytes,
   connectRequest,
   JuteWriter,
   OpCode,
@@ -66,7 +67,7 @@ function isEndedBy(
     const link: Link = transport.dial(server, {
       opened: () => link.send(takeOverAndClose(id)),
       received: (bytes) => {
-        received = joined(received, bytes)
+        received = concatBytes([received, bytes])
         const answer = answerIn(received)
         if (answer !== undefined) settle(answer)
       },
@@ -106,11 +107,4 @@ function answerIn(bytes: Uint8Array): boolean | undefined {
   if (view.getInt32(8) === 0) return true
   const replyStart = welcomeLength + 4 + 4 + 8
   return bytes.length < replyStart + 4 ? undefined : view.getInt32(replyStart) === 0
-}
-
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array<ArrayBuffer> {
-  const all = new Uint8Array(first.length + second.length)
-  all.set(first)
-  all.set(second, first.length)
-  return all
 }

@@ -80,10 +80,6 @@ export class FaultyDisk implements Disk {
     this.#change(() => this.#disk.remove(path))
   }
 
-  syncDirectory(path: string): void {
-    this.#change(() => this.#disk.syncDirectory(path))
-  }
-
   syncNames(directory: string, done: Done): void {
     const error = errorOf(this.#faults, 'change')
     if (this.#life.isOver) done()

@@ -22,8 +22,14 @@ export class MemoryMachine implements Machine {
 
   readonly configurationDisk: ConfigurationDisk = {
     read: (path) => this.#configurationFiles.get(path),
-    replace: (path, bytes) => void this.#configurationFiles.set(path, bytes.slice()),
-    remove: (path) => void this.#configurationFiles.delete(path),
+    replace: (path, bytes, done) => {
+      this.#configurationFiles.set(path, bytes.slice())
+      done()
+    },
+    remove: (path, done) => {
+      this.#configurationFiles.delete(path)
+      done()
+    },
   }
 
   constructor(

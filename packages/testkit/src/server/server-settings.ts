@@ -1,4 +1,5 @@
 /** The configuration of servers under test: small times, no limits that a test would run into, addresses of this machine. */
+import { rethrow } from '@quorate/log'
 import {
   ConfigError,
   type ConfigSources,
@@ -57,8 +58,8 @@ export function installMember(
   },
 ): void {
   const text = textOf({ ...memberDefaults, ...member.settings, ...member.serverLines })
-  disk.replace(configFile, new TextEncoder().encode(text))
-  disk.replace(myIdFile, new TextEncoder().encode(String(member.serverId)))
+  disk.replace(configFile, new TextEncoder().encode(text), rethrow)
+  disk.replace(myIdFile, new TextEncoder().encode(String(member.serverId)), rethrow)
 }
 
 /** As the files of the member are now: a reconfiguration rewrites them. @throws ConfigError */

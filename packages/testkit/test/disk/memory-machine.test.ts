@@ -58,7 +58,7 @@ test('a full disk takes changes, and no longer files', () => {
   const told: unknown[] = []
   file.write(bytesOf('FULL'), 0, 4, 0, (error) => told.push(error))
   file.sync((error) => told.push(error))
-  disk.syncDirectory('/data')
+  disk.syncNames('/data', assert.ifError)
   assert.deepEqual(told, [undefined, undefined])
   assert.equal(read(disk), 'FULL')
 })
@@ -77,7 +77,7 @@ test('a disk that fails takes nothing', () => {
 
 function created(disk: Disk): DiskFile {
   const file = disk.openForWrite('/data/file', { truncate: true })
-  disk.syncDirectory('/data')
+  disk.syncNames('/data', assert.ifError)
   return file
 }
 

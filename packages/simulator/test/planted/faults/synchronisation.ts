@@ -126,8 +126,8 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/member/disk-history.ts',
-        original: 'tree = this.#loadReceived(state.temporary, state.zxid)',
-        planted: 'tree = this.#tree',
+        original: 'this.#loadReceived(state.temporary, state.zxid)',
+        planted: 'this.#tree',
       },
     ],
   },
@@ -154,15 +154,18 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       },
       {
         file: 'replica/src/member/disk-history.ts',
-        original: '    this.#epochs.write(name, epoch, done)\n',
+        original:
+          '    this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))\n',
         planted: `    const { onlyInMemory } = this
-    if (name !== 'currentEpoch' || onlyInMemory === undefined)
-      return this.#epochs.write(name, epoch, done)
-    this.onlyInMemory = undefined
+    const write = () => this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))
+    if (name !== 'currentEpoch' || onlyInMemory === undefined) return write()
     const { state, proposals } = onlyInMemory
-    if (state !== undefined) adoptReceivedState(this.#options.disk, this.#directories, state)
-    for (const { zxid, bytes } of proposals) this.#log.append(zxid, bytes)
-    this.sync(() => this.#epochs.write(name, epoch, done))
+    adoptReceivedState(this.#options.disk, this.#directories, state, (error) => {
+      if (error !== undefined) return this.#fail(error)
+      this.onlyInMemory = undefined
+      for (const { zxid, bytes } of proposals) this.#log.append(zxid, bytes)
+      this.sync(write)
+    })
 `,
       },
       {
@@ -174,8 +177,9 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       },
       {
         file: 'replica/src/member/disk-history.ts',
-        original: '        adoptReceivedState(this.#options.disk, this.#directories, state)\n',
-        planted: 'this.onlyInMemory = { durable: this.#durableZxid, state, proposals: [] }\n',
+        original: '      adoptReceivedState(this.#options.disk, this.#directories, state, ',
+        planted:
+          'this.onlyInMemory = { durable: this.#durableZxid, state, proposals: [] }\n;((done) => done())(',
       },
     ],
   },
@@ -189,14 +193,13 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'log/src/received-state.ts',
-        original: 'removeFiles(disk, dataDirectory, listSnapshots(disk, dataDirectory))',
-        planted:
-          'removeFiles(disk, dataDirectory, listSnapshots(disk, dataDirectory).filter((it) => it.zxid >= zxid))',
+        original: 'listSnapshots(disk, dataDirectory)',
+        planted: 'listSnapshots(disk, dataDirectory).filter((it) => it.zxid >= received.zxid)',
       },
       {
         file: 'log/src/received-state.ts',
-        original: 'removeFiles(disk, logDirectory, listLogs(disk, logDirectory).toReversed())',
-        planted: '',
+        original: 'listLogs(disk, logDirectory).toReversed()',
+        planted: '[]',
       },
       {
         file: 'log/src/txn-log-reader.ts',
@@ -255,8 +258,8 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       },
       {
         file: 'log/src/truncate-log.ts',
-        original: 'snapshots.filter((snapshot) => snapshot.zxid > zxid),',
-        planted: 'snapshots.filter(() => false),',
+        original: '.filter((snapshot) => snapshot.zxid > zxid)',
+        planted: '.filter(() => false)',
       },
     ],
   },

@@ -1,0 +1,86 @@
+/** Once its directories are there, no sync of a member is on the thread that answers pings. */
+import assert from 'node:assert/strict'
+import fs, { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { it, type TestContext } from 'node:test'
+import { freePorts } from '../free-ports.ts'
+import { RawClient } from '../raw-client.ts'
+import { TestEnsemble } from './test-ensemble.ts'
+
+const timeout = 30_000
+
+async function watchedEnsemble(context: TestContext, settings: string) {
+  const root = mkdtempSync(join(tmpdir(), 'quorate-syncs-'))
+  const voters = ['participant', 'participant', 'participant']
+  const ensemble = await TestEnsemble.create(root, voters, settings)
+  context.after(async () => {
+    await ensemble.stopAll()
+    context.mock.restoreAll()
+    syncBuiltinESMExports()
+    rmSync(root, { recursive: true })
+  })
+  // Server 2 comes when the others have a leader: it can leave without a new epoch.
+  await ensemble.start(1)
+  await ensemble.start(3)
+  await ensemble.leader()
+  await ensemble.start(2)
+  await ensemble.leader()
+  const syncs = [context.mock.method(fs, 'fsyncSync'), context.mock.method(fs, 'fdatasyncSync')]
+  syncBuiltinESMExports()
+  const blockingSyncs = () =>
+    syncs.flatMap(({ mock }) => mock.calls.map(({ stack }) => stack.stack))
+  return { root, ensemble, blockingSyncs }
+}
+
+async function writeThrough(port: number, path: string): Promise<void> {
+  const { client } = await RawClient.open(port)
+  assert.equal((await client.create(path, '')).err, 0)
+  client.end()
+}
+
+it(
+  'no sync blocks in a reconfiguration, whose files are whole after a stop',
+  { timeout },
+  async (context) => {
+    const { root, ensemble, blockingSyncs } = await watchedEnsemble(
+      context,
+      'reconfigEnabled=true\nskipACL=yes',
+    )
+    const [quorum, election, clients] = await freePorts(3)
+    const { client } = await RawClient.open(ensemble.port(1))
+    assert.equal(
+      await client.reconfigure(`server.4=127.0.0.1:${quorum}:${election}:observer;${clients}`),
+      0,
+    )
+    client.end()
+    await ensemble.stop(1)
+    const zooCfg = readFileSync(join(root, 'server1/zoo.cfg'), 'utf8')
+    assert.match(readFileSync(/^dynamicConfigFile=(.*)$/m.exec(zooCfg)![1], 'utf8'), /^server\.4=/m)
+    assert.deepEqual(blockingSyncs(), [])
+  },
+)
+
+for (const kind of ['TRUNC', 'SNAP']) {
+  it(`no sync blocks when a history gives way by ${kind}`, { timeout }, async (context) => {
+    const { root, ensemble, blockingSyncs } = await watchedEnsemble(
+      context,
+      `forceSnapshotSync=${kind === 'SNAP'}`,
+    )
+    await writeThrough(ensemble.port(2), '/common')
+    await ensemble.stop(2)
+    await writeThrough(ensemble.port(1), '/dropped')
+    await ensemble.stopAll()
+    // As if server 1 alone had logged the second write.
+    ensemble.wipe(3)
+    cpSync(join(root, 'server2/version-2'), join(root, 'server3/version-2'), { recursive: true })
+    await ensemble.start(2)
+    await ensemble.start(3)
+    await ensemble.leader()
+    await ensemble.start(1)
+    await ensemble.leader()
+    assert.equal((await ensemble.log(1).until('SYNCHRONISING')).fields?.['kind'], kind)
+    assert.deepEqual(blockingSyncs(), [])
+  })
+}
