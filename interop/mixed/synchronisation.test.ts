@@ -18,6 +18,8 @@ const requestsAtOnce = 100
 
 /** More than this many transactions a leader has to read from its disk. */
 const commitLogCount = 500
+/** What a leader of ours, or of Apache's, logs when it sends more than it has in memory. */
+const fromDisk = /by diff-from-disk|Use txnlog and committedLog/
 
 const directions: readonly (readonly [leader: KindName, learner: KindName])[] = [
   ['apache', 'quorate'],
@@ -65,7 +67,8 @@ async function goAway([leaderKind, learnerKind]: readonly [KindName, KindName], 
     await writeNodes(learner, '/afterwards', 20)
     await assertEqualTrees(ensemble)
     await assertNoDigestDiffers(ensemble)
-    return synchronisation(leader, learner, logStart)
+    const how = synchronisation(leader, learner, logStart)
+    return how === 'DIFF' && fromDisk.test(leader.log().slice(logStart)) ? 'DIFF from disk' : how
   } finally {
     await ensemble.dispose()
   }
@@ -138,7 +141,7 @@ for (const direction of directions)
       const how = await goAway(direction, {
         meanwhile: (ensemble) => writeNodes(ensemble.member(2), '/meanwhile', commitLogCount + 300),
       })
-      assert.equal(how, 'DIFF')
+      assert.equal(how, 'DIFF from disk')
     })
 
     test('by SNAP, when that was too much to read from the disk', { timeout }, async () => {
@@ -151,8 +154,6 @@ for (const direction of directions)
 
     test('all of it by SNAP, when its disk is lost', { timeout }, async () => {
       const how = await goAway(direction, {
-        // Ours would send all that ever happened from its log, where that reaches so far back.
-        properties: { 'zookeeper.snapshotSizeFactor': '-1' },
         async meanwhile(ensemble, learner) {
           await writeNodes(ensemble.member(2), '/meanwhile', commitLogCount + 300)
           rmSync(join(learner.dataDirectory, 'version-2'), { recursive: true })

@@ -54,6 +54,7 @@ export class StateSpool {
   /** A push is under way: who calls it sees by {@link queuedBytes} whether all was written at once. */
   #isTaking = false
   #isOver = false
+  #isAborted = false
   #hasFailed = false
   /** What waits for the write under way and all that is queued. */
   #afterWrites: (() => void) | undefined
@@ -146,6 +147,7 @@ export class StateSpool {
   /** Gives up, and removes the file. Not to be called any more once it is sealed. */
   abort(): void {
     if (this.#isOver) return
+    this.#isAborted = true
     this.#queue = []
     this.#queuedBytes = 0
     this.onDrained = undefined
@@ -228,9 +230,9 @@ export class StateSpool {
       disk.remove(this.path)
   }
 
-  /** Goes on when the disk has not failed. */
+  /** Goes on when the disk has not failed, or at a write that nobody needs any more: the next state may be amid its installation. */
   #guarded(run: () => void): Done {
-    return (error) => (error === undefined ? run() : this.#fail(error))
+    return (error) => (error === undefined || this.#isAborted ? run() : this.#fail(error))
   }
 
   /** Whether the disk did it. */

@@ -55,10 +55,13 @@ export class StepQueue {
   add(step: Step, done: Done): void {
     const take = (): void =>
       handOver(step, (error) => {
-        done(error)
-        this.#steps.shift()
-        this.#steps[0]?.()
-        this.#wake()
+        try {
+          done(error)
+        } finally {
+          this.#steps.shift()
+          this.#steps[0]?.()
+          this.#wake()
+        }
       })
     if (this.#steps.push(take) === 1) take()
   }

@@ -65,6 +65,14 @@ test('a stream that is given up leaves nothing behind, a write under way or not'
   }
 })
 
+test('a write that fails after its stream was given up is no failure', () => {
+  const disk = new MemoryDisk({ isQueued: true, failsWrite: () => true })
+  const { spool, failures } = newSpool(disk)
+  spool.abort()
+  while (disk.completeNext());
+  assert.deepEqual([failures, disk.list(directory), disk.openCount], [[], [], 0])
+})
+
 test('a stream that is given up after a load has removed the file is no failure', () => {
   const disk = new MemoryDisk()
   const { spool, failures } = newSpool(disk)

@@ -55,7 +55,8 @@ export interface ConnectionHost {
 export class ClientConnection implements ConnectionView, Watcher {
   /** Its place among the connections that its host has had, from 1. */
   readonly ordinal: number
-  readonly link: ClientLink
+  /** The driver's, or one that passes everything on to that. */
+  link: ClientLink
   readonly splitter: FrameSplitter
   readonly establishedAtMs: number
   readonly latency: Latency = new Latency()

@@ -41,6 +41,8 @@ export interface ServicePorts {
   requestTurnEnd(): void
   /** One more transaction of this length has been applied. */
   txnApplied(lengthBytes: number): void
+  /** The answer to a reconfiguration has been made, and has not left yet. */
+  reconfigAnswered?(connection: ClientConnection): void
   report(report: ReplicaReport): void
 }
 
@@ -393,6 +395,7 @@ export class ClientService<A extends Authority = Authority>
   #writeAnswered(request: OrderedRequest): void {
     const { connection, type } = request
     if (type === OpCode.sync || type === OpCode.linearizableRead) connection.barrierCount--
+    else if (type === OpCode.reconfig) this.#ports.reconfigAnswered?.(connection)
     this.#stats.recordAnswer(connection, request, this)
     if (connection.deferred.length > 0) this.#router.resume(connection)
     if (connection.isClosed) this.#router.forget(connection)

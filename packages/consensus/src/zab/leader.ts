@@ -54,7 +54,6 @@ export class Leader implements HandlerOwner {
   /** When the role ends if no quorum is in step by then. */
   #deadlineMs = 0
   readonly #startedAtMs: number
-  #isHalfTick = false
   readonly #diskLag: DiskLag
   /** Set: what is proposed since then is dropped, and the role ends so when the rest is committed. */
   #handingOver: { readonly sinceMs: number; readonly end: RoleEnd } | undefined
@@ -139,6 +138,10 @@ export class Leader implements HandlerOwner {
     if (mayBegin && (!hasWaited || this.#discovery.epoch !== undefined)) return
     const reason = `server ${serverId}, which had elected it, looks for a leader again, and no quorum follows yet`
     this.#end('VOTER_LEFT', reason)
+  }
+
+  get pendingSyncCount(): number {
+    return this.#confirmation.pendingCount
   }
 
   turnEnded(): void {
@@ -393,8 +396,27 @@ export class Leader implements HandlerOwner {
     })
     this.#confirmation.ticked()
     this.#considerHandingOver()
-    this.#isHalfTick = !this.#isHalfTick
-    if (this.#isHalfTick || !this.#isEstablished || this.#life.isOver) return
+    this.#requireQuorum()
+    for (const handler of this.#learners.handlers) this.#watchSilence(handler)
+  }
+
+  /** Where syncLimit runs out before the next look, it is not waited for. */
+  #watchSilence(handler: LearnerHandler): void {
+    const { tickTimeMs, syncLimit } = this.#parts.options
+    const limitMs = tickTimeMs * syncLimit
+    const heardAtMs = (): number => this.nowMs - handler.silentMs(this.nowMs)
+    const sinceMs = heardAtMs()
+    const leftMs = sinceMs + limitMs - this.nowMs
+    if (handler.phase !== 'serving' || leftMs >= tickTimeMs / 2) return
+    this.#life.after(leftMs, () => {
+      if (handler.isGone || heardAtMs() > sinceMs) return
+      handler.dismiss(`nothing was heard of it for ${limitMs} ms`)
+      this.#requireQuorum()
+    })
+  }
+
+  #requireQuorum(): void {
+    if (!this.#isEstablished || this.#life.isOver) return
     if (!this.#broadcast.isQuorum((serverId) => this.#isInStep(serverId)))
       this.#end('LEADER_WITHOUT_QUORUM', 'no quorum is in step any more')
   }

@@ -37,6 +37,11 @@ export class LeadershipConfirmation {
     this.#parts = parts
   }
 
+  /** Questions that have no answer yet. */
+  get pendingCount(): number {
+    return this.#asked.length + (this.#round?.questions.length ?? 0) + this.#confirmed.length
+  }
+
   ask(confirmed: () => void): void {
     this.#asked.push({ after: this.#parts.lastProposed(), confirmed })
   }

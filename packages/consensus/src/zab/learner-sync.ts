@@ -60,7 +60,8 @@ export class LearnerSync {
 
   #isDiskAllowed({ serverId, peerLastZxid: after }: LearnerHandler): boolean {
     const { snapshotSizeFactor } = this.#parts.options
-    if (snapshotSizeFactor < 0 || after < 0 || this.#withoutLog.has(serverId)) return false
+    // Who has nothing gets the state, not all that ever happened.
+    if (snapshotSizeFactor < 0 || after <= 0 || this.#withoutLog.has(serverId)) return false
     // The others may have committed more than the window keeps while one sync of this server was under way.
     if (this.#parts.logSync.durable < this.#parts.window.floor) return false
     const { snapshotBytes, logBytes } = this.#parts.ports.history.sizesAfter(after)

@@ -92,6 +92,11 @@ export class ZabEngine {
     return role?.observers() ?? []
   }
 
+  /** Confirmations of this server's leadership that are waited for. */
+  get pendingSyncCount(): number {
+    return this.#role instanceof Leader ? this.#role.pendingSyncCount : 0
+  }
+
   /** Who serves this observer, its leader or a master; undefined when it does not observe. */
   get observerMasterId(): number | undefined {
     return this.#role instanceof Learner && this.#state === 'observing'

@@ -81,7 +81,10 @@ export interface ZabHistory {
   sizesAfter(after: Zxid): { readonly snapshotBytes: number; readonly logBytes: number }
 }
 
-/** Where the membership is kept: the dynamic configuration file and its `.next`. */
+/**
+ * Where the membership is kept: the dynamic configuration file and its `.next`. A change holds at once, and is durable before anything
+ * that the {@link ZabHistory} is asked to write after it (ADR 18).
+ */
 export interface MembershipStore {
   /** In force. */
   readonly committed: Membership

@@ -48,6 +48,8 @@ export class MemoryHistory implements ZabHistory {
   tailCount = 0
   /** An image is opened at once, or by an operation of the disk. */
   isImageLate = false
+  /** Of the last state that began to arrive. */
+  receiver: MemoryReceiver | undefined
   readonly #complete: Completion
   /** The change of the log that is not complete. */
   #underWay: string | undefined
@@ -127,13 +129,14 @@ export class MemoryHistory implements ZabHistory {
   }
 
   receiveState(zxid: Zxid): StateReceiver {
-    return new MemoryReceiver((snapshot, done) => {
+    this.receiver = new MemoryReceiver((snapshot, done) => {
       this.#changeLog(`installs the state at ${zxidText(zxid)}`, () => {
         this.#disk = { ...this.#disk, snapshot, snapshotZxid: zxid, log: [] }
         this.#load()
         done()
       })
     })
+    return this.receiver
   }
 
   openImage(ready: (image: StateImage) => void): Appointment {
@@ -249,8 +252,8 @@ export function zxidText(zxid: Zxid): string {
   return zxid < 0 ? 'none' : `${epochOf(zxid)}:${counterOf(zxid)}`
 }
 
-class MemoryReceiver implements StateReceiver {
-  readonly queuedBytes = 0
+export class MemoryReceiver implements StateReceiver {
+  queuedBytes = 0
   onDrained: (() => void) | undefined
   readonly #install: (snapshot: readonly Proposal[], done: () => void) => void
   #bytes: number[] = []

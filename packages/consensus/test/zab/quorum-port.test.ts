@@ -89,17 +89,16 @@ test('of many connections that say nothing the oldest are closed, and those that
 test('who does not say in time who it is is cut off, whatever trickles in', () => {
   const fixture = new RoleFixture({ disk, options: { initLimit: 5, tickTimeMs: 200 } })
   const leader = fixture.lead()
-  follow(fixture, leader, { id: 2, lastZxid: makeZxid(1, 1), epoch: 1 }).send(
-    PacketType.ack,
-    makeZxid(2, 0),
-  )
+  const follower = follow(fixture, leader, { id: 2, lastZxid: makeZxid(1, 1), epoch: 1 })
+  follower.send(PacketType.ack, makeZxid(2, 0))
   const peer = fixture.connect(leader)
   for (let tick = 0; tick < 6; tick++) {
     assert.equal(peer.isClosed, false)
     peer.sendRaw(Uint8Array.of(0))
+    follower.send(PacketType.ping, makeZxid(1, 1))
     fixture.advance(200)
   }
-  assert.ok(peer.isClosed)
+  assert.deepEqual([peer.isClosed, follower.isClosed], [true, false])
 })
 
 test('only so many learners may be in no membership', () => {

@@ -43,6 +43,7 @@ export interface RoleFixtureOptions {
 export class PeerByHand implements PeerLink {
   queuedBytes = 0
   isClosed = false
+  isPaused = false
   listener: PeerLinkListener | undefined
   /** What the role has sent. */
   readonly packets: string[] = []
@@ -53,8 +54,13 @@ export class PeerByHand implements PeerLink {
     return true
   }
 
-  pause(): void {}
-  resume(): void {}
+  pause(): void {
+    this.isPaused = true
+  }
+
+  resume(): void {
+    this.isPaused = false
+  }
 
   close(): void {
     this.isClosed = true

@@ -93,27 +93,30 @@ test('any other leader is given syncLimit, and so is this one where that is aske
   }
 })
 
-test('a leader that is cut off from its quorum stops serving with the look that finds syncLimit over', () => {
-  const fixture = new RoleFixture({
-    disk: { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(z11)] },
-    options: { syncLimit: syncTicks },
-  })
-  const leader = fixture.lead()
-  const peer = follow(fixture, leader, { id: 2, lastZxid: z11, epoch: 1 })
-  peer.send(PacketType.ack, z20)
-  fixture.endTurn()
-  assert.ok(fixture.isServing)
-  for (let halfTicks = 0; halfTicks < 4 * syncTicks; halfTicks++) {
-    fixture.advance(tickMs / 2)
+for (const offsetMs of [0, 7, tickMs / 2 + 7])
+  test(`a leader that is cut off ${offsetMs} ms behind a tick stops serving when syncLimit is over`, () => {
+    const fixture = new RoleFixture({
+      disk: { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(z11)] },
+      options: { syncLimit: syncTicks },
+    })
+    const leader = fixture.lead()
+    const peer = follow(fixture, leader, { id: 2, lastZxid: z11, epoch: 1 })
+    peer.send(PacketType.ack, z20)
+    fixture.endTurn()
+    assert.ok(fixture.isServing)
+    for (let halfTicks = 0; halfTicks < 4 * syncTicks; halfTicks++) {
+      fixture.advance(tickMs / 2)
+      peer.send(PacketType.ping, z11)
+    }
+    assert.equal(fixture.isOver, false)
+    fixture.advance(offsetMs)
     peer.send(PacketType.ping, z11)
-  }
-  assert.equal(fixture.isOver, false)
-  // The connection stays open, as where a cable is pulled.
-  const cutOffAtMs = fixture.nowMs
-  while (!fixture.isOver) fixture.advance(tickMs / 2)
-  assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
-  assert.ok(fixture.nowMs - cutOffAtMs <= (syncTicks + 1) * tickMs)
-})
+    // The connection stays open, as where a cable is pulled.
+    const cutOffAtMs = fixture.nowMs
+    while (!fixture.isOver) fixture.advance(1)
+    assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
+    assert.equal(fixture.nowMs - cutOffAtMs, syncTicks * tickMs)
+  })
 
 test('an observer that is to come late to its leader does so, however late that is', () => {
   const fixture = new RoleFixture({ options: { initLimit: 2, observerReconnectDelayMs: 10_000 } })

@@ -40,6 +40,7 @@ import { SessionIds } from '../session-ids.ts'
 import { DiskHistory, type DiskHistoryOptions } from './disk-history.ts'
 import type { MemberDriver } from './member-driver.ts'
 import { DisklessHistory } from './diskless-history.ts'
+import { HeldLink } from './held-link.ts'
 import type { MemberHistory } from './member-history.ts'
 import { MemberSnapshots } from './member-snapshots.ts'
 import { LeaderEntrance, LearnerEntrance, type TermEntry } from './term-hosts.ts'
@@ -250,6 +251,11 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     return this.#engine?.learners() ?? []
   }
 
+  /** Syncs and linearizable reads that wait at this leader. */
+  get pendingSyncCount(): number {
+    return this.#engine?.pendingSyncCount ?? 0
+  }
+
   /** Who serves this observer, its leader or a follower in its place; undefined when it does not observe. */
   get observerMasterId(): number | undefined {
     return this.#engine?.observerMasterId
@@ -346,6 +352,11 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
 
   txnApplied(lengthBytes: number): void {
     this.#snapshots?.txnApplied(lengthBytes)
+  }
+
+  reconfigAnswered(connection: ClientConnection): void {
+    if (!(connection.link instanceof HeldLink))
+      connection.link = new HeldLink(connection.link, this.#driver.membershipWrites)
   }
 
   report(report: Parameters<MemberDriver['report']>[0]): void {

@@ -12,6 +12,7 @@ import {
   juteMaxBufferDefault,
   multiRequest,
   OpCode,
+  pathRecord,
   pathWatchRequest,
   reconfigRequest,
   sessionPassword,
@@ -37,6 +38,17 @@ test('members elect a leader, and every one of them serves reads and writes', ()
     assert.equal(member.lastZxid, lastZxid)
     assert.deepEqual(member.tree.digest, tree.digest)
   }
+})
+
+test('a sync is pending at the leader until a quorum has confirmed it', () => {
+  const world = new MemberWorld(3)
+  const leader = world.establish()
+  const client = leader.connectedClient()
+  const frame = client.frame(OpCode.sync, pathRecord, { path: '/' })
+  leader.member.received(client.connection, frame, 0, frame.length)
+  assert.equal(leader.member.pendingSyncCount, 1)
+  world.runUntil(() => client.takeReplies().length > 0)
+  assert.equal(leader.member.pendingSyncCount, 0)
 })
 
 /** These bytes, whatever they mean. */

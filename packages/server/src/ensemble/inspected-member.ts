@@ -84,8 +84,7 @@ export class InspectedMember implements InspectedReplica {
       followerCount: followers.length,
       nonVoterCount: followers.filter(({ isVoter }) => !isVoter).length,
       observerCount: learners.filter(({ isFed, isObserver }) => isFed && isObserver).length,
-      // A quorum confirms them, whatever is proposed: they wait for a round trip, not for a transaction.
-      pendingSyncCount: 0,
+      pendingSyncCount: driver.member.pendingSyncCount,
       leadingForMs: driver.monotonicMs - driver.termStartedAtMs,
       proposalBytes: { last, min, max },
     }

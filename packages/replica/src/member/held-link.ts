@@ -1,0 +1,62 @@
+/**
+ * The link of a client that has reconfigured the ensemble: nothing leaves, nor does it end, while a membership is on its way to the disk.
+ * Who has the answer may retire the servers that it has removed, and a start from the old files would wait for them.
+ */
+import type { StepQueue } from '@quorate/log'
+import type { ClientLink } from '../driver-port.ts'
+
+/** Who asks for more behind its reconfiguration loses the connection. */
+const heldBytesMax = 16 * 1_048_576
+
+export class HeldLink implements ClientLink {
+  readonly remoteAddress: string
+  readonly remotePort: number
+  readonly #link: ClientLink
+  readonly #writes: StepQueue
+  #heldBytes = 0
+  #isCutOff = false
+
+  constructor(link: ClientLink, membershipWrites: StepQueue) {
+    this.remoteAddress = link.remoteAddress
+    this.remotePort = link.remotePort
+    this.#link = link
+    this.#writes = membershipWrites
+  }
+
+  get queuedBytes(): number {
+    return this.#link.queuedBytes
+  }
+
+  write(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.#isCutOff) return true
+    if (this.#heldBytes > heldBytesMax) {
+      this.#isCutOff = true
+      this.#link.close()
+      return true
+    }
+    this.#heldBytes += end - start
+    this.#whenWritten(() => {
+      this.#heldBytes -= end - start
+      this.#link.write(bytes, start, end)
+    })
+    return false
+  }
+
+  pause(): void {
+    this.#link.pause()
+  }
+
+  resume(): void {
+    this.#link.resume()
+  }
+
+  close(ending?: 'asked'): void {
+    this.#whenWritten(() => this.#link.close(ending))
+  }
+
+  #whenWritten(run: () => void): void {
+    this.#writes.whenIdle(() => {
+      if (!this.#isCutOff) run()
+    })
+  }
+}

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  ErrorCode,
+  OpCode,
+  pathWatchRequest,
+  reconfigRequest,
+  setDataRequest,
+} from '@quorate/protocol'
+import { create, exists, type TestClient } from '../replica-fixture.ts'
+import { type MemberMachine, MemberWorld } from './member-world.ts'
+
+function established() {
+  const world = new MemberWorld(3, { reconfigEnabled: true })
+  const leader = world.establish()
+  const [follower, third] = world.machines.filter((it) => it !== leader)
+  return { world, leader, follower, third }
+}
+
+/** @returns what lets the next membership that comes into force reach its disk */
+function holdFiles({ memberships, membershipWrites }: MemberMachine): () => void {
+  const held: (() => void)[] = []
+  memberships.setCommitted = (membership) => {
+    memberships.committed = membership
+    membershipWrites.add((done) => void held.push(done), assert.ifError)
+  }
+  return () => held[0]()
+}
+
+function remove(client: TestClient, { serverId }: MemberMachine): void {
+  const change = { joiningServers: null, leavingServers: `${serverId}`, newMembers: null }
+  client.send(OpCode.reconfig, reconfigRequest, { ...change, curConfigId: -1 })
+}
+
+for (const asked of ['leader', 'follower'] as const)
+  for (const removed of ['leader', 'third'] as const)
+    test(`the ${asked} says that the ${removed} is removed when that is on its disk`, () => {
+      const { world, ...machines } = established()
+      const [client, other] = [machines[asked].connectedClient(), machines[asked].connectedClient()]
+      const release = holdFiles(machines[asked])
+      remove(client, machines[removed])
+      // Longer than syncLimit.
+      world.run(3_000)
+      assert.deepEqual([client.takeReplies(), client.isClosed], [[], false])
+      if (removed === 'third') assert.equal(exists(other, '/').err, ErrorCode.Ok)
+      release()
+      assert.deepEqual(
+        client.takeReplies().map(({ err }) => err),
+        [ErrorCode.Ok],
+      )
+      assert.equal(client.isClosed, removed === 'leader')
+    })
+
+test('what waits behind that answer is bounded', () => {
+  const { leader, third } = established()
+  const client = leader.connectedClient()
+  const path = '/large'
+  create(client, path)
+  client.ask(OpCode.setData, setDataRequest, { path, data: new Uint8Array(1_000_000), version: -1 })
+  const release = holdFiles(leader)
+  remove(client, third)
+  for (let i = 0; i < 20; i++) client.send(OpCode.getData, pathWatchRequest, { path, watch: false })
+  assert.ok(client.isClosed)
+  release()
+  assert.deepEqual(client.takeReplies(), [])
+})
