@@ -45,6 +45,16 @@ async function serving(lines: AsyncIterable<string>) {
   throw new Error('the process ended without a connection string')
 }
 
+/** @returns the first group in the next line that matches */
+async function awaitLine(lines: AsyncIterator<string>, pattern: RegExp): Promise<string> {
+  for (;;) {
+    const line = await lines.next()
+    if (line.done === true) throw new Error(`the process ended without a line like ${pattern}`)
+    const found = pattern.exec(line.value)?.[1]
+    if (found !== undefined) return found
+  }
+}
+
 async function talk<R>(servers: string, work: (zk: ZooKeeper) => Promise<R>): Promise<R> {
   const zk = new ZooKeeper(servers)
   try {
@@ -152,6 +162,38 @@ describe('quorate ensemble', () => {
     await talk(port, async (zk) => {
       await zk.sync('/')
       assert.equal(await zk.get('/after'), 'taken')
+    })
+    child.kill('SIGTERM')
+    assert.deepEqual(await exited, { code: 0, errors: '' })
+  })
+
+  it('loses nothing when each of three is killed in turn, and a session goes on', async () => {
+    const { child, exited, lines } = launch('turns', ['--size', '3', '--client-port', '0'])
+    const told = lines[Symbol.asyncIterator]()
+    const pids: number[] = []
+    while (pids.length < 3) pids.push(Number(await awaitLine(told, /^server \d .* process (\d+)$/)))
+    const servers = await awaitLine(told, /^connection string: (.*)$/)
+    await talk(servers, async (zk) => {
+      await zk.create('/alive', '/alive', { ephemeral: true })
+      const paths = ['/alive']
+      const write = async (path: string): Promise<void> => {
+        await createSurely(zk, path, path)
+        paths.push(path)
+      }
+      const { sessionId } = zk
+      for (const [index, pid] of pids.entries()) {
+        await write(`/before-${index}`)
+        process.kill(pid, 'SIGKILL')
+        await write(`/after-${index}`)
+        await awaitLine(told, new RegExp(`server ${index + 1} serves again as (\\w+)`))
+      }
+      assert.equal(zk.sessionId, sessionId)
+      for (const server of servers.split(',')) {
+        await talk(server, async (reader) => {
+          await reader.sync('/')
+          assert.deepEqual(await Promise.all(paths.map((path) => reader.get(path))), paths)
+        })
+      }
     })
     child.kill('SIGTERM')
     assert.deepEqual(await exited, { code: 0, errors: '' })

@@ -79,6 +79,12 @@ describe('quorate recover', () => {
       [3, 4, 5],
     )
     assert.deepEqual(plan.newMembership.voters, [1, 2])
+    assert.equal(
+      plan.lastCommonZxid,
+      plan.survivors.find(({ serverId }) => serverId === 2)?.lastZxid,
+    )
+    const { output } = await recover('--plan', ...survivors)
+    assert.ok(output.includes(`that all survivors have is ${plan.lastCommonZxid}.`))
     const [lone] = plan.notOnAllSurvivors
     assert.equal(lone?.serverId, 1)
     assert.ok(
@@ -98,6 +104,8 @@ describe('quorate recover', () => {
         assert.equal(await zk.get('/a'), '/a')
         assert.equal(await zk.get('/b'), '/b')
         assert.equal(await zk.exists('/c'), null)
+        assert.ok((await zk.exists('/a'))!.czxid <= Number(plan.lastCommonZxid))
+        assert.ok((await zk.exists('/b'))!.czxid > Number(plan.lastCommonZxid))
       })
     }
     assert.deepEqual(await Promise.all([ensemble.mode(1), ensemble.mode(2)]), [
@@ -162,6 +170,40 @@ describe('quorate recover', () => {
       await zk.sync('/')
       assert.deepEqual((await zk.children('/')).toSorted(), ['a', 'b', 'zookeeper'])
     })
+  })
+
+  it('gives a lost server that comes back no say, without reconfigEnabled', async () => {
+    const ensemble = await withLaggards('stale', '')
+    const survivors = [ensemble.configuration(1), ensemble.configuration(2)]
+    const epochs = () => [1, 2, 5].map((id) => ensemble.epoch(id, 'acceptedEpoch'))
+    const modes = () => Promise.all([1, 2, 5].map((id) => ensemble.mode(id)))
+    const configuration = readFileSync(ensemble.configuration(5), 'utf8')
+    assert.equal((await recover('--commit', '--yes', ...survivors)).code, 0)
+
+    // It has the highest zxid and id, and would make a majority of three with either survivor.
+    const committed = epochs()
+    for (const id of [1, 2]) {
+      await ensemble.start(id)
+      await ensemble.startAndLetLook({ id: 5, absentId: 3 })
+      assert.deepEqual([await ensemble.mode(id), await ensemble.mode(5)], [undefined, undefined])
+      assert.deepEqual(epochs(), committed)
+      await ensemble.stopAll()
+    }
+
+    await ensemble.start(1, 2)
+    await ensemble.through(2, create('/d'))
+    const established = epochs()
+    await ensemble.startAndLetLook({ id: 5, absentId: 3 })
+    await ensemble.through(2, create('/e'))
+    assert.deepEqual(await modes(), ['leader', 'follower', undefined])
+    assert.deepEqual(epochs(), established)
+    assert.equal(readFileSync(ensemble.configuration(5), 'utf8'), configuration)
+    for (const id of [1, 2]) {
+      await ensemble.through(id, async (zk) => {
+        await zk.sync('/')
+        assert.deepEqual((await zk.children('/')).toSorted(), ['a', 'b', 'd', 'e', 'zookeeper'])
+      })
+    }
   })
 
   it('lets a single survivor serve, with its ports open for others', async () => {

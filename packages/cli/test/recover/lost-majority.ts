@@ -1,4 +1,5 @@
 /** An ensemble in this process whose members are stopped for good, one by one. */
+import { EventEmitter, on } from 'node:events'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZooKeeper } from '@quorate/client'
@@ -11,6 +12,7 @@ export class LostMajority {
   readonly ids: readonly number[]
   readonly #lines: readonly string[]
   readonly #running = new Map<number, RunningServer>()
+  readonly #logs = new EventEmitter()
 
   private constructor(root: string, lines: readonly string[]) {
     this.root = root
@@ -66,7 +68,27 @@ export class LostMajority {
     for (const id of ids) {
       const path = this.configuration(id)
       const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
-      this.#running.set(id, await startServer({ config, log: { write() {} } }))
+      const log = { write: (entry: unknown) => void this.#logs.emit(String(id), entry) }
+      this.#running.set(id, await startServer({ config, log }))
+    }
+  }
+
+  /** Starts a server, and waits until it has a role, or has looked so long that it has tried an absent one again. */
+  async startAndLetLook({
+    id,
+    absentId,
+  }: {
+    readonly id: number
+    readonly absentId: number
+  }): Promise<void> {
+    const entries = on(this.#logs, String(id))
+    await this.start(id)
+    let attempts = 0
+    for await (const [entry] of entries) {
+      const { code, message } = entry as { readonly code: string; readonly message: string }
+      if (code === 'ELECTION_CONNECT_FAILED' && message.startsWith(`Server ${absentId} `))
+        attempts++
+      if (code === 'TERM_STARTED' || attempts === 2) return
     }
   }
 
