@@ -29,10 +29,13 @@ import { Load } from './load/load.ts'
 import { Nemesis } from './nemesis.ts'
 import { chooseNetwork, type NetworkChoice } from './network/choice.ts'
 import { type FaultNetwork, serverIds } from './network/fault-network.ts'
+import { NamespaceNetwork } from './network/namespace-network.ts'
 
 export interface RunOptions {
   readonly seed: number
   readonly durationMs: number
+  /** Faults go on beyond that time until each kind has had its turn. */
+  readonly dealsWholeDeck?: boolean
   readonly voterCount: number
   readonly observerCount: number
   readonly network: NetworkChoice
@@ -51,6 +54,9 @@ export interface RunResult extends Judgement {
   readonly problems: readonly string[]
   /** Logs and data, kept when something is wrong. */
   readonly keptAt: string | undefined
+  readonly hasNamespaces: boolean
+  /** Names of the kinds that its network and disks allow. */
+  readonly availableFaults: readonly string[]
   readonly faultCounts: ReadonlyMap<string, number>
   /** How long all servers needed to serve again, where that was waited for. */
   readonly recoveriesMs: readonly number[]
@@ -127,7 +133,7 @@ class FaultRun {
   }
 
   async run(): Promise<RunResult> {
-    const { durationMs } = this.#options
+    const { durationMs, dealsWholeDeck = false } = this.#options
     await this.#prepare()
     await Promise.all(this.#members.map((member) => member.start()))
     const [load, network] = [this.#load!, this.#network!]
@@ -141,13 +147,17 @@ class FaultRun {
       awaitRecovery: () => this.#awaitRecovery(),
     })
     const endAtMs = performance.now() + durationMs
-    await nemesis.run(() => performance.now() > endAtMs || this.#problems.length > 0)
+    const isDone = (): boolean =>
+      performance.now() > endAtMs && (!dealsWholeDeck || nemesis.hasDealtDeck)
+    await nemesis.run(() => isDone() || this.#problems.length > 0)
     const state = await this.#settle(load)
     const judged = this.#judge(load, state)
     if (this.#problems.length > 0) this.#keep()
     return {
       problems: this.#problems,
       keptAt: this.#isKept ? this.#directory : undefined,
+      hasNamespaces: network instanceof NamespaceNetwork,
+      availableFaults: nemesis.kindNames,
       faultCounts: nemesis.counts,
       recoveriesMs: nemesis.recoveriesMs,
       operationCount: load.replyCount,

@@ -1,13 +1,13 @@
-/** A minute of faults on each kind of network; hours of them are for `npm run interop:faults`. */
+/** Every kind of fault on each kind of network; hours of them are for `npm run interop:faults`. */
 import assert from 'node:assert/strict'
 import { describe, test, type TestContext } from 'node:test'
 import { type RunResult, runFaults } from './fault-run.ts'
 import type { NetworkChoice } from './network/choice.ts'
+import { NamespaceNetwork } from './network/namespace-network.ts'
 
 const timeout = 300_000
-const minutes = 1
+const durationLeastMs = 60_000
 /** What comes of a seed is not the same each time; so many there are at least. */
-const faultsLeast = 6
 const operationsLeast = 1_000
 
 interface Run {
@@ -17,6 +17,7 @@ interface Run {
 }
 
 const runs: readonly Run[] = [
+  // An odd seed has namespaces even where the kernel lacks netem.
   { seed: 1, voterCount: 3, network: 'auto' },
   { seed: 2, voterCount: 5, network: 'relays' },
 ]
@@ -26,9 +27,11 @@ const ground = /network( namespaces)?: |disks: |is not part of this run: /
 
 async function run({ seed, voterCount, network }: Run, context: TestContext): Promise<RunResult> {
   const lines: string[] = []
+  const beganAtMs = performance.now()
   const result = await runFaults({
     seed,
-    durationMs: minutes * 60_000,
+    durationMs: durationLeastMs,
+    dealsWholeDeck: true,
     voterCount,
     observerCount: 1,
     network,
@@ -37,6 +40,7 @@ async function run({ seed, voterCount, network }: Run, context: TestContext): Pr
       if (ground.test(line)) context.diagnostic(line)
     },
   })
+  const minutes = Math.ceil((performance.now() - beganAtMs) / 60_000)
   assert.deepEqual(
     result.problems,
     [],
@@ -52,10 +56,12 @@ describe('voters and an observer, as processes under faults', () => {
       `${voterCount} of them keep what they promise (network: ${network})`,
       { timeout },
       async (t) => {
-        const { faultCounts, operationCount } = await run(each, t)
+        const expectsNamespaces = network === 'auto' && NamespaceNetwork.refusal() === undefined
+        const { availableFaults, faultCounts, hasNamespaces, operationCount } = await run(each, t)
         const faults = [...faultCounts].map(([name, count]) => `${count} ${name}`)
         t.diagnostic(`${operationCount} operations; ${faults.join(', ')}`)
-        assert.ok(faults.length >= faultsLeast, `only ${faults.join(', ')}`)
+        assert.equal(hasNamespaces, expectsNamespaces, 'whether it ran in namespaces')
+        assert.deepEqual(new Set(faultCounts.keys()), new Set(availableFaults))
         assert.ok(operationCount >= operationsLeast, `only ${operationCount} operations`)
       },
     )

@@ -41,6 +41,16 @@ export class Nemesis {
     this.#kinds = faultKinds.filter((kind) => kind.absence(scene) === undefined)
   }
 
+  /** Of the kinds that this run's network and disks allow. */
+  get kindNames(): readonly string[] {
+    return this.#kinds.map(({ name }) => name)
+  }
+
+  /** Whether as many faults have begun as a deck has cards. */
+  get hasDealtDeck(): boolean {
+    return [...this.counts.values()].reduce((sum, count) => sum + count, 0) >= this.#kinds.length
+  }
+
   /** @param isOver looked at between two faults */
   async run(isOver: () => boolean): Promise<void> {
     const { random, awaitRecovery } = this.#options

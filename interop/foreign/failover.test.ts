@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { fork, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { after, before, describe, test } from 'node:test'
+import { after, before, describe, test, type TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import { type Client, CreateMode, createClient, Exception } from 'node-zookeeper-client'
 import { classPath, java } from '../harness/apache-server.ts'
@@ -59,6 +59,27 @@ function connected(servers: string): Promise<Client> {
     client.once('connected', () => resolve(client))
     client.connect()
   })
+}
+
+/** Gives a command, and waits until what is printed from then on matches. @returns the first group of the match */
+type Ask = (command: string, answer: RegExp) => Promise<string>
+
+/** One zkCli, and so one Java client, until the test ends. */
+function startZkCli(servers: string, context: TestContext): Ask {
+  const child = spawn(java, [...javaWords, '-waitforconnection', '-server', servers])
+  context.after(() => child.kill('SIGKILL'))
+  let printed = ''
+  for (const input of [child.stdout, child.stderr])
+    createInterface({ input }).on('line', (line) => (printed += `${line}\n`))
+  return (command, answer) => {
+    printed = ''
+    child.stdin.write(`${command}\n`)
+    const wait = { what: `zkCli to answer ${command}`, timeoutMs: 60_000, explain: () => printed }
+    return eventually(wait, () => {
+      assert.equal(child.exitCode, null, `zkCli has ended:\n${printed}`)
+      return answer.exec(printed)?.[1]
+    })
+  }
 }
 
 describe('while servers are killed', () => {
@@ -177,6 +198,31 @@ describe('while servers are killed', () => {
       said: () => said,
       end: () => child.stdin.end('end\n'),
     })
+  })
+
+  test('zkCli keeps its session and what it wrote', { timeout }, async (context) => {
+    const ask = startZkCli(ensemble.connectString, context)
+    const ownerOf = (path: string): Promise<string> =>
+      ask(`stat ${path}`, /^ephemeralOwner = (0x[0-9a-f]+)$/m)
+    await ask('create -e /java-before', /^(Created) /m)
+    const session = await ownerOf('/java-before')
+    assert.notEqual(session, '0x0')
+    const acknowledged = await createDuringKills(ensemble, 'java-', async (name) => {
+      for (;;) {
+        const answer = await ask(
+          `create /${name}`,
+          /^(Created|Node already exists|KeeperErrorCode = \w+|Not connected)/m,
+        )
+        if (answer === 'Created' || answer === 'Node already exists') return true
+        assert.equal(answer, 'KeeperErrorCode = ConnectionLoss')
+      }
+    })
+    // The owner of a new ephemeral is the session that it has now.
+    await ask('create -e /java-after', /^(Created) /m)
+    assert.equal(await ownerOf('/java-after'), session)
+    assert.equal(await ownerOf('/java-before'), session)
+    assert.ok(acknowledged.length > kills)
+    assert.deepEqual(await found('java-'), new Set([...acknowledged, 'java-before', 'java-after']))
   })
 
   /** Runs a command a node, and notes those that were created. */

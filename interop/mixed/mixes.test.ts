@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test'
 import { EventType, getEphemeralsRequest, getEphemeralsResponse, OpCode } from '@quorate/protocol'
 import { AcknowledgedWriter } from '../crash/acknowledged-writer.ts'
 import { Ensemble } from '../harness/ensemble.ts'
-import type { EnsembleMember, KindName } from '../harness/ensemble-member.ts'
+import type { EnsembleMember } from '../harness/ensemble-member.ts'
 import { eventually } from '../harness/eventually.ts'
 import { RawSession } from '../harness/raw-session.ts'
 import { askWord, serverFigures } from '../harness/server-word.ts'
@@ -193,10 +193,10 @@ for (const { voters, observers } of mixes)
     test('kill -9 of whoever leads loses no acknowledged write', { timeout }, async () => {
       const writers = ensemble.members.map(({ id }) => new AcknowledgedWriter(`/writer-${id}`))
       for (const writer of writers) await writer.prepare(ensemble.member(1).port)
-      const kindsKilled = new Set<KindName>()
       for (let round = 0; round < 2; round++) {
         const leader = await ensemble.awaitLeader()
-        kindsKilled.add(leader.kind)
+        // So the mixes together kill leaders of either kind; who leads next is up to the election.
+        if (round === 0) assert.equal(leader.kind, voters.at(-1))
         let left = 200
         const enough = Promise.withResolvers<void>()
         const writing = writers.map((writer, i) =>
@@ -214,7 +214,6 @@ for (const { voters, observers } of mixes)
         await assertEqualTrees(ensemble)
       }
       assert.ok(writers.every(({ acknowledgedCount }) => acknowledgedCount > 0))
-      assert.ok(kindsKilled.size > 0)
       await assertNoDigestDiffers(ensemble)
     })
   })

@@ -81,7 +81,7 @@ describe('quorate recover', () => {
     assert.deepEqual(plan.newMembership.voters, [1, 2])
     assert.equal(
       plan.lastCommonZxid,
-      plan.survivors.find(({ serverId }) => serverId === 2)?.lastZxid,
+      plan.survivors.find(({ serverId }) => serverId === 2)?.['lastZxid'],
     )
     const { output } = await recover('--plan', ...survivors)
     assert.ok(output.includes(`that all survivors have is ${plan.lastCommonZxid}.`))
