@@ -228,7 +228,8 @@ export class EnsembleServer {
       zab: { ...zab, serverId, tickTimeMs: config.tickTimeMs, isDiskless: this.#isDiskless },
       electionHandshakeTimeoutMs,
       saysAllAddresses: this.#ensemble.isMultiAddressEnabled,
-      isReadOnlyModeEnabled,
+      // Disks of one size are full at one time, and then nobody leads: as a server alone it serves reads, without being told to.
+      isReadOnlyModeEnabled: isReadOnlyModeEnabled || this.#isDiskless,
       history: {
         treeOptions: {
           platform: nativePlatform,
