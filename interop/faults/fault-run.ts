@@ -302,5 +302,9 @@ class FaultRun {
 /** Of a server that takes writes; one that is cut off may serve reads only. */
 async function modeOf(member: FaultMember): Promise<Mode | undefined> {
   const mode = (await member.state())?.mode
-  return mode !== undefined && servingModes.includes(mode) ? mode : undefined
+  if (mode !== 'observer')
+    return mode !== undefined && servingModes.includes(mode) ? mode : undefined
+  // Who observes without its disk has not recovered: it is about to begin anew, and to cut its clients off.
+  const figures = await member.ask('mntr').catch(() => '')
+  return /^zk_serving_without_disk\t0$/m.test(figures) ? mode : undefined
 }
