@@ -34,7 +34,7 @@ for (let seed = 1; seed <= 5; seed++) {
   })
 }
 
-for (let seed = 1; seed <= 24; seed++) {
+for (let seed = 1; seed <= 28; seed++) {
   test(`seed ${seed} finds nothing wrong with an ensemble`, async () => {
     const result = await findsNothing({ seed, durationMs: 12_000 })
     assert.ok(result.replyCount > 100 && result.leaderCount > 1, reportRun(result))

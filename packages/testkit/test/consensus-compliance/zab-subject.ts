@@ -22,7 +22,8 @@ export interface ZabFaults {
 }
 
 const options: Partial<ZabOptions> = {
-  tickTimeMs: 600,
+  // A leader counts its followers each half tick: an election fits in between, so that it can have a successor and not know.
+  tickTimeMs: 1_200,
   // A window of few transactions, so that learners are synchronised in every way.
   commitLogCount: 20,
   // Who has looked for a leader in vain for long asks again as seldom as that.
