@@ -16,7 +16,8 @@ export class LossWitness {
   readonly #times: SessionTimes
   readonly #alarm: WatchfulAlarm
   #wasHeld = false
-  #turnedAwayAtMs = -Infinity
+  /** Dials that have failed since a server last turned this client away, that one included. */
+  #failedDials = Infinity
 
   constructor(clock: Clock, times: SessionTimes, alarm: WatchfulAlarm) {
     this.#clock = clock
@@ -27,11 +28,16 @@ export class LossWitness {
   /** A server has taken the session, on a connection of this client. */
   held(): void {
     this.#wasHeld = true
+    this.#failedDials = Infinity
+  }
+
+  dialFailed(): void {
+    this.#failedDials++
   }
 
   /** A server took a connection, and neither gave the session nor could say that it is over. @returns that, as why there is no connection */
   turnedAway(server: ServerAddress, cause?: unknown): Error {
-    this.#turnedAwayAtMs = this.#clock.nowMs()
+    this.#failedDials = 0
     return new Error(
       `${describeServer(server)} took the connection and gave no session: it has no leader, takes no more connections from here, wants TLS, or is no ZooKeeper server`,
       { cause },
@@ -39,7 +45,7 @@ export class LossWitness {
   }
 
   /** @param cause why the last connection or dial failed */
-  loss(refused: Refusal | undefined, cause: unknown): SessionLoss {
+  loss(refused: Refusal | undefined, cause: unknown, serverCount: number): SessionLoss {
     const { timeoutMs, lastHeardAtMs, confirmedAtMs, stallsMatterMs } = this.#times
     const nowMs = this.#clock.nowMs()
     const silentMs = nowMs - lastHeardAtMs
@@ -47,8 +53,8 @@ export class LossWitness {
       refusedBy: refused?.server,
       refusal: refused?.refusal,
       wasHeld: this.#wasHeld,
-      // Whoever is turned away at first, and then reaches nobody, is cut off.
-      isTurnedAway: nowMs - this.#turnedAwayAtMs < silentMs / 2,
+      // Whoever is turned away at first, and then reaches nobody in a whole round, is cut off.
+      isTurnedAway: this.#failedDials <= serverCount,
       timeoutMs,
       silentMs,
       unansweredMs: nowMs - confirmedAtMs,

@@ -461,6 +461,7 @@ export class Session implements Heir {
     if ('server' in phase) this.#trace.connectionChanged('lost', phase.server, cause)
     if (phase.type === 'authenticating') phase.connection.abandon()
     if (phase.type === 'dialing' || phase.type === 'authenticating') {
+      this.#witness.dialFailed()
       this.#pause()
       return
     }
@@ -526,7 +527,8 @@ export class Session implements Heir {
   }
 
   #expire(refused?: Refusal): void {
-    this.#end('expired', 'SessionExpired', this.#witness.loss(refused, this.#lastCause))
+    const loss = this.#witness.loss(refused, this.#lastCause, this.#servers.size)
+    this.#end('expired', 'SessionExpired', loss)
   }
 
   #end(state: 'expired' | 'closed', code: ZooKeeperErrorCode, cause?: unknown): void {

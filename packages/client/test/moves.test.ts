@@ -271,3 +271,29 @@ it('a session that no server but read-only ones can be asked for is lost as they
     return true
   })
 })
+
+for (const [reason, turnsAwayMax] of [
+  ['notServing', Infinity],
+  ['silence', 1],
+] as const)
+  it(`one of three servers turns a client away ${turnsAwayMax} times, whenever its turn is: ${reason}`, async () => {
+    for (let sessionMs = 1_000; sessionMs <= 2_000; sessionMs += 100)
+      for (const running of ['a', 'b', 'c']) {
+        const own = new FakeWorld()
+        own.random.next = () => 0.99
+        const other = new ZooKeeper('a,b,c', { timeout: sessionMs }, own)
+        other.connect()
+        own.lastLink.accept({ timeOut: sessionMs })
+        own.lastLink.break()
+        for (let count = 0; other.state !== 'expired'; await own.advance(10)) {
+          const link = own.lastLink
+          if (link.isClosed) continue
+          if (link.server.host === running && count++ < turnsAwayMax) link.connect()
+          link.break()
+        }
+        await assert.rejects(other.get('/'), ({ cause }: Error) => {
+          assert.equal((cause as SessionLoss).reason, reason, `${running}, ${sessionMs} ms`)
+          return true
+        })
+      }
+  })
