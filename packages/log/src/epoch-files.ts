@@ -4,7 +4,8 @@
  * A server that forgets an epoch may follow two leaders of one epoch, so a write is durable, name and all, before `done`.
  */
 import type { Disk, Done } from './disk.ts'
-import { asError, LogError } from './log-error.ts'
+import { LogError } from './log-error.ts'
+import { closing, inSteps, type Step } from './steps.ts'
 
 export type EpochName = 'currentEpoch' | 'acceptedEpoch'
 
@@ -58,22 +59,14 @@ export function writeEpoch(
 /** After a crash the file is the one before or all of the new one; after `done` it is the new one. */
 export function writeFileAtomically(disk: Disk, path: string, bytes: Uint8Array, done: Done): void {
   const temporary = `${path}.tmp`
-  try {
+  const fill: Step = (filled) => {
     const file = disk.openForWrite(temporary, { truncate: true })
-    const finish: Done = (failure) => {
-      try {
-        file.close()
-        if (failure === undefined) disk.rename(temporary, path)
-      } catch (error) {
-        return done(failure ?? asError(error))
-      }
-      if (failure === undefined) disk.syncNames(path.slice(0, path.lastIndexOf('/')), done)
-      else done(failure)
-    }
-    file.write(bytes, 0, bytes.length, 0, (failure) =>
-      failure === undefined ? file.sync(finish) : finish(failure),
-    )
-  } catch (error) {
-    done(asError(error))
+    const write: Step = (written) => file.write(bytes, 0, bytes.length, 0, written)
+    inSteps([write, (synced) => file.sync(synced)], closing(file, filled))
   }
+  const name: Step = (named) => {
+    disk.rename(temporary, path)
+    disk.syncNames(path.slice(0, path.lastIndexOf('/')), named)
+  }
+  inSteps([fill, name], done)
 }

@@ -397,22 +397,7 @@ export class Leader implements HandlerOwner {
     this.#confirmation.ticked()
     this.#considerHandingOver()
     this.#requireQuorum()
-    for (const handler of this.#learners.handlers) this.#watchSilence(handler)
-  }
-
-  /** Where syncLimit runs out before the next look, it is not waited for. */
-  #watchSilence(handler: LearnerHandler): void {
-    const { tickTimeMs, syncLimit } = this.#parts.options
-    const limitMs = tickTimeMs * syncLimit
-    const heardAtMs = (): number => this.nowMs - handler.silentMs(this.nowMs)
-    const sinceMs = heardAtMs()
-    const leftMs = sinceMs + limitMs - this.nowMs
-    if (handler.phase !== 'serving' || leftMs >= tickTimeMs / 2) return
-    this.#life.after(leftMs, () => {
-      if (handler.isGone || heardAtMs() > sinceMs) return
-      handler.dismiss(`nothing was heard of it for ${limitMs} ms`)
-      this.#requireQuorum()
-    })
+    this.#learners.watchSilence(this.#life, () => this.#requireQuorum())
   }
 
   #requireQuorum(): void {

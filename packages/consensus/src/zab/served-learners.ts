@@ -15,6 +15,7 @@ import {
 } from '@quorate/protocol'
 import type { PeerLink, PeerLinkListener } from '../peer-link.ts'
 import { type HandlerOwner, LearnerHandler, type Welcome } from './learner-handler.ts'
+import type { RoleLife } from './role-life.ts'
 import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 
 /** Connections whose FOLLOWERINFO or OBSERVERINFO is awaited; the oldest is closed when there are more. */
@@ -95,12 +96,29 @@ export class ServedLearners {
     for (const handler of this.#handlers) {
       if (handler.noteProgress()) moved(handler)
       const limitMs = tickTimeMs * (handler.phase === 'serving' ? syncLimit : initLimit)
-      if (handler.silentMs(nowMs) > limitMs)
-        handler.dismiss(`nothing was heard of it for ${limitMs} ms`)
+      if (handler.silentMs(nowMs) > limitMs) dismissSilent(handler, limitMs)
       else if (handler.unacknowledgedMs(nowMs) > tickTimeMs * syncLimit)
         handler.dismiss('its disk takes too long for what was proposed')
       else if (handler.feed.isOverfull) handler.dismiss('too much waits to be sent to it')
       else handler.ping(pingZxid)
+    }
+  }
+
+  /** Who reaches syncLimit before the next {@link ticked} is dismissed at that very moment, unless it is heard by then. */
+  watchSilence(life: RoleLife, dismissed: () => void): void {
+    const { tickTimeMs, syncLimit } = this.#parts.options
+    const { clock } = this.#parts.ports
+    const limitMs = tickTimeMs * syncLimit
+    for (const handler of this.#handlers) {
+      const heardAtMs = (): number => clock.nowMs - handler.silentMs(clock.nowMs)
+      const sinceMs = heardAtMs()
+      const leftMs = sinceMs + limitMs - clock.nowMs
+      if (handler.phase !== 'serving' || leftMs >= tickTimeMs / 2) continue
+      life.after(leftMs, () => {
+        if (handler.isGone || heardAtMs() > sinceMs) return
+        dismissSilent(handler, limitMs)
+        dismissed()
+      })
     }
   }
 
@@ -145,4 +163,8 @@ export class ServedLearners {
         count++
     return count
   }
+}
+
+function dismissSilent(handler: LearnerHandler, limitMs: number): void {
+  handler.dismiss(`nothing was heard of it for ${limitMs} ms`)
 }
