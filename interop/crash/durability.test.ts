@@ -1,6 +1,14 @@
 /** No reply leaves before a sync that covers its transaction: read from the system calls of the server. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import {
+  constants,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -10,6 +18,7 @@ import { RawSession } from '../harness/raw-session.ts'
 import { serversUnderTest } from '../harness/servers-under-test.ts'
 import { parseTrace, straceWords, type SystemCall } from './system-call-trace.ts'
 
+const logPath = /\/log\.[0-9a-f]+$/
 const sessionCount = 3
 const writesPerSession = 60
 const pipelineDepth = 5
@@ -30,15 +39,30 @@ async function writeMarkers(port: number, number: number): Promise<readonly stri
   return markers
 }
 
-/** The sync of the log between the append of the marker's transaction and the reply that names it. */
-function coveringSync(calls: readonly SystemCall[], marker: string): SystemCall | undefined {
+/** Whether the process has its log open so that a write is durable when it returns. */
+function hasDurableWrites(pid: number): boolean {
+  const log = readdirSync(`/proc/${pid}/fd`).find((descriptor) => {
+    const link = `/proc/${pid}/fd/${descriptor}`
+    // Sockets may be closing.
+    return (
+      statSync(link, { throwIfNoEntry: false })?.isFile() === true &&
+      logPath.test(readlinkSync(link))
+    )
+  })
+  const [, flags] = /^flags:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/fdinfo/${log}`, 'utf8'))!
+  return (Number.parseInt(flags!, 8) & constants.O_DSYNC) !== 0
+}
+
+/** Whether the marker's transaction was durable before the reply that names it: by its write, or by a sync behind that. */
+function isCovered(calls: readonly SystemCall[], marker: string, isWriteDurable: boolean): boolean {
   const hex = Buffer.from(marker).toString('hex')
   const holding = calls.filter((call) => call.hex.includes(hex))
-  const append = holding.find(({ target }) => /\/log\.[0-9a-f]+$/.test(target))
+  const append = holding.find(({ target }) => logPath.test(target))
   const reply = holding.find(({ target }) => /^(TCP|socket)/.test(target))
   assert.ok(append, `the append of ${marker} is in the trace`)
   assert.ok(reply, `the reply to ${marker} is in the trace`)
-  return calls.find(
+  if (isWriteDurable) return append.endLine < reply.startLine
+  return calls.some(
     ({ name, target, startLine, endLine }) =>
       (name === 'fdatasync' || name === 'fsync') &&
       target === append.target &&
@@ -48,25 +72,35 @@ function coveringSync(calls: readonly SystemCall[], marker: string): SystemCall 
 }
 
 for (const underTest of serversUnderTest)
-  test(`${underTest.name} syncs before it answers`, { timeout: 120_000 }, async () => {
-    installForeignPrograms()
-    const directory = mkdtempSync(join(tmpdir(), 'interop-trace-'))
-    const traceFile = join(directory, 'trace')
-    try {
-      const server = await underTest.start({ wrapper: ['strace', ...straceWords, traceFile] })
-      let markers: readonly string[]
-      try {
-        const numbers = Array.from({ length: sessionCount }, (_, i) => i)
-        const perSession = numbers.map((number) => writeMarkers(server.port, number))
-        markers = (await Promise.all(perSession)).flat()
-        await server.stop()
-      } finally {
-        await server.dispose()
-      }
-      const calls = parseTrace(readFileSync(traceFile, 'latin1'))
-      const early = markers.filter((marker) => coveringSync(calls, marker) === undefined)
-      assert.deepEqual(early, [], 'answered before their transaction was synced')
-    } finally {
-      rmSync(directory, { recursive: true, force: true })
-    }
-  })
+  for (const setting of ['quorate.directLog=true', 'quorate.directLog=false'])
+    test(
+      `${underTest.name} syncs before it answers (${setting})`,
+      { timeout: 120_000 },
+      async () => {
+        installForeignPrograms()
+        const directory = mkdtempSync(join(tmpdir(), 'interop-trace-'))
+        const traceFile = join(directory, 'trace')
+        try {
+          const server = await underTest.start({
+            configuration: [setting],
+            wrapper: ['strace', ...straceWords, traceFile],
+          })
+          let markers: readonly string[]
+          let isWriteDurable: boolean
+          try {
+            const numbers = Array.from({ length: sessionCount }, (_, i) => i)
+            const perSession = numbers.map((number) => writeMarkers(server.port, number))
+            markers = (await Promise.all(perSession)).flat()
+            isWriteDurable = hasDurableWrites(server.pid)
+            await server.stop()
+          } finally {
+            await server.dispose()
+          }
+          const calls = parseTrace(readFileSync(traceFile, 'latin1'))
+          const early = markers.filter((marker) => !isCovered(calls, marker, isWriteDurable))
+          assert.deepEqual(early, [], 'answered before their transaction was synced')
+        } finally {
+          rmSync(directory, { recursive: true, force: true })
+        }
+      },
+    )

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
+import { readdirSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
@@ -16,8 +17,12 @@ const lagMs = 500
 
 /** Every sync of the process takes longer from now on. */
 async function slowDown(pid: number): Promise<ChildProcess> {
-  const inject = `inject=fdatasync,fsync:delay_enter=${syncMs * 1_000}`
-  const words = ['-f', '-p', String(pid), '-e', 'trace=fdatasync,fsync', '-e', inject]
+  // What the event loop itself writes goes into the page cache, and waits for no disk.
+  const threads = readdirSync(`/proc/${pid}/task`).filter((id) => id !== String(pid))
+  // A direct write of the log is its sync.
+  const calls = 'fdatasync,fsync,pwrite64'
+  const inject = `inject=${calls}:delay_enter=${syncMs * 1_000}`
+  const words = [...threads.flatMap((id) => ['-p', id]), '-e', `trace=${calls}`, '-e', inject]
   const tracer = spawn('strace', words, { stdio: ['ignore', 'ignore', 'pipe'] })
   // It says so when it is attached.
   await once(tracer.stderr, 'data')

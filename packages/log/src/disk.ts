@@ -8,7 +8,7 @@ export interface Disk {
   /** Opens an existing file for reading; ENOENT when there is none. */
   openForRead(path: string): DiskFile
   /** Opens for reading and writing; creates the file when there is none, and empties it when `truncate`. */
-  openForWrite(path: string, options: { readonly truncate: boolean }): DiskFile
+  openForWrite(path: string, options: WriteOptions): DiskFile
   /** Names in a directory, in no order; empty when the directory does not exist. */
   list(directory: string): readonly string[]
   /**
@@ -21,6 +21,15 @@ export interface Disk {
   remove(path: string): void
   /** Makes names created, renamed and removed in this directory durable, then calls `done`, maybe before it returns. */
   syncNames(directory: string, done: Done): void
+}
+
+export interface WriteOptions {
+  readonly truncate: boolean
+  /**
+   * A promise that a disk may make use of: the file is new and is not read here; nothing is written over or cut off but zeros that were
+   * written ahead (preallocation.ts); records are synced before more are written; and it may end in more zeros than were written.
+   */
+  readonly isSyncedLog?: boolean
 }
 
 export interface DiskFile {

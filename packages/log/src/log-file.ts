@@ -34,7 +34,7 @@ export class LogFile {
     options: { readonly isSyncForced: boolean; readonly preallocation: Preallocation },
   ) {
     this.path = path
-    this.#file = disk.openForWrite(path, { truncate: false })
+    this.#file = disk.openForWrite(path, { truncate: false, isSyncedLog: options.isSyncForced })
     this.#isSyncForced = options.isSyncForced
     this.#preallocation = options.preallocation
   }

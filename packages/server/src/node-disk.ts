@@ -12,16 +12,15 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs'
-import type { Disk, DiskFile, Done } from '@quorate/log'
+import type { Disk, DiskFile, Done, WriteOptions } from '@quorate/log'
 import { closeDescriptor, reserveDescriptors, withDescriptor } from './descriptor-reserve.ts'
+import { DirectFile } from './direct-file.ts'
 import { makeDurableDirectory, syncNames } from './durable-directory.ts'
-import type { SyncMode } from './sync-mode.ts'
+import type { SyncOptions } from './sync-mode.ts'
 
-export interface NodeDiskOptions {
-  /** Asked before every sync. */
-  readonly chooseSyncMode: () => SyncMode
-  /** Told how long every sync took. */
-  readonly onSynced?: (durationMs: number) => void
+export interface NodeDiskOptions extends SyncOptions {
+  /** Whether log files are written past the page cache, where that can be done. */
+  readonly isLogDirect?: boolean
 }
 
 export class NodeDisk implements Disk {
@@ -36,7 +35,11 @@ export class NodeDisk implements Disk {
     return this.#open(path, constants.O_RDONLY)
   }
 
-  openForWrite(path: string, options: { readonly truncate: boolean }): DiskFile {
+  openForWrite(path: string, options: WriteOptions): DiskFile {
+    if (options.isSyncedLog === true && this.#options.isLogDirect === true) {
+      const file = DirectFile.create(path, this.#options)
+      if (file !== undefined) return file
+    }
     const flags = constants.O_RDWR | constants.O_CREAT | (options.truncate ? constants.O_TRUNC : 0)
     return this.#open(path, flags)
   }

@@ -88,6 +88,7 @@ export class ReplicaDriver
       this.#isSyncing = false
       if (error !== undefined || this.#hasFailed) {
         if (error !== undefined) this.#fail(error)
+        this.#tellWhenIdle()
         return
       }
       this.#advanceClock()
@@ -196,7 +197,7 @@ export class ReplicaDriver
   }
 
   get #isIdle(): boolean {
-    return this.#hasFailed || (!this.#isSyncing && !this.#isTurnEndDue)
+    return !this.#isSyncing && (this.#hasFailed || !this.#isTurnEndDue)
   }
 
   #tellWhenIdle(): void {
@@ -206,7 +207,7 @@ export class ReplicaDriver
   #fail(error: Error): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    this.#idle?.()
+    this.#tellWhenIdle()
     this.#options.failed(error)
   }
 

@@ -98,6 +98,7 @@ export class Server implements RunningServer {
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
     const policy = new SyncPolicy(() => this.#clientPort.connectionCount)
     const disk = machine.openDisk({
+      isLogDirect: config.isLogDirect,
       chooseSyncMode: () => policy.choose(),
       onSynced: (durationMs) => {
         policy.recordSync(durationMs)

@@ -8,6 +8,13 @@ import type { Done } from '@quorate/log'
  */
 export type SyncMode = 'blocking' | 'threaded'
 
+export interface SyncOptions {
+  /** Asked before every sync. */
+  readonly chooseSyncMode: () => SyncMode
+  /** Told how long every sync took. */
+  readonly onSynced?: (durationMs: number) => void
+}
+
 /** Makes an open file or directory durable, with all that the system knows of it. */
 export function syncDescriptor(descriptor: number, mode: SyncMode, done: Done): void {
   if (mode === 'threaded') return fsync(descriptor, (error) => done(error ?? undefined))

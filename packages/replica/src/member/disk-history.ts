@@ -99,6 +99,7 @@ export class DiskHistory implements MemberHistory {
   #isLogClosing = false
   readonly #tasks: (() => void)[] = []
   #hasFailed = false
+  #logRests: (() => void) | undefined
 
   constructor(options: DiskHistoryOptions) {
     const { disk, platform, dataDirectory, logDirectory } = options
@@ -269,6 +270,11 @@ export class DiskHistory implements MemberHistory {
     this.#exclusively(() => this.#closeLog(done))
   }
 
+  whenLogRests(done: () => void): void {
+    if (this.#isSyncing || this.#isLogClosing) this.#logRests = done
+    else done()
+  }
+
   #newLog(): TxnLog {
     const { platform, logOptions } = this.#options
     return new TxnLog(this.#options.disk, this.#directories.logDirectory, {
@@ -295,9 +301,9 @@ export class DiskHistory implements MemberHistory {
     this.#syncWaiters = []
     this.#isSyncing = true
     this.#log.sync((error) => {
-      if (this.#hasFailed) return this.#log.leave()
-      if (error !== undefined) return this.#fail(error)
       this.#isSyncing = false
+      if (this.#hasFailed) return this.#leaveLog()
+      if (error !== undefined) return this.#fail(error)
       this.#durableZxid = upTo
       this.#options.observer?.synced(upTo)
       for (const waiter of waiters) waiter()
@@ -321,10 +327,15 @@ export class DiskHistory implements MemberHistory {
     this.#attempt(() => this.#options.abortSnapshot())
     this.#log.close((error) => {
       this.#isLogClosing = false
-      if (this.#hasFailed) return
+      if (this.#hasFailed) return this.#leaveLog()
       if (error === undefined) closed()
       else this.#fail(error)
     })
+  }
+
+  #leaveLog(): void {
+    this.#log.leave()
+    this.#logRests?.()
   }
 
   /** Loads what is on disk into a new tree and begins a new log behind it. */
@@ -420,7 +431,7 @@ export class DiskHistory implements MemberHistory {
     this.#hasFailed = true
     this.#epochs.stop()
     // What is under way closes it in the end.
-    if (!this.#isSyncing && !this.#isLogClosing) this.#log.leave()
+    if (!this.#isSyncing && !this.#isLogClosing) this.#leaveLog()
     this.#options.failed(error)
   }
 }

@@ -131,6 +131,10 @@ export class DisklessHistory implements MemberHistory {
     done()
   }
 
+  whenLogRests(done: () => void): void {
+    done()
+  }
+
   #readEpochs(): void {
     const { disk, dataDirectory } = this.#options
     const directory = versionDirectory(dataDirectory)

@@ -175,6 +175,11 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     else this.#engine.stop(close)
   }
 
+  /** See {@link MemberHistory.whenLogRests}. */
+  whenLogRests(done: () => void): void {
+    this.#history.whenLogRests(done)
+  }
+
   // What happens.
 
   /** A server has connected to the quorum port. */
@@ -356,7 +361,7 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
 
   reconfigAnswered(connection: ClientConnection): void {
     if (!(connection.link instanceof HeldLink))
-      connection.link = new HeldLink(connection.link, this.#driver.membershipWrites)
+      connection.link = new HeldLink(connection.link, this.#driver)
   }
 
   report(report: Parameters<MemberDriver['report']>[0]): void {

@@ -2,8 +2,8 @@
  * The link of a client that has reconfigured the ensemble: nothing leaves, nor does it end, while a membership is on its way to the disk.
  * Who has the answer may retire the servers that it has removed, and a start from the old files would wait for them.
  */
-import type { StepQueue } from '@quorate/log'
 import type { ClientLink } from '../driver-port.ts'
+import type { MemberDriver } from './member-driver.ts'
 
 /** Who asks for more behind its reconfiguration loses the connection. */
 const heldBytesMax = 16 * 1_048_576
@@ -12,15 +12,15 @@ export class HeldLink implements ClientLink {
   readonly remoteAddress: string
   readonly remotePort: number
   readonly #link: ClientLink
-  readonly #writes: StepQueue
+  readonly #driver: MemberDriver
   #heldBytes = 0
   #isCutOff = false
 
-  constructor(link: ClientLink, membershipWrites: StepQueue) {
+  constructor(link: ClientLink, driver: MemberDriver) {
     this.remoteAddress = link.remoteAddress
     this.remotePort = link.remotePort
     this.#link = link
-    this.#writes = membershipWrites
+    this.#driver = driver
   }
 
   get queuedBytes(): number {
@@ -30,8 +30,7 @@ export class HeldLink implements ClientLink {
   write(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#isCutOff) return true
     if (this.#heldBytes > heldBytesMax) {
-      this.#isCutOff = true
-      this.#link.close()
+      this.#cutOff()
       return true
     }
     this.#heldBytes += end - start
@@ -54,8 +53,18 @@ export class HeldLink implements ClientLink {
     this.#whenWritten(() => this.#link.close(ending))
   }
 
+  #cutOff(): void {
+    this.#isCutOff = true
+    this.#driver.report({
+      level: 'warn',
+      code: 'RECONFIG_REPLIES_EXCEEDED',
+      message: `${this.#heldBytes} bytes of replies to ${this.remoteAddress}:${this.remotePort} wait for its reconfiguration to be on the disk, and ${heldBytesMax} may; its connection is closed`,
+    })
+    this.#link.close()
+  }
+
   #whenWritten(run: () => void): void {
-    this.#writes.whenIdle(() => {
+    this.#driver.membershipWrites.whenIdle(() => {
       if (!this.#isCutOff) run()
     })
   }

@@ -344,3 +344,20 @@ test('ZOOKEEPER-4846: a state whose nodes lack their ACLs is taken, and their tr
     assert.equal(one.lostAclIds.length, 1)
   }
 })
+
+test('a history that fails amid a sync says when the last write has reached its log', () => {
+  const disk = new MemoryDisk({ isQueued: true })
+  const { history, failures } = new TestHistory(disk)
+  history.start(() => {})
+  while (disk.completeNext());
+  const [first, third] = proposals(1, [1, 3])
+  history.append(first)
+  history.sync(() => assert.fail('nothing is promised after a failure'))
+  history.append(third)
+  assert.equal(failures.length, 1)
+  const seen: number[][] = []
+  history.whenLogRests(() => seen.push([disk.pendingCount, disk.openCount]))
+  assert.equal(seen.length, 0)
+  while (disk.completeNext());
+  assert.deepEqual(seen, [[0, 0]])
+})

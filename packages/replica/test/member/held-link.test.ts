@@ -61,6 +61,7 @@ test('what waits behind that answer is bounded', () => {
   remove(client, third)
   for (let i = 0; i < 20; i++) client.send(OpCode.getData, pathWatchRequest, { path, watch: false })
   assert.ok(client.isClosed)
+  assert.ok(leader.reports.some(({ code }) => code === 'RECONFIG_REPLIES_EXCEEDED'))
   release()
   assert.deepEqual(client.takeReplies(), [])
 })

@@ -43,6 +43,7 @@ export interface ServerConfig {
   /** 0: no limit. */
   readonly txnLogSizeLimitBytes: number
   readonly forceSync: boolean
+  readonly isLogDirect: boolean
   readonly fsyncWarningMs: number
   /** 0: no purge. */
   readonly purgeIntervalMs: number
@@ -235,6 +236,7 @@ function storageOf(settings: Settings) {
     preAllocBytes: settings.integer('preAllocSize') * 1_024,
     txnLogSizeLimitBytes: Math.max(0, settings.integer('txnLogSizeLimitInKb')) * 1_024,
     forceSync: !settings.givesUp('forceSync', 'no'),
+    isLogDirect: settings.switch('quorate.directLog'),
     fsyncWarningMs: settings.integer('fsync.warningthresholdms'),
     purgeIntervalMs: settings.integer('autopurge.purgeInterval'),
     snapRetainCount: Math.max(3, retained),

@@ -46,6 +46,13 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     doc: 'Whether a write is on the disk before it is acknowledged. no, and nothing else, turns that off, and loses acknowledged writes when the machine fails.',
   },
   {
+    name: 'quorate.directLog',
+    kind: onOff,
+    default: 'true',
+    property: 'quorate.directLog',
+    doc: 'Whether the log is written past the page cache, on Linux and where the file system can (O_DIRECT with O_DSYNC). false: through the cache, with fdatasync, which is as durable and takes more CPU time.',
+  },
+  {
     name: 'fsync.warningthresholdms',
     kind: milliseconds(0),
     default: '1000',

@@ -117,6 +117,7 @@ export class EnsembleServer {
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
     // Pings and the hand-over of leadership go on while the disk works: no sync ever holds the loop.
     this.#disk = machine.openDisk({
+      isLogDirect: config.isLogDirect,
       chooseSyncMode: () => 'threaded',
       onSynced: (durationMs) => this.#reports.synced(durationMs),
     })
@@ -362,6 +363,7 @@ export class EnsembleServer {
     await this.#sockets.closeAll()
     // A history that has failed, or has no disk, has not waited for them; and the next start reads these files.
     await new Promise<void>((resolve) => this.#membershipWrites.whenIdle(resolve))
+    await new Promise<void>((resolve) => this.#driver.member.whenLogRests(resolve))
   }
 }
 
