@@ -96,6 +96,8 @@ for (const underTest of serversUnderTest)
           } finally {
             await server.dispose()
           }
+          if (underTest.name === 'Quorate')
+            assert.equal(`quorate.directLog=${isWriteDurable}`, setting)
           const calls = parseTrace(readFileSync(traceFile, 'latin1'))
           const early = markers.filter((marker) => !isCovered(calls, marker, isWriteDurable))
           assert.deepEqual(early, [], 'answered before their transaction was synced')

@@ -1,7 +1,7 @@
 /** A leader whose disk has become slow hands over to another one, and follows. Its syncs are held up by strace, one by one. */
 import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
+import { on } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -15,7 +15,7 @@ const timeout = 120_000
 const syncMs = 3_000
 const lagMs = 500
 
-/** Every sync of the process takes longer from now on. */
+/** Every sync on the threads of the process takes longer from now on. */
 async function slowDown(pid: number): Promise<ChildProcess> {
   // What the event loop itself writes goes into the page cache, and waits for no disk.
   const threads = readdirSync(`/proc/${pid}/task`).filter((id) => id !== String(pid))
@@ -24,8 +24,11 @@ async function slowDown(pid: number): Promise<ChildProcess> {
   const inject = `inject=${calls}:delay_enter=${syncMs * 1_000}`
   const words = [...threads.flatMap((id) => ['-p', id]), '-e', `trace=${calls}`, '-e', inject]
   const tracer = spawn('strace', words, { stdio: ['ignore', 'ignore', 'pipe'] })
-  // It says so when it is attached.
-  await once(tracer.stderr, 'data')
+  let said = ''
+  for await (const [text] of on(tracer.stderr, 'data')) {
+    said += String(text)
+    if (threads.every((id) => said.includes(`${id} attached`))) break
+  }
   tracer.stderr.resume()
   return tracer
 }

@@ -385,7 +385,14 @@ describe('quorate recover, without changing anything', () => {
     const place = `${ensemble.configuration(1)}:${copy}`
     const { lastZxid } = await planOf(place)
     const log = lastLog(copy)
-    writeFileSync(log, readFileSync(log).subarray(0, -1))
+    const bytes = readFileSync(log)
+    writeFileSync(
+      log,
+      bytes.subarray(
+        0,
+        bytes.findLastIndex((byte) => byte !== 0),
+      ),
+    )
     const torn = await planOf(place)
     assert.equal(Number(torn.lastZxid), Number(lastZxid) - 1)
     assert.match(JSON.stringify(torn.survivors), /a write that was not finished/)

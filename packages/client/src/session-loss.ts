@@ -26,7 +26,7 @@ export interface SessionLossEvidence {
   readonly refusal: number | undefined
   /** Whether this client ever held the session. */
   readonly wasHeld: boolean
-  /** Whether servers took connections until the end, and neither gave the session nor could say that it is over. */
+  /** Whether a server took the connection in the last round of dials, and neither gave the session nor could say that it is over. */
   readonly isTurnedAway: boolean
   readonly timeoutMs: number
   /** How long ago a server was last heard. */

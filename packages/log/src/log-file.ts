@@ -80,7 +80,7 @@ export class LogFile {
     })
   }
 
-  /** Cuts off the zeros and closes. The records must be synced. */
+  /** Cuts off the zeros that were written ahead, and closes. The records must be synced. */
   close(done: Done): void {
     if (this.#isZeroing()) {
       this.#afterZeros = () => this.close(done)

@@ -21,6 +21,12 @@ export class LogPlaces {
     return this.#placesByPath.get(path)?.findLast((place) => place.zxid <= zxid)
   }
 
+  /** The most that has to be read to come to `zxid` in a file of this size. */
+  searchBytes(path: string, zxid: Zxid, size: number): number {
+    const next = this.#placesByPath.get(path)?.find((place) => place.zxid > zxid)
+    return (next?.offset ?? size) - (this.find(path, zxid)?.offset ?? 0)
+  }
+
   add(path: string, { zxid, offset }: LogPlace): void {
     const places = this.#placesByPath.get(path) ?? this.#begin(path)
     if (offset >= (places.at(-1)?.offset ?? 0) + distanceBytes) places.push({ zxid, offset })

@@ -5,7 +5,7 @@
  * sector as the cache held it; of the names created, renamed and removed since the last syncDirectory a prefix. The random
  * function decides. A kill leaves what was written, and its durability as it was.
  */
-import type { Disk, DiskFile, Done } from './disk.ts'
+import type { Disk, DiskFile, Done, WriteOptions } from './disk.ts'
 import { DiskError, type FileChange, MemoryFile } from './memory-file.ts'
 
 export interface MemoryDiskOptions {
@@ -121,7 +121,7 @@ export class MemoryDisk implements Disk {
     return this.#handle(this.#find(path))
   }
 
-  openForWrite(path: string, options: { readonly truncate: boolean }): DiskFile {
+  openForWrite(path: string, options: WriteOptions): DiskFile {
     let file = this.#names.get(path)
     if (file === undefined) {
       file = new MemoryFile(new Uint8Array(0))

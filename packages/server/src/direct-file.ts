@@ -15,17 +15,24 @@ import {
   unsyncedBytesMax,
 } from '@quorate/log'
 import { closeDescriptor, withDescriptor } from './descriptor-reserve.ts'
+import { isDiskFull } from './disk-full.ts'
 import type { SyncMode, SyncOptions } from './sync-mode.ts'
 
 /** What positions, lengths and addresses are multiples of. A device that wants more refuses, and gets the page cache. */
 const blockBytes = 4_096
-/** A buffer that has grown beyond this gives the rest back. */
+/** A buffer that has grown beyond this gives the rest back when writes are smaller again. */
 const bufferBytesKept = 2 * 1_048_576
+const zeros = Buffer.alloc(preallocationStep)
 const durableWrites = constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC
+
+export interface DirectFileOptions extends SyncOptions {
+  /** Told of each file that goes through the page cache after all. */
+  readonly onDirectRefused?: (path: string) => void
+}
 
 export class DirectFile implements DiskFile {
   readonly #path: string
-  readonly #options: SyncOptions
+  readonly #options: DirectFileOptions
   #descriptor: number
   #isDirect = true
   /** One that can be resized has pages of its own, and so the alignment that Node has no way to ask for. */
@@ -40,18 +47,19 @@ export class DirectFile implements DiskFile {
   #closesAfterSync = false
 
   /** @returns a new file; undefined where the system, or the file system, has no direct writes */
-  static create(path: string, options: SyncOptions): DirectFile | undefined {
+  static create(path: string, options: DirectFileOptions): DirectFile | undefined {
     // Elsewhere O_DSYNC need not empty the cache of the drive.
     if (process.platform !== 'linux') return undefined
     try {
       return new DirectFile(path, options)
     } catch (error) {
-      if (isRefusal(error)) return undefined
-      throw error
+      if (!isRefusal(error)) throw error
+      options.onDirectRefused?.(path)
+      return undefined
     }
   }
 
-  private constructor(path: string, options: SyncOptions) {
+  private constructor(path: string, options: DirectFileOptions) {
     this.#path = path
     this.#options = options
     this.#descriptor = this.#open(durableWrites | constants.O_DIRECT)
@@ -70,7 +78,7 @@ export class DirectFile implements DiskFile {
     if (at < this.#tailLength)
       throw new Error(`a write at ${position} would change data of ${this.#path}, which only grows`)
     const bytes = source.subarray(start, end)
-    if (bytes.length > preallocationStep || !isAllZeros(bytes)) {
+    if (!isWrittenAhead(bytes)) {
       if (this.#isSyncing) throw new Error(`data came for ${this.#path} before its sync was done`)
       this.#makeRoom(at + bytes.length)
       this.#tail.fill(0, this.#tailLength, at).set(bytes, at)
@@ -82,18 +90,16 @@ export class DirectFile implements DiskFile {
 
   sync(done: Done): void {
     const startedAtMs = performance.now()
-    const grows = this.#size > this.#sizeOnDisk
-    const length = wholeBlocks(grows ? this.#size - this.#tailPosition : this.#tailLength)
-    this.#makeRoom(length)
-    this.#tail.fill(0, this.#tailLength, length)
     this.#isSyncing = true
-    this.#writeOut(0, length, (error) => {
-      this.#isSyncing = false
-      if (error === undefined) this.#keepLastBlock(length)
-      this.#options.onSynced?.(performance.now() - startedAtMs)
-      if (this.#closesAfterSync) this.close()
-      done(error)
-    })
+    handOver(
+      (written) => this.#writeTail(written),
+      (error) => {
+        this.#isSyncing = false
+        this.#options.onSynced?.(performance.now() - startedAtMs)
+        if (this.#closesAfterSync) this.close()
+        done(error)
+      },
+    )
   }
 
   /** Takes zeros off the end, by whole blocks: to cut within one the system would have to read it first. */
@@ -110,6 +116,26 @@ export class DirectFile implements DiskFile {
     if (this.#isSyncing) return
     this.#buffer.resize(0)
     closeDescriptor(this.#descriptor)
+  }
+
+  /** Zeros for which the disk has no room are done without: the data may fit where earlier ones are. */
+  #writeTail(done: Done): void {
+    const dataLength = wholeBlocks(this.#tailLength)
+    const grows = this.#size > this.#sizeOnDisk
+    const length = grows ? wholeBlocks(this.#size - this.#tailPosition) : dataLength
+    this.#writeBlocks(length, (error) => {
+      if (length > dataLength && isDiskFull(error)) this.#writeBlocks(dataLength, done)
+      else done(error)
+    })
+  }
+
+  #writeBlocks(length: number, done: Done): void {
+    this.#makeRoom(length)
+    this.#tail.fill(0, this.#tailLength, length)
+    this.#writeOut(0, length, (error) => {
+      if (error === undefined) this.#keepLastBlock(length)
+      done(error)
+    })
   }
 
   #writeOut(start: number, end: number, done: Done): void {
@@ -132,6 +158,7 @@ export class DirectFile implements DiskFile {
     this.#descriptor = this.#open(durableWrites & ~constants.O_CREAT)
     this.#isDirect = false
     closeDescriptor(direct)
+    this.#options.onDirectRefused?.(this.#path)
   }
 
   #keepLastBlock(writtenBytes: number): void {
@@ -140,7 +167,8 @@ export class DirectFile implements DiskFile {
     this.#tail.copyWithin(0, fullBytes, this.#tailLength)
     this.#tailPosition += fullBytes
     this.#tailLength -= fullBytes
-    if (this.#buffer.byteLength > bufferBytesKept) this.#buffer.resize(bufferBytesKept)
+    if (writtenBytes <= bufferBytesKept && this.#buffer.byteLength > bufferBytesKept)
+      this.#buffer.resize(bufferBytesKept)
   }
 
   #makeRoom(length: number): void {
@@ -183,7 +211,9 @@ function wholeBlocks(bytes: number): number {
   return Math.ceil(bytes / blockBytes) * blockBytes
 }
 
-/** The last one is, and each is as the one behind it. */
-function isAllZeros(bytes: Uint8Array): boolean {
-  return (bytes.at(-1) ?? 0) === 0 && Buffer.compare(bytes.subarray(0, -1), bytes.subarray(1)) === 0
+/** More zeros than a step are the inside of a huge record. */
+function isWrittenAhead(bytes: Uint8Array): boolean {
+  return (
+    bytes.length <= zeros.length && zeros.compare(bytes, 0, bytes.length, 0, bytes.length) === 0
+  )
 }

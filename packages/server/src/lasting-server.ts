@@ -9,6 +9,7 @@
  */
 import type { ServerConfig } from './config/server-config.ts'
 import type { Releasable } from './data-lock.ts'
+import { isDiskFull } from './disk-full.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { type Machine, thisMachine } from './machine.ts'
 import type { RunningServer } from './running-server.ts'
@@ -196,10 +197,4 @@ function wakeInRealTime(delayMs: number, wake: () => void): () => void {
 
 function machineOf({ machine = thisMachine }: LastingServerOptions): Machine {
   return machine
-}
-
-function isDiskFull(error: unknown): boolean {
-  if (!(error instanceof Error)) return false
-  const { code } = error as NodeJS.ErrnoException
-  return code === 'ENOSPC' || code === 'EDQUOT' || isDiskFull(error.cause)
 }

@@ -14,11 +14,10 @@ import {
 } from 'node:fs'
 import type { Disk, DiskFile, Done, WriteOptions } from '@quorate/log'
 import { closeDescriptor, reserveDescriptors, withDescriptor } from './descriptor-reserve.ts'
-import { DirectFile } from './direct-file.ts'
+import { DirectFile, type DirectFileOptions } from './direct-file.ts'
 import { makeDurableDirectory, syncNames } from './durable-directory.ts'
-import type { SyncOptions } from './sync-mode.ts'
 
-export interface NodeDiskOptions extends SyncOptions {
+export interface NodeDiskOptions extends DirectFileOptions {
   /** Whether log files are written past the page cache, where that can be done. */
   readonly isLogDirect?: boolean
 }

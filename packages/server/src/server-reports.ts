@@ -11,6 +11,7 @@ export class ServerReports {
   readonly #log: LogSink
   readonly #meters: ServerMeters
   readonly #fsyncWarningMs: number
+  #wasDirectRefused = false
 
   constructor(parts: {
     readonly log: LogSink
@@ -33,6 +34,13 @@ export class ServerReports {
     if (durationMs < this.#fsyncWarningMs) return
     const message = `a sync of the log took ${Math.round(durationMs)} ms; writes wait for it; give the log a device of its own (dataLogDir)`
     this.#log.write({ level: 'warn', code: 'FSYNC_SLOW', message })
+  }
+
+  directRefused(path: string): void {
+    if (this.#wasDirectRefused) return
+    this.#wasDirectRefused = true
+    const message = `direct writes to ${path} were refused, so the log goes through the page cache, which is as durable; with quorate.directLog=false they are not tried`
+    this.#log.write({ level: 'info', code: 'LOG_NOT_DIRECT', message })
   }
 
   recovered(

@@ -99,6 +99,7 @@ export class Server implements RunningServer {
     const policy = new SyncPolicy(() => this.#clientPort.connectionCount)
     const disk = machine.openDisk({
       isLogDirect: config.isLogDirect,
+      onDirectRefused: (path) => reports.directRefused(path),
       chooseSyncMode: () => policy.choose(),
       onSynced: (durationMs) => {
         policy.recordSync(durationMs)

@@ -24,9 +24,14 @@ class Log {
   readonly path = join(directory, `log.${++Log.#count}`)
   readonly file: DiskFile
   data = Buffer.alloc(0)
+  refusedCount = 0
 
   constructor(mode: SyncMode) {
-    const disk = new NodeDisk({ chooseSyncMode: () => mode, isLogDirect: true })
+    const disk = new NodeDisk({
+      chooseSyncMode: () => mode,
+      isLogDirect: true,
+      onDirectRefused: () => this.refusedCount++,
+    })
     this.file = disk.openForWrite(this.path, { truncate: false, isSyncedLog: true })
   }
 
@@ -141,7 +146,17 @@ describe('a direct log file on Linux', { skip: process.platform !== 'linux' }, (
     nextWrite(() => assert.fail(failure('EINVAL')))
     await log.append(randomBytes(5_000))
     assert.deepEqual(flags(), [O_DIRECT | O_DSYNC, O_DSYNC])
+    assert.equal(log.refusedCount, 1)
     log.assertWhole()
+  })
+
+  it('does without zeros for which there is no room', async () => {
+    using log = new Log('blocking')
+    await log.append(Uint8Array.of(1))
+    log.file.write(new Uint8Array(65_536), 0, 65_536, 1, rethrow)
+    nextWrite(() => assert.fail(failure('ENOSPC')))
+    await log.append(Uint8Array.of(2))
+    assert.equal(log.assertWhole(), 4_094)
   })
 
   it('refuses what would change its data, or a buffer that the device reads', async () => {

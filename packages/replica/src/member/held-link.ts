@@ -8,15 +8,17 @@ import type { MemberDriver } from './member-driver.ts'
 /** Who asks for more behind its reconfiguration loses the connection. */
 const heldBytesMax = 16 * 1_048_576
 
+type Driver = Pick<MemberDriver, 'membershipWrites' | 'report'>
+
 export class HeldLink implements ClientLink {
   readonly remoteAddress: string
   readonly remotePort: number
   readonly #link: ClientLink
-  readonly #driver: MemberDriver
+  readonly #driver: Driver
   #heldBytes = 0
   #isCutOff = false
 
-  constructor(link: ClientLink, driver: MemberDriver) {
+  constructor(link: ClientLink, driver: Driver) {
     this.remoteAddress = link.remoteAddress
     this.remotePort = link.remotePort
     this.#link = link

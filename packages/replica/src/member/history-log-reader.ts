@@ -34,12 +34,21 @@ export interface HistoryRange {
   readonly upTo: Zxid
 }
 
-/** Undefined when the log doesn't hold all from `after` on. */
+/**
+ * A zxid is looked for in one go, and the log is in no cache: a leader may not stand still for long by that.
+ *
+ * Compatibility: a learner whose last transaction is in a log file of more than 64 MiB from before its leader's start gets a snapshot,
+ * where Apache's leader may send a DIFF from disk.
+ */
+const searchBytesMax = 64 * 1_048_576
+
+/** Undefined when the log doesn't hold all from `after` on, or it would take too long to find out. */
 export function openHistoryLog(
   options: HistoryLogOptions,
   range: HistoryRange,
 ): ProposalReader | undefined {
-  if (range.after > range.upTo) return undefined
+  if (range.after > range.upTo || searchBytes(options, range.after) > searchBytesMax)
+    return undefined
   const exact = new HistoryLogReader(options, { after: range.after - 1, upTo: range.upTo })
   if (exact.next() && exact.zxid === range.after) return exact
   exact.close()
@@ -51,6 +60,13 @@ export function openHistoryLog(
   if (counterOf(range.after) === 0 && !isEnd && reader.peek() === range.after + 1) return reader
   reader.close()
   return undefined
+}
+
+function searchBytes({ disk, logDirectory, places }: HistoryLogOptions, zxid: Zxid): number {
+  const holder = listLogs(disk, logDirectory).findLast((log) => log.zxid <= zxid)
+  if (holder === undefined) return 0
+  const size = fileSize(disk, holder.path)
+  return places?.searchBytes(holder.path, zxid, size) ?? size
 }
 
 /** A snapshot that the log goes on from, though its last transaction isn't in the log: the first one, or one that came from a leader. */

@@ -215,3 +215,16 @@ function read(history: DiskHistory, after: Zxid): Zxid[] {
 function zxidsOf(all: readonly { readonly zxid: Zxid }[]): Zxid[] {
   return all.map(({ zxid }) => zxid)
 }
+
+test('a zxid is not looked for in more than 64 MiB of which no place is known', () => {
+  const { history } = started(new MemoryDisk())
+  const long = new Uint8Array(1_048_576)
+  for (const { zxid, bytes } of proposals(1, range(1, 68))) {
+    long.set(bytes)
+    history.append({ zxid, bytes: long })
+    // Where a write begins is known.
+    if (zxid >= makeZxid(1, 65)) history.sync(() => {})
+  }
+  assert.equal(history.readAfter(makeZxid(1, 64)), undefined)
+  assert.deepEqual(read(history, makeZxid(1, 67)), [makeZxid(1, 68)])
+})

@@ -118,6 +118,7 @@ export class EnsembleServer {
     // Pings and the hand-over of leadership go on while the disk works: no sync ever holds the loop.
     this.#disk = machine.openDisk({
       isLogDirect: config.isLogDirect,
+      onDirectRefused: (path) => this.#reports.directRefused(path),
       chooseSyncMode: () => 'threaded',
       onSynced: (durationMs) => this.#reports.synced(durationMs),
     })

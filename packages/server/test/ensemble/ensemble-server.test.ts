@@ -11,6 +11,7 @@ import { EnsembleServer } from '../../src/ensemble/ensemble-server.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
 import { ask, RawClient } from '../raw-client.ts'
+import { watchSyncs } from '../watched-syncs.ts'
 import { HeldDisk } from './held-disk.ts'
 import { freePorts } from '../free-ports.ts'
 import { TestEnsemble } from './test-ensemble.ts'
@@ -161,15 +162,7 @@ describe('EnsembleServer', () => {
     const ensemble = await create('unheld', threeVoters, 'snapCount=4')
     await ensemble.startAll()
     const leader = await ensemble.leader()
-    context.after(() => {
-      context.mock.restoreAll()
-      syncBuiltinESMExports()
-    })
-    const waits = [
-      context.mock.method(fs, 'fsyncSync'),
-      context.mock.method(fs, 'fdatasyncSync'),
-    ] as const
-    syncBuiltinESMExports()
+    const syncs = watchSyncs(context)
     const [follower] = ensemble.running.filter((id) => id !== leader)
     const { client, session } = await open(ensemble.port(follower))
     for (let i = 0; i < 20; i++) assert.equal((await client.create(`/n${i}`, '')).err, 0)
@@ -179,10 +172,8 @@ describe('EnsembleServer', () => {
     await ensemble.leader()
     const { client: moved } = await open(ensemble.port(follower), { session })
     assert.equal((await moved.create('/in-the-next-epoch', '')).err, 0)
-    assert.deepEqual(
-      waits.map(({ mock }) => mock.callCount()),
-      [0, 0],
-    )
+    assert.deepEqual(syncs.blocking, [])
+    assert.equal(syncs.directPaths.length > 0, process.platform === 'linux')
   })
 
   it('serves nobody without a quorum, and says so', async () => {

@@ -1,12 +1,12 @@
 /** Once its directories are there, no sync of a member is on the thread that answers pings. */
 import assert from 'node:assert/strict'
-import fs, { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { syncBuiltinESMExports } from 'node:module'
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, type TestContext } from 'node:test'
 import { freePorts } from '../free-ports.ts'
 import { RawClient } from '../raw-client.ts'
+import { watchSyncs } from '../watched-syncs.ts'
 import { TestEnsemble } from './test-ensemble.ts'
 
 const timeout = 30_000
@@ -17,8 +17,6 @@ async function watchedEnsemble(context: TestContext, settings: string) {
   const ensemble = await TestEnsemble.create(root, voters, settings)
   context.after(async () => {
     await ensemble.stopAll()
-    context.mock.restoreAll()
-    syncBuiltinESMExports()
     rmSync(root, { recursive: true })
   })
   // Server 2 comes when the others have a leader: it can leave without a new epoch.
@@ -27,11 +25,7 @@ async function watchedEnsemble(context: TestContext, settings: string) {
   await ensemble.leader()
   await ensemble.start(2)
   await ensemble.leader()
-  const syncs = [context.mock.method(fs, 'fsyncSync'), context.mock.method(fs, 'fdatasyncSync')]
-  syncBuiltinESMExports()
-  const blockingSyncs = () =>
-    syncs.flatMap(({ mock }) => mock.calls.map(({ stack }) => stack.stack))
-  return { root, ensemble, blockingSyncs }
+  return { root, ensemble, blockingSyncs: watchSyncs(context).blocking }
 }
 
 async function writeThrough(port: number, path: string): Promise<void> {
@@ -58,7 +52,7 @@ it(
     await ensemble.stop(1)
     const zooCfg = readFileSync(join(root, 'server1/zoo.cfg'), 'utf8')
     assert.match(readFileSync(/^dynamicConfigFile=(.*)$/m.exec(zooCfg)![1], 'utf8'), /^server\.4=/m)
-    assert.deepEqual(blockingSyncs(), [])
+    assert.deepEqual(blockingSyncs, [])
   },
 )
 
@@ -81,6 +75,6 @@ for (const kind of ['TRUNC', 'SNAP']) {
     await ensemble.start(1)
     await ensemble.leader()
     assert.equal((await ensemble.log(1).until('SYNCHRONISING')).fields?.['kind'], kind)
-    assert.deepEqual(blockingSyncs(), [])
+    assert.deepEqual(blockingSyncs, [])
   })
 }

@@ -2,7 +2,14 @@
  * A server's disk in virtual time: the log room's MemoryDisk, whose writes and syncs complete one after another, each after a
  * delay, and fail while a fault says so.
  */
-import { type Disk, DiskError, type DiskFile, type Done, MemoryDisk } from '@quorate/log'
+import {
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type Done,
+  MemoryDisk,
+  type WriteOptions,
+} from '@quorate/log'
 import type { Part } from '../event-log.ts'
 import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
@@ -147,7 +154,7 @@ export class SimulatedDisk implements Disk {
     return this.#memory.openForRead(path)
   }
 
-  openForWrite(path: string, options: { readonly truncate: boolean }): DiskFile {
+  openForWrite(path: string, options: WriteOptions): DiskFile {
     const file = this.#memory.openForWrite(path, options)
     return {
       size: () => file.size(),

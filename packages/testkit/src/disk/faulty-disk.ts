@@ -5,7 +5,7 @@
  *    process must come to its end, and must not be heard of.
  */
 import type { Alarm, Clock } from '@quorate/client/core'
-import { type Disk, DiskError, type DiskFile, type Done } from '@quorate/log'
+import { type Disk, DiskError, type DiskFile, type Done, type WriteOptions } from '@quorate/log'
 import { afterRealTurn } from '../real-turn.ts'
 import type { DiskFaults } from './disk-faults.ts'
 
@@ -58,7 +58,7 @@ export class FaultyDisk implements Disk {
     return this.#wrapped(this.#disk.openForRead(path))
   }
 
-  openForWrite(path: string, options: { readonly truncate: boolean }): DiskFile {
+  openForWrite(path: string, options: WriteOptions): DiskFile {
     if (this.#life.isOver) throw new DiskError('EIO', 'the test killed the server')
     this.#throwFailure()
     return this.#wrapped(this.#disk.openForWrite(path, options))
