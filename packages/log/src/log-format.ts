@@ -62,19 +62,19 @@ export function isLogHeader(bytes: Uint8Array, at: number): boolean {
   return readInt32(bytes, at) === logMagic
 }
 
-/** Writes everything of a record but the txn, which stands at `at + frameStartLength` already. */
-export function writeFrame(
+/** Writes the record of a txn at `at`. */
+export function writeRecord(
   bytes: Uint8Array,
   at: number,
-  txnLength: number,
+  txn: Uint8Array,
   platform: Platform,
 ): void {
   const start = at + frameStartLength
-  const end = start + txnLength
   writeInt32(bytes, at, 0)
-  writeInt32(bytes, at + 4, platform.adler32(1, bytes, start, end))
-  writeInt32(bytes, at + 8, txnLength)
-  bytes[end] = endMarker
+  writeInt32(bytes, at + 4, platform.adler32(1, txn, 0, txn.length))
+  writeInt32(bytes, at + 8, txn.length)
+  platform.copy(txn, 0, txn.length, bytes, start)
+  bytes[start + txn.length] = endMarker
 }
 
 /** Whether checksum and end marker of the record at `at` are right; all of it must be in `bytes`. */

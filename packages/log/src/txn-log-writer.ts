@@ -12,13 +12,7 @@ import { logName } from './data-directories.ts'
 import type { Disk, Done } from './disk.ts'
 import { asError, LogError } from './log-error.ts'
 import { LogFile } from './log-file.ts'
-import {
-  frameLength,
-  frameStartLength,
-  logHeaderLength,
-  writeFrame,
-  writeLogHeader,
-} from './log-format.ts'
+import { frameLength, logHeaderLength, writeLogHeader, writeRecord } from './log-format.ts'
 import type { LogPlaces } from './log-places.ts'
 import { Preallocation } from './preallocation.ts'
 
@@ -102,9 +96,7 @@ export class TxnLog {
     const at = batch.length
     const end = at + frameLength + txn.length
     if (end > batch.bytes.length) growBatch(batch, end)
-    const { platform } = this.#options
-    platform.copy(txn, 0, txn.length, batch.bytes, at + frameStartLength)
-    writeFrame(batch.bytes, at, txn.length, platform)
+    writeRecord(batch.bytes, at, txn, this.#options.platform)
     batch.length = end
     this.#bytesSinceRoll += end - at
   }

@@ -2,18 +2,23 @@
  * The platform port of the plain rooms over what Node has in native code.
  *
  * A call into native code costs some 150–300 ns, so short spans stay in plain TypeScript. The limits are where the two
- * took the same time (Node 24, x64): CRC-32 at 110 bytes, copies at 80, UTF-8 at 14.
+ * took the same time (Node 24, x64): CRC-32 at 110 bytes, Adler-32 at 160, copies at 80, UTF-8 at 14.
  */
 import { hash, randomInt } from 'node:crypto'
 import { crc32 as nativeCrc32 } from 'node:zlib'
 import { adler32, crc32, type Platform, utf8Decode, utf8Encode } from '@quorate/protocol'
 import { seedPathHash } from '@quorate/tree'
+import { vectorAdler32 } from './vector-adler32.ts'
 
 seedPathHash(randomInt(2 ** 32))
 
 const crcNativeFrom = 112
+const adlerNativeFrom = 160
 const copyNativeFrom = 80
 const decodeNativeFrom = 14
+
+/** Compiled when it is first needed. */
+let nativeAdler32: typeof adler32 | undefined
 
 /** Buffer's decoder works on any Uint8Array when it is called as a plain function, which saves making a Buffer. */
 const utf8Slice = Buffer.prototype.utf8Slice as (
@@ -32,8 +37,11 @@ export const nativePlatform: Platform = {
     if (end - start < crcNativeFrom) return crc32(seed, bytes, start, end)
     return nativeCrc32(span(bytes, start, end), seed)
   },
-  // Node has no Adler-32 of its own.
-  adler32,
+  adler32(seed, bytes, start, end) {
+    if (end - start < adlerNativeFrom) return adler32(seed, bytes, start, end)
+    nativeAdler32 ??= vectorAdler32()
+    return nativeAdler32(seed, bytes, start, end)
+  },
   sha1(bytes) {
     return hash('sha1', bytes, 'buffer')
   },
