@@ -7,14 +7,23 @@ import { type SessionId, sessionIdHigh, sessionIdLow } from './zxid.ts'
 /** Code units of a text that is written in place: longer ones are worth a call of the platform and a copy. */
 const directTextMost = 64
 
+/** Where a writer gets a larger buffer, and leaves the one that it has outgrown. */
+export interface BufferPool {
+  /** @returns at least `length` bytes, of any content */
+  take(length: number): Uint8Array
+  give(buffer: Uint8Array): void
+}
+
 export class JuteWriter {
   bytes: Uint8Array
   position = 0
   readonly #platform: Platform
+  readonly #pool: BufferPool | undefined
 
-  constructor(capacity = 256, platform: Platform = purePlatform) {
+  constructor(capacity = 256, platform: Platform = purePlatform, pool?: BufferPool) {
     this.bytes = new Uint8Array(capacity)
     this.#platform = platform
+    this.#pool = pool
   }
 
   /** What was written since the start or the last {@link clear}: a view, valid until the next write. */
@@ -100,12 +109,15 @@ export class JuteWriter {
   #grow(length: number): number {
     const at = this.position
     const end = at + length
-    if (end > this.bytes.length) {
-      const larger = new Uint8Array(Math.max(2 * this.bytes.length, end))
-      larger.set(this.bytes.subarray(0, at))
-      this.bytes = larger
-    }
+    if (end > this.bytes.length) this.#enlarge(Math.max(2 * this.bytes.length, end))
     this.position = end
     return at
+  }
+
+  #enlarge(length: number): void {
+    const larger = this.#pool?.take(length) ?? new Uint8Array(length)
+    larger.set(this.written())
+    this.#pool?.give(this.bytes)
+    this.bytes = larger
   }
 }

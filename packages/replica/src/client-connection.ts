@@ -115,7 +115,7 @@ export class ClientConnection implements ConnectionView, Watcher {
     this.establishedAtMs = host.nowMs
     this.receivedAtMs = host.nowMs
     this.#identities = [ipIdentity(link.remoteAddress)]
-    this.#out = new JuteWriter(0, host.platform)
+    this.#out = new JuteWriter(0, host.platform, host.buffers)
   }
 
   get remoteAddress(): string {
@@ -194,7 +194,7 @@ export class ClientConnection implements ConnectionView, Watcher {
   /** Starts a frame; the caller writes its body to the returned writer and then calls {@link endFrame}. */
   beginFrame(): JuteWriter {
     const out = this.#out
-    if (out.bytes.length === 0) out.bytes = this.#host.buffers.take(this.#lastFlushBytes)
+    if (out.bytes.length === 0) out.bytes = this.#host.buffers.takeFirst(this.#lastFlushBytes)
     if (!this.#isDirty) {
       this.#isDirty = true
       this.#host.outputAppeared(this)

@@ -5,19 +5,27 @@
  * A buffer that is made anew is memory outside the collector's heap; a few thousand a second of them stop the server for
  * milliseconds at a time.
  */
+import type { BufferPool } from '@quorate/protocol'
+
 const classes = [
   { bytes: 2 * 1024, spareMax: 1_024 },
   { bytes: 16 * 1024, spareMax: 128 },
   { bytes: 128 * 1024, spareMax: 32 },
 ] as const
+const largestBytes = classes[2].bytes
 
-export class ReplyBuffers {
+export class ReplyBuffers implements BufferPool {
   readonly #spares: readonly Uint8Array[][] = classes.map(() => [])
 
   /** @param lengthExpected what the connection needed last time: a good guess of what it will */
-  take(lengthExpected: number): Uint8Array {
+  takeFirst(lengthExpected: number): Uint8Array {
+    return this.take(Math.min(lengthExpected, largestBytes))
+  }
+
+  take(length: number): Uint8Array {
+    if (length > largestBytes) return new Uint8Array(length)
     let at = 0
-    while (at < classes.length - 1 && lengthExpected > classes[at]!.bytes) at++
+    while (length > classes[at]!.bytes) at++
     return this.#spares[at]!.pop() ?? new Uint8Array(classes[at]!.bytes)
   }
 

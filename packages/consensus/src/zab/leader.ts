@@ -157,6 +157,10 @@ export class Leader implements HandlerOwner {
     this.#learners.flush()
   }
 
+  get hasQueuedProposals(): boolean {
+    return this.#learners.hasQueuedProposals
+  }
+
   /** Calls `idle` when nothing of the role is under way any more. */
   end(idle: () => void): void {
     this.#parts.logSync.onDurable = undefined

@@ -161,6 +161,10 @@ export class Learner implements ChannelOwner {
     this.#channel?.flush()
   }
 
+  get hasQueuedProposals(): boolean {
+    return this.#observerMaster?.hasQueuedProposals === true
+  }
+
   /** Calls `idle` when nothing of the role is under way any more. */
   end(idle: () => void): void {
     this.#parts.logSync.onDurable = undefined

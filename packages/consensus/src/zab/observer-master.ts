@@ -105,6 +105,10 @@ export class ObserverMaster implements HandlerOwner {
     this.#learners.flush()
   }
 
+  get hasQueuedProposals(): boolean {
+    return this.#learners.hasQueuedProposals
+  }
+
   /** What was sent before still leaves. */
   end(): void {
     this.#term = undefined

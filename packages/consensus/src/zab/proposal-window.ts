@@ -5,12 +5,12 @@
  * 1. There is no gap: the window holds every transaction after {@link ProposalWindow.floor} up to
  *    {@link ProposalWindow.lastZxid} (ZOOKEEPER-4352, 4925). So a learner at the floor itself needs nothing older.
  * 2. Transactions are delivered in their order, each once.
+ * 3. The bytes of one that has left the window are good until the end of the next turn, and for as long as a learner's queue has them.
  */
 import type { Zxid } from '@quorate/protocol'
 import type { Proposal } from '../engine.ts'
+import { ProposalMemory } from './proposal-memory.ts'
 
-/** Proposals are copied into chunks of this size; larger ones get a buffer of their own. */
-const chunkBytes = 262_144
 /** The committed part is cut to this many bytes even when it has fewer transactions than it may have. */
 const committedBytesMax = 33_554_432
 
@@ -24,8 +24,8 @@ export class ProposalWindow {
   #floor: Zxid = 0
   #lastDelivered: Zxid = 0
   #committedBytes = 0
-  #chunk = new Uint8Array(0)
-  #chunkUsed = 0
+  #memory = new ProposalMemory()
+  #floorOfLastTurn: Zxid = -1
 
   /** @param committedCountMax delivered transactions that are kept (`commitLogCount`) */
   constructor(committedCountMax: number) {
@@ -60,6 +60,8 @@ export class ProposalWindow {
     this.#start = 0
     this.#undelivered = 0
     this.#committedBytes = 0
+    this.#memory = new ProposalMemory()
+    this.#floorOfLastTurn = -1
     const first = recent[0]
     // The zxid before the first one is not known; one less serves as well, as no transaction lies between.
     this.#floor = first === undefined ? lastZxid : first.zxid - 1
@@ -72,7 +74,7 @@ export class ProposalWindow {
 
   /** Copies `bytes[start, end)`; the caller has checked that it follows {@link lastZxid}. */
   push(zxid: Zxid, bytes: Uint8Array, start: number, end: number): Proposal {
-    const proposal = { zxid, bytes: this.#copy(bytes, start, end) }
+    const proposal = { zxid, bytes: this.#memory.copy(zxid, bytes, start, end) }
     this.#proposals.push(proposal)
     return proposal
   }
@@ -84,6 +86,12 @@ export class ProposalWindow {
     this.#committedBytes += proposal.bytes.length
     this.#evict()
     return proposal
+  }
+
+  /** @param hasQueuedProposals whether any may wait to be sent to a learner */
+  turnEnded(hasQueuedProposals: boolean): void {
+    this.#memory.release(this.#floorOfLastTurn, hasQueuedProposals)
+    this.#floorOfLastTurn = this.#floor
   }
 
   /** What is delivered and later than `zxid`, oldest first. */
@@ -142,19 +150,5 @@ export class ProposalWindow {
       this.#undelivered -= this.#start
       this.#start = 0
     }
-  }
-
-  #copy(bytes: Uint8Array, start: number, end: number): Uint8Array {
-    const length = end - start
-    if (length > chunkBytes / 4) return bytes.slice(start, end)
-    if (this.#chunkUsed + length > this.#chunk.length) {
-      this.#chunk = new Uint8Array(chunkBytes)
-      this.#chunkUsed = 0
-    }
-    const at = this.#chunkUsed
-    this.#chunkUsed += length
-    const copy = this.#chunk.subarray(at, at + length)
-    copy.set(start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end))
-    return copy
   }
 }

@@ -43,6 +43,12 @@ export class ServedLearners {
     return this.#handlers
   }
 
+  /** Whether a feed may have references to bytes of the window. */
+  get hasQueuedProposals(): boolean {
+    for (const { feed } of this.#handlers) if (!feed.isLive) return true
+    return false
+  }
+
   accept(link: PeerLink, welcome: Welcome): PeerLinkListener {
     const unknown = Array.from(this.#handlers).filter(({ phase }) => phase === 'connected')
     if (unknown.length >= introductionsMax)

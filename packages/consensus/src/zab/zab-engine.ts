@@ -142,6 +142,7 @@ export class ZabEngine {
 
   turnEnded(): void {
     this.#role?.turnEnded()
+    this.#window.turnEnded(this.#role?.hasQueuedProposals === true)
   }
 
   /** Leaves role and election for good; calls `done` when what was logged is durable. */

@@ -100,7 +100,7 @@ export class MemoryHistory implements ZabHistory {
   apply(proposal: Proposal): void {
     const last = this.applied.at(-1)?.zxid ?? 0
     if (proposal.zxid <= last) throw new Error(`${proposal.zxid} is applied after ${last}`)
-    this.applied.push(proposal)
+    this.applied.push({ zxid: proposal.zxid, bytes: proposal.bytes.slice() })
     this.#showMembership(proposal)
   }
 

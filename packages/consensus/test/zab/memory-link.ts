@@ -5,7 +5,6 @@ import type { ZabWorld } from './zab-world.ts'
 
 export class MemoryLink implements PeerLink {
   readonly peerId: number
-  readonly queuedBytes = 0
   /** The same at both ends. */
   readonly connection: number
   listener: PeerLinkListener | undefined
@@ -25,6 +24,10 @@ export class MemoryLink implements PeerLink {
     this.#owner = owner
     this.peerId = peerId
     this.connection = connection
+  }
+
+  get queuedBytes(): number {
+    return this.#world.congested.has(this.peerId) ? 2 * 1_048_576 : 0
   }
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
@@ -57,6 +60,7 @@ export class MemoryLink implements PeerLink {
     this.#held = []
     if (this.#isEndHeld) this.#transmitEnd()
     this.#isEndHeld = false
+    this.listener?.drained()
   }
 
   /** The connection breaks: what is under way is lost. */

@@ -244,7 +244,7 @@ export class ZabServer implements ConsensusHost {
 
   #deliver(proposal: Proposal): void {
     this.history.apply(proposal)
-    this.delivered.push(proposal)
+    this.delivered.push({ zxid: proposal.zxid, bytes: proposal.bytes.slice() })
     this.#world.observer.delivered?.(this.id, proposal)
   }
 

@@ -42,6 +42,8 @@ export class ZabWorld {
   /** Connections made so far. */
   connectionCount = 0
   readonly servers = new Map<number, ZabServer>()
+  /** Servers for which megabytes seem to wait on every link. */
+  readonly congested = new Set<number>()
   readonly observer: ZabObserver
   readonly delayMs: () => number
   readonly diskDelayMs: () => number

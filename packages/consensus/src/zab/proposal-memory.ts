@@ -1,0 +1,48 @@
+/**
+ * The bytes of the proposals in a window, in chunks that are used over and over. Left to the collector they would be all that a server
+ * logs, of which it lets tens of megabytes gather.
+ */
+import type { Zxid } from '@quorate/protocol'
+
+/** A proposal of more than a quarter of this gets a buffer of its own. */
+const chunkBytes = 262_144
+const sparesMax = 8
+
+interface Chunk {
+  readonly bytes: Uint8Array
+  length: number
+  lastZxid: Zxid
+}
+
+export class ProposalMemory {
+  /** In the order of use; the last one is being filled. */
+  readonly #chunks: Chunk[] = []
+  readonly #spares: Uint8Array[] = []
+
+  /** A copy of `bytes[start, end)`, for a zxid above those before. */
+  copy(zxid: Zxid, bytes: Uint8Array, start: number, end: number): Uint8Array {
+    const length = end - start
+    if (length > chunkBytes / 4) return bytes.slice(start, end)
+    let chunk = this.#chunks.at(-1)
+    if (chunk === undefined || chunk.length + length > chunkBytes) {
+      chunk = { bytes: this.#spares.pop() ?? new Uint8Array(chunkBytes), length: 0, lastZxid: zxid }
+      this.#chunks.push(chunk)
+    }
+    const copy = chunk.bytes.subarray(chunk.length, chunk.length + length)
+    copy.set(length === bytes.length ? bytes : bytes.subarray(start, end))
+    chunk.length += length
+    chunk.lastZxid = zxid
+    return copy
+  }
+
+  /**
+   * Lets go of the copies up to `zxid`.
+   * @param mayBeRead whether somebody may still have any: then they stay as they are, and go to the collector
+   */
+  release(zxid: Zxid, mayBeRead: boolean): void {
+    while (this.#chunks.length > 1 && this.#chunks[0]!.lastZxid <= zxid) {
+      const { bytes } = this.#chunks.shift()!
+      if (!mayBeRead && this.#spares.length < sparesMax) this.#spares.push(bytes)
+    }
+  }
+}

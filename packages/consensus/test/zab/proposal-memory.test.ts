@@ -1,0 +1,55 @@
+/** The memory of proposals is used again, and never under somebody who has yet to be sent them. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseMembership } from '@quorate/consensus'
+import { bytesEqual } from '@quorate/protocol'
+import { ProposalWindow } from '../../src/zab/proposal-window.ts'
+import { ZabWorld } from './zab-world.ts'
+
+test('a steady stream of proposals lives in a few buffers, each good for a turn after it has left', () => {
+  const window = new ProposalWindow(0)
+  const buffers = new Set<ArrayBufferLike>()
+  let last: Uint8Array | undefined
+  for (let zxid = 1; zxid <= 200; zxid++) {
+    const { bytes } = window.push(zxid, new Uint8Array(60_000).fill(zxid), 0, 60_000)
+    assert.ok(last === undefined || last.every((byte) => byte === zxid - 1))
+    last = window.deliverNext().bytes
+    window.turnEnded(false)
+    buffers.add(bytes.buffer)
+  }
+  assert.equal(buffers.size, 2)
+})
+
+for (const hasObserverMasters of [false, true])
+  test(`what is proposed while a learner waits for the state of its ${hasObserverMasters ? 'observer master' : 'leader'} comes unchanged`, () => {
+    const roles = ['participant', 'participant', 'participant', 'observer']
+    const membership = parseMembership(
+      roles.map((role, i) => `server.${i + 1}=host${i + 1}:2888:3888:${role}`).join('\n'),
+    )
+    const world = new ZabWorld()
+    const options = { commitLogCount: 1, hasObserverMasters }
+    const voters = [1, 2, 3].map((id) => world.add(id, membership, options))
+    for (const voter of voters) voter.start()
+    world.runUntil(() => voters.every(({ term }) => term !== undefined))
+    const leader = world.leader!
+    const write = (count: number): void => {
+      for (let i = 0; i < count; i++) {
+        const zxid = leader.submit(String(i).padEnd(60_000))
+        world.runUntil(() => voters.every(({ delivered }) => delivered.at(-1)?.zxid === zxid))
+      }
+    }
+    write(5)
+    world.congested.add(4)
+    const observer = world.add(4, membership, options)
+    observer.start()
+    world.runUntil(() => observer.history.receiver !== undefined)
+    const { connectionCount } = world
+    write(40)
+    assert.equal(observer.history.lastZxid, 0)
+    world.congested.clear()
+    for (const { id } of voters) world.release(id, 4)
+    world.runUntil(() => observer.term !== undefined)
+    assert.equal(world.connectionCount, connectionCount, 'it had to come again')
+    const { applied } = observer.history
+    assert.ok(leader.history.applied.every(({ bytes }, i) => bytesEqual(bytes, applied[i].bytes)))
+  })
