@@ -22,9 +22,9 @@ export class LogPlaces {
   }
 
   /** The most that has to be read to come to `zxid` in a file of this size. */
-  searchBytes(path: string, zxid: Zxid, size: number): number {
+  searchBytes(path: string, zxid: Zxid, sizeBytes: number): number {
     const next = this.#placesByPath.get(path)?.find((place) => place.zxid > zxid)
-    return (next?.offset ?? size) - (this.find(path, zxid)?.offset ?? 0)
+    return (next?.offset ?? sizeBytes) - (this.find(path, zxid)?.offset ?? 0)
   }
 
   add(path: string, { zxid, offset }: LogPlace): void {

@@ -101,7 +101,7 @@ export class JuteWriter {
     utf8Write(value, this.bytes, at)
   }
 
-  /** Makes room for `length` bytes and returns where they start; the caller fills them. */
+  /** Makes room for `length` bytes and returns where they start; the caller fills all of them, as they may hold what others wrote. */
   reserve(length: number): number {
     return this.#grow(length)
   }

@@ -60,9 +60,12 @@ export function compile(locals: readonly number[], body: readonly Code[]): Routi
   const code = [...list(locals.map((type) => [1, type])), ...body.flat(), 0x0b]
   const bytes = [
     [...Buffer.from('\0asm'), 1, 0, 0, 0],
+    // Type 0 is a function from an i32 to nothing, and function 0 has it.
     section('types', [0x60, ...sized([ValueType.i32]), ...sized([])]),
     section('functions', [0]),
+    // With an upper limit, from one page to one.
     section('memories', [1, 1, 1]),
+    // Kind and number.
     section('exports', [...name('run'), 0, 0], [...name('memory'), 2, 0]),
     section('code', sized(code)),
   ].flat()

@@ -40,14 +40,15 @@ export class LearnerSync {
       checksCuts: handler.isOurs,
       isDiskAllowed: this.#isDiskAllowed(handler),
     })
-    this.#report(handler, plan)
     switch (plan.kind) {
       case 'diff':
       case 'trunc':
+        this.#report(handler, plan)
         return this.#sendFromWindow(handler, plan)
       case 'diff-from-disk':
         return this.#sendFromDisk(handler, plan)
       case 'snap':
+        this.#report(handler, plan)
         if (!this.#isTooEarly(handler)) return this.#sendSnapshot(handler)
         ports.clock.after(options.tickTimeMs, () => this.#sendSnapshot(handler))
     }
@@ -84,6 +85,7 @@ export class LearnerSync {
   ): void {
     const { ports, window } = this.#parts
     const reader = ports.history.readAfter(plan.sendAfter)
+    this.#report(handler, reader === undefined ? { kind: 'snap' } : plan)
     if (reader === undefined) return this.#sendSnapshot(handler)
     handler.feed.send(PacketType.diff, plan.zxid)
     const last = window.floor

@@ -35,12 +35,14 @@ export class HeldLink implements ClientLink {
       this.#cutOff()
       return true
     }
-    this.#heldBytes += end - start
+    // The buffer may be many times as large.
+    const copy = bytes.slice(start, end)
+    this.#heldBytes += copy.length
     this.#whenWritten(() => {
-      this.#heldBytes -= end - start
-      this.#link.write(bytes, start, end)
+      this.#heldBytes -= copy.length
+      this.#link.write(copy, 0, copy.length)
     })
-    return false
+    return true
   }
 
   pause(): void {

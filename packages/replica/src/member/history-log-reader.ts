@@ -37,8 +37,8 @@ export interface HistoryRange {
 /**
  * A zxid is looked for in one go, and the log is in no cache: a leader may not stand still for long by that.
  *
- * Compatibility: a learner whose last transaction is in a log file of more than 64 MiB from before its leader's start gets a snapshot,
- * where Apache's leader may send a DIFF from disk.
+ * Compatibility: a learner gets a snapshot, where Apache's leader may send a DIFF from disk, when its last transaction is in a log file of
+ * more than 64 MiB that is not among the last 16 which the leader has written since it loaded its history.
  */
 const searchBytesMax = 64 * 1_048_576
 
@@ -66,7 +66,8 @@ function searchBytes({ disk, logDirectory, places }: HistoryLogOptions, zxid: Zx
   const holder = listLogs(disk, logDirectory).findLast((log) => log.zxid <= zxid)
   if (holder === undefined) return 0
   const size = fileSize(disk, holder.path)
-  return places?.searchBytes(holder.path, zxid, size) ?? size
+  // The reader begins in front of it.
+  return places?.searchBytes(holder.path, zxid - 1, size) ?? size
 }
 
 /** A snapshot that the log goes on from, though its last transaction isn't in the log: the first one, or one that came from a leader. */

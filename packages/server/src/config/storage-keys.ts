@@ -31,7 +31,7 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     name: 'preAllocSize',
     kind: integer(0, 4_194_304, 'KiB'),
     default: '65536',
-    doc: 'By how much a log file grows at a time, ahead of what is written.',
+    doc: 'The most by which a log file grows at a time, ahead of what is written; a step is never more than 64 KiB.',
   },
   {
     name: 'txnLogSizeLimitInKb',
