@@ -29,6 +29,8 @@ export interface FailureDetectorOptions {
 const thresholdDefault = 8
 /** An alarm that rings so much too late says that this process stood still. */
 const stallMs = 500
+/** It rings at least so often: a stall that ends before it is due would not be seen. */
+const lookIntervalMs = 250
 
 /** Watches the group at `path`. @throws RangeError for a threshold that is not above 0 */
 export function failureDetector(
@@ -56,7 +58,7 @@ export class FailureDetector implements AsyncDisposable {
   readonly #feed = new Feed<ReadonlyMap<string, MemberStatus>>(new Map())
   readonly #stopListening: () => void
   #alarm: Alarm | undefined
-  #alarmAtMs = 0
+  #alarmAtMs = Infinity
   #isAsking = false
   #isOver = false
 
@@ -140,6 +142,7 @@ export class FailureDetector implements AsyncDisposable {
   /** @param isAsked whether all signs are heard that were given: only then may anybody become suspect */
   #judge(isAsked = false): void {
     const nowMs = this.#clock.nowMs()
+    if (this.#hasStoodStill) this.#excuseAll()
     const seesGroup = this.#zk.state === 'connected'
     for (const member of this.#membersById.values()) {
       const isLate = member.arrivals.phi(nowMs) >= this.#threshold
@@ -163,19 +166,26 @@ export class FailureDetector implements AsyncDisposable {
     if (this.#isAsking) return
     this.#alarm?.cancel()
     this.#alarm = undefined
+    this.#alarmAtMs = Infinity
     const times = [...this.#membersById.values()]
       .filter(({ status }) => status === 'alive')
       .map(({ arrivals }) => arrivals.reachesAtMs(this.#threshold) ?? Infinity)
-    this.#alarmAtMs = Math.max(nowMs, Math.min(...times))
-    if (this.#alarmAtMs === Infinity || this.#zk.state !== 'connected') return
+    const dueAtMs = Math.max(nowMs, Math.min(...times))
+    if (dueAtMs === Infinity || this.#zk.state !== 'connected') return
+    this.#alarmAtMs = Math.min(dueAtMs, nowMs + lookIntervalMs)
     this.#alarm = this.#clock.wakeAfter(this.#alarmAtMs - nowMs, () => {
-      if (this.#clock.nowMs() > this.#alarmAtMs + stallMs) this.#excuseAll()
-      void this.#ask()
+      if (this.#alarmAtMs < dueAtMs || this.#hasStoodStill) this.#judge()
+      else void this.#ask()
     })
+  }
+
+  get #hasStoodStill(): boolean {
+    return this.#clock.nowMs() > this.#alarmAtMs + stallMs
   }
 
   async #ask(): Promise<void> {
     this.#isAsking = true
+    this.#alarmAtMs = Infinity
     try {
       await this.#cache.sync()
       // What the cache has told of is handled behind the answer.

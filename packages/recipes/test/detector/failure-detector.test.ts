@@ -115,6 +115,27 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     assert.equal(asked.mock.callCount(), 0)
   })
 
+  it('does not count a stall of its own that ends just before a member would be late', async (t) => {
+    await using memory = await startInMemoryServer()
+    const zk = await memory.client()
+    await zk.create('/stalled/a', '', { createParents: true })
+    await using detector = failureDetector(zk, '/stalled', { threshold: 3 })
+    await detector.ready()
+    for (let i = 0; i < 10; i++) {
+      await zk.set('/stalled/a', '')
+      await memory.advance(200)
+    }
+    // A member is late after 1,382 ms. Time has passed in which no alarm rang, and the first thing heard is of another one.
+    const { clock } = zk.world
+    const nowMs = clock.nowMs.bind(clock)
+    t.mock.method(clock, 'nowMs', () => nowMs() + 1_100)
+    await zk.create('/stalled/b')
+    await memory.advance(500)
+    assert.equal(detector.members.get('a'), 'alive')
+    await memory.advance(1_000)
+    assert.equal(detector.members.get('a'), 'suspected')
+  })
+
   it('refuses settings that make no sense', async () => {
     const zk = await server.client()
     assert.throws(() => failureDetector(zk, '/detector', { threshold: 0 }), RangeError)
