@@ -18,7 +18,7 @@ import type { SessionId, Zxid } from '@quorate/protocol'
 /** A transaction on its way. */
 export interface Proposal {
   readonly zxid: Zxid
-  /** TxnHeader, record and digest. Valid until the proposal was delivered and the turn in which that happened has ended. */
+  /** TxnHeader, record and digest. From an engine they are valid until the proposal was delivered and the turn in which that happened has ended. */
   readonly bytes: Uint8Array
 }
 
@@ -59,7 +59,7 @@ export interface ProposalSink {
   /** The zxid that the next proposal must carry. */
   nextZxid(): Zxid
   /**
-   * Takes the next proposal; it must carry {@link nextZxid}.
+   * Takes a copy of the next proposal, whose bytes are valid during the call only; it must carry {@link nextZxid}.
    * @param membership given with a reconfiguration: the text of the membership that the transaction puts in place
    */
   submit(proposal: Proposal, membership?: string): void

@@ -6,6 +6,7 @@
  */
 import { epochOf, ErrorCode, type Zxid } from '@quorate/protocol'
 import type { ConsensusEffects, ConsensusEngine, Proposal } from './engine.ts'
+import { ProposalMemory } from './proposal-memory.ts'
 
 export class StandaloneEngine implements ConsensusEngine {
   readonly role = 'leading'
@@ -13,7 +14,10 @@ export class StandaloneEngine implements ConsensusEngine {
   readonly #undelivered: Proposal[] = []
   /** Who waits for a confirmation, in the order of the zxids that must have been delivered. */
   readonly #confirmations: { readonly after: Zxid; readonly confirmed: () => void }[] = []
+  readonly #memory = new ProposalMemory()
   #lastZxid: Zxid
+  #deliveredZxid: Zxid = -1
+  #deliveredByLastTurn: Zxid = -1
   #isSyncing = false
 
   /** @param lastZxid the last zxid recovered from disk */
@@ -35,18 +39,18 @@ export class StandaloneEngine implements ConsensusEngine {
     return this.#lastZxid + 1
   }
 
-  submit(proposal: Proposal): void {
-    if (proposal.zxid !== this.nextZxid()) {
-      throw new Error(
-        `a proposal carries the zxid ${proposal.zxid}; the next one is ${this.nextZxid()}`,
-      )
-    }
-    this.#lastZxid = proposal.zxid
+  submit({ zxid, bytes }: Proposal): void {
+    if (zxid !== this.nextZxid())
+      throw new Error(`a proposal carries the zxid ${zxid}; the next one is ${this.nextZxid()}`)
+    const proposal = { zxid, bytes: this.#memory.copy(zxid, bytes, 0, bytes.length) }
+    this.#lastZxid = zxid
     this.#undelivered.push(proposal)
     this.#effects.append(proposal)
   }
 
   turnEnded(): void {
+    this.#memory.release(this.#deliveredByLastTurn, false)
+    this.#deliveredByLastTurn = this.#deliveredZxid
     if (this.#isSyncing || this.#undelivered.length === 0) return
     this.#isSyncing = true
     this.#effects.sync(this.#lastZxid)
@@ -60,6 +64,7 @@ export class StandaloneEngine implements ConsensusEngine {
     while (count < this.#undelivered.length && this.#undelivered[count]!.zxid <= upTo) {
       const proposal = this.#undelivered[count++]!
       this.#effects.deliver(proposal)
+      this.#deliveredZxid = proposal.zxid
       // Before what comes behind: who waits sees the state that it has waited for.
       while (
         waiting[confirmedCount] !== undefined &&

@@ -9,7 +9,7 @@ import type { Proposal, ProposalSink, ReconfigurationRequest } from '@quorate/co
 import {
   ErrorCode,
   type JuteReader,
-  type JuteWriter,
+  JuteWriter,
   OpCode,
   sessionIdOf,
   type SessionId,
@@ -22,7 +22,6 @@ import { Queue } from './queue.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import type { ReplyOrder } from './reply-order.ts'
 import type { SessionHalves } from './session-tracker.ts'
-import { TxnArena } from './txn-arena.ts'
 import { replyWithResult } from './txn-reply.ts'
 import { isOrdered, type OrderedRequest, type Write } from './write.ts'
 
@@ -61,10 +60,9 @@ export class WritePipeline {
   readonly #preparer: Preparer
   readonly #listener: PipelineListener
   readonly #order: ReplyOrder
-  readonly #arena: TxnArena
+  /** Each transaction is written here, where the processor has it at hand, and the engine takes a copy. */
+  readonly #writer: JuteWriter
   readonly #inFlight = new Queue<InFlight>()
-  #deliveredZxid: Zxid = 0
-  #releasableZxid: Zxid = 0
 
   constructor(parts: {
     readonly tree: Tree
@@ -86,7 +84,7 @@ export class WritePipeline {
       digestEnabled: options.digestEnabled,
       juteMaxBuffer: options.juteMaxBuffer,
     })
-    this.#arena = new TxnArena(options.platform)
+    this.#writer = new JuteWriter(4_096, options.platform)
   }
 
   get changeCounts(): { readonly queued: number; readonly removed: number } {
@@ -105,11 +103,10 @@ export class WritePipeline {
    */
   submit(write: Write, reader: JuteReader): void {
     const context = this.#context(write)
-    const writer = this.#arena.writerFor(context.zxid)
-    const start = writer.position
+    const writer = this.#writer.clear()
     if (write.type === OpCode.multi) this.#preparer.prepareMulti(reader, context, writer)
     else this.#preparer.prepare(write.type, reader, context, writer)
-    this.#propose(write, context.zxid, { writer, start })
+    this.#propose(write, context.zxid)
   }
 
   /** Proposes an error: the request fails whatever the tree is like, and takes its place in the order. */
@@ -120,10 +117,9 @@ export class WritePipeline {
   /** Proposes an error that nobody is answered with, and calls `fenced` when it and all before it have been applied. */
   fence(write: Write, fenced: () => void): void {
     const context = this.#context(write)
-    const writer = this.#arena.writerFor(context.zxid)
-    const start = writer.position
+    const writer = this.#writer.clear()
     this.#preparer.prepareError(ErrorCode.BadArguments, context, writer)
-    this.#propose(write, context.zxid, { writer, start }, { fenced })
+    this.#propose(write, context.zxid, { fenced })
   }
 
   createSession(write: Write, timeoutMs: number): void {
@@ -159,15 +155,9 @@ export class WritePipeline {
     }
     const membership = this.#options.platform.utf8Encode(plan)
     const context = this.#context(write)
-    const writer = this.#arena.writerFor(context.zxid)
-    const start = writer.position
+    const writer = this.#writer.clear()
     const err = this.#preparer.prepareReconfig(membership, context, writer)
-    this.#propose(
-      write,
-      context.zxid,
-      { writer, start },
-      err === ErrorCode.Ok ? { membership: plan } : {},
-    )
+    this.#propose(write, context.zxid, err === ErrorCode.Ok ? { membership: plan } : {})
   }
 
   /** The engine delivers: apply, tell watches, answer. */
@@ -177,17 +167,10 @@ export class WritePipeline {
     const own = head !== undefined && head.zxid === zxid ? head : undefined
     this.#tree.apply(bytes, 0, bytes.length, own?.contentCrc ?? -1)
     this.#preparer.applied(zxid)
-    this.#deliveredZxid = zxid
     this.#listener.txnApplied(bytes.length)
     if (own === undefined) return
     this.#inFlight.shift()
     this.#answer(own, bytes)
-  }
-
-  /** Nobody looks at the transactions any more that were delivered before the turn that ends now. */
-  turnEnded(): void {
-    this.#arena.release(this.#releasableZxid)
-    this.#releasableZxid = this.#deliveredZxid
   }
 
   #context(write: Write): RequestContext {
@@ -204,23 +187,21 @@ export class WritePipeline {
 
   #submitOwn(write: Write, prepare: (context: RequestContext, writer: JuteWriter) => void): void {
     const context = this.#context(write)
-    const writer = this.#arena.writerFor(context.zxid)
-    const start = writer.position
+    const writer = this.#writer.clear()
     prepare(context, writer)
-    this.#propose(write, context.zxid, { writer, start })
+    this.#propose(write, context.zxid)
   }
 
   #propose(
     write: Write,
     zxid: Zxid,
-    { writer, start }: { readonly writer: JuteWriter; readonly start: number },
     { membership, fenced }: { readonly membership?: string; readonly fenced?: () => void } = {},
   ): void {
     const { contentCrc } = this.#preparer
     this.#inFlight.push(
       fenced === undefined ? { zxid, write, contentCrc } : { zxid, write, contentCrc, fenced },
     )
-    const bytes = writer.bytes.subarray(start, writer.position)
+    const bytes = this.#writer.written()
     if (isOrdered(write)) {
       this.requestCount++
       this.requestBytes += bytes.length

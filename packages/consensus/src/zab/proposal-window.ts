@@ -9,10 +9,14 @@
  */
 import type { Zxid } from '@quorate/protocol'
 import type { Proposal } from '../engine.ts'
-import { ProposalMemory } from './proposal-memory.ts'
+import { ProposalMemory } from '../proposal-memory.ts'
 
 /** The committed part is cut to this many bytes even when it has fewer transactions than it may have. */
 const committedBytesMax = 33_554_432
+const prefetchCount = 16
+const cacheLineBytes = 64
+/** Takes what is prefetched: a read that nothing uses is compiled away. */
+const prefetched = new Uint8Array(1)
 
 export class ProposalWindow {
   readonly #committedCountMax: number
@@ -81,6 +85,7 @@ export class ProposalWindow {
 
   /** The head has been committed. */
   deliverNext(): Proposal {
+    if (this.#undelivered % prefetchCount === 0) this.#prefetch()
     const proposal = this.#proposals[this.#undelivered++]!
     this.#lastDelivered = proposal.zxid
     this.#committedBytes += proposal.bytes.length
@@ -122,6 +127,19 @@ export class ProposalWindow {
   lastNotAfter(zxid: Zxid): Zxid | undefined {
     const at = Math.min(this.#indexAfter(zxid), this.#undelivered) - 1
     return at >= this.#start ? this.#proposals[at]!.zxid : undefined
+  }
+
+  /**
+   * While proposals wait for the disks they leave the processor's caches. Fetched side by side, the headers, paths and digests of the next
+   * ones take little longer than those of one.
+   */
+  #prefetch(): void {
+    const end = Math.min(this.#proposals.length, this.#undelivered + prefetchCount)
+    for (let at = this.#undelivered; at < end; at++) {
+      const { bytes } = this.#proposals[at]!
+      if (bytes.length > cacheLineBytes)
+        prefetched[0]! ^= bytes[0]! ^ bytes[cacheLineBytes]! ^ bytes[bytes.length - 1]!
+    }
   }
 
   #indexAfter(zxid: Zxid): number {

@@ -245,7 +245,6 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
   }
 
   turnEnded(): void {
-    this.#pipeline.turnEnded()
     if (this.#expiry.isUnfinished) this.#expiry.run(this.#host.nowMs)
     if (this.#locals.turnEnded() || this.#expiry.isUnfinished) this.#host.requestTurnEnd()
   }

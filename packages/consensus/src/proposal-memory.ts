@@ -1,5 +1,5 @@
 /**
- * The bytes of the proposals in a window, in chunks that are used over and over. Left to the collector they would be all that a server
+ * The bytes of the proposals that an engine keeps, in chunks that are used over and over. Left to the collector they would be all that a server
  * logs, of which it lets tens of megabytes gather.
  */
 import type { Zxid } from '@quorate/protocol'
