@@ -67,7 +67,7 @@ export const durabilityCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'the memory of a proposal may be used again once it was delivered and the turn has ended',
+    name: 'the memory of a proposal may be used again once it was submitted',
     serverCount: 1,
     run(engine) {
       reuseMemory(new ObservedEnsemble(engine, { voters: [1] }))

@@ -9,10 +9,7 @@ import type { ConsensusHost, Proposal } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 
 /** The suite's end of one server. The adapter calls it as the engine calls its host, and carries out `requestTurnEnd` itself. */
-export interface EngineHost extends Omit<ConsensusHost, 'requestTurnEnd'> {
-  /** The engine has handled the end of a turn: proposals delivered until now may be overwritten by who submitted them. */
-  turnHasEnded(): void
-}
+export type EngineHost = Omit<ConsensusHost, 'requestTurnEnd'>
 
 export interface EnsemblePlan {
   readonly voters: readonly number[]

@@ -25,7 +25,6 @@ import { textTransaction } from './text-transaction.ts'
 interface Submission {
   readonly zxid: number
   readonly text: string
-  readonly bytes: Uint8Array
 }
 
 /** What the servers of one run share. */
@@ -61,8 +60,6 @@ export class ObservedServer implements EngineHost {
   confirmations = 0
   readonly #parts: ObservationParts
   #undelivered: Submission[] = []
-  /** Submissions that were delivered since the last turn's end: theirs is the memory from then on. */
-  #reusable: Submission[] = []
   #cxid = 0
   /** Of the syncs that were not answered. */
   #syncCxids: number[] = []
@@ -91,7 +88,7 @@ export class ObservedServer implements EngineHost {
   /** The server was crashed. */
   crashed(): void {
     this.isUp = false
-    this.#forgetTerm()
+    this.term = undefined
   }
 
   // What the suite does as a replica.
@@ -101,10 +98,11 @@ export class ObservedServer implements EngineHost {
     const text = `${this.id}#${this.leading.epoch}#${this.#textCount++}`
     const zxid = this.leading.nextZxid()
     const bytes = textTransaction(zxid, text)
-    const submission = { zxid, text, bytes }
     this.submitted.push(text)
-    this.#undelivered.push(submission)
+    this.#undelivered.push({ zxid, text })
     this.leading.submit({ zxid, bytes })
+    // A replica prepares the next one there.
+    bytes.fill(0xff)
     return text
   }
 
@@ -202,15 +200,10 @@ export class ObservedServer implements EngineHost {
       if (this.term === undefined)
         throw new ComplianceViolation(`server ${this.id} ends a term that has not begun`)
     })
-    this.#forgetTerm()
+    this.term = undefined
   }
 
   membershipChanged(): void {}
-
-  turnHasEnded(): void {
-    for (const { bytes } of this.#reusable) bytes.fill(0xff)
-    this.#reusable = []
-  }
 
   #started(term: Term): void {
     this.#watched(() => {
@@ -218,11 +211,6 @@ export class ObservedServer implements EngineHost {
         throw new ComplianceViolation(`server ${this.id} begins a term within another one`)
     })
     this.term = term
-  }
-
-  #forgetTerm(): void {
-    this.term = undefined
-    this.#reusable = []
   }
 
   #delivered(proposal: Proposal, isLeading: boolean): void {
@@ -233,7 +221,6 @@ export class ObservedServer implements EngineHost {
         throw new ComplianceViolation(
           `server ${this.id} delivers ${show(transaction)}, and has submitted ${next === undefined ? 'nothing else' : show(next)}`,
         )
-      this.#reusable.push(next)
     }
     this.#parts.agreement.has(this.id, this.place, transaction)
     this.place++

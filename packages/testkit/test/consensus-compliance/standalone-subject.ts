@@ -54,7 +54,7 @@ class StandaloneServer implements EngineEnsemble {
     this.#appliedCount = this.#log.length
     const engine = new StandaloneEngine(this.#log.at(-1)?.zxid ?? 0, {
       append: ({ zxid, bytes }) => {
-        this.#log.push({ zxid, bytes: this.#isKeepingMemory ? bytes : bytes.slice() })
+        this.#log.push({ zxid, bytes: bytes.slice() })
       },
       sync: (upTo) => this.#sync(upTo),
       deliver: (proposal) => {
@@ -62,6 +62,13 @@ class StandaloneServer implements EngineEnsemble {
         this.#leading!.deliver(proposal)
       },
     })
+    if (this.#isKeepingMemory) {
+      const submit = engine.submit.bind(engine)
+      engine.submit = (proposal) => {
+        submit(proposal)
+        this.#log.splice(-1, 1, proposal)
+      }
+    }
     this.#engine = engine
     this.#leading = this.#host.leadingStarted(engine)
     this.#endTurns()
@@ -112,7 +119,6 @@ class StandaloneServer implements EngineEnsemble {
     const engine = this.#engine
     this.#after(1, () => {
       engine?.turnEnded()
-      this.#host.turnHasEnded()
       this.#endTurns()
     })
   }

@@ -45,7 +45,6 @@ function wrongBetween(wrongs: Wrongs): (host: EngineHost) => EngineHost {
         if (last !== undefined) wrongs.termEnded?.(last)
       },
       membershipChanged: (text) => right.membershipChanged(text),
-      turnHasEnded: () => right.turnHasEnded(),
     }
   }
 }
@@ -191,9 +190,7 @@ const wrongDeliveries: readonly WrongEngine[] = [
       name: 'an engine that keeps the memory of its host',
       isKeepingMemory: true,
     }),
-    fails: [
-      'the memory of a proposal may be used again once it was delivered and the turn has ended',
-    ],
+    fails: ['the memory of a proposal may be used again once it was submitted'],
   },
 ]
 

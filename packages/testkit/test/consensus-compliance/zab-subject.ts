@@ -176,7 +176,6 @@ class HeldServer extends ZabServer {
       if (life !== this.life) return
       this.#isTurnDue = false
       this.engine?.turnEnded()
-      this.#host.turnHasEnded()
     })
   }
 
