@@ -18,6 +18,7 @@ export class ProposalMemory {
   /** In the order of use; the last one is being filled. */
   readonly #chunks: Chunk[] = []
   readonly #spares: Uint8Array[] = []
+  #releasableZxid: Zxid = -1
 
   /** A copy of `bytes[start, end)`, for a zxid above those before. */
   copy(zxid: Zxid, bytes: Uint8Array, start: number, end: number): Uint8Array {
@@ -36,13 +37,14 @@ export class ProposalMemory {
   }
 
   /**
-   * Lets go of the copies up to `zxid`.
+   * The engine is done with the copies up to `zxid`. They go at the end of the next turn: its host may not have ended this one yet.
    * @param mayBeRead whether somebody may still have any: then they stay as they are, and go to the collector
    */
-  release(zxid: Zxid, mayBeRead: boolean): void {
-    while (this.#chunks.length > 1 && this.#chunks[0]!.lastZxid <= zxid) {
+  turnEnded(zxid: Zxid, mayBeRead: boolean): void {
+    while (this.#chunks.length > 1 && this.#chunks[0]!.lastZxid <= this.#releasableZxid) {
       const { bytes } = this.#chunks.shift()!
       if (!mayBeRead && this.#spares.length < sparesMax) this.#spares.push(bytes)
     }
+    this.#releasableZxid = zxid
   }
 }

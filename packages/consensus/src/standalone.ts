@@ -17,7 +17,6 @@ export class StandaloneEngine implements ConsensusEngine {
   readonly #memory = new ProposalMemory()
   #lastZxid: Zxid
   #deliveredZxid: Zxid = -1
-  #deliveredByLastTurn: Zxid = -1
   #isSyncing = false
 
   /** @param lastZxid the last zxid recovered from disk */
@@ -49,8 +48,7 @@ export class StandaloneEngine implements ConsensusEngine {
   }
 
   turnEnded(): void {
-    this.#memory.release(this.#deliveredByLastTurn, false)
-    this.#deliveredByLastTurn = this.#deliveredZxid
+    this.#memory.turnEnded(this.#deliveredZxid, false)
     if (this.#isSyncing || this.#undelivered.length === 0) return
     this.#isSyncing = true
     this.#effects.sync(this.#lastZxid)

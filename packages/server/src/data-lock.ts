@@ -22,6 +22,7 @@ import {
 import { basename, join } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
 import { versionDirectory } from '@quorate/log'
+import { isDiskFull } from './disk-full.ts'
 import { makeDurableDirectory } from './durable-directory.ts'
 import { ExitCode } from './exit-code.ts'
 import { isSameDirectory } from './same-directory.ts'
@@ -132,9 +133,7 @@ function removeStale(path: string, owner: string): void {
 }
 
 function adviceFor(error: unknown): string {
-  const { code } = error as NodeJS.ErrnoException
-  const isFull = code === 'ENOSPC' || code === 'EDQUOT'
-  return isFull ? 'make room on its disk' : 'make it writable for this user'
+  return isDiskFull(error) ? 'make room on its disk' : 'make it writable for this user'
 }
 
 function inUse(directory: string, owner: string): ServerError {

@@ -29,7 +29,6 @@ export class ProposalWindow {
   #lastDelivered: Zxid = 0
   #committedBytes = 0
   #memory = new ProposalMemory()
-  #floorOfLastTurn: Zxid = -1
 
   /** @param committedCountMax delivered transactions that are kept (`commitLogCount`) */
   constructor(committedCountMax: number) {
@@ -65,7 +64,6 @@ export class ProposalWindow {
     this.#undelivered = 0
     this.#committedBytes = 0
     this.#memory = new ProposalMemory()
-    this.#floorOfLastTurn = -1
     const first = recent[0]
     // The zxid before the first one is not known; one less serves as well, as no transaction lies between.
     this.#floor = first === undefined ? lastZxid : first.zxid - 1
@@ -95,8 +93,7 @@ export class ProposalWindow {
 
   /** @param hasQueuedProposals whether any may wait to be sent to a learner */
   turnEnded(hasQueuedProposals: boolean): void {
-    this.#memory.release(this.#floorOfLastTurn, hasQueuedProposals)
-    this.#floorOfLastTurn = this.#floor
+    this.#memory.turnEnded(this.#floor, hasQueuedProposals)
   }
 
   /** What is delivered and later than `zxid`, oldest first. */
