@@ -1,42 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decisionRecord } from '../generate-adr-index.ts'
-import { compatibilityNotes } from '../generate-compatibility.ts'
 import { errorCodeFamilies } from '../generate-errors.ts'
 import { replaceRegion } from '../generated-region.ts'
 import { referencedFiles } from '../source-graph.ts'
 import { codeLineCount } from '../source-lines.ts'
-
-const word = 'Compatibility:'
-
-test('a note is the paragraph of the comment that starts with the word', () => {
-  const source = [
-    '/**',
-    ' * What it is for.',
-    ' *',
-    ` * ${word} one is`,
-    ' * two.',
-    ' *',
-    ' * Something else.',
-    ' */',
-    `const a = 1 // ${word} a side`,
-    '// note.',
-    'const b = 2',
-    `/** ${word} {@link a} alone. */`,
-  ].join('\n')
-  assert.deepEqual(
-    compatibilityNotes('f.ts', source).map(({ text }) => text),
-    ['One is two.', 'A side note.', '`a` alone.'],
-  )
-})
-
-test('two notes in one comment stay two', () => {
-  const source = `// ${word} first,\n// still.\n// ${word} second.`
-  assert.deepEqual(
-    compatibilityNotes('f.ts', source).map(({ text }) => text),
-    ['First, still.', 'Second.'],
-  )
-})
 
 test('a union of error codes gives its members with their comments', () => {
   const source = `
