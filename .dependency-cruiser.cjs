@@ -9,7 +9,7 @@ const allow = {
   recipes: ['client'],
   simulator: ['protocol', 'tree', 'consensus', 'log', 'replica', 'client', 'recipes'],
   server: ['protocol', 'tree', 'consensus', 'log', 'replica'],
-  cli: ['protocol', 'tree', 'log', 'server', 'client', 'simulator'],
+  cli: ['protocol', 'tree', 'log', 'server', 'client', 'recipes', 'simulator', 'testkit'],
   testkit: ['protocol', 'tree', 'consensus', 'log', 'replica', 'server', 'client'],
 }
 const plain = 'protocol|tree|consensus|log|replica|client|recipes|simulator'

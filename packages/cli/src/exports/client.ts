@@ -1,0 +1,2 @@
+/** `quorate/client`: everything that `@quorate/client` exports. */
+export * from '@quorate/client'

@@ -1,0 +1,2 @@
+/** `quorate/recipes`: everything that `@quorate/recipes` exports. */
+export * from '@quorate/recipes'

@@ -1,0 +1,2 @@
+/** `quorate/server`: everything that `@quorate/server` exports. */
+export * from '@quorate/server'

@@ -1,0 +1,2 @@
+/** `quorate/testkit`: everything that `@quorate/testkit` exports. */
+export * from '@quorate/testkit'
