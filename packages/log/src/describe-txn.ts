@@ -12,12 +12,15 @@ import {
   type TxnBody,
   utf8Decode,
 } from '@quorate/protocol'
+import { printableText } from './printable-text.ts'
+
+export { printableJson, printableText } from './printable-text.ts'
 
 /**
  * `<time> session 0x… cxid 0x… zxid 0x… <type> <record>`
  *
- * Compatibility: Apache breaks the line inside of an ACL and prints the records of a multi as raw bytes; here each
- * transaction is one line.
+ * Compatibility: ZooKeeper's TxnLogToolkit prints values and the records of a multi as raw bytes, and breaks the line
+ * inside an ACL. `quorate log` prints one line per transaction and escapes line breaks and control characters.
  *
  * @param formatTime of ms since 1970, in the place's usual form
  */
@@ -25,7 +28,7 @@ export function describeTxn(bytes: Uint8Array, formatTime: (timeMs: number) => s
   const { header, body } = decode(txnCodec, bytes)
   const cxid = (header.cxid >>> 0).toString(16)
   const start = `${formatTime(header.time)} session ${formatSessionId(header.clientId)} cxid 0x${cxid}`
-  return `${start} zxid 0x${formatZxid(header.zxid)} ${typeName(body)} ${describeBody(body)}`
+  return `${start} zxid 0x${formatZxid(header.zxid)} ${typeName(body)} ${printableText(describeBody(body))}`
 }
 
 /** The same as plain values: ids as hex text, data in base64. */

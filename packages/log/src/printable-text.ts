@@ -1,0 +1,31 @@
+/** Escapes stored text, so that printing it cannot break a line or control a terminal. */
+
+/** C0, DEL, C1, the line and paragraph separators, and the bidirectional controls. */
+const controls = String.raw`[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]`
+const controlPattern = new RegExp(controls, 'gu')
+/** Also matches a backslash that would otherwise read as the start of an escape. */
+const escapedPattern = new RegExp(String.raw`${controls}|\\(?=[\\nrtu]|${controls})`, 'gu')
+
+const shortEscapes: Readonly<Record<string, string>> = {
+  '\n': String.raw`\n`,
+  '\r': String.raw`\r`,
+  '\t': String.raw`\t`,
+  '\\': String.raw`\\`,
+}
+
+/**
+ * Replaces control characters with `\n`, `\r`, `\t` or `\uXXXX`. A backslash is doubled only where it could be mistaken for
+ * the start of such an escape, so ordinary text is unchanged and different texts never print alike.
+ */
+export function printableText(text: string): string {
+  return text.replace(escapedPattern, (found) => shortEscapes[found] ?? unicodeEscape(found))
+}
+
+/** One line of JSON in which the controls that `JSON.stringify` passes through are escaped too. It parses to the same value. */
+export function printableJson(value: object): string {
+  return JSON.stringify(value).replace(controlPattern, unicodeEscape)
+}
+
+function unicodeEscape(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+}
