@@ -1,0 +1,15 @@
+/** The public interface of the configuration reader. */
+export type { ConfigArea, ConfigKey, ValueKind } from './config-key.ts'
+export { configKeys } from './config-keys.ts'
+export { ConfigError, type ConfigErrorCode, type ConfigNotice } from './config-problem.ts'
+export { describeKind } from './config-value.ts'
+export type { EnsembleConfig } from './ensemble-config.ts'
+export { parseJvmFlags, type SystemProperty } from './jvm-flags.ts'
+export { parseMyId } from './my-id.ts'
+export {
+  type ConfigSources,
+  type ResolvedConfig,
+  resolveConfig,
+  type ServerConfig,
+} from './server-config.ts'
+export { type ConfigFile, decodeConfigText, readConfigFile } from './sources/config-text.ts'
