@@ -93,19 +93,25 @@ export class ChunkReader {
 
   #fill(length: number): boolean {
     this.checksum()
-    const rest = this.#end - this.position
-    const room = length > this.bytes.length ? new Uint8Array(2 * length) : this.bytes
-    room.set(this.bytes.subarray(this.position, this.#end))
+    this.bytes.copyWithin(0, this.position, this.#end)
     this.#base += this.position
-    this.bytes = room
+    this.#end -= this.position
     this.position = 0
     this.#summed = 0
-    this.#end = rest
     while (this.#end < length) {
-      const count = this.#source.read(room, this.#end, room.length)
+      if (this.#end === this.bytes.length) this.#grow(length)
+      const count = this.#source.read(this.bytes, this.#end, this.bytes.length)
       if (count === 0) return false
       this.#end += count
     }
     return true
+  }
+
+  /** The buffer grows with the bytes that have arrived, so a damaged length cannot claim more memory than the stream holds. */
+  #grow(length: number): void {
+    const doubled = Math.max(2 * this.bytes.length, 64)
+    const larger = new Uint8Array(Math.min(doubled, length + chunkBytesDefault))
+    larger.set(this.bytes)
+    this.bytes = larger
   }
 }

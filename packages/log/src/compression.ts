@@ -1,6 +1,7 @@
-/** What the log room asks of the platform for compressed snapshots: it has no inflate of its own. */
+/** The compression codecs that the host supplies for snapshots. This package has only a snappy decoder of its own. */
+import type { ByteSource } from './chunk-reader.ts'
 
-/** A running gzip stream. */
+/** A running compressed stream. */
 export interface Compressor {
   /**
    * Takes `bytes[start, end)`, and with `isLast` ends the stream. Hands over what is compressed so far, maybe nothing; the
@@ -15,7 +16,14 @@ export interface Compressor {
   ): void
 }
 
+/** The uncompressed bytes of a gzip stream. Reading throws when the stream is damaged or truncated. */
+export interface GunzipStream extends ByteSource {
+  close(): void
+}
+
 export interface Decompressor {
-  /** All that a gzip stream holds. Throws when it is damaged. */
+  /** Decompresses a whole gzip stream in memory; used only without {@link openGunzip}. Throws when the stream is damaged. */
   gunzip(bytes: Uint8Array): Uint8Array
+  /** Decompresses a gzip stream of any size as it is read. */
+  openGunzip?(compressed: ByteSource): GunzipStream
 }

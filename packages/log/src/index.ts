@@ -1,4 +1,5 @@
-/** The public face of the log room. */
+/** The public API of the log package. */
+export type { ByteSource } from './chunk-reader.ts'
 export * from './compression.ts'
 export * from './data-directories.ts'
 export * from './disk.ts'
@@ -11,6 +12,8 @@ export { DiskError } from './memory-file.ts'
 export { type LogTail, settleTail } from './torn-tail.ts'
 export * from './txn-log-reader.ts'
 export * from './txn-log-writer.ts'
+export * from './sliced-load.ts'
+export * from './snappy-writer.ts'
 export * from './snapshot-reader.ts'
 export * from './snapshot-writer.ts'
 export * from './epoch-files.ts'

@@ -69,6 +69,11 @@ export class LogFileReader {
     return this.#header
   }
 
+  /** The size of the file in bytes. */
+  get size(): number {
+    return this.#size
+  }
+
   /** How the file ends; undefined until {@link next} has returned false. */
   get tail(): LogTail | undefined {
     return this.#tail
@@ -92,13 +97,13 @@ export class LogFileReader {
     const chunks = this.#chunks
     const remaining = this.#size - chunks.offset
     if (!chunks.ensure(Math.min(frameStartLength, remaining)) || remaining < frameStartLength) {
-      return this.#finish('the file ends inside of a record')
+      return this.#finish('the file ends inside a record')
     }
     const length = readInt32(chunks.bytes, chunks.position + 8)
     if (length <= 0) return this.#finish(`a record has the length ${length}`)
     const span = frameLength + length
     if (span > remaining || !chunks.ensure(span)) {
-      return this.#finish(`a record of ${span} bytes reaches beyond the end of the file`)
+      return this.#finish(`a record of ${span} bytes extends past the end of the file`)
     }
     if (!isFrameValid(chunks.bytes, chunks.position, length, this.#platform)) {
       return this.#finish("a record's checksum or end marker is wrong")
@@ -130,7 +135,7 @@ export class LogFileReader {
         file: this.path,
         offset: 0,
         kind: 'torn',
-        reason: `the file has ${this.#size} bytes; its header alone takes ${logHeaderLength}`,
+        reason: `the file has ${this.#size} bytes; its header needs ${logHeaderLength}`,
         discardedBytes: this.#size,
       }
       return
@@ -146,7 +151,7 @@ export class LogFileReader {
     if (!isHeaderLost || tail.kind === 'damaged' || tail.discardedBytes > unsyncedBytesMax) {
       throw new LogError(
         'LOG_BAD_HEADER',
-        'the file does not start with "ZKLG"; it is no transaction log, or its header is damaged',
+        'the file does not start with "ZKLG"; it is not a transaction log, or its header is damaged',
         { file: this.path, offset: 0 },
       )
     }

@@ -17,9 +17,19 @@ import { listLogs, listSnapshots, type SnapshotFile, versionDirectory } from './
 import type { Disk, Done } from './disk.ts'
 import { asError, LogError } from './log-error.ts'
 import { finishReceivedState } from './received-state.ts'
-import { isPlausibleSnapshot, readSnapshot, type SnapshotSections } from './snapshot-reader.ts'
+import {
+  loadInSlices,
+  type LoadPacing,
+  loadSliceBytesDefault,
+  type SlicedLoad,
+} from './sliced-load.ts'
+import {
+  isPlausibleSnapshot,
+  readSnapshotInSlices,
+  type SnapshotSections,
+} from './snapshot-reader.ts'
 import { inSteps } from './steps.ts'
-import { settleTail } from './torn-tail.ts'
+import { type LogTail, settleTail } from './torn-tail.ts'
 import { TxnLogReader } from './txn-log-reader.ts'
 
 /** Where the recovered state goes. */
@@ -30,7 +40,7 @@ export interface RecoveryTarget {
   replay(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
 }
 
-export interface RecoveryOptions {
+export interface RecoveryOptions extends LoadPacing {
   readonly disk: Disk
   /** dataDir; its snapshots are in its folder version-2. */
   readonly dataDirectory: string
@@ -83,6 +93,7 @@ class RecoveryRun {
   readonly #reports: RecoveryReport[] = []
   /** Snapshots that failed, the newest first. */
   readonly #failed: SnapshotFile[] = []
+  #tails: readonly LogTail[] = []
   #replayedCount = 0
   #replayedBytes = 0
   #recovery: Recovery | undefined
@@ -99,6 +110,7 @@ class RecoveryRun {
         (next) => this.#settleDirectories(next),
         (next) => this.#finishReceivedState(next),
         (next) => this.#recover(next),
+        (next) => this.#settleTails(next),
       ],
       (error) => (error === undefined ? done(undefined, this.#recovery) : done(error)),
     )
@@ -124,8 +136,12 @@ class RecoveryRun {
 
   #recover(done: Done): void {
     this.#removeLeftovers()
-    const loaded = this.#loadNewest()
-    const reader = this.#replay(loaded?.snapshot.zxid ?? 0)
+    loadInSlices(this.#loadState(), this.#options, done)
+  }
+
+  *#loadState(): SlicedLoad<void> {
+    const loaded = yield* this.#loadNewest()
+    const reader = yield* this.#replay(loaded?.snapshot.zxid ?? 0)
     this.#recovery = {
       snapshotZxid: loaded?.snapshot.zxid,
       sections: loaded?.sections,
@@ -134,7 +150,11 @@ class RecoveryRun {
       replayedBytes: this.#replayedBytes,
       reports: this.#reports,
     }
-    const tails = this.#options.settlesLog === false ? [] : reader.tails
+    this.#tails = reader.tails
+  }
+
+  #settleTails(done: Done): void {
+    const tails = this.#options.settlesLog === false ? [] : this.#tails
     const last = tails.at(-1)
     if (last?.kind === 'torn') this.#reports.push({ type: 'tailCut', ...last })
     // All of them: an Apache server that was killed may have synced neither its last file nor the one before.
@@ -173,19 +193,19 @@ class RecoveryRun {
     }
   }
 
-  #loadNewest():
-    | { readonly snapshot: SnapshotFile; readonly sections: SnapshotSections }
-    | undefined {
+  *#loadNewest(): SlicedLoad<
+    { readonly snapshot: SnapshotFile; readonly sections: SnapshotSections } | undefined
+  > {
     const snapshots = listSnapshots(this.#options.disk, this.#data)
     for (const snapshot of snapshots.slice(0, snapshotsTriedMax)) {
-      const sections = this.#load(snapshot)
+      const sections = yield* this.#load(snapshot)
       if (sections !== undefined) return { snapshot, sections }
     }
     const [failed] = this.#failed
     if (failed !== undefined) {
       throw new LogError(
         'SNAPSHOT_NONE_USABLE',
-        `none of ${this.#reports.length} snapshots can be loaded (${this.#reports[0]!.reason}); restore the newest from a backup, or let the server synchronise from the others with empty data folders`,
+        `none of the ${this.#reports.length} snapshots can be loaded (${this.#reports[0]!.reason}). Restore the newest one from a backup or, in an ensemble, empty this server's data directories so that it resynchronises`,
         { file: failed.path },
       )
     }
@@ -200,16 +220,17 @@ class RecoveryRun {
     return undefined
   }
 
-  #load(snapshot: SnapshotFile): SnapshotSections | undefined {
-    const { disk, target, platform, decompressor } = this.#options
+  *#load(snapshot: SnapshotFile): SlicedLoad<SnapshotSections | undefined> {
+    const { disk, target, platform, decompressor, loadSliceBytes } = this.#options
     try {
       if (!isPlausibleSnapshot(disk, snapshot)) {
-        throw new LogError('SNAPSHOT_DAMAGED', 'its first or last bytes are not a snapshot’s', {
+        throw new LogError('SNAPSHOT_DAMAGED', 'the file does not start or end like a snapshot', {
           file: snapshot.path,
         })
       }
       const loader = target.newLoader()
-      return readSnapshot({
+      return yield* readSnapshotInSlices({
+        loadSliceBytes,
         disk,
         snapshot,
         loader,
@@ -225,8 +246,8 @@ class RecoveryRun {
     }
   }
 
-  #replay(after: Zxid): TxnLogReader {
-    const { disk, target, platform } = this.#options
+  *#replay(after: Zxid): SlicedLoad<TxnLogReader> {
+    const { disk, platform, loadSliceBytes = loadSliceBytesDefault } = this.#options
     const directory = this.#log
     const reader = new TxnLogReader({
       disk,
@@ -235,17 +256,26 @@ class RecoveryRun {
       platform: platform ?? purePlatform,
     })
     try {
-      for (let before = after; reader.next(); before = reader.zxid) {
-        this.#refuseHole(before, reader.zxid)
-        target.replay(reader.zxid, reader.bytes, reader.start, reader.end)
-        this.#replayedCount++
-        this.#replayedBytes += reader.end - reader.start
-      }
+      while (this.#replaySlice(reader, loadSliceBytes)) yield reader.progress
     } finally {
       reader.close()
     }
     this.#refuseHole(reader.zxid, Infinity)
     return reader
+  }
+
+  /** @returns whether there may be more transactions */
+  #replaySlice(reader: TxnLogReader, sliceBytes: number): boolean {
+    const { target } = this.#options
+    for (const sliceEnd = this.#replayedBytes + sliceBytes; this.#replayedBytes < sliceEnd;) {
+      const before = reader.zxid
+      if (!reader.next()) return false
+      this.#refuseHole(before, reader.zxid)
+      target.replay(reader.zxid, reader.bytes, reader.start, reader.end)
+      this.#replayedCount++
+      this.#replayedBytes += reader.end - reader.start
+    }
+    return true
   }
 
   /** Where an epoch ends can't be seen in the log: only a snapshot tells that there was more of it. (A zero is no transaction's.) */
@@ -257,7 +287,7 @@ class RecoveryRun {
     const reason = this.#reports.find(({ file }) => file === lost.path)!.reason
     throw new LogError(
       'SNAPSHOT_NONE_USABLE',
-      `this snapshot of zxid 0x${lost.zxid.toString(16)} can't be loaded (${reason}), and the log after an older one has nothing between 0x${before.toString(16)} and there; restore the snapshot, or let the server synchronise from the others with empty data folders`,
+      `the snapshot at zxid 0x${lost.zxid.toString(16)} cannot be loaded (${reason}), and the log lacks the transactions between 0x${before.toString(16)} and that zxid. Restore the snapshot from a backup or, in an ensemble, empty this server's data directories so that it resynchronises`,
       { file: lost.path },
     )
   }

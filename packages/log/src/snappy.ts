@@ -10,13 +10,13 @@ import { readInt32 } from '@quorate/protocol'
 import type { ByteSource } from './chunk-reader.ts'
 import { LogError } from './log-error.ts'
 
-const magic = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]
+export const snappyMagic: readonly number[] = [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]
 const headerLength = 16
 /** Far above the 32 KiB that snappy-java puts into one block. */
 const blockBytesMax = 64 * 1_048_576
 
 export function isSnappyMagic(bytes: Uint8Array): boolean {
-  return magic.every((byte, i) => bytes[i] === byte)
+  return snappyMagic.every((byte, i) => bytes[i] === byte)
 }
 
 /** The uncompressed bytes of a snappy-java stream. */
@@ -55,9 +55,9 @@ export class SnappySource implements ByteSource {
       )
     }
     const compressed = new Uint8Array(length)
-    if (this.#take(compressed) !== length) throw this.#damaged('the file ends inside of a block')
+    if (this.#take(compressed) !== length) throw this.#damaged('the file ends inside a block')
     const block = decompressBlock(compressed)
-    if (block === undefined) throw this.#damaged('a block is not snappy')
+    if (block === undefined) throw this.#damaged('a block is not valid snappy data')
     this.#block = block
     this.#position = 0
     return true

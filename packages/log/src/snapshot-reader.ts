@@ -14,19 +14,19 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { DigestHalves, TreeLoader } from '@quorate/tree'
-import {
-  type ByteSource,
-  bytesSource,
-  chunkBytesDefault,
-  ChunkReader,
-  fileSource,
-} from './chunk-reader.ts'
+import { chunkBytesDefault, ChunkReader } from './chunk-reader.ts'
 import type { Decompressor } from './compression.ts'
 import type { SnapshotFile } from './data-directories.ts'
-import type { Disk, DiskFile } from './disk.ts'
-import { LogError, type LogErrorCode } from './log-error.ts'
+import type { Disk } from './disk.ts'
+import { asError, LogError, type LogErrorCode } from './log-error.ts'
 import { isOutcomeSection, readOutcomeHead, readOutcomes } from './outcome-section.ts'
-import { isSnappyMagic, SnappySource } from './snappy.ts'
+import {
+  loadAtOnce,
+  type LoadProgress,
+  loadSliceBytesDefault,
+  type SlicedLoad,
+} from './sliced-load.ts'
+import { isSnappyMagic } from './snappy.ts'
 import {
   digestSectionLength,
   isEnd,
@@ -37,6 +37,7 @@ import {
   snapshotHeaderLength,
   zxidSectionLength,
 } from './snapshot-format.ts'
+import { SnapshotSource } from './snapshot-source.ts'
 
 export interface ReadSnapshotOptions {
   readonly disk: Disk
@@ -46,6 +47,8 @@ export interface ReadSnapshotOptions {
   readonly platform?: Platform
   /** Without one a gz snapshot is refused. */
   readonly decompressor?: Decompressor | undefined
+  /** Uncompressed bytes in a slice; see {@link readSnapshotInSlices}. */
+  readonly loadSliceBytes?: number | undefined
 }
 
 /** What a snapshot says beyond the tree. */
@@ -55,8 +58,6 @@ export interface SnapshotSections {
   readonly lastZxid: Zxid | undefined
 }
 
-/** Longest path, data or ACL string. */
-const lengthMax = 64 * 1_048_576
 const checkBytes = 16
 
 /** Whether the file may be a whole snapshot, judged by its first or last bytes as Apache does. */
@@ -79,49 +80,43 @@ export function isPlausibleSnapshot(disk: Disk, snapshot: SnapshotFile): boolean
 
 /**
  * Feeds the loader and finishes it at the zxid in the file's name.
- * @throws LogError SNAPSHOT_DAMAGED, SNAPSHOT_SEAL, SNAPSHOT_COMPRESSION, SNAPSHOT_REFUSED; the tree is of no use then
+ * @param progressed called after each slice
+ * @throws LogError SNAPSHOT_DAMAGED, SNAPSHOT_SEAL, SNAPSHOT_COMPRESSION, SNAPSHOT_REFUSED; the tree must then be discarded
  */
-export function readSnapshot(options: ReadSnapshotOptions): SnapshotSections {
+export function readSnapshot(
+  options: ReadSnapshotOptions,
+  progressed?: (progress: LoadProgress) => void,
+): SnapshotSections {
+  return loadAtOnce(readSnapshotInSlices(options), progressed)
+}
+
+/** Like {@link readSnapshot}, but stops after every `loadSliceBytes` of nodes. */
+export function* readSnapshotInSlices(options: ReadSnapshotOptions): SlicedLoad<SnapshotSections> {
   const { disk, snapshot, loader } = options
-  const file = disk.openForRead(snapshot.path)
+  const source = new SnapshotSource(disk, snapshot, options.decompressor)
   try {
-    const chunks = new ChunkReader(sourceOf(file, options), {
+    const chunks = new ChunkReader(source, {
       platform: options.platform ?? purePlatform,
-      chunkBytes: Math.min(chunkBytesDefault, file.size() + 1),
+      chunkBytes: Math.min(chunkBytesDefault, source.fileBytes + 1),
     })
-    const sections = new SnapshotParser(chunks, options).parse()
+    const parser = new SnapshotParser(chunks, options)
+    parser.readHead()
+    while (parser.readNodes(options.loadSliceBytes ?? loadSliceBytesDefault)) yield source.progress
+    const sections = parser.readTail()
     loader.finish(snapshot.zxid, sections.digest?.zxid)
     return sections
   } catch (error) {
     if (error instanceof LogError) throw error
-    const message = error instanceof Error ? error.message : String(error)
-    throw new LogError('SNAPSHOT_REFUSED', `the snapshot can't be loaded: ${message}`, {
+    throw new LogError('SNAPSHOT_REFUSED', `cannot load the snapshot: ${asError(error).message}`, {
       file: snapshot.path,
       cause: error,
     })
   } finally {
-    file.close()
+    source.close()
   }
 }
 
-function sourceOf(file: DiskFile, options: ReadSnapshotOptions): ByteSource {
-  const { snapshot, decompressor } = options
-  if (snapshot.compression === 'none') return fileSource(file)
-  if (snapshot.compression === 'snappy') return new SnappySource(fileSource(file), snapshot.path)
-  const bytes = new Uint8Array(file.size())
-  const count = file.read(bytes, 0, bytes.length, 0)
-  try {
-    if (decompressor === undefined) throw new Error('there is no decompressor for gz')
-    return bytesSource(decompressor.gunzip(bytes.subarray(0, count)))
-  } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
-    throw new LogError('SNAPSHOT_COMPRESSION', `the file can't be decompressed: ${message}`, {
-      file: snapshot.path,
-      cause: error,
-    })
-  }
-}
-
+/** No length has an upper limit here: whatever a server once accepted must load again, whatever `jute.maxbuffer` is now. */
 class SnapshotParser {
   readonly #chunks: ChunkReader
   readonly #path: string
@@ -135,7 +130,8 @@ class SnapshotParser {
     this.#loader = options.loader
   }
 
-  parse(): SnapshotSections {
+  /** Reads everything before the nodes. */
+  readHead(): void {
     this.#need(snapshotHeaderLength)
     if (!isSnapshotHeader(this.#chunks.bytes, this.#chunks.position)) {
       this.#refuse('the file does not start with "ZKSN"')
@@ -143,7 +139,10 @@ class SnapshotParser {
     this.#chunks.position += snapshotHeaderLength
     this.#readSessions()
     this.#readAcls()
-    this.#readNodes()
+  }
+
+  /** Reads everything after the nodes. */
+  readTail(): SnapshotSections {
     this.#readSeal()
     return this.#readSections()
   }
@@ -169,12 +168,18 @@ class SnapshotParser {
     }
   }
 
-  /** ustring path · buffer data · long aclId · StatPersisted, until the path is "/". */
-  #readNodes(): void {
+  /**
+   * Reads about `sliceBytes` of nodes: ustring path · buffer data · long aclId · StatPersisted, until the path is "/".
+   * @returns whether there may be more nodes
+   */
+  readNodes(sliceBytes: number): boolean {
     const chunks = this.#chunks
-    for (;;) {
+    for (const sliceEnd = chunks.offset + sliceBytes; chunks.offset < sliceEnd;) {
       this.#need(5)
-      if (isEnd(chunks.bytes, chunks.position)) break
+      if (isEnd(chunks.bytes, chunks.position)) {
+        chunks.position += 5
+        return false
+      }
       const pathLength = this.#lengthAt(0, 'path')
       if (pathLength < 0) this.#refuse('a path is null')
       this.#need(8 + pathLength)
@@ -195,7 +200,7 @@ class SnapshotParser {
       )
       chunks.position += length
     }
-    chunks.position += 5
+    return true
   }
 
   #readSections(): SnapshotSections {
@@ -250,7 +255,7 @@ class SnapshotParser {
   #readSeal(): void {
     if (!this.#isSealAt(0)) {
       this.#refuse(
-        'the seal here does not match the bytes before it, so something in them is damaged',
+        'the checksum does not match the bytes before it; the file is damaged',
         'SNAPSHOT_SEAL',
       )
     }
@@ -289,15 +294,14 @@ class SnapshotParser {
 
   #lengthAt(distance: number, what: string): number {
     const length = readInt32(this.#chunks.bytes, this.#chunks.position + distance)
-    if (length < -1 || length > lengthMax) {
-      this.#refuse(`the length of a ${what} is ${length}; −1 (null) to ${lengthMax} is allowed`)
-    }
+    if (length < -1)
+      this.#refuse(`the length of a ${what} is ${length}; expected -1 (null) or more`)
     return length
   }
 
   #need(length: number): void {
-    if (length > 2 * lengthMax || !this.#chunks.ensure(length))
-      this.#refuse(`the file ends where ${length} bytes must follow`)
+    if (length === Infinity || !this.#chunks.ensure(length))
+      this.#refuse(`the file ends inside a field of ${length} bytes`)
   }
 
   #refuse(message: string, code: LogErrorCode = 'SNAPSHOT_DAMAGED'): never {

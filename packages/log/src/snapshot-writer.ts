@@ -25,6 +25,8 @@ export interface SnapshotWriterOptions {
   readonly writesLastZxid: boolean
   /** Given: the file is `snapshot.<zxid>.gz`. */
   readonly gzip: Compressor | undefined
+  /** Given, and `gzip` is not: the file is `snapshot.<zxid>.snappy`. */
+  readonly snappy?: Compressor | undefined
   /** Bytes that a step encodes, roughly. */
   readonly sliceBytes: number
 }
@@ -71,7 +73,8 @@ export class SnapshotWriter {
     this.#directory = directory
     this.#image = image
     this.#options = { ...snapshotWriterDefaults, ...options }
-    const compression = this.#options.gzip === undefined ? 'none' : 'gz'
+    const { gzip, snappy } = this.#options
+    const compression = gzip !== undefined ? 'gz' : snappy !== undefined ? 'snappy' : 'none'
     this.path = `${directory}/${snapshotName(image.zxid, compression)}`
     this.#writer = new JuteWriter(this.#options.sliceBytes + 4_096, this.#options.platform)
   }
@@ -204,9 +207,9 @@ export class SnapshotWriter {
 
   #write(file: LongFile, isLast: boolean, done: Done): void {
     const { bytes, position } = this.#writer
-    const { gzip } = this.#options
-    if (gzip === undefined) return this.#writeBytes(file, bytes.subarray(0, position), done)
-    gzip.compress(bytes, 0, position, isLast, (error, compressed) =>
+    const compressor = this.#options.gzip ?? this.#options.snappy
+    if (compressor === undefined) return this.#writeBytes(file, bytes.subarray(0, position), done)
+    compressor.compress(bytes, 0, position, isLast, (error, compressed) =>
       error === undefined ? this.#writeBytes(file, compressed, done) : done(error),
     )
   }
@@ -225,7 +228,7 @@ export class SnapshotWriter {
       if (syncError !== undefined) return this.#fail(syncError, done)
       try {
         this.#closeFile()
-        if (this.#isRevoked) throw new LogError('SNAPSHOT_REVOKED', 'it was revoked')
+        if (this.#isRevoked) throw new LogError('SNAPSHOT_REVOKED', 'the snapshot was cancelled')
         this.#disk.rename(this.#temporaryPath, this.path)
         this.#hasTemporaryFile = false
       } catch (error) {

@@ -50,8 +50,6 @@ const fieldLength: Readonly<Record<Part, number>> = {
 
 const sessionLength = 12
 const aclIdLength = 8
-/** Longest path, data or ACL string, as in a snapshot file. */
-const lengthMax = 64 * 1_048_576
 /** Far more than any table of outcomes has. */
 const sectionLengthMax = 1_024 * 1_048_576
 const slash = 0x2f
@@ -211,7 +209,7 @@ export class StateStreamScanner {
   }
 
   #refuseSignature(): never {
-    this.#refuse(`the nodes are followed by something else than "${signature}"`)
+    this.#refuse(`the signature "${signature}" is missing after the nodes`)
   }
 
   /** −1 (a null vector) counts as none. */
@@ -223,16 +221,15 @@ export class StateStreamScanner {
 
   #length(at: number, what: string): number {
     const length = readInt32(this.#field, at)
-    if (length < -1 || length > lengthMax) {
-      this.#refuse(`the length of a ${what} is ${length}; −1 (null) to ${lengthMax} is allowed`)
-    }
+    if (length < -1)
+      this.#refuse(`the length of a ${what} is ${length}; expected -1 (null) or more`)
     return Math.max(length, 0)
   }
 
   #refuse(message: string): never {
     throw new LogError(
       'STATE_STREAM_BAD',
-      `the state that the leader sends is malformed before its byte ${this.#takenBytes}: ${message}`,
+      `the snapshot from the leader is malformed before byte ${this.#takenBytes}: ${message}`,
     )
   }
 }

@@ -15,6 +15,7 @@ import { LogFileReader } from './log-file-reader.ts'
 import { isSuccessor } from './log-format.ts'
 import type { LogPlaces } from './log-places.ts'
 import { isUnreadableWrite, RepeatedRecords } from './repeated-records.ts'
+import type { LoadProgress } from './sliced-load.ts'
 import type { LogTail } from './torn-tail.ts'
 
 export interface TxnLogReaderOptions {
@@ -61,6 +62,12 @@ export class TxnLogReader {
   /** The file and offset of the current record. */
   get place(): { readonly file: string; readonly offset: number } {
     return { file: this.#current?.path ?? '', offset: this.#current?.offset ?? 0 }
+  }
+
+  /** How far the current file has been read. */
+  get progress(): LoadProgress {
+    const { file, offset } = this.place
+    return { file, doneBytes: offset, totalBytes: this.#current?.size ?? 0 }
   }
 
   /**
@@ -118,7 +125,7 @@ export class TxnLogReader {
     if (tail.kind === 'damaged') {
       throw new LogError(
         'LOG_DAMAGED',
-        `${tail.reason}: this is not the end of the log but damage in it; restore the file, or let the server synchronise from the others with empty data folders`,
+        `${tail.reason}. The log is damaged before its end. Restore the file from a backup or, in an ensemble, empty this server's data directories so that it resynchronises`,
         tail,
       )
     }
@@ -126,7 +133,7 @@ export class TxnLogReader {
     if (tail.kind === 'torn' && next !== undefined && !goesOn(file.zxid, tail, next.zxid)) {
       throw new LogError(
         'LOG_CUT',
-        `${tail.reason}, and the next file starts at ${hex(next.zxid)}, so records may be missing; only the last file may end so`,
+        `${tail.reason}, and the next file starts at ${hex(next.zxid)}, so records may be missing; only the last log file may end in an incomplete record`,
         tail,
       )
     }
@@ -160,7 +167,7 @@ export class TxnLogReader {
     }
     throw new LogError(
       'LOG_HOLE',
-      `the log goes on with zxid ${hex(file.zxid)} after ${hex(before)}; what is between is missing. Put the missing log file back, or let the server synchronise from the others with empty data folders`,
+      `the log jumps from zxid ${hex(before)} to ${hex(file.zxid)}; the transactions in between are missing. Restore the missing log file or, in an ensemble, empty this server's data directories so that it resynchronises`,
       this.place,
     )
   }

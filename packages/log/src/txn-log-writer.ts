@@ -199,7 +199,7 @@ export class TxnLog {
     const path = `${this.#directory}/${name}`
     try {
       if (this.#disk.list(this.#directory).includes(name)) {
-        throw new LogError('LOG_FILE_EXISTS', 'a file of this name is there already', {
+        throw new LogError('LOG_FILE_EXISTS', 'a file with this name already exists', {
           file: path,
         })
       }
@@ -221,7 +221,7 @@ export class TxnLog {
   #fail(cause: Error | undefined, done: Done): void {
     this.#failure ??= new LogError(
       'LOG_FAILED',
-      `the transaction log could not be written (${cause?.message ?? 'it has no file'}), so nothing more is appended; mend the disk and restart the server`,
+      `cannot write the transaction log (${cause?.message ?? 'no log file is open'}). Writes have stopped. Fix the disk error and restart the server`,
       { file: this.#file?.path ?? this.#directory, cause },
     )
     this.#file?.leave()

@@ -134,7 +134,7 @@ test('an older snapshot is taken when the log reaches from it to the damaged one
   assert.equal(recovery.snapshotZxid, 2)
   const [report] = recovery.reports
   assert.deepEqual([report.type, report.file], ['snapshotFailed', `${data}/snapshot.4`])
-  assert.match(report.reason, /seal/)
+  assert.match(report.reason, /checksum does not match/)
 })
 
 test('a damaged snapshot is not passed over when the log ends before it, or has a hole', () => {

@@ -39,7 +39,7 @@ test('a hole between files, or behind the zxid asked for, is refused', () => {
   const disk = new MemoryDisk()
   writeLog(disk, [[1, 2]])
   writeLog(disk, [[4, 5]])
-  assert.throws(() => readZxids(disk), { code: 'LOG_HOLE', message: /0x4 after 0x2/ })
+  assert.throws(() => readZxids(disk), { code: 'LOG_HOLE', message: /from zxid 0x2 to 0x4/ })
   assert.deepEqual(readZxids(disk, 3), [4, 5])
   const late = new MemoryDisk()
   writeLog(late, [[4, 5]])

@@ -44,7 +44,7 @@ test('a transaction is durable when the name of its new file is, and not before'
   log.append(3, createTxn(3))
   log.sync((error) => told.push(error?.message ?? 'durable'))
   waiting.shift()!(new Error('EIO'))
-  assert.match(told[2], /could not be written \(EIO\)/)
+  assert.match(told[2], /cannot write the transaction log \(EIO\)/)
 })
 
 test('a roll between two appends of one sync sends each to its file', () => {

@@ -16,9 +16,9 @@ import {
   type Decompressor,
   type Disk,
   isSuccessor,
+  type LoadPacing,
   LogError,
   LogPlaces,
-  readSnapshot,
   recover,
   type RecoveryReport,
   SnapshotWriter,
@@ -37,6 +37,7 @@ import { Tree, type TreeOptions } from '@quorate/tree'
 import type { Replayed } from '../snapshot-schedule.ts'
 import { HistoryEpochs } from './history-epochs.ts'
 import { type GatedImage, HistoryImageGate } from './history-image-gate.ts'
+import { HistoryLoadPacer } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
 import { type HistoryLogOptions, historySizes, openHistoryLog } from './history-log-reader.ts'
 import { HistoryStateReceiver } from './history-state-receiver.ts'
@@ -45,7 +46,7 @@ import type { MemberHistory } from './member-history.ts'
 
 type LoadCause = Parameters<HistoryObserver['loaded']>[1]
 
-export interface DiskHistoryOptions {
+export interface DiskHistoryOptions extends LoadPacing {
   readonly disk: Disk
   /** dataDir and dataLogDir; their files are in the folder version-2. */
   readonly dataDirectory: string
@@ -81,6 +82,7 @@ export class DiskHistory implements MemberHistory {
   /** After a failover a leader reads the log for all learners at once. */
   readonly #places = new LogPlaces()
   readonly #epochs: HistoryEpochs
+  readonly #loads: HistoryLoadPacer
   readonly #images = new HistoryImageGate()
   /** In the place of a tree that is about to be loaded: there is room for one whole tree, maybe not for two. */
   readonly #noTree: Tree
@@ -104,6 +106,7 @@ export class DiskHistory implements MemberHistory {
   constructor(options: DiskHistoryOptions) {
     const { disk, platform, dataDirectory, logDirectory } = options
     this.#options = options
+    this.#loads = new HistoryLoadPacer(options)
     this.#directories = {
       disk,
       platform,
@@ -155,7 +158,7 @@ export class DiskHistory implements MemberHistory {
   /** The first recovery. A first start leaves an empty snapshot behind, without which logs are worth nothing to the next start. */
   start(done: () => void): void {
     this.#exclusively((release) =>
-      this.#load('recovered', () => {
+      this.#load('recovered', undefined, () => {
         this.#attempt(() => this.#epochs.read(this.#lastZxid))
         this.#epochs.writeDerived(() => {
           done()
@@ -172,7 +175,7 @@ export class DiskHistory implements MemberHistory {
       if (zxid > this.#lastZxid && !isSuccessor(this.#lastZxid, zxid)) {
         throw new LogError(
           'LOG_HOLE',
-          `zxid 0x${zxid.toString(16)} was to be appended after 0x${this.#lastZxid.toString(16)}; what is between is missing`,
+          `cannot append zxid 0x${zxid.toString(16)} after 0x${this.#lastZxid.toString(16)}: the transactions in between are missing`,
         )
       }
       if (zxid <= this.#lastZxid) {
@@ -208,7 +211,7 @@ export class DiskHistory implements MemberHistory {
     this.#log.roll()
   }
 
-  truncate(zxid: Zxid, done: (isDone: boolean) => void): void {
+  truncate(zxid: Zxid, done: (isDone: boolean) => void, progressed?: () => void): void {
     this.#exclusively((release) => {
       const finish = (isDone: boolean): void => {
         done(isDone)
@@ -217,7 +220,7 @@ export class DiskHistory implements MemberHistory {
       this.#closeLog(() =>
         truncateLog({ ...this.#directories, zxid }, (error) => {
           if (this.#hasFailed) return
-          if (error === undefined) return this.#load('truncated', () => finish(true))
+          if (error === undefined) return this.#load('truncated', progressed, () => finish(true))
           if (!isImpossible(error)) return this.#fail(error)
           this.#log = this.#newLog()
           finish(false)
@@ -238,10 +241,10 @@ export class DiskHistory implements MemberHistory {
       attempt: ++this.#receivedCount,
       failed: (error) => this.#fail(error),
     })
-    return new HistoryStateReceiver(spool, (done) =>
+    return new HistoryStateReceiver(spool, (done, progressed) =>
       this.#exclusively((release) =>
         spool.seal(() =>
-          this.#install({ temporary: spool.path, zxid }, () => {
+          this.#install({ temporary: spool.path, zxid }, progressed, () => {
             done()
             release()
           }),
@@ -338,27 +341,30 @@ export class DiskHistory implements MemberHistory {
     this.#logRests?.()
   }
 
-  /** Loads what is on disk into a new tree and begins a new log behind it. */
-  #load(cause: LoadCause, loaded: () => void): void {
+  /** Loads what is on disk into a new tree and begins a new log after it. */
+  #load(cause: LoadCause, progressed: (() => void) | undefined, loaded: () => void): void {
     const { treeOptions, recentCountMax, observer } = this.#options
     const keepsAll = observer !== undefined
     const loader = new HistoryLoader(treeOptions, { recentCountMax, keepsAll })
     this.#leaveTree()
-    recover({ ...this.#options, target: loader }, (error, recovery) => {
-      if (this.#hasFailed) return
-      if (recovery === undefined) return this.#fail(error ?? new Error('nothing was recovered'))
-      for (const report of recovery.reports) this.#options.reported?.(report)
-      for (const { zxid, bytes } of loader.replayed)
-        observer?.applied(zxid, bytes, 0, bytes.length, true)
-      this.#replayed = recovery
-      const adopt = (): void => {
-        this.#adopt(loader.tree, recovery.lastZxid, loader.recent)
-        observer?.loaded(this.#tree, cause)
-        loaded()
-      }
-      if (recovery.snapshotZxid === undefined) this.#writeFirstSnapshot(loader.tree, adopt)
-      else adopt()
-    })
+    recover(
+      { ...this.#options, ...this.#loads.pacing(progressed), target: loader },
+      (error, recovery) => {
+        if (this.#hasFailed) return
+        if (recovery === undefined) return this.#fail(error ?? new Error('nothing was recovered'))
+        for (const report of recovery.reports) this.#options.reported?.(report)
+        for (const { zxid, bytes } of loader.replayed)
+          observer?.applied(zxid, bytes, 0, bytes.length, true)
+        this.#replayed = recovery
+        const adopt = (): void => {
+          this.#adopt(loader.tree, recovery.lastZxid, loader.recent)
+          observer?.loaded(this.#tree, cause)
+          loaded()
+        }
+        if (recovery.snapshotZxid === undefined) this.#writeFirstSnapshot(loader.tree, adopt)
+        else adopt()
+      },
+    )
   }
 
   #writeFirstSnapshot(tree: Tree, done: () => void): void {
@@ -390,30 +396,26 @@ export class DiskHistory implements MemberHistory {
   /** @param state in a durable snapshot file */
   #install(
     state: { readonly temporary: string; readonly zxid: Zxid },
+    progressed: (() => void) | undefined,
     installed: () => void,
   ): void {
+    const { disk, observer } = this.#options
+    const { temporary: path, zxid } = state
     this.#closeLog(() => {
-      // Loaded before anything is removed: a state that can't be loaded may not cost the one that could.
-      const tree = this.#attempt(() => this.#loadReceived(state.temporary, state.zxid))
-      if (tree === undefined) return
-      adoptReceivedState(this.#options.disk, this.#directories, state, (error) => {
-        if (error !== undefined) this.#fail(error)
-        if (this.#hasFailed) return
-        this.#replayed = { replayedCount: 0, replayedBytes: 0 }
-        this.#adopt(tree, state.zxid, [])
-        this.#options.observer?.loaded(tree, 'replaced')
-        installed()
+      this.#leaveTree()
+      // Load first and remove the old history afterwards, so that an unloadable snapshot destroys nothing.
+      this.#loads.loadReceived({ disk, path, zxid }, progressed, (tree) => {
+        if (tree instanceof Error) return this.#fail(tree)
+        adoptReceivedState(disk, this.#directories, state, (error) => {
+          if (error !== undefined) this.#fail(error)
+          if (this.#hasFailed) return
+          this.#replayed = { replayedCount: 0, replayedBytes: 0 }
+          this.#adopt(tree, zxid, [])
+          observer?.loaded(tree, 'replaced')
+          installed()
+        })
       })
     })
-  }
-
-  #loadReceived(path: string, zxid: Zxid): Tree {
-    const { disk, platform, treeOptions } = this.#options
-    this.#leaveTree()
-    const tree = new Tree(treeOptions)
-    const snapshot = { name: path, path, zxid, compression: 'none' } as const
-    readSnapshot({ disk, platform, snapshot, loader: tree.loader() })
-    return tree
   }
 
   /** @returns undefined when it has failed, and this history with it */
@@ -430,6 +432,7 @@ export class DiskHistory implements MemberHistory {
     if (this.#hasFailed) return
     this.#hasFailed = true
     this.#epochs.stop()
+    this.#loads.abandon()
     // What is under way closes it in the end.
     if (!this.#isSyncing && !this.#isLogClosing) this.#leaveLog()
     this.#options.failed(error)

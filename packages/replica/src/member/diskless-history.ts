@@ -8,17 +8,11 @@
  * 3. It can't be cut, since nothing is kept that the tree could be built from again: the leader is asked for a whole state.
  */
 import type { Appointment, Proposal, ProposalReader, StateReceiver } from '@quorate/consensus'
-import {
-  asError,
-  readEpoch,
-  readSnapshot,
-  recover,
-  StateSpool,
-  versionDirectory,
-} from '@quorate/log'
+import { asError, readEpoch, recover, StateSpool, versionDirectory } from '@quorate/log'
 import { epochOf, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import type { DiskHistoryOptions } from './disk-history.ts'
+import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
 import { HistoryStateReceiver } from './history-state-receiver.ts'
 import type { MemberHistory } from './member-history.ts'
@@ -28,6 +22,7 @@ export class DisklessHistory implements MemberHistory {
   currentEpoch = 0
   acceptedEpoch = 0
   readonly #options: DiskHistoryOptions
+  readonly #loads: HistoryLoadPacer
   #tree: Tree
   #lastZxid: Zxid = 0
   #recent: readonly Proposal[] = []
@@ -36,6 +31,7 @@ export class DisklessHistory implements MemberHistory {
 
   constructor(options: DiskHistoryOptions) {
     this.#options = options
+    this.#loads = new HistoryLoadPacer(options)
     this.#tree = this.#emptyTree()
   }
 
@@ -61,7 +57,8 @@ export class DisklessHistory implements MemberHistory {
     const { treeOptions, recentCountMax, observer } = this.#options
     const keepsAll = observer !== undefined
     const loader = new HistoryLoader(treeOptions, { recentCountMax, keepsAll })
-    recover({ ...this.#options, target: loader, settlesLog: false }, (error, recovery) => {
+    const options = { ...this.#options, ...this.#loads.pacing(), target: loader, settlesLog: false }
+    recover(options, (error, recovery) => {
       if (recovery === undefined) return this.#fail(error ?? new Error('nothing was recovered'))
       for (const report of recovery.reports) this.#options.reported?.(report)
       for (const { zxid, bytes } of loader.replayed)
@@ -107,10 +104,8 @@ export class DisklessHistory implements MemberHistory {
       attempt: ++this.#receivedCount,
       failed: (error) => this.#fail(error),
     })
-    return new HistoryStateReceiver(spool, (done) =>
-      spool.seal(() => {
-        if (this.#attempt(() => this.#install(disk, { path: spool.path, zxid }))) done()
-      }),
+    return new HistoryStateReceiver(spool, (done, progressed) =>
+      spool.seal(() => this.#install({ disk, path: spool.path, zxid }, progressed, done)),
     )
   }
 
@@ -128,6 +123,7 @@ export class DisklessHistory implements MemberHistory {
   }
 
   close(done: () => void): void {
+    this.#loads.abandon()
     done()
   }
 
@@ -144,17 +140,16 @@ export class DisklessHistory implements MemberHistory {
     this.acceptedEpoch = Math.max(accepted, epoch)
   }
 
-  #install(disk: SpoolInMemory, state: { readonly path: string; readonly zxid: Zxid }): void {
-    const { platform, treeOptions, observer } = this.#options
-    const { path, zxid } = state
-    this.#options.abortSnapshot()
-    // There is room for one whole tree, maybe not for two.
+  #install(state: ReceivedSnapshot, progressed: (() => void) | undefined, done: () => void): void {
+    if (!this.#attempt(() => this.#options.abortSnapshot())) return
+    // Memory may hold one tree but not two.
     this.#tree = this.#emptyTree()
-    const tree = new Tree(treeOptions)
-    const snapshot = { name: path, path, zxid, compression: 'none' } as const
-    readSnapshot({ disk, platform, snapshot, loader: tree.loader() })
-    this.#adopt(tree, zxid, [])
-    observer?.loaded(tree, 'held')
+    this.#loads.loadReceived(state, progressed, (tree) => {
+      if (tree instanceof Error) return this.#fail(tree)
+      this.#adopt(tree, state.zxid, [])
+      this.#options.observer?.loaded(tree, 'held')
+      done()
+    })
   }
 
   #adopt(tree: Tree, lastZxid: Zxid, recent: readonly Proposal[]): void {
@@ -183,6 +178,7 @@ export class DisklessHistory implements MemberHistory {
   #fail(error: Error): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
+    this.#loads.abandon()
     this.#options.failed(error)
   }
 }

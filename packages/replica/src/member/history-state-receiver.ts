@@ -2,13 +2,15 @@
 import type { StateReceiver } from '@quorate/consensus'
 import { LogError, type StateSpool } from '@quorate/log'
 
+type Install = (done: () => void, progressed: (() => void) | undefined) => void
+
 export class HistoryStateReceiver implements StateReceiver {
   readonly #spool: StateSpool
-  readonly #install: (done: () => void) => void
+  readonly #install: Install
   #isInstalling = false
 
   /** @param install seals the file and puts it in the place of the history */
-  constructor(spool: StateSpool, install: (done: () => void) => void) {
+  constructor(spool: StateSpool, install: Install) {
     this.#spool = spool
     this.#install = install
   }
@@ -30,12 +32,12 @@ export class HistoryStateReceiver implements StateReceiver {
   }
 
   /** @throws LogError STATE_STREAM_BAD when the stream is not complete */
-  install(done: () => void): void {
+  install(done: () => void, progressed?: () => void): void {
     if (!this.#spool.isComplete) {
-      throw new LogError('STATE_STREAM_BAD', 'the state that the leader sends was cut off')
+      throw new LogError('STATE_STREAM_BAD', 'the snapshot from the leader is incomplete')
     }
     this.#isInstalling = true
-    this.#install(done)
+    this.#install(done, progressed)
   }
 
   /** An installation that has begun goes on: the state is whole, and what is asked of the history next waits for it. */

@@ -202,7 +202,7 @@ test('a transaction that would leave a hole in the log is refused', () => {
     const member = started(new MemoryDisk())
     member.log(proposals(1, [1]))
     member.history.append(proposal(zxid))
-    assert.match(member.failures[0]?.message ?? '', /appended after/)
+    assert.match(member.failures[0]?.message ?? '', /appended after|cannot append/)
     assert.equal(member.history.lastZxid, makeZxid(1, 1))
   }
 })

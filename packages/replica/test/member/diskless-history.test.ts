@@ -122,7 +122,7 @@ test('a state that is cut off leaves the one before', () => {
   const stream = streamOf(treeOf(logged))
   const receiver = history.receiveState(makeZxid(1, 20))
   receiver.push(stream, 0, stream.length - 1)
-  assert.throws(() => receiver.install(() => {}), /was cut off/)
+  assert.throws(() => receiver.install(() => {}), /is incomplete/)
   receiver.abort()
   assert.equal(stateOf(history.tree), stateOf(treeOf(logged)))
   assert.deepEqual(failures, [])

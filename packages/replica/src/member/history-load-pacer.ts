@@ -1,0 +1,68 @@
+/** Runs the loads of a member's history in slices, one at a time, and reports their progress to the caller. */
+import {
+  type Disk,
+  loadInSlices,
+  type LoadPacing,
+  type PausedLoad,
+  readSnapshotInSlices,
+} from '@quorate/log'
+import type { Platform, Zxid } from '@quorate/protocol'
+import { Tree, type TreeOptions } from '@quorate/tree'
+
+export interface HistoryLoadOptions extends LoadPacing {
+  readonly platform: Platform
+  readonly treeOptions: TreeOptions
+}
+
+/** A snapshot that was received from the leader and is complete on `disk`. */
+export interface ReceivedSnapshot {
+  readonly disk: Disk
+  readonly path: string
+  readonly zxid: Zxid
+}
+
+export class HistoryLoadPacer {
+  readonly #options: HistoryLoadOptions
+  #paused: PausedLoad | undefined
+
+  constructor(options: HistoryLoadOptions) {
+    this.#options = options
+  }
+
+  /** The pacing for one load. @param progressed called after each slice */
+  pacing(progressed?: () => void): LoadPacing {
+    const { pauseLoad, loadSliceBytes } = this.#options
+    if (pauseLoad === undefined) return {}
+    const pause = (load: PausedLoad): void => {
+      this.#paused = load
+      progressed?.()
+      const resume = (): void => {
+        if (this.#paused !== load) return
+        this.#paused = undefined
+        load.resume()
+      }
+      pauseLoad({ progress: load.progress, resume, abandon: () => this.abandon() })
+    }
+    return { loadSliceBytes, pauseLoad: pause }
+  }
+
+  /** Loads a received snapshot into a new tree. */
+  loadReceived(
+    { disk, path, zxid }: ReceivedSnapshot,
+    progressed: (() => void) | undefined,
+    done: (result: Tree | Error) => void,
+  ): void {
+    const { platform, treeOptions, loadSliceBytes } = this.#options
+    const tree = new Tree(treeOptions)
+    const snapshot = { name: path, path, zxid, compression: 'none' } as const
+    const loader = tree.loader()
+    const load = readSnapshotInSlices({ disk, platform, snapshot, loader, loadSliceBytes })
+    loadInSlices(load, this.pacing(progressed), (error) => done(error ?? tree))
+  }
+
+  /** Ends the load that is waiting between two slices, if there is one. */
+  abandon(): void {
+    this.#paused?.abandon()
+    this.#paused = undefined
+  }
+}

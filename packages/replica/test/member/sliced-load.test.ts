@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { MemoryDisk, type PausedLoad } from '@quorate/log'
+import { proposals, range, started, stateOf, streamOf, treeOf } from './disk-history-fixture.ts'
+
+function pacedHistory() {
+  const disk = new MemoryDisk()
+  const paused: PausedLoad[] = []
+  const member = started(disk, { loadSliceBytes: 1_000, pauseLoad: (load) => paused.push(load) })
+  function finish(): number {
+    let slices = 0
+    for (; paused.length > 0; slices++) paused.shift()!.resume()
+    return slices
+  }
+  return { disk, member, paused, finish }
+}
+
+test('a received snapshot is loaded in slices, and each slice is reported', () => {
+  const { disk, member, finish } = pacedHistory()
+  const tree = treeOf(proposals(1, range(1, 200)))
+  const stream = streamOf(tree)
+  const receiver = member.history.receiveState(tree.lastZxid)
+  receiver.push(stream, 0, stream.length)
+  let isInstalled = false
+  let reports = 0
+  receiver.install(
+    () => (isInstalled = true),
+    () => reports++,
+  )
+  assert.equal(isInstalled, false)
+  assert.equal(member.history.lastZxid, 0, 'the old history stands until the load is complete')
+  const slices = finish()
+  assert.ok(slices >= 15, `${slices} slices`)
+  assert.equal(reports, slices)
+  assert.ok(isInstalled)
+  assert.equal(stateOf(member.history.tree), stateOf(tree))
+  assert.equal(stateOf(started(disk).history.tree), stateOf(tree))
+})
+
+test('a crash between two slices leaves the old history', () => {
+  const { disk, member, paused } = pacedHistory()
+  const old = proposals(1, [1, 2])
+  member.log(old)
+  assert.equal(member.replace(treeOf(proposals(2, range(1, 200)))), false)
+  paused.shift()!.resume()
+  assert.equal(stateOf(started(disk).history.tree), stateOf(treeOf(old)))
+})
+
+test('the snapshot and the log are both reloaded in slices after a truncation', () => {
+  const { disk, member, paused } = pacedHistory()
+  const history = proposals(1, range(1, 200))
+  member.log(history.slice(0, 100))
+  member.snapshot(disk)
+  member.log(history.slice(100))
+  let outcome: boolean | undefined
+  member.history.truncate(history[189].zxid, (isDone) => (outcome = isDone))
+  const kinds = new Set<string>()
+  while (paused.length > 0) {
+    assert.equal(outcome, undefined)
+    const { progress, resume } = paused.shift()!
+    assert.ok(progress.doneBytes > 0 && progress.doneBytes <= progress.totalBytes)
+    kinds.add(/(\w+)\.\w+$/.exec(progress.file)![1])
+    resume()
+  }
+  assert.deepEqual([...kinds], ['snapshot', 'log'])
+  assert.equal(outcome, true)
+  assert.equal(stateOf(member.history.tree), stateOf(treeOf(history.slice(0, 190))))
+})
