@@ -49,7 +49,10 @@ export interface ServerConfig {
   readonly purgeIntervalMs: number
   readonly snapRetainCount: number
   readonly digestEnabled: boolean
+  /** @deprecated Use `snapshotCompression`. True for `gz` only. */
   readonly compressesSnapshots: boolean
+  /** `snapshot.compression.method`. If absent, `compressesSnapshots` decides. */
+  readonly snapshotCompression?: 'none' | 'gz' | 'snappy'
   /** `serializeLastProcessedZxid.enabled` */
   readonly snapshotsHaveLastZxid: boolean
   /** `snapshot.trust.empty` */
@@ -70,6 +73,8 @@ export interface ServerConfig {
   readonly containerMaxPerMinute: number
   readonly containerMaxNeverUsedIntervalMs: number
   readonly isDigestAuthEnabled: boolean
+  /** The hash of the digest scheme, as `node:crypto` names it. Default: `sha1`. */
+  readonly digestAlgorithm?: string
   readonly superDigest: string | undefined
   readonly enforceAuthSchemes: readonly string[]
   readonly logLevel: string
@@ -225,6 +230,7 @@ function checkSessionTimes(
 }
 
 function storageOf(settings: Settings) {
+  const compression = settings.text('snapshot.compression.method') as '' | 'gz' | 'snappy'
   const retained = settings.integer('autopurge.snapRetainCount')
   if (retained < 3) {
     const message = `autopurge.snapRetainCount=${retained} counts as 3: fewer snapshots leave no way back from a damaged one`
@@ -241,7 +247,8 @@ function storageOf(settings: Settings) {
     purgeIntervalMs: settings.integer('autopurge.purgeInterval'),
     snapRetainCount: Math.max(3, retained),
     digestEnabled: settings.switch('digest.enabled'),
-    compressesSnapshots: settings.optional('snapshot.compression.method') === 'gz',
+    compressesSnapshots: compression === 'gz',
+    snapshotCompression: compression === '' ? ('none' as const) : compression,
     snapshotsHaveLastZxid: settings.switch('serializeLastProcessedZxid.enabled'),
     trustsEmptySnapshot: settings.switch('snapshot.trust.empty'),
   }

@@ -76,9 +76,9 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
   },
   {
     name: 'snapshot.compression.method',
-    kind: choice('', 'gz'),
+    kind: choice('', 'gz', 'snappy'),
     default: '',
-    doc: 'How snapshots are compressed: not at all, or with gzip. Snapshots compressed with snappy are read, not written.',
+    doc: 'Compression of new snapshots. Empty means none. Existing snapshots are read in any of these formats.',
   },
   {
     name: 'snapshot.trust.empty',

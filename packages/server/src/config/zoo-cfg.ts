@@ -19,6 +19,28 @@ export interface CfgEntry {
  * @throws ConfigError CONFIG_UNREADABLE for a malformed \u escape
  */
 export function parseZooCfg(text: string, fileName: string): readonly CfgEntry[] {
+  return parseProperties(text, fileName, (part) => trimLikeJava(part.trim()).trim())
+}
+
+/** Reads the file exactly as Apache ZooKeeper does: as Latin-1, and without trimming Unicode spaces. */
+export function parseZooCfgLikeJava(bytes: Uint8Array, fileName: string): readonly CfgEntry[] {
+  return parseProperties(Buffer.from(bytes).toString('latin1'), fileName, trimLikeJava)
+}
+
+/** Java's `String.trim` removes all control characters, such as the Ctrl-Z that ends a DOS file. */
+export function trimLikeJava(text: string): string {
+  let start = 0
+  let end = text.length
+  while (start < end && text.charCodeAt(start) <= 0x20) start++
+  while (start < end && text.charCodeAt(end - 1) <= 0x20) end--
+  return text.slice(start, end)
+}
+
+function parseProperties(
+  text: string,
+  fileName: string,
+  trim: (part: string) => string,
+): readonly CfgEntry[] {
   const entries: CfgEntry[] = []
   const lines = text.replace(/^\ufeff/, '').split(/\r\n|\n|\r/)
   for (let at = 0; at < lines.length; at++) {
@@ -33,9 +55,8 @@ export function parseZooCfg(text: string, fileName: string): readonly CfgEntry[]
     const split = splitAt(logical)
     const where = `${fileName} line ${first + 1}`
     entries.push({
-      key: unescape(logical.slice(0, split.keyEnd), where).trim(),
-      // As Apache's reader does: properties keep spaces at the end of a value, a configuration must not.
-      value: unescape(logical.slice(split.valueStart), where).trim(),
+      key: trim(unescape(logical.slice(0, split.keyEnd), where)),
+      value: trim(unescape(logical.slice(split.valueStart), where)),
       line: first + 1,
       lastLine: Math.min(at, lines.length - 1) + 1,
     })
@@ -74,7 +95,7 @@ function unescape(text: string, where: string): string {
     if (escaped === 'u') {
       throw new ConfigError(
         'CONFIG_UNREADABLE',
-        `${where}: found \\u without four hexadecimal digits; write \\u0041 for "A", or \\\\u for a backslash and a u`,
+        `${where}: \\u must be followed by four hexadecimal digits. For a literal backslash, write \\\\. In a path, use forward slashes.`,
       )
     }
     return controlEscapes[escaped] ?? escaped
