@@ -5,6 +5,7 @@ import { ErrorCode } from '@quorate/protocol'
 import { allErrorCodeFamilies } from '../generate-errors.ts'
 import { replaceRegion } from '../generated-region.ts'
 import { generatedRegions } from '../generated-regions.ts'
+import { anchorsOf, brokenLinks } from '../markdown-links.ts'
 import { exists, filesBelow, readText, roomNames, sourceFiles } from '../repository.ts'
 import { codeLineCount } from '../source-lines.ts'
 import { unreachedFiles } from '../source-graph.ts'
@@ -32,7 +33,7 @@ const pages = [
   'CHANGELOG.md',
   'CONTRIBUTING.md',
   'STYLE.md',
-  ...filesBelow('docs', '.md'),
+  ...['docs', 'bench', 'examples', 'interop'].flatMap((folder) => filesBelow(folder, '.md')),
   ...roomNames().map((room) => `packages/${room}/README.md`),
 ]
 
@@ -99,10 +100,10 @@ test('every code of a log event is in the reference', () => {
   assert.deepEqual(missing, [])
 })
 
-test('every four-letter word is in the operating guide', () => {
+test('every four-letter word is in the monitoring guide', () => {
   const source = readText('packages/server/src/four-letter-words/word.ts')
   const words = [...source.matchAll(/^ {2}'([a-z]{4})',$/gm)].map(([, word]) => word!)
-  const page = readText('docs/operating/README.md')
+  const page = readText('docs/operations/monitor.md')
   assert.ok(words.includes('ruok'))
   assert.deepEqual(
     words.filter((word) => !page.includes(`\`${word}\``)),
@@ -168,9 +169,29 @@ test('every page of a recipe says what is guaranteed, and what not under partiti
   assert.deepEqual(incomplete, [])
 })
 
-test('links between pages lead somewhere', () => {
-  const broken = pages.filter((page) => exists(page)).flatMap((page) => brokenLinks(page))
+test('links between pages lead to existing files and headings', () => {
+  const broken = pages
+    .filter((page) => exists(page))
+    .flatMap((page) => brokenLinks(page, readText(page)))
   assert.deepEqual(broken, [])
+})
+
+test('the link check reports missing files and missing headings', () => {
+  const text = [
+    '# Title',
+    '[a](#title) [b](#absent) [c](glossary.md#glossary) [d](glossary.md#absent)',
+    '[e](absent.md) [f](https://example.org/#absent) [g](../package.json#L1)',
+  ].join('\n')
+  assert.deepEqual(brokenLinks('docs/page.md', text), [
+    'docs/page.md → #absent',
+    'docs/page.md → glossary.md#absent',
+    'docs/page.md → absent.md',
+  ])
+})
+
+test('headings get the anchors that GitHub gives them', () => {
+  const text = '# 1. Use `zoo.cfg`, now\n```sh\n# comment\n```\n## [A](b.md) c\n## A c\n'
+  assert.deepEqual([...anchorsOf(text)], ['1-use-zoocfg-now', 'a-c', 'a-c-1'])
 })
 
 /** The numbers behind `ZOOKEEPER-`, of lists such as "ZOOKEEPER-335, 1081" as well. */
@@ -184,16 +205,6 @@ function testNamesIn(file: string): readonly string[] {
   return [...readText(file).matchAll(/\b(?:it|test)\(\s*(['`])(.*?)\1,/g)].map(
     ([, , name]) => name!,
   )
-}
-
-/** Relative links of `page` to files that do not exist. */
-function brokenLinks(page: string): readonly string[] {
-  const folder = page.includes('/') ? page.slice(0, page.lastIndexOf('/') + 1) : ''
-  return [...readText(page).matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g)]
-    .map(([, target]) => target!)
-    .filter((target) => !/^[a-z]+:/.test(target))
-    .filter((target) => !exists(`${folder}${target}`))
-    .map((target) => `${page} → ${target}`)
 }
 
 /** Names of packages that a package.json asks for, other than our own. */

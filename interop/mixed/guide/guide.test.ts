@@ -19,10 +19,11 @@ const timeout = 300_000
 const commandTimeoutMs = 60_000
 const guide = readGuide(join(repositoryRoot, 'docs', 'guides', 'migrate-from-apache.md'))
 
-/** Where the guide's paths and its port are for a member. */
+/** Maps the guide's command, paths and port to those of a member. */
 function placesOf(member: EnsembleMember): readonly (readonly [string, string])[] {
   const { directory } = member.settings
   return [
+    ['quorate server', `${join(repositoryRoot, 'node_modules', '.bin', 'quorate')} server`],
     ['/etc/zookeeper/conf/zoo.cfg', member.configurationFile],
     ['/var/lib/zookeeper', member.dataDirectory],
     ['/var/backups/zookeeper', join(directory, 'backup')],
@@ -76,7 +77,7 @@ function commandsOf(section: string, { commands }: Guide): readonly string[] {
 }
 
 test('commands of the guide stand in the sections that are followed', () => {
-  assert.deepEqual([...guide.commands.keys()], ['Before', 'One server', 'Back'])
+  assert.deepEqual([...guide.commands.keys()], ['Prepare', 'Migrate each server', 'Roll back'])
 })
 
 /** A setting of the guide's service. */
@@ -106,9 +107,9 @@ test(
     try {
       load = await KazooLoad.start(ensemble.connectString)
       for (const [section, kind] of [
-        ['Before', 'apache'],
-        ['One server', 'quorate'],
-        ['Back', 'apache'],
+        ['Prepare', 'apache'],
+        ['Migrate each server', 'quorate'],
+        ['Roll back', 'apache'],
       ] as const) {
         for (const member of await leaderLast(ensemble))
           for (const command of commandsOf(section, guide)) await run(member, command)
