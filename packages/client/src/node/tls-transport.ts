@@ -5,7 +5,8 @@
  * without a restart. A dial whose files cannot be read or used fails, and the next one tries them again.
  */
 import { readFile } from 'node:fs/promises'
-import { connect, type ConnectionOptions } from 'node:tls'
+import { isIP } from 'node:net'
+import { checkServerIdentity, connect, type ConnectionOptions } from 'node:tls'
 import { byAnyAddress } from './any-address.ts'
 import { socketLink } from './socket-link.ts'
 import type { Link, LinkListener, ServerAddress, Transport } from '../world.ts'
@@ -75,6 +76,8 @@ async function dialOptions(
   { host, port }: ServerAddress,
 ): Promise<ConnectionOptions> {
   const { ca, cert, key, pfx, passphrase, servername, minVersion } = options
+  const name = servername === undefined || servername === '' ? host : servername
+  const sni = servername === '' ? undefined : sniName(name)
   return {
     host,
     port,
@@ -84,10 +87,16 @@ async function dialOptions(
     ...(key === undefined ? {} : { key: await load(key) }),
     ...(pfx === undefined ? {} : { pfx: await load(pfx) }),
     ...(passphrase === undefined ? {} : { passphrase }),
-    ...(servername === undefined ? {} : { servername }),
+    ...(sni === undefined ? {} : { servername: sni }),
     ...(minVersion === undefined ? {} : { minVersion }),
-    ...(options.verifyHostname === false ? { checkServerIdentity: () => undefined } : {}),
+    checkServerIdentity: (_, certificate) =>
+      options.verifyHostname === false ? undefined : checkServerIdentity(name, certificate),
   }
+}
+
+/** The name for the SNI extension. RFC 6066 allows neither an IP address nor a trailing dot. */
+function sniName(name: string): string | undefined {
+  return isIP(name) === 0 ? name.replace(/\.$/, '') : undefined
 }
 
 function loadAll(sources: TlsSource | readonly TlsSource[]): Promise<Buffer[]> {

@@ -73,6 +73,20 @@ it('demands that the certificate names the host, if not told otherwise', async (
   assert.equal(await lax.get('/a'), 'value of /a')
 })
 
+for (const [what, host, options, expected] of [
+  ['the host name as given', 'localhost', {}, 'localhost'],
+  ['no name for an IP address', '127.0.0.1', {}, false],
+  ['the name in servername', '127.0.0.1', { servername: 'localhost' }, 'localhost'],
+  ['a name without its trailing dot', '127.0.0.1', { servername: 'localhost.' }, 'localhost'],
+  ['no name if servername is empty', 'localhost', { servername: '' }, false],
+  ['no name if servername is an IP address', 'localhost', { servername: '127.0.0.1' }, false],
+] as const)
+  it(`sends ${what} in the SNI extension`, async () => {
+    await using zk = client({ ca: authority, ...options }, host)
+    await zk.get('/a')
+    assert.equal(sockets[0].servername, expected)
+  })
+
 it('reads its files again at each dial', async () => {
   const files = { ca: join(folder, 'ca'), cert: join(folder, 'cert'), key: join(folder, 'key') }
   await writeFile(files.ca, authority)
