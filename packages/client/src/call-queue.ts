@@ -167,7 +167,8 @@ export class CallQueue {
 
 /** Whether another session may ask it as well as the one for which it was made. */
 export function isRead(call: Call): boolean {
-  return !call.isSettled && !call.operation.isWrite && !isInquiry(call)
+  const { isWrite, endsWithConnection } = call.operation
+  return !call.isSettled && !isWrite && !endsWithConnection && !isInquiry(call)
 }
 
 /**

@@ -5,6 +5,7 @@ import type { Bounded, DeadlineQueue, Deadlines } from './deadlines.ts'
 import { withoutStack } from './error-stack.ts'
 import { missingNode } from './missing-node.ts'
 import type { OpenCalls } from './open-calls.ts'
+import type { WatchIntent } from './watches/watch-intent.ts'
 import { errorCodeOf, ZooKeeperError, type ZooKeeperErrorCode } from './zookeeper-error.ts'
 
 /** What one request means, apart from when it is sent. */
@@ -24,6 +25,8 @@ export interface Operation<T> {
   readonly isOwn?: boolean
   /** Whether it is about the present connection: with that it is over, and nobody waits for another one. */
   readonly endsWithConnection?: boolean
+  /** Set if the request registers or removes a watch. */
+  readonly watch?: WatchIntent | undefined
   write(writer: JuteWriter): void
   read(reader: JuteReader): T
   /** Told the reply's error code before the promise is settled: 0, or one of ErrorCode. */
@@ -42,7 +45,7 @@ export function asOwn<T>(operation: Operation<T>): Operation<T> {
 /** The operation with another meaning of its answer. */
 export function withResult<T, U>(operation: Operation<T>, result: (value: T) => U): Operation<U> {
   // Field by field: copying whatever is there costs more than all the rest of a call.
-  const { name, type, path, serverPath, isWrite, answered, ended } = operation
+  const { name, type, path, serverPath, isWrite, answered, ended, watch } = operation
   const same = {
     name,
     type,
@@ -52,7 +55,7 @@ export function withResult<T, U>(operation: Operation<T>, result: (value: T) => 
     write: (writer: JuteWriter) => operation.write(writer),
     read: (reader: JuteReader) => result(operation.read(reader)),
   }
-  return answered === undefined ? same : { ...same, answered, ended }
+  return answered === undefined ? same : { ...same, answered, ended, watch }
 }
 
 export interface CallOptions {

@@ -26,6 +26,8 @@ import {
 import { Call } from './call.ts'
 import type { FrameSink } from './frame-decoder.ts'
 import { sync as syncOperation } from './operations.ts'
+import type { WantedWatches } from './watches/watch-intent.ts'
+import { type WatchExchange, WatchMultiplexer } from './watches/watch-multiplexer.ts'
 import type { Link, World } from './world.ts'
 import { errorCodeOf, ZooKeeperError } from './zookeeper-error.ts'
 
@@ -53,6 +55,8 @@ export interface ConnectionListener {
 }
 
 export interface ServerAbilities {
+  /** Whether the server announced Quorate's extensions. Such a server keeps the kinds of watch on a path apart. */
+  readonly isQuorate: boolean
   readonly readsLinearizably: boolean
   /** What outcomes of writes it keeps; undefined: it can't be asked for any. */
   readonly outcomes: OutcomeTerms | undefined
@@ -88,6 +92,8 @@ export class Connection implements FrameSink {
   readonly #reader: JuteReader
   readonly #inFlightByXid = new Map<number, Call>()
   readonly #credentialsInFlight: Credential[] = []
+  readonly #multiplexer: WatchMultiplexer | undefined
+  readonly #exchangesByCall = new WeakMap<Call, WatchExchange>()
   #writer: JuteWriter
   #isFlushDue = false
   #isAbandoned = false
@@ -112,7 +118,7 @@ export class Connection implements FrameSink {
     link: Link,
     world: World,
     xids: XidSequence,
-    options: ConnectionLimits & ServerAbilities,
+    options: ConnectionLimits & ServerAbilities & { readonly watches: WantedWatches },
     listener: ConnectionListener,
   ) {
     this.#link = link
@@ -123,6 +129,14 @@ export class Connection implements FrameSink {
     this.#terms = options.outcomes
     this.#zxid = options.outcomes?.zxid ?? 0
     this.#listener = listener
+    this.#multiplexer = options.isQuorate
+      ? undefined
+      : new WatchMultiplexer(options.watches, {
+          send: (call) => {
+            if (!this.#isAbandoned) this.send(call)
+          },
+          broke: (cause) => listener.broke(cause),
+        })
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, {
       platform: world.platform,
       lengthMax: options.replyBytesMax,
@@ -181,7 +195,7 @@ export class Connection implements FrameSink {
             writer.writeInt(call.operation.type)
             call.writeRequest(writer)
           })
-        : this.#frame(xid, call.operation.type, (writer) => call.writeRequest(writer))
+        : this.#frameCall(xid, call)
       if (length > this.#limits.requestBytesMax) {
         this.#writer.position = start
         call.fail(
@@ -201,6 +215,18 @@ export class Connection implements FrameSink {
     if (this.#unflushedXid === noXid) this.#unflushedXid = xid
     if (this.#probeXid === noXid) this.#probeXid = xid
     if (call.operation.isWrite && this.#terms !== undefined) this.#prepareForLoss(call, xid, start)
+  }
+
+  #frameCall(xid: number, call: Call): number {
+    const { type, watch } = call.operation
+    if (watch !== undefined && this.#multiplexer !== undefined) {
+      const exchange = this.#multiplexer.plan(type, watch)
+      this.#exchangesByCall.set(call, exchange)
+      const { substitute } = exchange
+      if (substitute !== undefined)
+        return this.#frame(xid, substitute.type, (writer) => substitute.write(writer))
+    }
+    return this.#frame(xid, type, (writer) => call.writeRequest(writer))
   }
 
   /** The caller may use its buffers again: what may have to be sent once more is copied from where it was just written. */
@@ -244,6 +270,7 @@ export class Connection implements FrameSink {
     const type = isPersistent ? OpCode.setWatches2 : OpCode.setWatches
     const codec = isPersistent ? setWatches2Request : setWatchesRequest
     this.#watchesInFlight++
+    this.#multiplexer?.restored(request)
     this.#frame(Xid.setWatches, type, (writer) => codec.encode(writer, request))
   }
 
@@ -295,7 +322,7 @@ export class Connection implements FrameSink {
     if (xid === this.#probeXid) this.#confirm()
     switch (xid) {
       case Xid.notification:
-        this.#listener.notified(watcherEvent.decode(reader), zxid > 0 ? zxid : undefined)
+        this.#notify(watcherEvent.decode(reader), zxid > 0 ? zxid : undefined)
         return
       case Xid.ping:
         this.#pingsInFlight--
@@ -310,9 +337,15 @@ export class Connection implements FrameSink {
     }
   }
 
+  #notify(event: WatcherEvent, zxid: Zxid | undefined): void {
+    if (this.#multiplexer === undefined) this.#listener.notified(event, zxid)
+    else this.#multiplexer.notified(event, (delivered) => this.#listener.notified(delivered, zxid))
+  }
+
   #watchesAnswered(err: number): void {
     // A busy server may refuse it as any request (ThrottledOp), and would tell of no change. What was missed is still to be asked for.
-    if (err !== 0) throw new Error(`the server refused to watch: ${errorCodeOf(err)}`)
+    if (err !== 0)
+      throw new Error(`the server refused to restore the watches (${errorCodeOf(err)})`)
     this.#watchesInFlight--
   }
 
@@ -335,7 +368,10 @@ export class Connection implements FrameSink {
   }
 
   #answer(call: Call, err: number, reader: JuteReader): void {
-    call.answer(err, reader)
+    const exchange =
+      call.operation.watch === undefined ? undefined : this.#exchangesByCall.get(call)
+    call.answer(exchange?.outcome?.(err) ?? err, reader)
+    exchange?.completed?.(err)
     this.#makeRoom(call)
   }
 

@@ -36,6 +36,7 @@ class FollowedMembership implements WatchingView {
       answered: (err) => {
         if (err === 0) watches.add('data', configPath.server, this.#watcher)
       },
+      watch: { action: 'set', type: WatcherType.data, path: configPath.server },
       ended: watches.expect(WatcherType.data, configPath.server),
     })
     try {

@@ -56,7 +56,7 @@ export interface CreateArguments {
 }
 
 /** Who keeps watches that a request sets or takes away. */
-export type WatchKeeper = Pick<Operation<unknown>, 'answered' | 'ended'>
+export type WatchKeeper = Pick<Operation<unknown>, 'answered' | 'ended' | 'watch'>
 
 const empty: Codec<void> = { encode() {}, decode() {} }
 
@@ -210,6 +210,10 @@ export function removeWatches(
 ): Operation<void> {
   const request = [watchTypeRequest, { path: path.server, type }] as const
   return read(OpCode.removeWatches, path, request, empty, keeper)
+}
+
+export function checkWatches(path: NodePath, type: WatcherType): Operation<void> {
+  return read(OpCode.checkWatches, path, [watchTypeRequest, { path: path.server, type }], empty)
 }
 
 export function multi(ops: readonly MultiOp[]): Operation<readonly MultiResult[]> {

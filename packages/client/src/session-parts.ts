@@ -9,6 +9,7 @@ import type { SeenZxids } from './seen-zxids.ts'
 import type { ServerList } from './server-list.ts'
 import type { SessionIdentity, StateChange } from './session-state.ts'
 import type { LastWrites } from './unresolved-writes.ts'
+import type { WantedWatches } from './watches/watch-intent.ts'
 
 export interface SessionOptions extends ConnectionLimits, PendingLimits {
   /** The session timeout to ask for; the server has its own bounds. */
@@ -21,7 +22,7 @@ export interface SessionOptions extends ConnectionLimits, PendingLimits {
 }
 
 /** The watches that a new connection has to be told of. */
-export interface WatchSource {
+export interface WatchSource extends WantedWatches {
   setWatches(relativeZxid: Zxid): Iterable<SetWatches2Request>
 }
 

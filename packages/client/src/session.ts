@@ -370,6 +370,7 @@ export class Session implements Heir {
     const connection = this.#connect(link, {
       readsLinearizably: readsLinearizably(response),
       outcomes,
+      isQuorate: response.capabilities !== undefined,
     })
     const { sasl } = this.#options
     if (sasl === undefined) {
@@ -414,7 +415,7 @@ export class Session implements Heir {
   }
 
   #connect(link: Link, abilities: ServerAbilities): Connection {
-    const options = { ...this.#options, ...abilities }
+    const options = { ...this.#options, ...abilities, watches: this.#watches }
     const seen = this.#seen
     const connection = new Connection(link, this.#world, this.#xids, options, {
       notified: (event, zxid) => {

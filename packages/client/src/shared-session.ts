@@ -215,7 +215,7 @@ export class SharedSession {
     const openCalls = new OpenCalls()
     const { servers } = this
     const start = { servers, xids: this.#xids, credentials, seen, openCalls, followsAnother: true }
-    const watches = { setWatches: () => [] }
+    const watches = new WatchRegistry<Watcher>()
     return new Session(options, start, this.world, watches, {
       stateChanged() {},
       leftWrites: giveUpLastWrites,

@@ -85,6 +85,7 @@ export class WatchCalls implements WatchingView {
       const node = this.#caller.chroot.resolve(path)
       const type = WatcherType[options.type ?? 'any']
       return operations.removeWatches(node, type, {
+        watch: { action: 'remove', type, path: node.server },
         answered: (err) => {
           if (err === 0) this.#caller.shared.forgetWatches(node.server, type)
         },
@@ -196,8 +197,9 @@ export class WatchCalls implements WatchingView {
     node: NodePath,
     answered: (err: number) => void,
   ): operations.WatchKeeper {
-    const ended = this.#caller.shared.watches.expect(registries[kind].type, node.server)
-    return { answered, ended }
+    const { type } = registries[kind]
+    const ended = this.#caller.shared.watches.expect(type, node.server)
+    return { answered, ended, watch: { action: 'set', type, path: node.server } }
   }
 
   #add(kind: WatchKind, node: NodePath, listener: ChangeListener): void {
@@ -231,24 +233,20 @@ export class WatchCalls implements WatchingView {
     if (wasLast.includes(true)) await this.#removeUnwanted(node, registry)
   }
 
-  async #removeUnwanted(node: NodePath, { type, kinds }: ServerWatches): Promise<void> {
+  async #removeUnwanted(node: NodePath, { type }: ServerWatches): Promise<void> {
     const { shared } = this.#caller
     const { watches, session } = shared
-    const isWanted =
-      watches.isExpected(type, node.server) || kinds.some((kind) => watches.has(kind, node.server))
-    if (isWanted || !shared.canRemoveWatches || session.state !== 'connected') return
-    const remove = (removed: WatcherType): Promise<void> =>
-      session.submit({
-        ...asOwn(operations.removeWatches(node, removed, {})),
+    if (watches.isWanted(type, node.server)) return
+    if (!shared.canRemoveWatches || session.state !== 'connected') return
+    const watch = { action: 'remove', type, path: node.server } as const
+    try {
+      await session.submit({
+        ...asOwn(operations.removeWatches(node, type, { watch })),
         endsWithConnection: true,
       })
-    try {
-      await remove(type)
     } catch (error) {
-      const code = error instanceof ZooKeeperError ? error.code : undefined
-      if (code === 'Unimplemented') shared.canRemoveWatches = false
-      const isOldServer = code === 'MarshallingError'
-      if (isOldServer && !watches.hasAny(node.server)) await remove(WatcherType.any).catch(() => {})
+      if (error instanceof ZooKeeperError && error.code === 'Unimplemented')
+        shared.canRemoveWatches = false
     }
   }
 }

@@ -18,9 +18,11 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { ChangeType } from './change.ts'
+import type { WantedWatches } from './watches/watch-intent.ts'
 
 export type WatchKind = 'data' | 'exist' | 'child' | 'persistent' | 'persistentRecursive'
 
+/** In the order of restoration. On ZooKeeper 3.8 a later kind replaces an earlier one on the same path, so each must cover those before it. */
 const kinds: readonly WatchKind[] = ['data', 'exist', 'child', 'persistent', 'persistentRecursive']
 
 /** Stays well below the 1 MiB of jute.maxbuffer, as Apache's client does. */
@@ -29,7 +31,7 @@ const setWatchesBytesFixed = 8 + kinds.length * 4
 
 type Table<L> = Map<string, Set<L>>
 
-export class WatchRegistry<L> {
+export class WatchRegistry<L> implements WantedWatches {
   readonly #tables: Readonly<Record<WatchKind, Table<L>>> = {
     data: new Map(),
     exist: new Map(),
@@ -52,10 +54,6 @@ export class WatchRegistry<L> {
     }
   }
 
-  isExpected(type: WatcherType, path: string): boolean {
-    return this.#expected.has(expectedKey(type, path))
-  }
-
   add(kind: WatchKind, path: string, listener: L): void {
     const table = this.#tables[kind]
     const listeners = table.get(path)
@@ -63,15 +61,15 @@ export class WatchRegistry<L> {
     else listeners.add(listener)
   }
 
-  has(kind: WatchKind, path: string): boolean {
-    return this.#tables[kind].has(path)
+  isRegistered(type: WatcherType, path: string): boolean {
+    return removalsByType[type].some(([kind]) => this.#tables[kind].has(path))
   }
 
-  /** Whether a watch of any kind is on exactly this path, or expected there. */
-  hasAny(path: string): boolean {
+  isWanted(type: WatcherType, path: string): boolean {
+    const types = type === WatcherType.any ? Object.values(WatcherType) : [type]
     return (
-      kinds.some((kind) => this.#tables[kind].has(path)) ||
-      Object.values(WatcherType).some((type) => this.isExpected(type, path))
+      this.isRegistered(type, path) ||
+      types.some((expected) => this.#expected.has(expectedKey(expected, path)))
     )
   }
 

@@ -178,10 +178,11 @@ describe('a chroot view', () => {
     world.lastLink.reply(get.xid, { body: dataBody('1') })
     await Promise.all([added, read])
     await world.settle()
+    const removals = world.lastLink.requests().filter(({ type }) => type === OpCode.removeWatches)
     assert.deepEqual(
-      world.lastLink.requests().map((request) => request.body(watchTypeRequest)),
+      removals.map((request) => request.body(watchTypeRequest)),
       [
-        { path: '/top/app/a', type: WatcherType.persistent },
+        { path: '/top/app/a', type: WatcherType.any },
         { path: '/top/app/b', type: WatcherType.data },
       ],
     )

@@ -23,7 +23,7 @@ describe('an event', () => {
     assert.deepEqual(registry.fire(EventType.nodeDataChanged, '/a'), new Set([data]))
     assert.equal(registry.fire(EventType.nodeDataChanged, '/a').size, 0)
     assert.deepEqual(registry.fire(EventType.nodeDeleted, '/a'), new Set([child]))
-    assert.equal(registry.hasAny('/a'), false)
+    assert.equal(registry.isWanted(WatcherType.any, '/a'), false)
   })
 
   it('tells one listener once, in however many tables it is', () => {

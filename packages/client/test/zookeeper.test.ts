@@ -177,7 +177,6 @@ describe('a watch', () => {
     await world.settle()
     world.lastLink.reply(world.lastLink.requests()[0].xid, { body: new Uint8Array(4) })
     const left = stream.return()
-    assert.equal((await answered(watchTypeRequest, new Uint8Array(0), -5)).type, 4)
     assert.equal((await answered(watchTypeRequest, new Uint8Array(0))).type, 3)
     await left
   })
