@@ -22,6 +22,8 @@ export interface LearnedStateOwner {
   /** Only a whole snapshot will do: {@link LearnedState.needsSnapshot}. */
   startAnew(): void
   broken(code: string, reason: string): void
+  /** Tells the leader that this server is still loading its state. */
+  keepAlive?(): void
 }
 
 export class LearnedState {
@@ -30,6 +32,7 @@ export class LearnedState {
   #receiver: StateReceiver | undefined
   #needsSnapshot = false
   #hadHole = false
+  #keptAliveAtMs = 0
 
   constructor(parts: RoleParts, owner: LearnedStateOwner) {
     this.#parts = parts
@@ -46,11 +49,15 @@ export class LearnedState {
     const { history } = this.#parts.ports
     this.#owner.busy(
       (done) =>
-        history.truncate(zxid, (isDone) => {
-          if (isDone) this.#replaced()
-          this.#needsSnapshot = !isDone
-          done()
-        }),
+        history.truncate(
+          zxid,
+          (isDone) => {
+            if (isDone) this.#replaced()
+            this.#needsSnapshot = !isDone
+            done()
+          },
+          () => this.#loadProgressed(),
+        ),
       () => {
         if (this.#needsSnapshot) this.#owner.startAnew()
       },
@@ -110,14 +117,25 @@ export class LearnedState {
     receiver.onDrained = undefined
     this.#owner.busy(
       (done) =>
-        receiver.install(() => {
-          this.#replaced()
-          done()
-        }),
+        receiver.install(
+          () => {
+            this.#replaced()
+            done()
+          },
+          () => this.#loadProgressed(),
+        ),
       () => {
         this.#needsSnapshot = false
       },
     )
+  }
+
+  /** A load may outlast initLimit. It is reported every half tick, but only while it advances: a stuck learner is still dropped. */
+  #loadProgressed(): void {
+    const { ports, options } = this.#parts
+    if (ports.clock.nowMs - this.#keptAliveAtMs < options.tickTimeMs / 2) return
+    this.#keptAliveAtMs = ports.clock.nowMs
+    this.#owner.keepAlive?.()
   }
 
   /** The history in memory begins anew, also when the role has ended meanwhile. */

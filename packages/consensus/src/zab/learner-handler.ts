@@ -26,7 +26,13 @@ import {
 import type { ForwardedRequest, Learner } from '../engine.ts'
 import type { PeerLink } from '../peer-link.ts'
 import { LearnerFeed } from './learner-feed.ts'
-import { type ChannelOwner, PacketChannel, type ReceivedPacket } from './packet-channel.ts'
+import {
+  type ChannelOwner,
+  establishedLimits,
+  keepAliveZxid,
+  PacketChannel,
+  type ReceivedPacket,
+} from './packet-channel.ts'
 
 export type LearnerPhase =
   | 'connected'
@@ -106,6 +112,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
   #watched: { readonly zxid: Zxid; readonly sinceMs: number } | undefined
   #lastSent: Zxid = -1
   #takenBytes = 0
+  /** The learner has sent a keep-alive since the last {@link noteProgress}. */
+  #isLoading = false
 
   constructor({ link, owner, welcome, queueBytesMax }: HandlerParts) {
     this.#owner = owner
@@ -184,7 +192,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
     if (this.phase === 'awaits-sync') return this.cancelImage !== undefined
     const { takenBytes } = this.channel
     const isCatchingUp = this.phase === 'syncing' || (this.isInStep && !this.feed.isLive)
-    const isMoving = isCatchingUp && takenBytes > this.#takenBytes
+    const isMoving = isCatchingUp && (takenBytes > this.#takenBytes || this.#isLoading)
+    this.#isLoading = false
     this.#takenBytes = takenBytes
     if (!isMoving) return false
     this.lastHeardMs = this.#owner.nowMs
@@ -287,11 +296,12 @@ export class LearnerHandler implements Learner, ChannelOwner {
       return this.dismiss(
         `it sent a packet of type ${type}; the ACK of NEWLEADER is expected first`,
       )
+    this.#isLoading ||= zxid === keepAliveZxid
     // An Apache follower's log thread may acknowledge what it was sent before NEWLEADER is acknowledged (ZOOKEEPER-4685). It is on
     // its disk then, but counts only when the learner is in step.
     if (counterOf(zxid) !== 0) return this.#takeAck(zxid)
     this.phase = 'in-step'
-    this.channel.limit({})
+    this.channel.limit(establishedLimits)
     // What was proposed during a long synchronisation could not be acknowledged before.
     this.#watchAnew()
     this.#owner.newLeaderAcknowledged(this, zxid)

@@ -31,7 +31,12 @@ import { LearningTerm } from './learning-term.ts'
 import type { MasterRotation } from './master-rotation.ts'
 import { MasterSearch } from './master-search.ts'
 import { ObserverMaster } from './observer-master.ts'
-import { type ChannelOwner, PacketChannel, type ReceivedPacket } from './packet-channel.ts'
+import {
+  type ChannelOwner,
+  keepAliveZxid,
+  PacketChannel,
+  type ReceivedPacket,
+} from './packet-channel.ts'
 import { RoleLife } from './role-life.ts'
 import type { RoleParts } from './role-parts.ts'
 import type { LearnerView } from './zab-ports.ts'
@@ -103,6 +108,10 @@ export class Learner implements ChannelOwner {
       hold: () => this.#channel?.hold(),
       release: () => this.#channel?.release(),
       startAnew: () => this.#reconnect(),
+      keepAlive: () => {
+        // An Apache leader, which announces no capabilities, would mistake it for the ACK of NEWLEADER.
+        if (this.#leaderCapabilities !== 0) this.#channel?.send(PacketType.ack, keepAliveZxid)
+      },
       broken: (code, reason) => this.#end(code, reason),
     })
     this.#membership = new LearnedMembership({

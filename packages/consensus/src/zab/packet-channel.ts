@@ -39,6 +39,15 @@ export interface ChannelOwner {
   outputAppeared(): void
 }
 
+/** An ACK with this zxid acknowledges nothing. A learner sends it to a Quorate leader while it loads a large state. */
+export const keepAliveZxid: Zxid = -1
+
+/**
+ * Between established peers a packet may be as long as any transaction. A lower limit would make a follower refuse, again and
+ * again, a proposal that its leader has logged. The buffer grows only as the bytes arrive.
+ */
+export const establishedLimits: QuorumPacketLimits = { dataLengthMax: 0x7fff_0000 }
+
 const writerBytes = 4_096
 
 export class PacketChannel implements PeerLinkListener {
@@ -58,7 +67,7 @@ export class PacketChannel implements PeerLinkListener {
   #held: Uint8Array[] = []
 
   /** @param limits of the packets that come */
-  constructor(link: PeerLink, owner: ChannelOwner, limits: QuorumPacketLimits = {}) {
+  constructor(link: PeerLink, owner: ChannelOwner, limits: QuorumPacketLimits = establishedLimits) {
     this.#link = link
     this.#owner = owner
     this.#splitter = new QuorumPacketSplitter(limits)

@@ -27,8 +27,11 @@ export interface StateReceiver {
   /** Bytes taken and not yet on disk: who hands them over waits when they become many, until {@link onDrained}. */
   readonly queuedBytes: number
   onDrained: (() => void) | undefined
-  /** Makes the received state durable, puts it in the place of all history before it, and loads it; then calls `done`. */
-  install(done: () => void): void
+  /**
+   * Makes the received state durable, replaces all earlier history with it and loads it; then calls `done`.
+   * @param progressed called whenever a long load has advanced
+   */
+  install(done: () => void, progressed?: () => void): void
   /** The stream was cut: what was received is removed, and the state on disk stays as it was. */
   abort(): void
 }
@@ -65,8 +68,9 @@ export interface ZabHistory {
   /**
    * Drops everything after `zxid` from the log, and loads the state anew.
    * @param done false: it can't be done, as the history doesn't hold that zxid or no snapshot is that old; nothing was changed
+   * @param progressed called whenever a long load has advanced
    */
-  truncate(zxid: Zxid, done: (isDone: boolean) => void): void
+  truncate(zxid: Zxid, done: (isDone: boolean) => void, progressed?: () => void): void
   /** The transactions that the last load replayed, the newest ones, without a gap up to {@link lastZxid}. */
   readonly recent: readonly Proposal[]
   /** The text of the membership that is in the state: the last one that a transaction in this history put in place, if any did. */

@@ -24,6 +24,7 @@ import {
   ZabEngine,
   type ZabOptions,
 } from '@quorate/consensus'
+import { LoadProgressReporter } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../client-connection.ts'
@@ -60,7 +61,12 @@ export interface EnsembleMemberOptions {
   /** What of the history is not the driver's affair: how it is written and read. */
   readonly history: Pick<
     DiskHistoryOptions,
-    'treeOptions' | 'logOptions' | 'snapshotOptions' | 'decompressor' | 'trustsEmptySnapshot'
+    | 'treeOptions'
+    | 'logOptions'
+    | 'snapshotOptions'
+    | 'decompressor'
+    | 'trustsEmptySnapshot'
+    | 'loadSliceBytes'
   >
 }
 
@@ -93,6 +99,7 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     this.#driver = driver
     const { platform, serverId } = options.replica
     const { disk, dataDirectory, logDirectory, membershipWrites } = driver
+    const progress = new LoadProgressReporter((event) => driver.report(event))
     const historyOptions: DiskHistoryOptions = {
       ...options.history,
       disk,
@@ -111,6 +118,10 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
           fields: { file, offset },
         }),
       observer: driver.historyObserver,
+      pauseLoad: (load) => {
+        progress.sliceLoaded(load.progress, driver.monotonicMs)
+        driver.after(0, () => load.resume())
+      },
     }
     if (options.zab.isDiskless) this.#history = new DisklessHistory(historyOptions)
     else {

@@ -1,0 +1,44 @@
+/** Loading a large state may outlast initLimit: the learner reports its progress, and a Quorate leader waits. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
+import { acceptEpoch, follow, RoleFixture, txnOf } from './role-fixture.ts'
+
+const [z11, z12] = [makeZxid(1, 1), makeZxid(1, 2)]
+const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
+const initMs = 2_000
+
+test('a leader waits for a voter that reports its load, and drops it when the reports stop', () => {
+  const disk = { ...inEpoch1, snapshot: [txnOf(z11)], snapshotZxid: z11 }
+  const fixture = new RoleFixture({ voters: [1, 2, 3], disk })
+  const peer = follow(fixture, fixture.lead(), { id: 2, lastZxid: 0, epoch: 0 })
+  for (let ms = 0; ms < 3 * initMs; ms += 200) {
+    peer.send(PacketType.ack, -1)
+    fixture.advance(200)
+  }
+  assert.equal(fixture.isOver, false)
+  assert.equal(peer.isClosed, false)
+  assert.ok(!peer.packets.some((packet) => packet.startsWith('UPTODATE')))
+  fixture.advance(initMs + 400)
+  assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
+})
+
+for (const [kind, capabilities, expected] of [
+  ['a Quorate leader once every half tick', PeerCapability.steadyPings, 10],
+  ['an Apache leader never', undefined, 0],
+] as const)
+  test(`a learner reports its load to ${kind}`, () => {
+    const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11), txnOf(z12)] } })
+    let progressed: (() => void) | undefined
+    fixture.history.truncate = (_zxid, _done, report?: () => void) => void (progressed = report)
+    const leader = fixture.learn()
+    acceptEpoch(fixture, leader, makeZxid(2, 0), capabilities)
+    leader.send(PacketType.trunc, z11)
+    for (let ms = 0; ms < 1_000; ms += 10) {
+      fixture.advance(10)
+      progressed?.()
+      fixture.endTurn()
+    }
+    fixture.advance(initMs)
+    assert.equal(leader.packets.filter((packet) => packet === 'ACK').length, expected)
+  })
