@@ -24,8 +24,8 @@ const pages = [
   ...filesBelow('docs', '.md'),
   ...['bench', 'examples', 'interop'].flatMap((folder) => filesBelow(folder, '.md')),
 ]
-/** Where examples look for a server. */
-const documentedAddress = /(127\.0\.0\.1|localhost):2181/g
+/** The connection string in examples. All of it is replaced, so that an example reaches only the test's own server. */
+const documentedAddress = /(127\.0\.0\.1|localhost):2181(,\1:\d+)*/g
 /** Blocks that no test runs: commands for a shell (those of the migration guide are run by interop/mixed/guide), files, pictures. */
 const kindsNotRun = ['ini', 'mermaid', 'sh']
 
