@@ -49,6 +49,8 @@ export const PeerCapability = {
    * fails there the asker gets SESSIONMOVED. An observer says that it takes it, a master that it sends it to those who take it.
    */
   fencesMoves: 32,
+  /** A learner that is ahead of its prospective leader answers FETCHHISTORY with SNAP and NEWLEADER. */
+  sendsHistory: 64,
 } as const
 
 export interface LearnerInfo {

@@ -34,6 +34,8 @@ export const PacketType = {
   informAndActivate: 19,
   /** Of ours: for those only who announce that they take it (PeerCapability.fencesMoves). */
   sessionMoved: 600,
+  /** Quorate extension: asks a learner that announced PeerCapability.sendsHistory for its history. */
+  fetchHistory: 601,
 } as const
 
 export interface QuorumPacket {

@@ -138,7 +138,7 @@ test('every quorum packet of the captures is encoded again to the same bytes', (
   }
   assert.deepEqual(
     [...seen.keys()].toSorted((a, b) => a - b),
-    Object.values(PacketType).filter((type) => type !== PacketType.sessionMoved),
+    Object.values(PacketType).filter((type) => type < 600),
   )
 })
 
