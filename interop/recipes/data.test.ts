@@ -160,6 +160,25 @@ for (const underTest of serversOfEitherKind)
       await others
     })
 
+    test("typed payloads with Curator's discovery", { timeout }, async () => {
+      const typed = serviceDiscovery(zk, shared, { payloadClass: 'CuratorData$Details' })
+      const lists = serviceDiscovery(zk, shared, { payloadClass: 'java.util.ArrayList' })
+      const instance = { id: 'ours', payload: { zone: 'a' } }
+      await using _typed = await typed.register({ name: 'typed', ...instance })
+      await using _list = await lists.register({ name: 'list', id: 'ours', payload: ['a', 'b'] })
+      await using _untyped = await serviceDiscovery(zk, shared).register({
+        name: 'untyped',
+        ...instance,
+      })
+      await using provider = typed.provider('typed', { filter: ({ id }) => id === 'curator' })
+      const meet = async (): Promise<void> => {
+        for await (const instances of provider) if (instances.length === 2) break
+        assert.deepEqual(provider.next().payload, { zone: 'java' })
+        await zk.create(`${path}/consumed/met`)
+      }
+      await Promise.all([useCurator(beside('typed discovery')), meet()])
+    })
+
     test("services with Curator's discovery", { timeout }, async () => {
       const others = useCurator(beside('discovery'))
       const discovery = serviceDiscovery(zk, shared)

@@ -1,4 +1,5 @@
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
@@ -67,6 +68,9 @@ public class CuratorData {
             case "discovery":
                 discover();
                 break;
+            case "typed discovery":
+                discoverTyped();
+                break;
             default:
                 throw new IllegalArgumentException(recipe);
         }
@@ -101,6 +105,35 @@ public class CuratorData {
             check(other.getPayload().equals("typescript"));
             check(other.isEnabled());
             check(other.buildUriSpec().equals("http://10.0.0.1:8081/"));
+            until(() -> client.checkExists().forPath(consumed + "/met") != null);
+        }
+    }
+
+    public static class Details {
+        public String zone;
+    }
+
+    /** Reads a payload of this program's own class and a list, and shows that an object without @class is refused. */
+    private void discoverTyped() throws Exception {
+        // Jackson looks classes up in the context loader, which does not see a program run from source.
+        Thread.currentThread().setContextClassLoader(Details.class.getClassLoader());
+        Details details = new Details();
+        details.zone = "java";
+        ServiceInstance<Details> own = ServiceInstance.<Details>builder()
+                .name("typed").id("curator").payload(details).build();
+        try (ServiceDiscovery<Details> discovery = ServiceDiscoveryBuilder.builder(Details.class)
+                .client(client).basePath(shared).thisInstance(own).build()) {
+            discovery.start();
+            check(discovery.queryForInstance("typed", "ours").getPayload().zone.equals("a"));
+            try {
+                discovery.queryForInstance("untyped", "ours");
+                check(false);
+            } catch (ClassCastException expected) {
+                // Jackson read the payload as a map.
+            }
+            List<?> list = ServiceDiscoveryBuilder.builder(List.class).client(client).basePath(shared)
+                    .build().queryForInstance("list", "ours").getPayload();
+            check(list.equals(List.of("a", "b")));
             until(() -> client.checkExists().forPath(consumed + "/met") != null);
         }
     }

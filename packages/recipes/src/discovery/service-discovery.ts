@@ -10,6 +10,7 @@ import { codeOf } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { PersistentNode } from '../node/persistent-node.ts'
+import { withJavaClass } from './java-payload.ts'
 import {
   instanceCodec,
   parseUriSpec,
@@ -21,6 +22,12 @@ import { type ProviderOptions, ServiceProvider } from './service-provider.ts'
 export interface DiscoveryOptions<P> {
   /** What payloads are checked by. Default: any JSON. */
   readonly payload?: Schema<P>
+  /**
+   * The fully qualified name of the Java class that Curator consumers read the payload as, such as
+   * `com.example.Details`. It is written to each payload as `@class` and removed again on reading.
+   * Without it, a Curator consumer that expects a class of its own throws `ClassCastException`.
+   */
+  readonly payloadClass?: string
 }
 
 /** What there is to say of an instance when it is registered; the rest has defaults. */
@@ -36,10 +43,11 @@ const anyJson: Schema<unknown> = { parse: (value) => value }
 export function serviceDiscovery<P = unknown>(
   zk: AnyZooKeeper,
   basePath: string,
-  { payload }: DiscoveryOptions<P> = {},
+  { payload = anyJson as Schema<P>, payloadClass }: DiscoveryOptions<P> = {},
 ): ServiceDiscovery<P> {
   const client = bytesClient(zk)
-  const codec = instanceCodec(payload ?? (anyJson as Schema<P>), client.world.platform)
+  const schema = payloadClass === undefined ? payload : withJavaClass(payload, payloadClass)
+  const codec = instanceCodec(schema, client.world.platform)
   return new ServiceDiscovery(client, basePath, codec)
 }
 
