@@ -5,6 +5,8 @@
  * later -000000001 and 0000000000. Names compared as text are then in the wrong order, and a lock is granted twice or
  * never (kazoo #730). Here numbers are compared by their distance on the circle, which is right as long as the nodes
  * that are there together lie less than 2^31 apart.
+ *
+ * Apache ZooKeeper repeats numbers instead of wrapping. `creation-order.ts` handles that.
  */
 
 /** A child of a recipe's node, with its place in the line. */

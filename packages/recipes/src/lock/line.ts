@@ -2,7 +2,7 @@
  * The line in front of a lock: one ephemeral sequential node for each who wants it, the one created first in front.
  *
  * 1. A node is at the front when nobody that it waits for stands before it. It stays there as long as it exists: later
- *    nodes have greater numbers.
+ *    nodes have greater numbers, or greater czxids once the numbers have run out.
  * 2. Everybody waits for the deletion of one node, the last one before it that is in its way; so a release wakes one.
  * 3. Who gives up waiting, for whatever reason, takes its node away; who finds its node taken away by somebody else, or
  *    gone with a session that another one follows, takes a new one, at the end.
@@ -10,8 +10,15 @@
  * A list that was read after one's own node was created shows every node that was created before, so that local reads
  * will do.
  */
-import { childPath } from '@quorate/client/core'
+import { childPath, type Zxid } from '@quorate/client/core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
+import {
+  type CzxidByName,
+  inheritedCzxid,
+  needsCzxids,
+  readCzxids,
+  sortByCzxid,
+} from '../foundation/creation-order.ts'
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import type { Limit } from '../foundation/limit.ts'
 import { codeOf, isSessionOver } from '../foundation/outcome.ts'
@@ -48,10 +55,11 @@ export async function reachFront(zk: BytesClient, place: Place, limit: Limit): P
   for (;;) {
     const node = await OwnNode.create(zk, place, limit)
     place.stood?.()
+    const view = new WaiterView(node, place)
     try {
       for (;;) {
         using part = limit.within(node.lost, () => node.lost.reason)
-        const inTheWay = await blockerOf(node, place, part)
+        const inTheWay = await view.blocker(part)
         if (inTheWay === undefined) return node
         await untilMoved(childPath(place.parent, inTheWay.name), part)
       }
@@ -72,7 +80,7 @@ export async function takeFront(
 ): Promise<OwnNode | undefined> {
   const node = await OwnNode.create(zk, place, limit)
   try {
-    if ((await blockerOf(node, place, limit)) === undefined) return node
+    if ((await new WaiterView(node, place).blocker(limit)) === undefined) return node
     await limit.join(node.remove())
     return undefined
   } catch (error) {
@@ -91,7 +99,9 @@ export async function contendersOf(
 ): Promise<readonly Contender[]> {
   const { platform } = zk.world
   const contenders: Contender[] = []
-  for (const { name } of sortSequenced(await childrenOf(zk, parent, limit), kinds)) {
+  let line = sortSequenced(await childrenOf(zk, parent, limit), kinds)
+  if (needsCzxids(line)) line = sortByCzxid(line, await czxidsOf(zk, parent, line, limit))
+  for (const { name } of line) {
     const path = childPath(parent, name)
     try {
       const data = await zk.get(path, limit.call)
@@ -103,20 +113,67 @@ export async function contendersOf(
   return contenders
 }
 
-/** The one to wait for: the last that is in the way. @throws RecipeError LockLost if the node itself is gone */
-async function blockerOf(
-  node: OwnNode,
-  place: Place,
-  limit: Limit,
-): Promise<Sequenced | undefined> {
-  const line = sortSequenced(await childrenOf(node.zk, place.parent, limit), place.kinds)
-  const own = line.findIndex(({ name }) => name === node.name)
-  node.check()
-  if (own < 0) {
-    const message = `${node.path} was taken out of the line.`
-    throw new RecipeError('LockLost', { path: node.path, message })
+/** The line as one waiter sees it. */
+class WaiterView {
+  readonly #node: OwnNode
+  readonly #place: Place
+  /** Names contain a random id, so a name's czxid never changes. */
+  readonly #czxidByName = new Map<string, Zxid>()
+  /** The first listing, which contains every node that is older than the waiter's. */
+  #firstListing: readonly Sequenced[] | undefined
+
+  constructor(node: OwnNode, place: Place) {
+    this.#node = node
+    this.#place = place
   }
-  return line.slice(0, own).findLast(({ kind }) => place.waitsFor(kind))
+
+  /** The nearest earlier node that blocks the waiter. @throws RecipeError LockLost if the waiter's node is gone */
+  async blocker(limit: Limit): Promise<Sequenced | undefined> {
+    const node = this.#node
+    const line = await this.#read(limit)
+    const own = line.findIndex(({ name }) => name === node.name)
+    node.check()
+    if (own < 0) {
+      const message = `The lock node ${node.path} was deleted while waiting. Acquire the lock again.`
+      throw new RecipeError('LockLost', { path: node.path, message })
+    }
+    return line.slice(0, own).findLast(({ kind }) => this.#place.waitsFor(kind))
+  }
+
+  /** The line in order. Nodes after the waiter's may be omitted. */
+  async #read(limit: Limit): Promise<readonly Sequenced[]> {
+    const { zk } = this.#node
+    const { parent, kinds } = this.#place
+    for (;;) {
+      const line = sortSequenced(await childrenOf(zk, parent, limit), kinds)
+      this.#firstListing ??= line
+      if (!needsCzxids(line)) return line
+      const firstNames = new Set(this.#firstListing.map(({ name }) => name))
+      const unknown = line.filter(
+        ({ name }) =>
+          !this.#czxidByName.has(name) &&
+          (firstNames.has(name) || inheritedCzxid(name) !== undefined),
+      )
+      const found = await czxidsOf(zk, parent, unknown, limit)
+      for (const [name, czxid] of found) this.#czxidByName.set(name, czxid)
+      // A node that has just disappeared may be a write lock that was downgraded: list again to see the read lock.
+      if (found.size === unknown.length) return sortByCzxid(line, this.#czxidByName)
+    }
+  }
+}
+
+async function czxidsOf(
+  zk: BytesClient,
+  parent: string,
+  nodes: readonly Sequenced[],
+  limit: Limit,
+): Promise<CzxidByName> {
+  const names = nodes.map(({ name }) => name)
+  try {
+    return await readCzxids(zk, parent, names, limit.call)
+  } catch (error) {
+    throw limit.errorOf(error)
+  }
 }
 
 async function childrenOf(

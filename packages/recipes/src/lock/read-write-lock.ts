@@ -8,6 +8,7 @@
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { parentOf } from '../foundation/container.ts'
+import { inheritanceMark } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
@@ -52,7 +53,7 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
       this.#client,
       {
         parent: parentOf(path),
-        name: name + place,
+        name: inheritanceMark({ sequence: Number(place), czxid: held.token }) + name + place,
         prefixOf,
         value: id === undefined ? undefined : this.#client.world.platform.utf8Encode(id),
         mode: { ephemeral: true },

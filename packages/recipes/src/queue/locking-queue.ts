@@ -14,6 +14,7 @@ import {
   type SessionId,
   type ValueCodec,
   type ValueOf,
+  ZooKeeperError,
 } from '@quorate/client/core'
 import type { Signal } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
@@ -121,6 +122,7 @@ export class LockingQueue<V> {
   /** Locks the item of the name, unless somebody else has it. Under no limit: what has been begun comes to its end. */
   async #claim(name: string): Promise<TakenItem<V> | undefined> {
     const path = childPath(this.#entries, name)
+    const czxid = this.#names.czxidIfReusable(name)
     const lock = await this.#lock(childPath(this.#taken, name)).catch((error: unknown) => {
       this.#names.done(name, true)
       throw error
@@ -130,7 +132,9 @@ export class LockingQueue<V> {
       return undefined
     }
     try {
-      const bytes = await this.#zk.get(path)
+      const { value: bytes, stat } = await this.#zk.getWithStat(path)
+      // A newer item with the same name must wait for its turn.
+      if (czxid !== undefined && stat.czxid !== czxid) throw new ZooKeeperError('NoNode', { path })
       const item = { path, bytes }
       return new TakenItem(lock, item, this.#codec, (isBack) => this.#names.done(name, isBack))
     } catch (error) {
@@ -197,6 +201,15 @@ class ItemLock {
     const owner = this.session ?? (0n as SessionId)
     this.node = new OwnNode(zk, { path, name: path.slice(path.lastIndexOf('/') + 1), czxid, owner })
     this.node.hold()
+  }
+
+  /** Whether this lock still exists. @throws ZooKeeperError SessionExpired if its session has ended */
+  async exists(): Promise<boolean> {
+    await this.zk.sync(this.path)
+    const stat = await this.zk.exists(this.path)
+    if (sessionOf(this.zk) !== this.session)
+      throw new ZooKeeperError('SessionExpired', { path: this.path })
+    return stat?.czxid === this.node.czxid
   }
 
   /** Resolves when the lock is gone, or will go with its session. */
@@ -296,6 +309,8 @@ export class TakenItem<V> implements AsyncDisposable {
       // As long as the session lives the lock is ours; in another one it may be somebody else's.
       if (sessionOf(zk) !== session) throw this.#lostError(isInDoubt)
       try {
+        // If the first attempt succeeded, a newer item and its lock may have the same names by now.
+        if (isInDoubt && !(await this.#lock.exists())) return
         await zk.transaction().delete(this.path).delete(this.#lock.path).commit()
         return
       } catch (error) {

@@ -1,5 +1,6 @@
 /** Names of items with a priority, as kazoo has them: `entry-PPP-NNNNNNNNNN`. */
 import { ZooKeeperError } from '@quorate/client/core'
+import { type CzxidByName, sortByCzxid } from '../foundation/creation-order.ts'
 import { compareSequence, parseSequenced } from '../foundation/sequence.ts'
 
 const priorityDefault = 100
@@ -15,15 +16,20 @@ export function priorityName(path: string, priority: number = priorityDefault): 
 }
 
 /** The smallest priority first, and of one priority the one that was put first. */
-export function orderByPriority(names: readonly string[]): readonly string[] {
+export function orderByPriority(
+  names: readonly string[],
+  czxidByName?: CzxidByName,
+): readonly string[] {
   const items = names.flatMap((name) => {
     const kind = /^entry-\d{3}-/.exec(name)?.[0]
     const item = kind === undefined ? undefined : parseSequenced(name, [kind])
     return item === undefined ? [] : [item]
   })
-  return items
-    .toSorted((a, b) =>
-      a.kind === b.kind ? compareSequence(a.sequence, b.sequence) : a.kind < b.kind ? -1 : 1,
-    )
+  const oldestFirst =
+    czxidByName === undefined
+      ? items.toSorted((a, b) => compareSequence(a.sequence, b.sequence))
+      : sortByCzxid(items, czxidByName)
+  return oldestFirst
+    .toSorted((a, b) => (a.kind === b.kind ? 0 : a.kind < b.kind ? -1 : 1))
     .map(({ name }) => name)
 }

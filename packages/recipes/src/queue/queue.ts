@@ -19,12 +19,15 @@ import {
 } from '@quorate/client/core'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'
-import { ensureLasting } from '../foundation/container.ts'
+import { ensureLasting, nameOf } from '../foundation/container.ts'
+import { type CzxidByName, sortByCzxid } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
 import { codeOf, isPassing, mayHaveBeenApplied } from '../foundation/outcome.ts'
 import { pauseBeforeRetry } from '../foundation/retry-pause.ts'
 import { isInNextSession } from '../foundation/session-identity.ts'
 import { sortSequenced } from '../foundation/sequence.ts'
+import { randomUuid } from '../foundation/uuid.ts'
+import { PinnedItem } from './pinned-item.ts'
 import { orderByPriority, priorityName } from './priority.ts'
 import { QueueItemError } from './queue-error.ts'
 import { type Order, WaitingNames } from './waiting-names.ts'
@@ -48,7 +51,7 @@ export function queue<C extends CodecChoice = 'utf8'>(
   const client = bytesClient(zk)
   return new Queue(client, path, {
     codec: itemCodec(client, options),
-    order: (names) => sortSequenced(names, ['qn-']).map(({ name }) => name),
+    order: orderByAge,
     hasPriorities: false,
     nameOf: () => 'qn-',
   })
@@ -67,6 +70,13 @@ export function priorityQueue<C extends CodecChoice = 'utf8'>(
     hasPriorities: true,
     nameOf: ({ priority }) => priorityName(path, priority),
   })
+}
+
+function orderByAge(names: readonly string[], czxidByName?: CzxidByName): readonly string[] {
+  const items = sortSequenced(names, ['qn-'])
+  return (czxidByName === undefined ? items : sortByCzxid(items, czxidByName)).map(
+    ({ name }) => name,
+  )
 }
 
 export function itemCodec<C extends CodecChoice>(
@@ -173,21 +183,24 @@ export class Queue<V, P extends CallOptions = CallOptions> {
   /** Takes the item of the name, unless somebody else has. Under no limit: what has been begun must come to its end. */
   async #claim(name: string): Promise<Claim | undefined> {
     const path = childPath(this.path, name)
+    const czxid = this.#names.czxidIfReusable(name)
+    const pinned = czxid === undefined ? undefined : new PinnedItem(this.#zk, path, czxid)
     let bytes: Uint8Array | null | undefined
     let isInDoubt = false
     let mayBeLeft = false
     try {
       for (;;) {
         try {
-          bytes ??= await this.#zk.get(path)
-          await this.#zk.delete(path)
+          bytes ??= await (pinned?.read() ?? this.#zk.get(path))
+          await (pinned?.delete() ?? this.#zk.delete(path))
           return { path, bytes }
         } catch (error) {
           if (codeOf(error) === 'NoNode') {
             if (!isInDoubt) return undefined
             return { error: inDoubt(path, bytes ?? null) }
           }
-          isInDoubt ||= mayHaveBeenApplied(error)
+          // Before the item is read, the only write is the creation of a pin.
+          isInDoubt ||= bytes !== undefined && mayHaveBeenApplied(error)
           if (!isPassing(error) && !isInNextSession(this.#zk, error)) {
             mayBeLeft = true
             return { error: isInDoubt ? inDoubt(path, bytes ?? null, error) : error }
@@ -213,14 +226,18 @@ export async function putItem(
   bytes: Uint8Array | null,
   limit: Limit,
 ): Promise<void> {
-  for (;;) {
+  for (let prefix = path; ;) {
     try {
-      await zk.create(path, bytes, { sequential: true, ...limit.call })
+      await zk.create(prefix, bytes, { sequential: true, ...limit.call })
       return
     } catch (error) {
       if (limit.isOver) throw limit.errorOfWrite(error)
-      if (codeOf(error) !== 'NoNode') throw error
-      await ensureLasting(zk, path.slice(0, path.lastIndexOf('/')), limit)
+      const code = codeOf(error)
+      if (code === 'NoNode') await ensureLasting(zk, path.slice(0, path.lastIndexOf('/')), limit)
+      // The server repeated a number. A unique name with the usual beginning and end is still an item to every consumer.
+      else if (code === 'NodeExists' && prefix === path)
+        prefix = `${path}${randomUuid(zk.world.random)}-${nameOf(path)}`
+      else throw error
     }
   }
 }

@@ -4,15 +4,17 @@
  * A listing is used up before there is another one, unless something new may belong in front. A name is handed out once:
  * whoever has it takes the item, or finds it gone.
  */
+import type { Zxid } from '@quorate/client/core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
 import { ensureLasting } from '../foundation/container.ts'
+import { type CzxidByName, mayRepeat, readCzxids } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
 import { codeOf, isPassing } from '../foundation/outcome.ts'
 import { pauseBeforeRetry } from '../foundation/retry-pause.ts'
 
-/** Which of the children are items, the first one in front. */
-export type Order = (names: readonly string[]) => readonly string[]
+/** Selects the children that are items and sorts them: by czxid if those are given, otherwise by number. */
+export type Order = (names: readonly string[], czxidByName?: CzxidByName) => readonly string[]
 
 export interface NamesSettings {
   readonly path: string
@@ -36,6 +38,8 @@ export class WaitingNames {
   #listing: Promise<void> | undefined
   /** Names that were handed out, until {@link done} is told of them. */
   readonly #out = new Set<string>()
+  /** The czxids of the last listing, if it contained a name that may be reused. */
+  #czxidByName: CzxidByName | undefined
   #waiterCount = 0
   #stopListening: () => void = () => {}
 
@@ -70,6 +74,12 @@ export class WaitingNames {
     return name
   }
 
+  /** The czxid of the listed item, if a later item may get the same name. Call right after {@link next}. */
+  czxidIfReusable(name: string): Zxid | undefined {
+    // A newer listing lacks the czxid only if the item is gone, and no node has a negative czxid.
+    return isReusable(name) ? (this.#czxidByName?.get(name) ?? -1) : undefined
+  }
+
   get #isListingDue(): boolean {
     return this.#isStale || (this.#names.length === 0 && (this.#mayBeMore || this.#isOver))
   }
@@ -94,7 +104,8 @@ export class WaitingNames {
   /** The item of the name has been taken, or is gone, or may be had again. */
   done(name: string, mayBeHad = false): void {
     this.#out.delete(name)
-    if (mayBeHad) this.refresh()
+    // A listing may have skipped a new item with the same name.
+    if (mayBeHad || isReusable(name)) this.refresh()
   }
 
   /** Under no limit: several may wait for it. It ends with the session at the latest. */
@@ -109,7 +120,10 @@ export class WaitingNames {
           takenPath === undefined ? [] : this.#children(takenPath, this.refresh),
         ])
         const isTaken = new Set(taken)
-        this.#names = order(names)
+        this.#czxidByName = names.some(isReusable)
+          ? await readCzxids(this.#zk, path, names)
+          : undefined
+        this.#names = order(names, this.#czxidByName)
           .filter((name) => !isTaken.has(name) && !this.#out.has(name))
           .toReversed()
         return
@@ -132,4 +146,10 @@ export class WaitingNames {
       }
     }
   }
+}
+
+/** Whether the item's name ends in a number that a server may assign again. */
+function isReusable(name: string): boolean {
+  const digits = /-(\d{10}|-\d{9,10})$/.exec(name)?.[1]
+  return digits !== undefined && mayRepeat(Number(digits))
 }

@@ -53,7 +53,7 @@ describe('a queue', () => {
   it('keeps its order when the numbers of its nodes overflow', limits, async () => {
     await zk.create('/queues').catch(() => {})
     await zk.create(path)
-    for (const name of ['qn--2147483648', 'qn-2147483647']) await zk.create(`${path}/${name}`, name)
+    for (const name of ['qn-2147483647', 'qn--2147483648']) await zk.create(`${path}/${name}`, name)
     const items = queue(zk, path)
     const taken = [await items.take(), await items.take()]
     assert.deepEqual(taken, ['qn-2147483647', 'qn--2147483648'])

@@ -1,0 +1,69 @@
+/** The recipes on real servers whose sequence counters reach 2147483647. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { ZooKeeper } from '@quorate/client'
+import { exhaustedCounterCases } from '../../packages/recipes/test/support/exhausted-counter-cases.ts'
+import { classPath, java } from '../harness/apache-server.ts'
+import { installForeignPrograms } from '../harness/install.ts'
+import { runProgram } from '../harness/run-program.ts'
+import type { ServerProcess } from '../harness/server-process.ts'
+import { serversOfEitherKind } from '../harness/servers-under-test.ts'
+
+const timeout = 60_000
+
+async function writeSnapshot(directory: string): Promise<void> {
+  installForeignPrograms()
+  const paths = exhaustedCounterCases.flatMap(({ below = [] }, i) => [
+    `/case${i}`,
+    ...below.map((name) => `/case${i}/${name}`),
+  ])
+  const jars = classPath(['slf4j-simple', 'zookeeper', 'snappy-java', 'metrics-core'])
+  const program = join(import.meta.dirname, 'programs/ExhaustedCounters.java')
+  const words = ['-XX:TieredStopAtLevel=1', '-cp', jars, program, directory, '/numbers', ...paths]
+  const result = await runProgram({ command: java, words, timeoutMs: timeout })
+  assert.equal(result.output, 'written\n', result.errors)
+}
+
+for (const underTest of serversOfEitherKind)
+  describe(`exhausted sequence counters on ${underTest.name}`, { timeout: 600_000 }, () => {
+    let dataDirectory: string
+    let server: ServerProcess
+    let zk: ZooKeeper
+    let other: ZooKeeper
+
+    before(async () => {
+      dataDirectory = mkdtempSync(join(tmpdir(), 'interop-counters-'))
+      await writeSnapshot(dataDirectory)
+      server = await underTest.start({ dataDirectory })
+      zk = new ZooKeeper(server.address)
+      other = new ZooKeeper(server.address)
+    })
+    after(async () => {
+      await Promise.all([zk.close(), other.close()])
+      await server.dispose()
+      rmSync(dataDirectory, { recursive: true })
+    })
+
+    test("Apache's counter stays at its limit, and Quorate's wraps", { timeout }, async () => {
+      const create = async (name: string): Promise<number> => {
+        const prefix = `/numbers/${name}`
+        return Number((await zk.create(prefix, '', { sequential: true })).slice(prefix.length))
+      }
+      const numbers = [await create('a'), await create('b')]
+      // The operations of one transaction are in flight together.
+      const batch = zk.transaction().create('/numbers/c', '', { sequential: true })
+      const paths = await batch.create('/numbers/d', '', { sequential: true }).commit()
+      numbers.push(
+        ...paths.map((path) => Number(path.slice('/numbers/c'.length))),
+        await create('e'),
+      )
+      const last = server.kind.name === 'apache' ? 2147483647 : -2147483647
+      assert.deepEqual(numbers, [2147483645, 2147483646, 2147483647, -2147483648, last])
+    })
+
+    for (const [i, one] of exhaustedCounterCases.entries())
+      test(one.name, { timeout }, () => one.run(zk, other, `/case${i}`))
+  })
