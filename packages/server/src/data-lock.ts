@@ -1,262 +1,188 @@
 /**
- * Keeps two servers from writing into one data directory.
+ * Keeps two servers from writing into one data directory (ADR 21).
  *
- * The lock is a file that names its owner: process or thread id, the time the process started as the kernel counts it, since ids are
- * used again, and which start of the machine that time counts from, since a machine may start alike twice. A lock whose owner no longer runs (it was killed) is taken over. The file is linked into place
- * whole, so nobody ever reads half of one, and linking fails when it is there. Process ids mean something within one
- * machine (one container) only: a directory that several share must be guarded by whoever shares it.
+ * The lock is a kernel lock on the file `quorate.lock` in the directory. It ends with its process, and it holds across containers
+ * and under every path that leads to the directory.
  *
- * Compatibility: a data directory that is in use is refused with exit code 3; Apache ZooKeeper notices only that the
- * client port is taken, and with another port two servers damage each other's files.
+ * Compatibility: a data directory that is in use is refused with exit code 3. ZooKeeper does not lock its directories, so two
+ * servers with different client ports corrupt each other's files.
  */
-import {
-  existsSync,
-  linkSync,
-  readFileSync,
-  readlinkSync,
-  renameSync,
-  rmSync,
-  unlinkSync,
-  writeFileSync,
-} from 'node:fs'
-import { basename, join } from 'node:path'
-import { isMainThread } from 'node:worker_threads'
+import { existsSync, realpathSync, rmSync, statSync } from 'node:fs'
+import { basename, dirname, sep } from 'node:path'
 import { versionDirectory } from '@quorate/log'
-import { isDiskFull } from './disk-full.ts'
-import { makeDurableDirectory } from './durable-directory.ts'
+import { describeDiskError, isDiskFull } from './disk-full.ts'
+import { makeDurableDirectory, syncAncestors } from './durable-directory.ts'
 import { ExitCode } from './exit-code.ts'
 import { isSameDirectory } from './same-directory.ts'
 import { ServerError } from './server-error.ts'
+import { absolutePath } from './storage/absolute-path.ts'
+import {
+  type FileLock,
+  isFileLocked,
+  readLockFile,
+  releaseFile,
+  tryLockFile,
+} from './storage/file-lock.ts'
+import { describeOwner, isHeldByRecord, ownRecord } from './storage/lock-owner.ts'
 
-const lockName = 'quorate.lock'
-/** A thread that hosts a server may end without its process. To the kernel its id is one like that of a process. */
-const ownId = isMainThread ? process.pid : idOfThread()
-/** What file systems say that have no links, such as those of many shared folders. */
-const withoutLinks: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS'])
+/** An attempt is repeated when the lock file was removed or replaced during it. */
+const attemptsMax = 10
 
+/** The lock on one directory. */
 export class DataLock {
   readonly #path: string
+  readonly #lock: FileLock
   #isReleased = false
 
-  private constructor(path: string) {
+  private constructor(path: string, lock: FileLock) {
     this.#path = path
+    this.#lock = lock
   }
 
   /**
-   * @param create whether to make the directory when it is missing
+   * @param options.create whether to create the directory if it is missing
    * @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE
    */
   static acquire(directory: string, options: { readonly create: boolean }): DataLock {
-    const path = join(directory, lockName)
     try {
+      const path = lockPath(directory)
       if (options.create) makeDurableDirectory(directory)
-      // A few rounds: whoever loses a race for a stale lock must look again at who won it.
-      for (let round = 0; round < 10; round++) if (tryAcquire(path)) return new DataLock(path)
+      for (let attempt = 0; attempt < attemptsMax; attempt++) {
+        const lock = tryAcquire(directory, path)
+        if (lock !== undefined) return new DataLock(path, lock)
+      }
     } catch (error) {
-      if (error instanceof ServerError) throw error
-      const message = `the data directory ${directory} cannot be used: ${(error as Error).message}; ${adviceFor(error)} or choose another (dataDir)`
-      throw new ServerError('DATA_DIRECTORY_UNUSABLE', ExitCode.dataDirectory, message, {
-        cause: error,
-      })
+      throw error instanceof ServerError ? error : unusable(directory, error)
     }
-    throw inUse(directory, 'several servers that start at the same moment')
+    throw inUse(directory, '')
   }
 
   /**
-   * Looks without locking: a directory that is only read may be on a disk that cannot be written.
+   * Checks that no server uses the directory, without locking it. This also works on a read-only disk.
    * @throws ServerError DATA_DIRECTORY_IN_USE
    */
   static checkFree(directory: string): void {
-    const owner = readOwner(join(directory, lockName))
-    if (owner === undefined || !isRunning(owner)) return
-    throw inUse(directory, `the process ${owner.split(' ')[0]}`)
+    const path = lockPath(directory)
+    const record = readLockFile(path)
+    if (isHeldByRecord(record) || isFileLocked(path)) throw inUse(directory, record)
   }
 
-  /** Once: the next lock of this process looks like this one. */
+  /** False on a file system without file locks, where the lock excludes only processes that this one can see. */
+  get isEnforced(): boolean {
+    return this.#lock.isEnforced
+  }
+
+  /** Removes the lock file and unlocks the directory. Further calls do nothing. */
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
-    try {
-      if (readOwner(this.#path) === ownIdentity()) unlinkSync(this.#path)
-    } catch {
-      // A system that finds its disk failing often lets nobody change it any more. The lock ends with the process then.
-    }
+    releaseFile(this.#path, this.#lock)
   }
 }
 
-function tryAcquire(path: string): boolean {
-  const before = readOwner(path)
-  if (before !== undefined) {
-    if (isRunning(before)) throw inUse(join(path, '..'), `the process ${before.split(' ')[0]}`)
-    // First: on a full disk its room is all that there is for another one.
-    removeStale(path, before)
-  }
-  const own = `${path}.${ownId}`
+function lockPath(directory: string): string {
+  return `${absolutePath(directory)}${sep}quorate.lock`
+}
+
+/** @returns undefined if the attempt must be repeated */
+function tryAcquire(directory: string, path: string): FileLock | undefined {
+  const record = readLockFile(path)
+  if (isHeldByRecord(record)) throw inUse(directory, record)
+  let lock: FileLock | undefined
   try {
-    const owner = ownIdentity()
-    writeFileSync(own, owner)
-    put(own, path, owner)
-    return true
+    lock = tryLockFile(path)
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-    return false
-  } finally {
-    // On a full disk there is an empty one.
-    rmSync(own, { force: true })
+    if ((error as NodeJS.ErrnoException).code !== 'EACCES' || !existsSync(path)) throw error
+    // The file belongs to another user, whose server may have been killed.
+    DataLock.checkFree(directory)
+    rmSync(path, { force: true })
+    return undefined
   }
-}
-
-/** @throws EEXIST when there is a lock */
-function put(file: string, path: string, owner: string): void {
-  try {
-    linkSync(file, path)
-  } catch (error) {
-    const { code = '' } = error as NodeJS.ErrnoException
-    if (!withoutLinks.has(code)) throw error
-    // Another server that starts right now may find half of it.
-    writeFileSync(path, owner, { flag: 'wx' })
+  if (lock === undefined) throw inUse(directory, readLockFile(path))
+  if (!isHeldByRecord(lock.previousContent)) {
+    const own = ownRecord(lock)
+    lock.write(own)
+    if (lock.isCurrent() && (lock.isEnforced || readLockFile(path) === own)) return lock
   }
+  lock.close()
+  return undefined
 }
 
-/** Moves the stale lock away under a name of our own and looks at it again: another server may have replaced it meanwhile. */
-function removeStale(path: string, owner: string): void {
-  const aside = `${path}.${ownId}.stale`
-  try {
-    renameSync(path, aside)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
-    throw error
-  }
-  const moved = readOwner(aside)
-  if (moved !== owner && moved !== undefined && isRunning(moved)) put(aside, path, moved)
-  unlinkSync(aside)
-}
-
-function adviceFor(error: unknown): string {
-  return isDiskFull(error) ? 'make room on its disk' : 'make it writable for this user'
-}
-
-function inUse(directory: string, owner: string): ServerError {
+function inUse(directory: string, record: string): ServerError {
   return new ServerError(
     'DATA_DIRECTORY_IN_USE',
     ExitCode.dataDirectory,
-    `the data directory ${directory} is in use by ${owner}; stop that server or choose another directory (dataDir)`,
+    `The directory ${directory} is in use by ${describeOwner(record)}. Stop that server, or choose another directory (dataDir, dataLogDir).`,
   )
 }
 
-function readOwner(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw error
-  }
+function unusable(directory: string, cause: unknown): ServerError {
+  const remedy = isDiskFull(cause) ? 'Free some disk space' : 'Make it writable for this user'
+  return new ServerError(
+    'DATA_DIRECTORY_UNUSABLE',
+    ExitCode.dataDirectory,
+    `Cannot use the directory ${directory}: ${describeDiskError(cause)}. ${remedy}, or choose another directory (dataDir, dataLogDir).`,
+    { cause },
+  )
 }
 
-function ownIdentity(): string {
-  return `${ownId} ${startTimeOf(ownId) ?? '-'} ${bootId() ?? '-'}`
-}
-
-/** Where there is no /proc, that of the process. */
-function idOfThread(): number {
-  try {
-    return Number(basename(readlinkSync('/proc/thread-self')))
-  } catch {
-    return process.pid
-  }
-}
-
-function isRunning(owner: string): boolean {
-  const [id = '', startTime, boot = '-'] = owner.split(' ')
-  const processId = Number(id)
-  if (!Number.isInteger(processId) || processId <= 0) return false
-  if ((boot !== '-' && boot !== bootId()) || isZombie(processId)) return false
-  const current = startTimeOf(processId)
-  if (current !== undefined && startTime !== '-') return current === startTime
-  return answersSignals(processId)
-}
-
-/** The 22nd field of /proc/<pid>/stat, in clock ticks since the machine started; undefined where there is no /proc. */
-function startTimeOf(processId: number): string | undefined {
-  return statOf(processId)?.[19]
-}
-
-/** Whether it has ended, and only its parent has not taken note. Some never do, as the first process of many containers. */
-function isZombie(processId: number): boolean {
-  const stat = statOf(processId)
-  // Other threads may still be in a write when the first one has ended.
-  return stat?.[0] === 'Z' && Number(stat[17]) <= 1
-}
-
-/** The fields of /proc/<pid>/stat from the third one on. */
-function statOf(processId: number): readonly string[] | undefined {
-  try {
-    const stat = readFileSync(`/proc/${processId}/stat`, 'utf8')
-    // The second field is the program's name in parentheses and may hold anything, so count from its end.
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  } catch {
-    return undefined
-  }
-}
-
-/** Another one after each start of the machine; undefined where there is no /proc. */
-function bootId(): string | undefined {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
-  } catch {
-    return undefined
-  }
-}
-
-/** For systems without /proc: signal 0 is not delivered, but fails when there is no such process. */
-function answersSignals(processId: number): boolean {
-  try {
-    process.kill(processId, 0)
-    return true
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
-  }
-}
-
-/** A lock, or several. */
+/** One lock or several. */
 export interface Releasable {
+  /** False if a directory is on a file system without file locks. Default true. */
+  readonly isEnforced?: boolean
   release(): void
 }
 
 /**
- * Locks the data directory and, where it is another one, the log directory.
- * @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE; nothing is locked then
+ * Locks the data directory and the log directory, each once.
+ * @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE; nothing stays locked
  */
 export function lockDirectories(config: {
   readonly dataDir: string
   readonly dataLogDir: string
   readonly createsDataDir: boolean
 }): Releasable {
-  const create = config.createsDataDir
-  if (!create) for (const each of [config.dataDir, config.dataLogDir]) checkThere(each)
-  const data = DataLock.acquire(config.dataDir, { create })
-  if (isSameDirectory(config.dataDir, config.dataLogDir)) return data
+  const directories = [config.dataDir, config.dataLogDir]
+  const lockByDirectory = new Map<string, DataLock>()
+  const lock = (directory: string, create: boolean): void => {
+    if ([...lockByDirectory.keys()].some((each) => isSameDirectory(each, directory))) return
+    lockByDirectory.set(directory, DataLock.acquire(directory, { create }))
+    syncAncestors(directory)
+  }
+  const release = (): void => {
+    for (const each of lockByDirectory.values()) each.release()
+  }
+  if (!config.createsDataDir) for (const each of directories) checkExists(each)
   try {
-    const log = DataLock.acquire(config.dataLogDir, { create })
-    return {
-      release() {
-        log.release()
-        data.release()
-      },
-    }
+    for (const each of directories) lock(each, config.createsDataDir)
+    for (const each of directories) lockRedirected(each, (target) => lock(target, false))
   } catch (error) {
-    data.release()
+    release()
     throw error
+  }
+  return { isEnforced: [...lockByDirectory.values()].every((each) => each.isEnforced), release }
+}
+
+/** If `version-2` is a symbolic link or a mount point, another server can reach it through a different dataDir. */
+function lockRedirected(directory: string, lock: (target: string) => void): void {
+  try {
+    const files = realpathSync.native(versionDirectory(directory))
+    const parent = dirname(files)
+    const isMountPoint = statSync(files).dev !== statSync(parent).dev
+    lock(basename(files) === 'version-2' && !isMountPoint ? parent : files)
+  } catch (error) {
+    // `version-2` may not exist yet, and the parent of a link's target need not be writable.
+    if (error instanceof ServerError && error.code === 'DATA_DIRECTORY_IN_USE') throw error
   }
 }
 
-/** Of a disk that is not mounted the directory is there, and empty: without its log a server would go on from a snapshot. */
-function checkThere(directory: string): void {
+/** The mount point of an unmounted disk is an empty directory, from which a server would start without its data. */
+function checkExists(directory: string): void {
   const path = versionDirectory(directory)
   if (existsSync(path)) return
   throw new ServerError(
     'DATA_DIRECTORY_UNUSABLE',
     ExitCode.dataDirectory,
-    `${path} is missing, and is not to be made (datadir.autocreate=false); look whether its disk is mounted, or make it for a new server`,
+    `${path} is missing, and datadir.autocreate is false. Check that its disk is mounted, or create the directory for a new server.`,
   )
 }

@@ -1,6 +1,21 @@
-/** Whether an error, or what caused it, is for want of room on a disk or within a quota. */
+import { constants } from 'node:os'
+
+/** Whether an error, or one of its causes, reports a full disk or an exceeded disk quota. */
 export function isDiskFull(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   const { code } = error as NodeJS.ErrnoException
-  return code === 'ENOSPC' || code === 'EDQUOT' || isDiskFull(error.cause)
+  return code === 'ENOSPC' || isQuotaExceeded(error) || isDiskFull(error.cause)
+}
+
+/** The message of a disk error. Node describes an exceeded quota only as an unknown error, so this names it. */
+export function describeDiskError(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  for (let cause: unknown = error; cause instanceof Error; cause = cause.cause)
+    if (isQuotaExceeded(cause)) return `disk quota exceeded (${error.message})`
+  return error.message
+}
+
+/** libuv has no name for EDQUOT, so Node reports only its number. */
+function isQuotaExceeded({ code, errno }: NodeJS.ErrnoException): boolean {
+  return code === 'EDQUOT' || errno === -constants.errno.EDQUOT
 }

@@ -2,7 +2,7 @@
  * Directories whose names survive a power failure. A directory that was made is an entry of its parent, and the files in it,
  * however well synced, are lost together with an entry that the disk never got.
  */
-import { mkdirSync, openSync, statSync } from 'node:fs'
+import { mkdirSync, openSync, realpathSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { type Done, rethrow } from '@quorate/log'
 import { closeDescriptor, withDescriptor } from './descriptor-reserve.ts'
@@ -40,6 +40,19 @@ export function makeDurableDirectory(path: string): void {
     if (!isDirectory(path)) throw error
   }
   syncNames(parent, 'blocking', rethrow)
+}
+
+/**
+ * Makes an existing directory's own name durable, up to the root of its file system. It may have been created by `mkdir -p`, or by a
+ * process that was killed before its fsync. Ancestors that this user cannot open are skipped.
+ */
+export function syncAncestors(path: string): void {
+  let child = realpathSync.native(path)
+  const { dev } = statSync(child)
+  for (let parent = dirname(child); parent !== child; child = parent, parent = dirname(child)) {
+    if (statSync(parent).dev !== dev) return
+    syncNames(parent, 'blocking', () => {})
+  }
 }
 
 function isDirectory(path: string): boolean {

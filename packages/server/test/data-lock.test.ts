@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs, {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -11,32 +12,80 @@ import fs, {
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
-import { syncBuiltinESMExports } from 'node:module'
+import { createRequire, syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, describe, it } from 'node:test'
+import { after, afterEach, describe, it, type TestContext } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import { DataLock, lockDirectories } from '../src/data-lock.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'quorate-lock-'))
 after(() => rmSync(root, { recursive: true }))
 const create = { create: true }
+const inUse = { code: 'DATA_DIRECTORY_IN_USE', exitCode: 3 }
 
-/**
- * A process that holds the lock of `directory` until it is killed.
- * @param parent words of a command that starts the one behind them
- */
-async function holder(directory: string, parent: readonly string[] = []) {
-  const module = new URL('../src/data-lock.ts', import.meta.url).href
-  const script = `import { DataLock } from ${JSON.stringify(module)}
-    DataLock.acquire(${JSON.stringify(directory)}, { create: true })
-    console.log('held')
-    setInterval(() => {}, 1000)`
-  const own = [process.execPath, '--conditions=source', '--input-type=module', '-e', script]
-  const [command, ...words] = [...parent, ...own]
-  const child = spawn(command, words, { stdio: ['ignore', 'pipe', 'inherit'] })
+const module = JSON.stringify(new URL('../src/data-lock.ts', import.meta.url).href)
+/** Makes the native addon unavailable, as it is on musl. */
+const withoutAddon = ['--no-addons', '--no-warnings']
+
+interface ContenderOptions {
+  /** A command that starts the words after it. */
+  readonly parent?: readonly string[]
+  readonly nodeFlags?: readonly string[]
+}
+
+const children: ChildProcess[] = []
+afterEach(() => {
+  for (const child of children.splice(0)) child.kill('SIGKILL')
+})
+
+/** A process that tries to lock `directory` when it is told to, reports the outcome, and runs until it is killed. */
+async function contender(
+  directory: string,
+  { parent = [], nodeFlags = [] }: ContenderOptions = {},
+) {
+  const script = `import { DataLock } from ${module}
+    process.stdin.on('data', () => {
+      try {
+        globalThis.lock = DataLock.acquire(${JSON.stringify(directory)}, { create: true })
+        console.log(lock.isEnforced ? 'held' : 'not enforced')
+      } catch (error) {
+        console.log(error.code)
+      }
+    })
+    console.log('ready')`
+  const node = [process.execPath, ...nodeFlags, '--conditions=source', '--input-type=module']
+  const [command, ...words] = [...parent, ...node, '-e', script]
+  const child = spawn(command, words, { stdio: ['pipe', 'pipe', 'inherit'] })
+  children.push(child)
   await once(child.stdout, 'data')
+  const attempt = async (): Promise<string> => {
+    child.stdin.write('go')
+    return String(await once(child.stdout, 'data')).trim()
+  }
+  return { child, attempt }
+}
+
+async function holder(directory: string, options: ContenderOptions = {}) {
+  const { child, attempt } = await contender(directory, options)
+  assert.equal(await attempt(), 'held')
   return child
+}
+
+/** What version 0.1.0 would write for this process. */
+function releasedRecord(): string {
+  const directory = join(root, 'record')
+  const lock = DataLock.acquire(directory, create)
+  const record = readFileSync(join(directory, 'quorate.lock'), 'utf8')
+  lock.release()
+  return record.split(' ').slice(0, 3).join(' ')
+}
+
+function mockAddon(context: TestContext, code: string): void {
+  const addon = createRequire(import.meta.url)('fs-native-extensions') as { tryLock(): boolean }
+  context.mock.method(addon, 'tryLock', () => {
+    throw Object.assign(new Error(code), { code })
+  })
 }
 
 describe('DataLock', () => {
@@ -88,7 +137,7 @@ describe('DataLock', () => {
     const child = await holder(directory)
     assert.throws(() => DataLock.acquire(directory, create), {
       code: 'DATA_DIRECTORY_IN_USE',
-      message: new RegExp(`is in use by the process ${child.pid}; stop that server`),
+      message: new RegExp(`is in use by process ${child.pid} on host .*Stop that server`),
     })
     child.kill('SIGKILL')
     await once(child, 'exit')
@@ -100,7 +149,9 @@ describe('DataLock', () => {
   it('takes over from a killed process that its parent has not taken note of', async (context) => {
     const directory = join(root, 'zombie')
     // sleep never asks what became of the child that it takes over from the shell.
-    const child = await holder(directory, ['sh', '-c', '"$0" "$@" & exec sleep 60'])
+    const child = await holder(directory, {
+      parent: ['sh', '-c', 'exec 3<&0; "$0" "$@" <&3 & exec sleep 60'],
+    })
     context.after(() => child.kill('SIGKILL'))
     const [processId] = readFileSync(join(directory, 'quorate.lock'), 'utf8').split(' ')
     process.kill(Number(processId), 'SIGKILL')
@@ -119,8 +170,7 @@ describe('DataLock', () => {
 
   it('refuses while another thread of this process holds it, and takes over when that has ended', async (context) => {
     const directory = join(root, 'thread')
-    const module = new URL('../src/data-lock.ts', import.meta.url).href
-    const script = `import(${JSON.stringify(module)}).then(({ DataLock }) => {
+    const script = `import(${module}).then(({ DataLock }) => {
       DataLock.acquire(${JSON.stringify(directory)}, { create: true })
       require('node:worker_threads').parentPort.on('message', () => {}).postMessage('held')
     })`
@@ -128,11 +178,7 @@ describe('DataLock', () => {
     context.after(() => thread.terminate())
     await once(thread, 'message')
     assert.throws(() => DataLock.acquire(directory, create), { code: 'DATA_DIRECTORY_IN_USE' })
-    const [threadId] = readFileSync(join(directory, 'quorate.lock'), 'utf8').split(' ')
     await thread.terminate()
-    // The kernel may still be at its end.
-    while (threadId !== String(process.pid) && existsSync(`/proc/self/task/${threadId}`))
-      await new Promise((resolve) => setImmediate(resolve))
     DataLock.acquire(directory, create).release()
     assert.deepEqual(readdirSync(directory), [])
   })
@@ -154,62 +200,95 @@ describe('DataLock', () => {
     DataLock.acquire(directory, create).release()
   })
 
-  it('leaves nothing behind on a full disk, and asks for room', (context) => {
-    const directory = join(root, 'full')
-    mkdirSync(directory)
-    const full = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
-    const { writeFileSync: write } = fs
-    context.after(() => {
-      context.mock.restoreAll()
-      syncBuiltinESMExports()
-    })
-    context.mock.method(fs, 'writeFileSync', (path: string) => {
-      write(path, '')
-      throw full
-    })
-    syncBuiltinESMExports()
-    assert.throws(() => DataLock.acquire(directory, create), {
-      code: 'DATA_DIRECTORY_UNUSABLE',
-      message: /no space left on device; make room on its disk or choose another \(dataDir\)$/,
-    })
-    assert.deepEqual(readdirSync(directory), [])
+  it('holds when the owner cannot be seen by its process id, as from another container', async () => {
+    const directory = join(root, 'container')
+    await holder(directory)
+    writeFileSync(join(directory, 'quorate.lock'), '1 1 another-boot')
+    assert.throws(() => DataLock.acquire(directory, create), inUse)
+    assert.throws(() => DataLock.checkFree(directory), inUse)
   })
 
-  it('takes over from a killed process on a full disk, in the room of its lock', (context) => {
-    const directory = join(root, 'full-and-killed')
-    const path = join(directory, 'quorate.lock')
+  it('holds while its process is suspended', async () => {
+    const directory = join(root, 'suspended')
+    ;(await holder(directory)).kill('SIGSTOP')
+    assert.throws(() => DataLock.acquire(directory, create), inUse)
+  })
+
+  it('does not extend to a copy of the directory', () => {
+    const lock = DataLock.acquire(join(root, 'original'), create)
+    cpSync(join(root, 'original'), join(root, 'copy'), { recursive: true })
+    DataLock.checkFree(join(root, 'copy'))
+    DataLock.acquire(join(root, 'copy'), create).release()
+    assert.throws(() => DataLock.acquire(join(root, 'original'), create), inUse)
+    lock.release()
+  })
+
+  it('holds under a very long path and through a symbolic link', () => {
+    const directory = join(root, ...Array.from({ length: 4 }, () => 'long'.repeat(50)))
+    const lock = DataLock.acquire(directory, create)
+    symlinkSync(directory, join(root, 'short'))
+    assert.throws(() => DataLock.acquire(join(root, 'short'), create), inUse)
+    lock.release()
+  })
+
+  it('goes to exactly one of several processes that start at once after a crash', async () => {
+    const directory = join(root, 'race')
     mkdirSync(directory)
-    writeFileSync(path, `${process.pid} 1`)
-    const { writeFileSync: write } = fs
-    context.after(() => {
-      context.mock.restoreAll()
-      syncBuiltinESMExports()
-    })
-    context.mock.method(fs, 'writeFileSync', (file: string, text: string) => {
-      if (existsSync(path)) throw Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' })
-      write(file, text)
-    })
-    syncBuiltinESMExports()
+    writeFileSync(join(directory, 'quorate.lock'), `${releasedRecord()} v2 elsewhere`)
+    const contenders = await Promise.all([1, 2, 3].map(() => contender(directory)))
+    const outcomes = await Promise.all(contenders.map(({ attempt }) => attempt()))
+    assert.deepEqual(outcomes.toSorted(), [inUse.code, inUse.code, 'held'])
+  })
+
+  it('respects a running server of version 0.1.0, which holds no kernel lock', () => {
+    const directory = join(root, 'released')
+    mkdirSync(directory)
+    writeFileSync(join(directory, 'quorate.lock'), releasedRecord())
+    assert.throws(() => DataLock.acquire(directory, create), inUse)
+    assert.throws(() => DataLock.checkFree(directory), inUse)
+    assert.equal(readFileSync(join(directory, 'quorate.lock'), 'utf8'), releasedRecord())
+  })
+
+  it('holds in both directions between platforms with and without the addon', async () => {
+    const directory = join(root, 'musl')
+    const lock = DataLock.acquire(directory, create)
+    const { child, attempt } = await contender(directory, { nodeFlags: withoutAddon })
+    assert.equal(await attempt(), inUse.code)
+    lock.release()
+    writeFileSync(join(directory, 'quorate.lock'), '1 1 - v2 crashed')
+    assert.equal(await attempt(), 'held')
+    // A refused attempt in the same process must not release its POSIX lock.
+    assert.equal(await attempt(), inUse.code)
+    assert.throws(() => DataLock.acquire(directory, create), inUse)
+    assert.deepEqual(readdirSync(directory), ['quorate.lock'])
+    child.kill('SIGKILL')
+    await once(child, 'exit')
     DataLock.acquire(directory, create).release()
-    assert.deepEqual(readdirSync(directory), [])
+    await holder(directory, { nodeFlags: withoutAddon })
   })
 
-  it('works where files cannot be linked, as in many shared folders', (context) => {
-    const directory = join(root, 'linkless')
+  it('is taken on a full disk, where its owner cannot be recorded', (context) => {
+    const directory = join(root, 'full')
     context.after(() => {
       context.mock.restoreAll()
       syncBuiltinESMExports()
     })
-    context.mock.method(fs, 'linkSync', () => {
-      throw Object.assign(new Error('EPERM: operation not permitted'), { code: 'EPERM' })
+    context.mock.method(fs, 'writeSync', () => {
+      throw Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' })
     })
     syncBuiltinESMExports()
     const lock = DataLock.acquire(directory, create)
-    assert.throws(() => DataLock.acquire(directory, create), { code: 'DATA_DIRECTORY_IN_USE' })
-    assert.deepEqual(readdirSync(directory), ['quorate.lock'])
+    assert.throws(() => DataLock.acquire(directory, create), inUse)
     lock.release()
-    writeFileSync(join(directory, 'quorate.lock'), `${process.pid} 1`)
-    DataLock.acquire(directory, create).release()
+  })
+
+  it('falls back to the process id on a file system without locks, and says so', (context) => {
+    const directory = join(root, 'lockless')
+    mockAddon(context, 'ENOTSUP')
+    const lock = DataLock.acquire(directory, create)
+    assert.equal(lock.isEnforced, false)
+    assert.throws(() => DataLock.acquire(directory, create), inUse)
+    lock.release()
     assert.deepEqual(readdirSync(directory), [])
   })
 
@@ -225,7 +304,7 @@ describe('DataLock', () => {
     assert.throws(() => DataLock.acquire(join(root, 'file'), create), {
       code: 'DATA_DIRECTORY_UNUSABLE',
       exitCode: 3,
-      message: /make it writable for this user or choose another \(dataDir\)/,
+      message: /Make it writable for this user, or choose another directory/,
     })
     assert.throws(() => DataLock.acquire(join(root, 'none'), { create: false }), {
       code: 'DATA_DIRECTORY_UNUSABLE',
@@ -246,6 +325,32 @@ describe('lockDirectories', () => {
     }
   })
 
+  it('refuses a log directory that another server uses, and keeps nothing locked', () => {
+    const shared = { dataLogDir: join(root, 'shared-log'), createsDataDir: true }
+    const lock = lockDirectories({ ...shared, dataDir: join(root, 'first') })
+    assert.throws(() => lockDirectories({ ...shared, dataDir: join(root, 'second') }), inUse)
+    assert.deepEqual(readdirSync(join(root, 'second')), [])
+    lock.release()
+  })
+
+  it('refuses a directory whose version-2 is a link to the files of a running server', () => {
+    const [real, linked] = ['real', 'linked'].map((name) => {
+      const dataDir = join(root, name)
+      mkdirSync(dataDir)
+      return { dataDir, dataLogDir: dataDir, createsDataDir: true }
+    })
+    mkdirSync(join(root, 'real/version-2'))
+    symlinkSync(join(root, 'real/version-2'), join(root, 'linked/version-2'))
+    for (const [first, second] of [
+      [real, linked],
+      [linked, real],
+    ]) {
+      const lock = lockDirectories(first)
+      assert.throws(() => lockDirectories(second), inUse)
+      lock.release()
+    }
+  })
+
   it('refuses a disk that is not mounted where directories are not to be made', () => {
     const dataDir = join(root, 'mounted')
     const dataLogDir = join(root, 'mount-point')
@@ -254,7 +359,7 @@ describe('lockDirectories', () => {
     const directories = { dataDir, dataLogDir, createsDataDir: false }
     assert.throws(() => lockDirectories(directories), {
       code: 'DATA_DIRECTORY_UNUSABLE',
-      message: /mount-point\/version-2 is missing, .* whether its disk is mounted/,
+      message: /mount-point\/version-2 is missing, .* its disk is mounted/,
     })
     assert.deepEqual(readdirSync(dataDir), ['version-2'])
     mkdirSync(join(dataLogDir, 'version-2'))

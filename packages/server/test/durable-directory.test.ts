@@ -80,6 +80,14 @@ describe('the directories of a fresh server', () => {
     assert.deepEqual([...durable], [path])
   })
 
+  it('are made durable with their ancestors when somebody else has created them', () => {
+    const paths = ['given', 'given/data'].map((name) => join(directory, name))
+    fs.mkdirSync(paths[1], { recursive: true })
+    const { durable } = watchSyncs(paths)
+    lockDirectories({ dataDir: paths[1], dataLogDir: paths[1], createsDataDir: true }).release()
+    assert.deepEqual([...durable].toSorted(), paths)
+  })
+
   it('are used, too, where a file system has no syncs of directories, but not when one fails', () => {
     const path = join(directory, 'shared')
     let code = 'EINVAL'
