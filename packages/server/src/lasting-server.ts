@@ -5,7 +5,8 @@
  * 1. The directories stay locked all the time: there is no room for another lock.
  * 2. What can't go on without the disk either waits for room, and serves nobody meanwhile.
  *
- * Compatibility: an Apache server stops for good, and somebody has to start it again.
+ * Compatibility: on a full disk or an exceeded quota, Quorate keeps serving reads and resumes writes when there is space. ZooKeeper
+ * exits and must be restarted.
  */
 import type { ServerConfig } from './config/server-config.ts'
 import type { Releasable } from './data-lock.ts'
@@ -15,6 +16,8 @@ import { type Machine, thisMachine } from './machine.ts'
 import type { RunningServer } from './running-server.ts'
 import type { ServerError } from './server-error.ts'
 import type { LogSink } from './server-log.ts'
+import { anchoredConfig } from './storage/anchored-config.ts'
+import { openDirectories } from './storage/open-directories.ts'
 
 export interface LastingServerOptions {
   readonly config: ServerConfig
@@ -35,9 +38,13 @@ export interface LastingServerOptions {
   readonly texts: { readonly diskFull: string; readonly diskHasRoom: string }
 }
 
-/** Between two looks at the room there is, ms. */
+/** Between two checks of the free space, ms. */
 const lookIntervalMs = 1_000
-/** Beyond what the log takes at once. */
+/** The limit of that interval, which doubles whenever writes resume and fail again. */
+const lookIntervalMsMax = 16_000
+/** A disk that is full again this soon after writes resumed had no real space. */
+const relapseWithinMs = 30_000
+/** The free space that writes need before they resume, in addition to `preAllocSize`. */
 const roomBytes = 4 * 1_048_576
 
 export class LastingServer implements RunningServer {
@@ -46,16 +53,21 @@ export class LastingServer implements RunningServer {
   readonly #lock: Releasable
   #server: RunningServer
   #isStopped = false
+  #lookIntervalMs = lookIntervalMs
+  #resumedAtMs = -Infinity
   /** Settled when no server is being started any more. */
   #beginning: Promise<unknown> = Promise.resolve()
+  /** Settled when no test file is being written. */
+  #probing: Promise<unknown> = Promise.resolve()
   /** Ends the wait for room early. */
   #wake: () => void = () => {}
   #reportFailure: (error: ServerError) => void = () => {}
 
   /** @throws ServerError; nothing is left running or locked then */
-  static async start(options: LastingServerOptions): Promise<LastingServer> {
-    const { config, begin } = options
-    const lock = machineOf(options).lock(config)
+  static async start(given: LastingServerOptions): Promise<LastingServer> {
+    const options = { ...given, config: anchoredConfig(given.config) }
+    const { config, begin, log } = options
+    const lock = openDirectories(config, machineOf(options), log)
     try {
       return new LastingServer(options, lock, await begin({ config, isDiskless: false }))
     } catch (error) {
@@ -89,6 +101,7 @@ export class LastingServer implements RunningServer {
     this.#wake()
     await this.#beginning
     await this.#server.stop()
+    await this.#probing
     this.#lock.release()
   }
 
@@ -114,6 +127,8 @@ export class LastingServer implements RunningServer {
   async #outlastFullDisk(): Promise<ServerError | undefined> {
     const { texts } = this.#options
     this.#report('error', 'DISK_FULL', texts.diskFull)
+    if (performance.now() - this.#resumedAtMs < relapseWithinMs) this.#backOff()
+    else this.#lookIntervalMs = lookIntervalMs
     for (;;) {
       await this.#server.stop()
       await this.#goOnWithoutDisk()
@@ -122,10 +137,14 @@ export class LastingServer implements RunningServer {
       if (this.#isStopped) return undefined
       try {
         await this.#begin({ isDiskless: false })
+        this.#resumedAtMs = performance.now()
         this.#report('info', 'DISK_HAS_ROOM', texts.diskHasRoom)
         return undefined
       } catch (error) {
-        if (isDiskFull(error)) continue
+        if (isDiskFull(error)) {
+          this.#backOff()
+          continue
+        }
         const { code, message } = error as ServerError
         this.#options.log.write({ level: 'fatal', code, message })
         return error as ServerError
@@ -141,7 +160,7 @@ export class LastingServer implements RunningServer {
       this.#report(
         'error',
         'DISKLESS_FAILED',
-        `the server can't go on without its disk, and waits for room: ${message}`,
+        `The server cannot serve clients while its disk is full, and waits for free space: ${message}`,
       )
     }
   }
@@ -161,14 +180,31 @@ export class LastingServer implements RunningServer {
     const { wakeAfter = wakeInRealTime } = this.#options
     while (!this.#isStopped) {
       await new Promise<void>((resolve) => {
-        const cancel = wakeAfter(lookIntervalMs, resolve)
+        const cancel = wakeAfter(this.#lookIntervalMs, resolve)
         this.#wake = () => {
           cancel()
           resolve()
         }
       })
-      if (await this.#hasRoom()) return
+      if ((await this.#hasRoom()) && (await this.#takesWrites())) return
     }
+  }
+
+  /** The server stays in service during this test, whereas a failed restart would disconnect every client. */
+  async #takesWrites(): Promise<boolean> {
+    const { dataDir, dataLogDir } = this.#options.config
+    const machine = machineOf(this.#options)
+    for (const directory of new Set([dataLogDir, dataDir])) {
+      if (this.#isStopped || machine.canWrite === undefined) break
+      const probing = machine.canWrite(directory, roomBytes)
+      this.#probing = probing
+      if (!(await probing)) return false
+    }
+    return true
+  }
+
+  #backOff(): void {
+    this.#lookIntervalMs = Math.min(2 * this.#lookIntervalMs, lookIntervalMsMax)
   }
 
   async #hasRoom(): Promise<boolean> {

@@ -11,6 +11,10 @@ import {
   NodeConfigurationDisk,
 } from './membership-store/configuration-disk.ts'
 import { NodeDisk, type NodeDiskOptions } from './node-disk.ts'
+import type { LogLine } from './server-log.ts'
+import type { Directories } from './storage/log-marker.ts'
+import { missingDataWarnings } from './storage/missing-data.ts'
+import { canWrite } from './storage/space-probe.ts'
 
 export interface Machine {
   /**
@@ -18,18 +22,23 @@ export interface Machine {
    * @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE
    */
   lock(directories: Parameters<typeof lockDirectories>[0]): Releasable
+  /** Signs that data is missing from the directories, or is elsewhere. Default: none are looked for. */
+  missingDataWarnings?(directories: Directories): readonly LogLine[]
   /** A server opens several disks, which differ in how they sync; all show the same files. */
   openDisk(options: NodeDiskOptions): Disk
   /** For zoo.cfg and the files beside it. */
   readonly configurationDisk: ConfigurationDisk
-  /** Room on the disk that holds the directory; none where it takes no more files. */
+  /** Free space on the disk that holds the directory; 0 if it has no free inodes. */
   freeBytes(directory: string): Promise<number>
+  /** Whether so many bytes can really be written in the directory, which a quota may prevent. Default: `freeBytes` decides. */
+  canWrite?(directory: string, sizeBytes: number): Promise<boolean>
   /** Dials another member of the ensemble. */
   connect(serverId: number, options: NetConnectOpts): Socket
 }
 
 export const thisMachine: Machine = {
   lock: lockDirectories,
+  missingDataWarnings,
   openDisk: (options) => new NodeDisk(options),
   configurationDisk: new NodeConfigurationDisk('threaded'),
   async freeBytes(directory) {
@@ -38,5 +47,6 @@ export const thisMachine: Machine = {
     const takesFiles = files === 0 || ffree > 0
     return takesFiles ? bavail * bsize : 0
   },
+  canWrite,
   connect: (_serverId, options) => connect(options),
 }

@@ -20,6 +20,8 @@ import { makeDurableDirectory, syncNames } from './durable-directory.ts'
 export interface NodeDiskOptions extends DirectFileOptions {
   /** Whether log files are written past the page cache, where that can be done. */
   readonly isLogDirect?: boolean
+  /** Called after a file was opened for writing, renamed to this path, or removed. */
+  readonly onFileChanged?: (path: string) => void
 }
 
 export class NodeDisk implements Disk {
@@ -35,6 +37,12 @@ export class NodeDisk implements Disk {
   }
 
   openForWrite(path: string, options: WriteOptions): DiskFile {
+    const file = this.#openForWrite(path, options)
+    this.#options.onFileChanged?.(path)
+    return file
+  }
+
+  #openForWrite(path: string, options: WriteOptions): DiskFile {
     if (options.isSyncedLog === true && this.#options.isLogDirect === true) {
       const file = DirectFile.create(path, this.#options)
       if (file !== undefined) return file
@@ -63,10 +71,12 @@ export class NodeDisk implements Disk {
 
   rename(from: string, to: string): void {
     renameSync(from, to)
+    this.#options.onFileChanged?.(to)
   }
 
   remove(path: string): void {
     unlinkSync(path)
+    this.#options.onFileChanged?.(path)
   }
 
   syncNames(directory: string, done: Done): void {

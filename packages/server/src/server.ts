@@ -6,6 +6,7 @@ import type { ClientConnection } from '@quorate/replica'
 import { ClientPort } from './client-port/client-port.ts'
 import type { ServerConfig } from './config/server-config.ts'
 import type { Releasable } from './data-lock.ts'
+import { describeDiskError } from './disk-full.ts'
 import { ExitCode } from './exit-code.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
@@ -23,6 +24,9 @@ import { ServerMeters } from './server-meters.ts'
 import { ServerReports } from './server-reports.ts'
 import { clientPortOptionsOf, replicaOptionsOf } from './server-options.ts'
 import { SnapshotKeeper } from './snapshot-keeper.ts'
+import { anchoredConfig } from './storage/anchored-config.ts'
+import { LogMarkerWriter } from './storage/log-marker.ts'
+import { openDirectories } from './storage/open-directories.ts'
 import { SyncPolicy } from './sync-policy.ts'
 import { Ticker } from './ticker.ts'
 
@@ -31,9 +35,9 @@ export interface ServerOptions {
   readonly log: LogSink
   /** Default: this one. */
   readonly machine?: Machine
-  /** Who starts it has locked its directories. Default false: it does so itself. */
+  /** Whether the caller has already locked the directories. Default false. */
   readonly isLocked?: boolean
-  /** The disk takes nothing: it is only read, and so is the server. */
+  /** Whether the disk is full. The server then only reads it, and refuses writes. */
   readonly isDiskless?: boolean
 }
 
@@ -70,8 +74,9 @@ export class Server implements RunningServer {
    * @throws ServerError; nothing is left running or locked then
    */
   static async start(options: ServerOptions): Promise<Server> {
-    const { config, machine = thisMachine, isLocked = false, isDiskless = false } = options
-    const lock = isLocked ? undefined : machine.lock(config)
+    const { machine = thisMachine, isLocked = false, isDiskless = false } = options
+    const config = anchoredConfig(options.config)
+    const lock = isLocked ? undefined : openDirectories(config, machine, options.log)
     const meters = new ServerMeters(monotonicMs())
     const log = new RateLimitedLog(options.log, monotonicMs)
     const reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
@@ -97,8 +102,10 @@ export class Server implements RunningServer {
     this.#lock = lock
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
     const policy = new SyncPolicy(() => this.#clientPort.connectionCount)
+    const marker = new LogMarkerWriter(config)
     const disk = machine.openDisk({
       isLogDirect: config.isLogDirect,
+      onFileChanged: (path) => marker.fileChanged(path),
       onDirectRefused: (path) => reports.directRefused(path),
       chooseSyncMode: () => policy.choose(),
       onSynced: (durationMs) => {
@@ -172,7 +179,7 @@ export class Server implements RunningServer {
   }
 
   #fail(cause: Error): void {
-    const message = `the log cannot be written: ${cause.message}; nothing more is acknowledged`
+    const message = `Cannot write the transaction log: ${describeDiskError(cause)}. No further writes are acknowledged.`
     const error = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, message, { cause })
     this.#log.write({ level: 'fatal', code: error.code, message })
     this.#reportFailure(error)
@@ -209,7 +216,11 @@ async function recover(
 ): Promise<RecoveredTree> {
   const { config, machine, log, meters, reports } = parts
   const startedAtMs = performance.now()
-  const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
+  const marker = new LogMarkerWriter(config)
+  const disk = machine.openDisk({
+    chooseSyncMode: () => 'blocking',
+    onFileChanged: (path) => marker.fileChanged(path),
+  })
   const { tree, recovery } = await recoverTree(config, disk, {
     digestMismatched: (mismatch) => reports.digestMismatched(mismatch),
     softQuotaExceeded: (excess) => reports.softQuotaExceeded(excess),

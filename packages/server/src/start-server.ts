@@ -4,44 +4,49 @@ import { LastingServer, type LastingServerOptions } from './lasting-server.ts'
 import type { RunningServer } from './running-server.ts'
 import { Server, type ServerOptions } from './server.ts'
 
-/** Who starts a server this way has its directories locked by {@link LastingServer}. */
+/** {@link LastingServer} locks the directories of a server that is started this way. */
 export type StartOptions = Pick<ServerOptions, 'config' | 'log' | 'machine'>
 
 const textsOfServer = {
   diskFull:
-    'only reads are served, and writes are refused with NotReadOnly; make room on the disk, and they are taken again',
-  diskHasRoom: 'there is room on the disk again, and writes are taken',
+    'The disk is full or its quota is exceeded. The server serves reads and refuses writes with NotReadOnly. Free some disk space; writes then resume automatically.',
+  diskHasRoom: 'The disk has free space again. Writes have resumed.',
 }
 
 const textsOfMember = {
-  diskFull: 'this member votes no more; make room on the disk, and it comes back by itself',
-  diskHasRoom: 'there is room on the disk again; this member looks for the others',
+  diskFull:
+    'The disk is full or its quota is exceeded. This member has stopped voting. Free some disk space; it then rejoins automatically.',
+  diskHasRoom: 'The disk has free space again. This member is rejoining the ensemble.',
 }
 
 /**
- * Starts a server alone that its host puts together, and that outlives a full disk as any does.
- * @throws ServerError; nothing is left running or locked then
+ * Starts a standalone server that the caller assembles in `begin`. Like any server, it keeps running on a full disk.
+ * @throws ServerError; nothing is left running or locked
  */
-export async function startServerAlone(
+export async function startStandaloneServer(
   options: Omit<LastingServerOptions, 'texts'>,
 ): Promise<RunningServer> {
   return await LastingServer.start({ ...options, texts: textsOfServer })
 }
 
 /**
- * Starts what the configuration describes. A server alone serves when this resolves; a member of an ensemble looks for the others.
- * @throws ServerError; nothing is left running or locked then
+ * Starts the server that the configuration describes. When this resolves, a standalone server is serving clients, and an ensemble
+ * member has begun leader election.
+ * @throws ServerError; nothing is left running or locked
  */
 export async function startServer(options: StartOptions): Promise<RunningServer> {
-  const { ensemble } = options.config
-  return ensemble === undefined
-    ? await startServerAlone({
+  return options.config.ensemble === undefined
+    ? await startStandaloneServer({
         ...options,
         begin: (how) => Server.start({ ...options, ...how, isLocked: true }),
       })
     : await LastingServer.start({
         ...options,
         texts: textsOfMember,
-        begin: (how) => EnsembleServer.start({ ...options, ...how, ensemble }),
+        begin: (how) =>
+          EnsembleServer.start({ ...options, ...how, ensemble: how.config.ensemble! }),
       })
 }
+
+/** @deprecated Use {@link startStandaloneServer}. */
+export const startServerAlone: typeof startStandaloneServer = startStandaloneServer

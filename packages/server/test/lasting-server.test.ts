@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { constants } from 'node:os'
 import { it } from 'node:test'
 import { resolveConfig } from '../src/config/server-config.ts'
 import { ExitCode } from '../src/exit-code.ts'
@@ -14,6 +15,7 @@ const machine: Machine = {
   ...thisMachine,
   lock: () => ({ release() {} }),
   freeBytes: async () => Number.MAX_SAFE_INTEGER,
+  canWrite: async () => true,
 }
 
 function serverThat(failure: Promise<ServerError>, port = 1): RunningServer {
@@ -100,4 +102,60 @@ it('a server comes back to the port that a reconfiguration has moved it to while
   await isBack.promise
   await server.stop()
   assert.deepEqual(ports, [1, 1, 2])
+})
+
+/** As Node reports EDQUOT, for which it has no name. */
+const overQuota = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, 'over quota', {
+  cause: Object.assign(new Error('UNKNOWN: unknown error, write'), {
+    code: 'UNKNOWN',
+    errno: -constants.errno.EDQUOT,
+  }),
+})
+
+/** Records the delays, and waits for none of them. */
+function recordingWaits(delaysMs: number[]) {
+  return (delayMs: number, wake: () => void) => {
+    delaysMs.push(delayMs)
+    const immediate = setImmediate(wake)
+    return () => clearImmediate(immediate)
+  }
+}
+
+it('a server over its quota stays read-only until a write succeeds, although the disk has free space', async () => {
+  const events: string[] = []
+  const log = new LineLog()
+  const server = await LastingServer.start({
+    config,
+    log,
+    machine: { ...machine, canWrite: async () => events.push('probe') === 5 },
+    wakeAfter: recordingWaits([]),
+    texts: { diskFull: 'full', diskHasRoom: 'room' },
+    async begin({ isDiskless }) {
+      const isFirst = events.push(isDiskless ? 'read-only' : 'start') === 1
+      return serverThat(isFirst ? Promise.resolve(overQuota) : new Promise(() => {}))
+    },
+  })
+  await Promise.race([log.until('DISK_HAS_ROOM'), server.failure])
+  await server.stop()
+  assert.deepEqual(events, ['start', 'read-only', 'probe', 'probe', 'probe', 'start'])
+})
+
+it('a server whose writes fail again at once waits longer each time', async () => {
+  const delaysMs: number[] = []
+  const isBack = Promise.withResolvers<void>()
+  const server = await LastingServer.start({
+    config,
+    log: new LineLog(),
+    machine,
+    wakeAfter: recordingWaits(delaysMs),
+    texts: { diskFull: 'full', diskHasRoom: 'room' },
+    async begin({ isDiskless }) {
+      if (!isDiskless && delaysMs.length < 6) return serverThat(Promise.resolve(overQuota))
+      if (!isDiskless) isBack.resolve()
+      return serverThat(new Promise(() => {}))
+    },
+  })
+  await Promise.race([isBack.promise, server.failure])
+  await server.stop()
+  assert.deepEqual(delaysMs, [1_000, 2_000, 4_000, 8_000, 16_000, 16_000])
 })

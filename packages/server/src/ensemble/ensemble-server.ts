@@ -9,6 +9,7 @@ import { ClientPort } from '../client-port/client-port.ts'
 import type { EnsembleConfig } from '../config/ensemble-config.ts'
 import type { ServerConfig } from '../config/server-config.ts'
 import { DigestHistory } from '../digest-history.ts'
+import { describeDiskError } from '../disk-full.ts'
 import { ExitCode } from '../exit-code.ts'
 import { answerWord } from '../four-letter-words/answer.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
@@ -28,6 +29,7 @@ import { ServerMeters } from '../server-meters.ts'
 import { ServerReports } from '../server-reports.ts'
 import { clientPortOptionsOf, replicaOptionsOf } from '../server-options.ts'
 import { SnapshotKeeper } from '../snapshot-keeper.ts'
+import { LogMarkerWriter } from '../storage/log-marker.ts'
 import { Ticker } from '../ticker.ts'
 import { AnnouncedMemberships } from './announced-memberships.ts'
 import { EnsembleDriver } from './ensemble-driver.ts'
@@ -115,9 +117,11 @@ export class EnsembleServer {
     this.#memberships = new AnnouncedMemberships(memberships, () => this.#ports.follow(this.#own))
     this.#membershipWrites = memberships.writes
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
+    const marker = new LogMarkerWriter(config)
     // Pings and the hand-over of leadership go on while the disk works: no sync ever holds the loop.
     this.#disk = machine.openDisk({
       isLogDirect: config.isLogDirect,
+      onFileChanged: (path) => marker.fileChanged(path),
       onDirectRefused: (path) => this.#reports.directRefused(path),
       chooseSyncMode: () => 'threaded',
       onSynced: (durationMs) => this.#reports.synced(durationMs),
@@ -332,7 +336,7 @@ export class EnsembleServer {
     this.#hasFailed = true
     // Who is a quorum alone leads before its start is over.
     if (this.#isRecovered || this.#driver.member.state === 'leading') {
-      const message = `the history cannot be kept: ${cause.message}; nothing more is acknowledged`
+      const message = `Cannot write the transaction log or another data file: ${describeDiskError(cause)}. No further writes are acknowledged.`
       this.#log.write({ level: 'fatal', code: 'LOG_WRITE_FAILED', message })
       this.#reportFailure(
         new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, message, { cause }),

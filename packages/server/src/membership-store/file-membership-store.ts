@@ -15,7 +15,9 @@ import type { Membership, MembershipStore } from '@quorate/consensus'
 import { type Done, inSteps, type Step, StepQueue } from '@quorate/log'
 import { ConfigError } from '../config/config-problem.ts'
 import { parseZooCfg } from '../config/zoo-cfg.ts'
+import { describeDiskError, isDiskFull } from '../disk-full.ts'
 import type { LogLine } from '../server-log.ts'
+import { absolutePath } from '../storage/absolute-path.ts'
 import { type ConfigurationDisk, blockingConfigurationDisk } from './configuration-disk.ts'
 import {
   dynamicFilePath,
@@ -81,7 +83,7 @@ export class FileMembershipStore implements MembershipStore {
     const configFile = this.#configFile
     if (configFile === undefined) return
     const isLast = this.#lastSeen.version <= membership.version
-    this.#attempt('put in force', (done) =>
+    this.#attempt('the active configuration', (done) =>
       this.#writeCommitted(configFile, membership, isLast, done),
     )
   }
@@ -93,7 +95,7 @@ export class FileMembershipStore implements MembershipStore {
     if (!isNew || configFile === undefined) return
     const path = nextFilePath(configFile)
     const isProposed = membership.version > this.#committed.version
-    this.#attempt('proposed', (done) => {
+    this.#attempt('the proposed configuration', (done) => {
       if (isProposed) this.#disk.replace(path, Buffer.from(formatNextFile(membership)), done)
       else this.#disk.remove(path, done)
     })
@@ -106,10 +108,12 @@ export class FileMembershipStore implements MembershipStore {
     if (bytes === undefined) throw unreadable(configFile)
     const dynamicFile = dynamicFileIn(textOf(bytes), configFile)
     if (dynamicFile === undefined) {
-      this.#attempt('found', (done) => this.#disk.replace(`${configFile}.bak`, bytes, done))
+      this.#attempt('a backup of the configuration', (done) =>
+        this.#disk.replace(`${configFile}.bak`, bytes, done),
+      )
       return
     }
-    const dynamicBytes = this.#disk.read(dynamicFile)
+    const dynamicBytes = this.#disk.read(absolutePath(dynamicFile, this.#files.workingDirectory))
     if (dynamicBytes === undefined) throw unreadable(dynamicFile)
     this.#committed = parseDynamicFile(this.#membershipText(dynamicFile, dynamicBytes))
     this.#lastSeen = this.#committed
@@ -123,13 +127,13 @@ export class FileMembershipStore implements MembershipStore {
     try {
       const next = parseNextFile(this.#membershipText(path, bytes))
       if (next.version > this.#committed.version) this.#lastSeen = next
-      else this.#attempt('proposed', (done) => this.#disk.remove(path, done))
+      else this.#attempt('the proposed configuration', (done) => this.#disk.remove(path, done))
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       this.#report({
         level: 'warn',
         code: 'MEMBERSHIP_UNREADABLE',
-        message: `the membership that was proposed last is taken from the log, as its file can't be read: ${error.message}`,
+        message: `Cannot read the last proposed configuration, so it is taken from the transaction log: ${error.message}`,
       })
     }
   }
@@ -181,10 +185,13 @@ export class FileMembershipStore implements MembershipStore {
   #attempt(what: string, write: Step): void {
     this.writes.add(write, (error) => {
       if (error === undefined) return
+      const remedy = isDiskFull(error)
+        ? `Free some space on the disk of ${this.#configFile}`
+        : `Make ${this.#configFile} and its directory writable for the server`
       this.#report({
         level: 'error',
         code: 'MEMBERSHIP_NOT_WRITTEN',
-        message: `the membership ${what} can't be written to the files of the configuration (${error.message}); make ${this.#configFile} and its directory writable for the server; the membership holds in memory`,
+        message: `Cannot write ${what}: ${describeDiskError(error)}. The server continues with the configuration in memory. ${remedy}.`,
       })
     })
   }
@@ -202,6 +209,6 @@ function textOf(bytes: Uint8Array): string {
 function unreadable(path: string): ConfigError {
   return new ConfigError(
     'CONFIG_UNREADABLE',
-    `${path} was there when the configuration was read, and is gone; put it back`,
+    `${path} was removed after the configuration was read. Restore the file.`,
   )
 }

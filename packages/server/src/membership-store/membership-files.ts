@@ -5,6 +5,8 @@ export interface MembershipFiles {
   readonly serverId: number
   /** The absolute path of zoo.cfg; undefined: the configuration came from elsewhere, and memberships are kept in memory. */
   readonly configFile: string | undefined
+  /** The base of a relative `dynamicConfigFile`. Default: the current working directory. */
+  readonly workingDirectory?: string
   /** In force, as the configuration was read. */
   readonly found: Membership
   /** Whether memberships that come into force are written (`reconfigEnabled`), and those on disk count. */

@@ -1,0 +1,71 @@
+/**
+ * `dataDir/quorate.lastlog` names the newest transaction log file that this server has had. The data files alone cannot show that a
+ * log is missing: a snapshot without a log is also what a new server or a freshly synchronised follower has.
+ *
+ *     {"version":1,"dataLogDir":"/var/lib/txlog","newestLog":"log.100000001"}
+ *
+ * `newestLog` is null while there is no log. The marker only leads to warnings, so it is written without an fsync, a failed write is
+ * ignored, and an unreadable marker counts as absent. ZooKeeper ignores the file.
+ */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { logName, parseLogName, versionDirectory } from '@quorate/log'
+import type { Zxid } from '@quorate/protocol'
+import { withDescriptor } from '../descriptor-reserve.ts'
+
+export interface Directories {
+  readonly dataDir: string
+  readonly dataLogDir: string
+}
+
+export interface LogMarker {
+  readonly dataLogDir: string
+  /** The zxid in the name of the newest log file; undefined if there was no log. */
+  readonly newestLogZxid: Zxid | undefined
+}
+
+export function readLogMarker(dataDir: string): LogMarker | undefined {
+  try {
+    const text = readFileSync(markerPath(dataDir), 'utf8')
+    const { version, dataLogDir, newestLog } = JSON.parse(text) as Record<string, unknown>
+    if (version !== 1 || typeof dataLogDir !== 'string') return undefined
+    if (newestLog === null) return { dataLogDir, newestLogZxid: undefined }
+    const newestLogZxid = typeof newestLog === 'string' ? parseLogName(newestLog) : undefined
+    return newestLogZxid === undefined ? undefined : { dataLogDir, newestLogZxid }
+  } catch {
+    return undefined
+  }
+}
+
+/** Keeps the marker up to date while a server runs. */
+export class LogMarkerWriter {
+  readonly #directories: Directories
+  #written: string | undefined
+
+  constructor(directories: Directories) {
+    this.#directories = directories
+  }
+
+  /** Call this after a file was opened for writing, renamed or removed. Only logs and complete snapshots matter. */
+  fileChanged(path: string): void {
+    if (!/\/(log\.[0-9a-f]+|snapshot\.[0-9a-f]+(\.gz|\.snappy)?)$/.test(path)) return
+    const { dataDir, dataLogDir } = this.#directories
+    try {
+      const names = withDescriptor(() => readdirSync(versionDirectory(dataLogDir)))
+      const newest = names.reduce((max, name) => Math.max(max, parseLogName(name) ?? -1), -1)
+      const newestLog = newest < 0 ? null : logName(newest)
+      const text = `${JSON.stringify({ version: 1, dataLogDir, newestLog })}\n`
+      if (text === this.#written) return
+      // A new database has nothing to record, and a marker from before it no longer applies.
+      if (newestLog === null && path.endsWith('/snapshot.0'))
+        rmSync(markerPath(dataDir), { force: true })
+      else withDescriptor(() => writeFileSync(markerPath(dataDir), text))
+      this.#written = text
+    } catch {
+      // The next change tries again.
+    }
+  }
+}
+
+function markerPath(dataDir: string): string {
+  return `${dataDir}/quorate.lastlog`
+}

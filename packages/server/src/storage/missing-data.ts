@@ -1,0 +1,148 @@
+/**
+ * Looks, before recovery, for signs that a server is about to start without some of its data.
+ *
+ * Each sign also has an innocent cause, such as a restore or a member that was wiped on purpose, so it leads to a warning. Recovery
+ * refuses what cannot be innocent: logs without a snapshot, a gap in the log, and files in the wrong one of the two directories.
+ *
+ * Compatibility: Quorate warns at startup when log files are missing or the data seems to be in another directory. ZooKeeper serves
+ * the older or empty data without a message.
+ */
+import { basename, dirname } from 'node:path'
+import {
+  type Disk,
+  listLogs,
+  listSnapshots,
+  logName,
+  parseLogName,
+  parseSnapshotName,
+  readEpoch,
+  type SnapshotFile,
+  versionDirectory,
+} from '@quorate/log'
+import type { Zxid } from '@quorate/protocol'
+import { NodeDisk } from '../node-disk.ts'
+import type { LogLine } from '../server-log.ts'
+import { type Directories, type LogMarker, readLogMarker } from './log-marker.ts'
+
+/** How many entries of a directory are searched for misplaced data. */
+const entriesSearchedMax = 256
+
+interface Findings extends Directories {
+  readonly disk: Disk
+  readonly marker: LogMarker | undefined
+  readonly newestSnapshot: SnapshotFile | undefined
+  readonly newestLogZxid: Zxid | undefined
+}
+
+/** The warnings for these directories. Only reads, and leaves unreadable directories for recovery to report. */
+export function missingDataWarnings({ dataDir, dataLogDir }: Directories): readonly LogLine[] {
+  const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+  const marker = readLogMarker(dataDir)
+  try {
+    const newestSnapshot = listSnapshots(disk, versionDirectory(dataDir))[0]
+    const newestLogZxid = listLogs(disk, versionDirectory(dataLogDir)).at(-1)?.zxid
+    // Recovery refuses logs in dataDir when dataLogDir is another directory, and its message is more precise.
+    if (newestLogZxid === undefined && listLogs(disk, versionDirectory(dataDir)).length > 0)
+      return []
+    const found = { disk, dataDir, dataLogDir, marker, newestSnapshot, newestLogZxid }
+    return [dataElsewhere(found), newestSnapshot ? logMissing(found) : dataMissing(found)].filter(
+      (line) => line !== undefined,
+    )
+  } catch {
+    return []
+  }
+}
+
+function logMissing(found: Findings): LogLine | undefined {
+  const sign = signOfMissingLog(found)
+  if (sign === undefined) return undefined
+  const { dataDir, dataLogDir } = found
+  return {
+    level: 'warn',
+    code: 'LOG_FILES_MISSING',
+    message: `Transaction log files are missing: ${sign}. Acknowledged writes after ${found.newestSnapshot!.name} may be absent from this server. Unless you are restoring from a snapshot, stop the server and check dataLogDir and that its volume is mounted.`,
+    fields: { dataDir, dataLogDir },
+  }
+}
+
+function signOfMissingLog(found: Findings): string | undefined {
+  const { disk, dataLogDir, marker, newestSnapshot, newestLogZxid } = found
+  const directory = versionDirectory(dataLogDir)
+  if (marker?.newestLogZxid !== undefined && (newestLogZxid ?? -1) < marker.newestLogZxid) {
+    const written = `${versionDirectory(marker.dataLogDir)}/${logName(marker.newestLogZxid)}`
+    return `this server last wrote ${written}, but ${directory} has neither that file nor a newer one`
+  }
+  if (newestLogZxid !== undefined) return undefined
+  // Every server creates both directories before its first snapshot.
+  if (!namesIn(disk, dataLogDir).includes('version-2'))
+    return `dataDir has a snapshot, but ${directory} does not exist`
+  // The marker confirms that there was no log, as on a follower that has only received a snapshot.
+  if (marker !== undefined || newestSnapshot!.zxid === 0) return undefined
+  return `dataDir has a snapshot, but ${directory} has no log file`
+}
+
+function dataMissing(found: Findings): LogLine | undefined {
+  const { disk, dataDir, dataLogDir, marker, newestLogZxid } = found
+  if (newestLogZxid !== undefined) return undefined
+  const directory = versionDirectory(dataDir)
+  const epoch = readEpoch(disk, directory, 'currentEpoch') ?? 0
+  if (epoch <= 0 && marker?.newestLogZxid === undefined) return undefined
+  const sign = epoch > 0 ? `its currentEpoch file says ${epoch}` : 'this server has had data before'
+  return {
+    level: 'warn',
+    code: 'DATA_FILES_MISSING',
+    message: `${directory} has no snapshot and there is no transaction log, but ${sign}. The server starts with an empty database; an ensemble member then copies the leader's data. Unless you removed the files on purpose, stop the server and check dataDir, dataLogDir and their volumes.`,
+    fields: { dataDir, dataLogDir },
+  }
+}
+
+function dataElsewhere(found: Findings): LogLine | undefined {
+  const { disk, dataDir, dataLogDir, newestSnapshot, newestLogZxid } = found
+  const isEmpty = newestLogZxid === undefined && (newestSnapshot?.zxid ?? 0) === 0
+  const own = [versionDirectory(dataDir), versionDirectory(dataLogDir)]
+  for (const [key, directory] of [
+    ['dataDir', dataDir],
+    ['dataLogDir', dataLogDir],
+  ] as const) {
+    // A server with data of its own may have backups nearby, but a path that ends in version-2 remains a mistake.
+    const suspects = basename(directory) === 'version-2' ? [directory] : []
+    const place = (isEmpty ? placesNear(disk, directory) : suspects).find(
+      (each) => !own.includes(each) && namesIn(disk, each).some(isDataFile),
+    )
+    if (place === undefined) continue
+    const remedy =
+      basename(place) === 'version-2'
+        ? `set ${key}=${dirname(place)}`
+        : `move the files to ${versionDirectory(directory)}`
+    return {
+      level: 'warn',
+      code: 'DATA_FOUND_ELSEWHERE',
+      message: `${place} contains snapshots or transaction logs that this server does not load, because ${key} is ${directory} and data is read from its subdirectory version-2. If they are this server's data, stop the server and ${remedy}.`,
+      fields: { dataDir, dataLogDir, found: place },
+    }
+  }
+  return undefined
+}
+
+/** Where the files are if the configured path is one level too deep or too shallow. */
+function placesNear(disk: Disk, directory: string): readonly string[] {
+  const children = namesIn(disk, directory).slice(0, entriesSearchedMax)
+  return [
+    directory,
+    ...children.map((name) => versionDirectory(`${directory}/${name}`)),
+    versionDirectory(dirname(directory)),
+  ]
+}
+
+function isDataFile(name: string): boolean {
+  return parseLogName(name) !== undefined || parseSnapshotName(name) !== undefined
+}
+
+function namesIn(disk: Disk, directory: string): readonly string[] {
+  try {
+    return disk.list(directory)
+  } catch {
+    // It is a file, or belongs to another user.
+    return []
+  }
+}
