@@ -85,6 +85,7 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
   readonly #snapshots: MemberSnapshots | undefined
   readonly #sessionIds: SessionIds
   readonly #memory = serviceMemory()
+  readonly #heardAtMsByServerId = new Map<number, number>()
   #engine: ZabEngine | undefined
   #service: ClientService | undefined
   /** Its sessions' leftovers are to be cleaned with the first turn of its term. */
@@ -265,6 +266,11 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
   /** The learners of this leader; of a follower the observers that it serves. */
   learners(): Iterable<LearnerView> {
     return this.#engine?.learners() ?? []
+  }
+
+  /** When that server's last election notification arrived, on the monotonic clock; undefined if none has. */
+  lastHeardAtMs(serverId: number): number | undefined {
+    return this.#heardAtMsByServerId.get(serverId)
   }
 
   /** Syncs and linearizable reads that wait at this leader. */
@@ -478,7 +484,12 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
       memberships: driver.memberships,
       clock: clockOf(driver),
       handshakeTimeoutMs: this.#options.electionHandshakeTimeoutMs,
-      received: (from, notification) => this.#engine?.notificationReceived(from, notification),
+      received: (from, notification) => {
+        const { committed, lastSeen } = driver.memberships
+        if (committed.memberById.has(from) || lastSeen.memberById.has(from))
+          this.#heardAtMsByServerId.set(from, driver.monotonicMs)
+        this.#engine?.notificationReceived(from, notification)
+      },
       unreachable: (id) => this.#engine?.voterUnreachable(id),
       lost: (id) => this.#engine?.voterDisconnected(id),
       report: (report) => driver.report(report),
