@@ -1,10 +1,11 @@
 /**
- * Puts the `quorate` command and all rooms behind it into a few files: a server starts twice as fast as from some two
- * hundred modules, most of a start being the reading of them. Commands stay apart, so that each loads only its own.
+ * The last step of the build. It bundles the `quorate` command into a few files, because a server starts twice as fast from these as
+ * from some two hundred modules. Each command is a separate chunk. It then assembles the libraries of the root package.
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
+import { assembleLibraries } from './assemble-libraries.ts'
 import { rootDirectory } from './repository.ts'
 
 const source = join(rootDirectory, 'packages/cli/src')
@@ -26,7 +27,9 @@ await build({
   platform: 'node',
   target: 'node22',
   conditions: ['source'],
-  external: ['pino'],
+  external: ['pino', 'fs-native-extensions'],
   sourcemap: true,
   logLevel: 'warning',
 })
+
+assembleLibraries()

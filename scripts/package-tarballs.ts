@@ -8,6 +8,7 @@ import { readText, rootDirectory, roomNames } from './repository.ts'
 /** What a package says of itself, as far as anybody here asks. */
 export interface Manifest {
   readonly name: string
+  readonly version: string
   readonly description?: string
   readonly license?: string
   readonly engines?: { readonly node?: string }

@@ -8,7 +8,12 @@ const reference = /['"`](\.{1,2}\/[^'"`\s]+\.ts)['"`]/g
 /** Source files of `room` that nothing outside the room and none of its entries leads to. */
 export function unreachedFiles(room: string): readonly string[] {
   const source = `packages/${room}/src`
-  const entries = [`${source}/index.ts`, `${source}/node/index.ts`, `${source}/main.ts`]
+  const entries = [
+    `${source}/index.ts`,
+    `${source}/node/index.ts`,
+    `${source}/main.ts`,
+    ...filesBelow(`${source}/exports`, '.ts'),
+  ]
   const reached = new Set<string>()
   const open = entries.filter((entry) => exists(entry))
   for (let file = open.pop(); file !== undefined; file = open.pop()) {

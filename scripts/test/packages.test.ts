@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
 import { installProject, type Manifest, packTarballs, type Tarball } from '../package-tarballs.ts'
-import { readText, rootDirectory } from '../repository.ts'
+import { filesBelow, readText, rootDirectory } from '../repository.ts'
 
 /** What users import or run; the other rooms come with them. */
 const rooms = ['client', 'recipes', 'testkit', 'cli']
@@ -38,7 +38,6 @@ test('every package has a licence, a README and all that its manifest names', ()
   for (const { room, manifest, files } of tarballs) {
     assert.ok(manifest.description, room)
     assert.equal(manifest.license, 'Apache-2.0', room)
-    assert.equal(manifest.engines?.node, '>=22.15', room)
     // npm publishes packages with a scope to nobody, if it is not told otherwise.
     if (manifest.name.startsWith('@')) assert.equal(manifest.publishConfig?.access, 'public', room)
     assert.equal(readText(`packages/${room}/LICENSE`), readText('LICENSE'), room)
@@ -53,6 +52,28 @@ test('no package has tests in it, or what only a build needs', () => {
     const strays = files.filter((file) => /(^|\/)test\/|tsbuildinfo|tsconfig/.test(file))
     assert.deepEqual(strays, [], room)
   }
+})
+
+test('the root package has the version, the supported Node and the dependencies of its parts', () => {
+  const root = JSON.parse(readText('package.json')) as Manifest
+  const needed = tarballs.flatMap(({ manifest }) => foreignOf(manifest))
+  assert.deepEqual(foreignOf(root).toSorted(), [...new Set(needed)].toSorted())
+  const { manifest: server } = tarballs.find(({ room }) => room === 'server')!
+  for (const name of foreignOf(server))
+    assert.equal(root.dependencies![name], server.dependencies![name], name)
+  for (const { room, manifest } of tarballs) {
+    assert.equal(manifest.version, root.version, room)
+    assert.equal(manifest.engines?.node, root.engines?.node, room)
+  }
+  const sentence = `Node ${root.engines!.node!.replace('>=', '')} or later`
+  for (const file of ['docs/dependencies.md', 'packages/cli/src/exports/node-version-warning.ts'])
+    assert.ok(readText(file).includes(sentence), file)
+})
+
+test('the libraries of the root package import no other package of ours', () => {
+  for (const file of [...filesBelow('dist', '.js'), ...filesBelow('dist', '.d.ts')])
+    assert.doesNotMatch(readText(file), /^(?!\s*\/?\*).*(from |import\()['"]@quorate\//m, file)
+  assert.ok(filesBelow('dist', '.d.ts').length > 100)
 })
 
 test('the client and the recipes need no package but ours', () => {

@@ -1,5 +1,5 @@
 /** The entry of the `quorate` command: finds the command and loads only its module, since a server's start must be quick. */
-import { ignoreHangupIfAsked } from './stop-signals.ts'
+import { ignoreSignals } from './stop-signals.ts'
 
 /** What every `<name>-command.ts` exports. */
 interface CommandModule {
@@ -15,25 +15,28 @@ interface Command {
 const commands: Readonly<Record<string, Command>> = {
   server: { summary: 'run a server', load: () => import('./server-command.ts') },
   ensemble: {
-    summary: 'run several servers on this machine as one ensemble',
+    summary: 'run a local ensemble for development and tests',
     load: () => import('./ensemble-command.ts'),
   },
   shell: {
-    summary: 'talk to a server, interactively or in scripts',
+    summary: 'run zkCli commands against a server, interactively or from a script',
     load: () => import('./shell-command.ts'),
   },
-  bench: { summary: 'measure a running server', load: () => import('./bench-command.ts') },
-  log: { summary: 'show, check and cut log files', load: () => import('./log-command.ts') },
+  bench: { summary: 'benchmark a running server', load: () => import('./bench-command.ts') },
+  log: {
+    summary: 'print, verify or truncate transaction log files',
+    load: () => import('./log-command.ts'),
+  },
   snapshot: {
-    summary: 'show, check and sum up snapshot files',
+    summary: 'print, verify or summarize snapshot files',
     load: () => import('./snapshot-command.ts'),
   },
   recover: {
-    summary: 'go on with the survivors after the loss of a majority',
+    summary: 'restore an ensemble that has permanently lost its majority',
     load: () => import('./recover-command.ts'),
   },
   simulate: {
-    summary: 'run the server in a simulated world with faults',
+    summary: 'test an ensemble in a deterministic simulation with injected faults',
     load: () => import('./simulate-command.ts'),
   },
 }
@@ -42,7 +45,7 @@ function usage(): string {
   const rows = Object.entries(commands).map(
     ([name, { summary }]) => `  ${name.padEnd(10)}${summary}\n`,
   )
-  return `usage: quorate COMMAND [options]\n\ncommands\n${rows.join('')}\n"quorate COMMAND --help" says more.\n`
+  return `usage: quorate COMMAND [options]\n\ncommands\n${rows.join('')}\nRun "quorate COMMAND --help" for the options of a command, or "quorate --version" for the version.\n`
 }
 
 async function main(args: readonly string[]): Promise<number> {
@@ -58,7 +61,7 @@ async function main(args: readonly string[]): Promise<number> {
   }
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined
   if (command === undefined) {
-    const found = name === '' ? 'no command was given' : `there is no command "${name}"`
+    const found = name === '' ? 'No command was given.' : `Unknown command ${JSON.stringify(name)}.`
     process.stderr.write(`quorate: ${found}\n\n${usage()}`)
     return 2
   }
@@ -66,5 +69,5 @@ async function main(args: readonly string[]): Promise<number> {
   return loaded.run(rest)
 }
 
-ignoreHangupIfAsked()
+ignoreSignals()
 process.exitCode = await main(process.argv.slice(2))

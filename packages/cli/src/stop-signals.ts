@@ -1,8 +1,8 @@
 /**
- * The signals that ask a command to stop in order.
+ * The signals that ask a command to shut down cleanly, and those that it ignores.
  *
- * SIGHUP says that the terminal has gone. A command that was started with nohup is to live on then, but Node gives every signal its
- * default back. So `bin/quorate` finds out and says it in the environment, which the servers of an ensemble inherit.
+ * SIGHUP means that the terminal has closed. A command started with nohup must survive that, but Node resets every signal to its default
+ * action. `bin/quorate` therefore decides, and passes its decision in the environment, which the servers of an ensemble inherit.
  */
 const outlivesTerminal = process.env['QUORATE_IGNORES_SIGHUP'] === 'yes'
 
@@ -10,6 +10,8 @@ export const stopSignals: readonly NodeJS.Signals[] = outlivesTerminal
   ? ['SIGINT', 'SIGTERM']
   : ['SIGINT', 'SIGTERM', 'SIGHUP']
 
-export function ignoreHangupIfAsked(): void {
+export function ignoreSignals(): void {
+  // The launcher passes --disable-sigusr1. When it is bypassed, a listener keeps the signal from opening Node's debugger port.
+  process.on('SIGUSR1', () => {})
   if (outlivesTerminal) process.on('SIGHUP', () => {})
 }

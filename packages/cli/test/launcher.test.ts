@@ -1,37 +1,137 @@
-/** `bin/quorate`, with a program in the place of the bundle that says what it was given. */
+/** `bin/quorate` in a copy of the package, with a program in place of the bundle that reports how it was started. */
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { spawnSync, type SpawnSyncOptions } from 'node:child_process'
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-launcher-'))
-after(() => rmSync(root, { recursive: true }))
-const launcher = join(root, 'bin', 'quorate')
-mkdirSync(dirname(launcher))
-copyFileSync(new URL('../bin/quorate', import.meta.url).pathname, launcher)
-mkdirSync(join(root, 'dist', 'bundle'), { recursive: true })
-writeFileSync(
-  join(root, 'dist', 'bundle', 'main.js'),
-  `process.stdout.write(String(process.env.QUORATE_IGNORES_SIGHUP))`,
-)
+const scratch = mkdtempSync(join(tmpdir(), 'quorate launcher-'))
+after(() => rmSync(scratch, { recursive: true }))
 
-/** @param script what a shell does before it becomes the launcher */
-function launchAfter(script: string): { readonly stdout: string; readonly stderr: string } {
-  const path = [dirname(process.execPath), process.env['PATH']].join(delimiter)
-  const env = { ...process.env, PATH: path, QUORATE_IGNORES_SIGHUP: 'of an earlier one' }
-  const words = ['-c', `${script}; exec sh "$0"`, launcher]
-  const { stdout, stderr } = spawnSync('sh', words, { env, encoding: 'utf8' })
-  return { stdout, stderr }
+/** The only program on the PATH is Node: there is no sh and no readlink. */
+const path = join(scratch, 'path')
+mkdirSync(path)
+symlinkSync(process.execPath, join(path, 'node'))
+
+const reporter = `
+  import { readFileSync } from 'node:fs'
+  import { url } from 'node:inspector'
+  import { setTimeout } from 'node:timers/promises'
+  process.kill(process.pid, 'SIGUSR1')
+  await setTimeout(100)
+  const { pid, execArgv, argv, env } = process
+  const input = readFileSync(0, 'utf8')
+  console.log(JSON.stringify({ pid, execArgv, args: argv.slice(2), env, input, debuggerUrl: url() }))
+  process.exitCode = 7`
+
+interface Report {
+  readonly pid: number
+  readonly execArgv: readonly string[]
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  readonly input: string
+  readonly debuggerUrl?: string
+}
+
+/** @returns a symbolic link to the launcher, such as npm creates */
+function install({
+  oldestNode = '22.15',
+  hasOptionalPackages = false,
+  isBuilt = true,
+} = {}): string {
+  const root = mkdtempSync(join(scratch, 'package-'))
+  cpSync(new URL('../bin', import.meta.url), join(root, 'bin'), { recursive: true })
+  const manifest = { type: 'module', engines: { node: `>=${oldestNode}` } }
+  writeFileSync(join(root, 'package.json'), JSON.stringify(manifest))
+  mkdirSync(join(root, 'dist', 'bundle'), { recursive: true })
+  if (isBuilt) writeFileSync(join(root, 'dist', 'bundle', 'main.js'), reporter)
+  if (hasOptionalPackages)
+    symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(root, 'node_modules'))
+  symlinkSync(join(root, 'bin', 'quorate'), `${root}.link`)
+  return `${root}.link`
+}
+
+function launch(
+  command: string,
+  args: readonly string[] = [],
+  { env, input }: SpawnSyncOptions = {},
+) {
+  const result = spawnSync(command, args, {
+    env: { PATH: path, NODE_OPTIONS: '--inspect-port=127.0.0.1:0', ...env },
+    input: input ?? '',
+    encoding: 'utf8',
+    timeout: 60_000,
+  })
+  return { ...result, report: () => JSON.parse(result.stdout) as Report }
+}
+
+function assertReplacesItself(command: string): void {
+  const args = ['server', 'two words', '', 'ü"$x']
+  const { pid, status, stderr, report } = launch(command, args, { input: 'typed' })
+  assert.deepEqual({ status, stderr }, { status: 7, stderr: '' })
+  assert.equal(report().pid, pid)
+  assert.deepEqual(report().args, args)
+  assert.equal(report().input, 'typed')
+  assert.ok(report().execArgv.includes('--max-semi-space-size=6'))
+  assert.equal(report().env['UV_THREADPOOL_SIZE'], '16')
+  assert.equal(report().debuggerUrl, undefined)
 }
 
 describe('the launcher', () => {
-  it('tells the command to ignore SIGHUP when it was started as by nohup', () => {
-    assert.deepEqual(launchAfter('trap "" HUP'), { stdout: 'yes', stderr: '' })
+  it('replaces itself with a tuned Node that ignores SIGUSR1, without a shell', () => {
+    assertReplacesItself(install())
   })
 
-  it('does not tell it so otherwise', () => {
-    assert.deepEqual(launchAfter('true'), { stdout: 'undefined', stderr: '' })
+  it('replaces an unsupported Node with the pinned one, which exists for Linux x64 only', () => {
+    const command = install({ oldestNode: '999.0', hasOptionalPackages: true })
+    if (process.platform === 'linux' && process.arch === 'x64') assertReplacesItself(command)
+    else assert.match(launch(command).stderr, /needs Node 999\.0 or later/)
+  })
+
+  it('says in one sentence which Node it needs', () => {
+    const { status, stderr } = launch(install({ oldestNode: '999.0' }))
+    assert.equal(
+      stderr,
+      `quorate: Quorate needs Node 999.0 or later, but this is Node ${process.versions.node}.\n`,
+    )
+    assert.equal(status, 1)
+  })
+
+  it('runs the command in its own process on Windows', () => {
+    const windows = join(scratch, 'windows.cjs')
+    writeFileSync(windows, `Object.defineProperty(process, 'platform', { value: 'win32' })`)
+    const { status, report } = launch(process.execPath, ['--require', windows, install(), 'shell'])
+    assert.equal(status, 7)
+    assert.deepEqual(report().args, ['shell'])
+    assert.deepEqual(report().execArgv, ['--require', windows])
+    assert.equal(report().debuggerUrl, undefined)
+  })
+
+  it('has the first line from which npm derives a Windows shim that runs Node', () => {
+    assert.match(readFileSync(install(), 'utf8'), /^#!\/usr\/bin\/env node\n/)
+  })
+
+  it('reports a package that was not built', () => {
+    const { status, stderr } = launch(install({ isBuilt: false }))
+    assert.match(stderr, /has not been built: run "npm run build"/)
+    assert.equal(status, 1)
+  })
+
+  it('has SIGHUP ignored when it is not connected to a terminal, as under nohup', () => {
+    assert.equal(launch(install()).report().env['QUORATE_IGNORES_SIGHUP'], 'yes')
+  })
+
+  it('keeps the settings of the caller', () => {
+    const env = { QUORATE_IGNORES_SIGHUP: 'no', UV_THREADPOOL_SIZE: '3' }
+    assert.partialDeepStrictEqual(launch(install(), [], { env }).report().env, env)
   })
 })

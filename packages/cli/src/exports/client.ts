@@ -1,2 +1,6 @@
 /** `quorate/client`: everything that `@quorate/client` exports. */
+import { warnOfUnsupportedNode } from './node-version-warning.ts'
+
 export * from '@quorate/client'
+
+warnOfUnsupportedNode()

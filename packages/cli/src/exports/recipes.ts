@@ -1,2 +1,6 @@
 /** `quorate/recipes`: everything that `@quorate/recipes` exports. */
+import { warnOfUnsupportedNode } from './node-version-warning.ts'
+
 export * from '@quorate/recipes'
+
+warnOfUnsupportedNode()

@@ -1,0 +1,66 @@
+/**
+ * Builds the libraries of the root package, which must work without the `@quorate/*` packages. The compiled modules and declarations
+ * that `quorate/client` and the other subpaths need are copied to `dist/`, and their imports of `@quorate/*` become relative paths.
+ * Every module exists once, so a class is the same class through every subpath.
+ */
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join, posix } from 'node:path'
+import type { Manifest } from './package-tarballs.ts'
+import { exists, readText, rootDirectory } from './repository.ts'
+
+/** A line that is not part of a comment. */
+const codeLine = /^(?!\s*(?:\/?\*|\/\/)).*$/gm
+const specifier = /\b(from |import |import\()(['"])((?:@quorate\/|\.{1,2}\/)[^'"]+)\2/g
+const sourceMapComment = /^\/\/# sourceMappingURL=.*$/m
+
+export function assembleLibraries(): void {
+  rmSync(join(rootDirectory, 'dist'), { recursive: true, force: true })
+  const entries = Object.values(manifestOf('cli').exports)
+  // A Set also iterates over the entries that are added meanwhile.
+  const modules = new Set(entries.map((entry) => posix.join('packages/cli', entry['default']!)))
+  for (const module of modules) {
+    for (const file of [module, module.replace(/\.js$/, '.d.ts')]) {
+      const text = rewriteImports(readText(file), (name) => {
+        const imported = resolve(name, module)
+        if (!exists(imported))
+          throw new Error(`${file} imports ${name}, but ${imported} is missing.`)
+        modules.add(imported)
+        const path = posix.relative(posix.dirname(targetOf(module)), targetOf(imported))
+        return path.startsWith('.') ? path : `./${path}`
+      })
+      const target = join(rootDirectory, targetOf(file))
+      mkdirSync(dirname(target), { recursive: true })
+      writeFileSync(target, text.replace(sourceMapComment, ''))
+    }
+  }
+}
+
+/** Replaces the specifiers of Quorate's own modules. Examples in comments stay as they are. */
+function rewriteImports(text: string, replace: (name: string) => string): string {
+  return text.replaceAll(codeLine, (line) =>
+    line.replaceAll(
+      specifier,
+      (_, keyword: string, quote: string, name: string) => keyword + quote + replace(name) + quote,
+    ),
+  )
+}
+
+/** @returns the compiled module that `name` refers to. Declarations name the `.ts` file. */
+function resolve(name: string, importer: string): string {
+  if (name.startsWith('.')) return posix.join(posix.dirname(importer), name.replace(/\.ts$/, '.js'))
+  const [, packageName, ...subpath] = name.split('/')
+  const entry = manifestOf(packageName!).exports[['.', ...subpath].join('/')]!
+  return posix.join('packages', packageName!, entry['default']!)
+}
+
+function targetOf(file: string): string {
+  return file.replace(/^packages\/([^/]+)\/dist\//, 'dist/$1/')
+}
+
+const manifestByName = new Map<string, Manifest>()
+
+function manifestOf(name: string): Manifest {
+  if (!manifestByName.has(name))
+    manifestByName.set(name, JSON.parse(readText(`packages/${name}/package.json`)) as Manifest)
+  return manifestByName.get(name)!
+}
