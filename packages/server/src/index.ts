@@ -1,17 +1,6 @@
 /** The public API of the server package. */
-export type { ConfigArea, ConfigKey, ValueKind } from './config/config-key.ts'
-export { configKeys } from './config/config-keys.ts'
-export { ConfigError, type ConfigErrorCode, type ConfigNotice } from './config/config-problem.ts'
-export type { EnsembleConfig } from './config/ensemble-config.ts'
-export { describeKind } from './config/config-value.ts'
-export {
-  type ConfigSources,
-  type ResolvedConfig,
-  resolveConfig,
-  type ServerConfig,
-} from './config/server-config.ts'
-export { parseMyId } from './config/my-id.ts'
-// What a membership store keeps, for those who look into its files.
+export * from './config/index.ts'
+// For tools that read the files of a membership store.
 export {
   type Member,
   type Membership,

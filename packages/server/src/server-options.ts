@@ -1,11 +1,13 @@
 /** What the configuration means for the replica and for the client port. */
+import { hash } from 'node:crypto'
 import { replicaDefaults, type ReplicaOptions } from '@quorate/replica'
 import type { ClientPortOptions } from './client-port/client-port.ts'
 import type { ServerConfig } from './config/server-config.ts'
 import { nativePlatform } from './native-platform.ts'
 
-/** Of a server alone; a member of an ensemble adds its own. */
+/** The options of a standalone server. An ensemble member adds its own. */
 export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
+  const { digestAlgorithm = 'sha1' } = config
   return {
     ...replicaDefaults,
     tickTimeMs: config.tickTimeMs,
@@ -29,7 +31,11 @@ export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
     containerCheckIntervalMs: config.containerCheckIntervalMs,
     containerMaxPerMinute: config.containerMaxPerMinute,
     containerMaxNeverUsedIntervalMs: config.containerMaxNeverUsedIntervalMs,
-    platform: nativePlatform,
+    // Only the digest authentication scheme calls `sha1`.
+    platform:
+      digestAlgorithm === 'sha1'
+        ? nativePlatform
+        : { ...nativePlatform, sha1: (bytes) => hash(digestAlgorithm, bytes, 'buffer') },
     random: Math.random,
   }
 }

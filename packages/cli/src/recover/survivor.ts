@@ -6,11 +6,13 @@ import {
   ConfigError,
   type ConfigurationDisk,
   DataLock,
+  decodeConfigText,
   FileMembershipStore,
   type Membership,
   type MembershipFiles,
   blockingConfigurationDisk,
   parseMyId,
+  readConfigFile,
   type ResolvedConfig,
   resolveConfig,
   ServerError,
@@ -104,7 +106,7 @@ function dataPlaces(name: SurvivorName): LocatedSurvivor {
   checkDirectories(dataDir, dataLogDir)
   return {
     name,
-    serverId: parseMyId(path, readFileSync(path, 'utf8')),
+    serverId: parseMyId(path, decodeConfigText(readFileSync(path))),
     dataDir: resolve(dataDir),
     dataLogDir: resolve(dataLogDir),
     configuration: undefined,
@@ -157,7 +159,7 @@ function resolvedConfig(
   { dataDir, dataLogDir }: Partial<Pick<SurvivorName, 'dataDir' | 'dataLogDir'>>,
 ): ResolvedConfig {
   const flags = [...flagFor('dataDir', dataDir), ...flagFor('dataLogDir', dataLogDir)]
-  return resolveConfig({ file: { path, text: readFileSync(path, 'utf8') }, flags })
+  return resolveConfig({ file: readConfigFile(path), flags })
 }
 
 function flagFor(name: string, value: string | undefined) {

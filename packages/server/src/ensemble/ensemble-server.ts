@@ -231,7 +231,14 @@ export class EnsembleServer {
         localSessionsUpgradingEnabled: sessions.localSessionsUpgradingEnabled,
         admitSession: (attempt) => this.#clientPort.admitSession(attempt),
       },
-      zab: { ...zab, serverId, tickTimeMs: config.tickTimeMs, isDiskless: this.#isDiskless },
+      zab: {
+        ...zab,
+        serverId,
+        tickTimeMs: config.tickTimeMs,
+        isDiskless: this.#isDiskless,
+        // One value of the largest accepted size must fit in a learner's queue.
+        learnerQueueBytesMax: Math.max(zab.learnerQueueBytesMax, 4 * config.juteMaxBuffer),
+      },
       electionHandshakeTimeoutMs,
       saysAllAddresses: this.#ensemble.isMultiAddressEnabled,
       // Disks of one size are full at one time, and then nobody leads: as a server alone it serves reads, without being told to.

@@ -10,6 +10,7 @@
 import type { Membership } from '@quorate/consensus'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { ConfigError } from '../config/config-problem.ts'
+import { bareValue } from '../config/value-decoration.ts'
 import { parseZooCfg } from '../config/zoo-cfg.ts'
 import { membershipOfLines } from './membership-lines.ts'
 
@@ -65,7 +66,7 @@ function parseFile(file: MembershipText, version: Zxid | undefined): Membership 
   if (versionEntry !== undefined && version !== undefined) {
     throw new ConfigError(
       'CONFIG_MEMBERSHIP_INVALID',
-      `${path} line ${versionEntry.line}: found version=${versionEntry.value}; a dynamic configuration file has its version in its name (zoo.cfg.dynamic.<hex>); remove the line`,
+      `${path} line ${versionEntry.line}: version=${versionEntry.value} is not allowed here. The version of a dynamic configuration file is part of its name (zoo.cfg.dynamic.<hex>). Remove the line.`,
     )
   }
   byName.delete('version')
@@ -73,12 +74,12 @@ function parseFile(file: MembershipText, version: Zxid | undefined): Membership 
     if (/^(server|group|weight)\./.test(key)) continue
     throw new ConfigError(
       'CONFIG_MEMBERSHIP_INVALID',
-      `${path} line ${line}: found the key ${key}; a dynamic configuration file has server.N, group.N and weight.N only; other keys belong in zoo.cfg`,
+      `${path} line ${line}: the key ${key} is not allowed here. A dynamic configuration file contains only server.N, group.N and weight.N. Move other keys to zoo.cfg.`,
     )
   }
   const lines = [...byName.values()].map(({ key, value, line }) => ({
     name: key,
-    value,
+    value: bareValue(value).value,
     source: { origin: path, line },
   }))
   return membershipOfLines(lines, {
@@ -98,6 +99,6 @@ function versionOf(hex: string, path: string): Zxid {
   if (Number.isSafeInteger(version)) return version
   throw new ConfigError(
     'CONFIG_MEMBERSHIP_INVALID',
-    `${path}: found the version ${hex}; a zxid in hex is expected, of an epoch below 2^21`,
+    `${path}: the version ${hex} is not valid. Expected a hexadecimal zxid with an epoch below 2^21.`,
   )
 }

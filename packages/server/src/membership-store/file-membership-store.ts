@@ -14,7 +14,8 @@
 import type { Membership, MembershipStore } from '@quorate/consensus'
 import { type Done, inSteps, type Step, StepQueue } from '@quorate/log'
 import { ConfigError } from '../config/config-problem.ts'
-import { parseZooCfg } from '../config/zoo-cfg.ts'
+import { dynamicFileOf } from '../config/path-readings.ts'
+import { decodeConfigText, editConfigBytes } from '../config/sources/config-text.ts'
 import { describeDiskError, isDiskFull } from '../disk-full.ts'
 import type { LogLine } from '../server-log.ts'
 import { absolutePath } from '../storage/absolute-path.ts'
@@ -106,7 +107,7 @@ export class FileMembershipStore implements MembershipStore {
     if (configFile === undefined) return
     const bytes = this.#disk.read(configFile)
     if (bytes === undefined) throw unreadable(configFile)
-    const dynamicFile = dynamicFileIn(textOf(bytes), configFile)
+    const dynamicFile = dynamicFileOf(bytes, configFile)
     if (dynamicFile === undefined) {
       this.#attempt('a backup of the configuration', (done) =>
         this.#disk.replace(`${configFile}.bak`, bytes, done),
@@ -140,7 +141,7 @@ export class FileMembershipStore implements MembershipStore {
 
   #membershipText(path: string, bytes: Uint8Array): MembershipText {
     const { isMultiAddressEnabled } = this.#files
-    return { path, text: textOf(bytes), isMultiAddressEnabled }
+    return { path, text: decodeConfigText(bytes), isMultiAddressEnabled }
   }
 
   /** @param isLast no later one had been proposed when it came into force */
@@ -168,7 +169,7 @@ export class FileMembershipStore implements MembershipStore {
     const { serverId } = this.#files
     const member = membership.memberById.get(serverId)
     const memberBefore = this.#written.memberById.get(serverId)
-    const edited = editZooCfg(Buffer.from(zooCfg).toString('latin1'), {
+    const edit = {
       dynamicFile: dynamicFilePath(configFile, membership.version),
       client: {
         isErased: member?.clientAddress !== undefined,
@@ -178,8 +179,8 @@ export class FileMembershipStore implements MembershipStore {
         isErased: member?.secureClientAddress !== undefined,
         restored: memberBefore?.secureClientAddress,
       },
-    })
-    return Buffer.from(edited, 'latin1')
+    }
+    return editConfigBytes(zooCfg, (text) => editZooCfg(text, edit))
   }
 
   #attempt(what: string, write: Step): void {
@@ -195,15 +196,6 @@ export class FileMembershipStore implements MembershipStore {
       })
     })
   }
-}
-
-/** The file that zoo.cfg names. A relative one counts from where the server was started, as Apache ZooKeeper has it. */
-function dynamicFileIn(text: string, configFile: string): string | undefined {
-  return parseZooCfg(text, configFile).findLast(({ key }) => key === 'dynamicConfigFile')?.value
-}
-
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString()
 }
 
 function unreadable(path: string): ConfigError {
