@@ -59,18 +59,6 @@ describe('our server refuses', () => {
       },
     )
 
-  for (const [type, flags] of [
-    [OpCode.create, 4],
-    [OpCode.create2, 4],
-    [OpCode.createContainer, 0],
-    [OpCode.createContainer, 1],
-  ] as const)
-    test(`op ${type} with flag ${flags}, whose digest Apache gets wrong`, { timeout }, async () => {
-      const request = { path: '/mismatch', data: null, acl: openAcl, flags }
-      assert.equal((await session.call(type, createRequest, request)).err, ErrorCode.BadArguments)
-      await session.close()
-    })
-
   test('deleteContainer from a client, which passes by access control', { timeout }, async () => {
     const request = { path: '/kept', data: null, acl: openAcl, flags: 0 }
     assert.equal((await session.call(OpCode.create, createRequest, request)).err, 0)

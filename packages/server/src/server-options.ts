@@ -50,6 +50,7 @@ export function clientPortOptionsOf(config: ServerConfig): ClientPortOptions {
     throttle: config.connectionThrottle,
     keepsAlive: config.clientTcpKeepAlive,
     sessionlessTimeoutMs: config.sessionlessTimeoutMs,
+    fourLetterWords: config.fourLetterWords,
     juteMaxBuffer: config.juteMaxBuffer,
   }
 }

@@ -3,7 +3,6 @@
  * observable and follows PrepRequestProcessor.
  */
 import {
-  CreateMode,
   ErrorCode,
   hasTtl,
   isCreateMode,
@@ -17,6 +16,7 @@ import {
   ttlMax,
   type Zxid,
 } from '@quorate/protocol'
+import { nullEntryError } from './acl/null-entries.ts'
 import { expandedBytes, fixAcl, isAllowed } from './acl-check.ts'
 import type { Identity } from './identity.ts'
 import {
@@ -95,7 +95,8 @@ export class OpPreparer {
     if (request.isPathNull) return ErrorCode.MarshallingError
     const cut = lastSlash(bytes, pathStart, pathEnd)
     if (cut === -1 || bytes.subarray(pathStart, pathEnd).includes(0)) return ErrorCode.BadArguments
-    if (request.aclError !== ErrorCode.Ok) return request.aclError
+    const aclError = nullAclError(request, context)
+    if (aclError !== ErrorCode.Ok) return aclError
     const aclId = this.#requestedAcl(request, context.identities)
     if (aclId === undefined) return ErrorCode.InvalidACL
     const parent = this.#changes.find(bytes, pathStart, cut)
@@ -163,12 +164,7 @@ export class OpPreparer {
     if (hasTtl(flags) && !this.#options.extendedTypesEnabled) return ErrorCode.Unimplemented
     if (type === OpCode.createTTL)
       return hasTtl(flags) && ttl >= 1 && ttl <= ttlMax ? ErrorCode.Ok : ErrorCode.BadArguments
-    if (hasTtl(flags)) return ErrorCode.BadArguments
-    // Compatibility: Apache stores what the op code says and computes the digest from what the flags say, so a create with the
-    // container flag, or a createContainer without it, makes its digests disagree. Proper clients send neither; both are refused.
-    return (type === OpCode.createContainer) === (flags === CreateMode.container)
-      ? ErrorCode.Ok
-      : ErrorCode.BadArguments
+    return hasTtl(flags) ? ErrorCode.BadArguments : ErrorCode.Ok
   }
 
   #prepareDelete(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
@@ -257,6 +253,8 @@ export class OpPreparer {
   #prepareSetAcl(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
     const { bytes, pathStart, pathEnd } = request
     if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
+    const aclError = nullAclError(request, context)
+    if (aclError !== ErrorCode.Ok) return aclError
     const aclId = this.#requestedAcl(request, context.identities)
     if (aclId === undefined) return ErrorCode.InvalidACL
     const node = this.#changes.find(bytes, pathStart, pathEnd)
@@ -353,6 +351,12 @@ const sequenceBytes = 10
 function addUse(useByQuota: Map<Quota, QuotaUse>, quota: Quota, growth: QuotaUse): void {
   const { count, bytes } = useByQuota.get(quota) ?? { count: 0, bytes: 0 }
   useByQuota.set(quota, { count: count + growth.count, bytes: bytes + growth.bytes })
+}
+
+function nullAclError(request: WriteRequest, { identities }: RequestContext): number {
+  return request.hasNullAclEntry
+    ? nullEntryError(request.readAclEntries(), identities)
+    : ErrorCode.Ok
 }
 
 function setOwner(node: PendingNode, request: WriteRequest, context: RequestContext): void {

@@ -77,7 +77,7 @@ export class Preparer {
     request.read(type, reader)
     this.#begin()
     const start = writer.position
-    this.#writeHeader(type, context, writer)
+    this.#writeHeader(request.type, context, writer)
     this.#ops.contentCrc = -1
     const err = this.#ops.prepare(request, context, writer)
     if (err === ErrorCode.Ok) {
@@ -230,10 +230,10 @@ export class Preparer {
     reader.readBoolean()
     reader.readInt()
     const request = this.#request
-    request.read(type, reader)
+    request.readMultiOp(type, reader)
     if (request.lacksTtl) return ErrorCode.MarshallingError
-    const hasStat = type === OpCode.create2
-    writer.writeInt(hasStat ? OpCode.create : type)
+    const hasStat = request.type === OpCode.create2
+    writer.writeInt(hasStat ? OpCode.create : request.type)
     const lengthAt = writer.reserve(4)
     const err = this.#ops.prepare(request, context, writer)
     if (hasStat) writeStatMark(writer)

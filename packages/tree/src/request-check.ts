@@ -19,9 +19,17 @@ export class RequestCheck {
     if (type === OpCode.multi) this.multiCount(reader)
     else {
       this.#request.read(type, reader)
-      this.#noteEphemeral(type)
+      this.#createsEphemeral = this.#request.isEphemeral
     }
     return this.#createsEphemeral
+  }
+
+  /**
+   * The op code under which to forward the request that {@link createsEphemeral} read last. An Apache leader creates a container only
+   * for createContainer, which has the same record as create.
+   */
+  forwardedType(type: number): number {
+    return type === OpCode.create || type === OpCode.create2 ? this.#request.type : type
   }
 
   /**
@@ -38,24 +46,18 @@ export class RequestCheck {
         ? this.#multiOpProblem(type, reader)
         : `an operation of type ${type}`
       if (problem !== undefined)
-        throw new JuteError('JUTE_UNKNOWN_TYPE', `a multi holds ${problem}, which it may not`)
+        throw new JuteError('JUTE_UNKNOWN_TYPE', `A multi cannot contain ${problem}.`)
     }
   }
 
   /** What makes Apache 3.9 refuse the whole multi when it reads this operation. */
   #multiOpProblem(type: number, reader: JuteReader): string | undefined {
     const request = this.#request
-    request.read(type, reader)
+    request.readMultiOp(type, reader)
     if (request.isPathNull) return 'a null path'
     if (!isCreate(type)) return undefined
-    this.#noteEphemeral(type)
+    if (request.isEphemeral) this.#createsEphemeral = true
     if (!isCreateMode(request.flags)) return `a create with the flags ${request.flags}`
-    return request.isAclReadable ? undefined : 'a null ACL'
-  }
-
-  #noteEphemeral(type: number): void {
-    // createContainer and createTTL have flags too, but never make an ephemeral.
-    if ((type === OpCode.create || type === OpCode.create2) && this.#request.isEphemeral)
-      this.#createsEphemeral = true
+    return request.isAclNull ? 'a null ACL' : undefined
   }
 }

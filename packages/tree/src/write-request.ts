@@ -3,17 +3,17 @@
  */
 import {
   type Acl,
-  bytesEqual,
   CreateMode,
-  ErrorCode,
   hasTtl,
   isCreateMode,
   JuteReader,
   OpCode,
   readInt32,
 } from '@quorate/protocol'
+import type { RequestedEntry } from './acl/null-entries.ts'
 
 export class WriteRequest {
+  /** The operation to perform. For a create, the flags can select another one than the request's op code. */
   type = 0
   bytes: Uint8Array = new Uint8Array(0)
   /** A null path has no bytes. */
@@ -22,8 +22,8 @@ export class WriteRequest {
   pathEnd = 0
   /** A view, made once: the checksum and the copy into the transaction both take it whole. */
   data: Uint8Array | null = null
-  /** What is wrong with the ACL before its ids are looked at, as an error code, or Ok. */
-  aclError: number = ErrorCode.Ok
+  /** Whether an entry of the ACL has a null scheme or id. */
+  hasNullAclEntry = false
   /** The encoded ACL vector, a null one included. */
   aclStart = 0
   aclEnd = 0
@@ -54,6 +54,10 @@ export class WriteRequest {
       this.#readAcl(reader)
       this.flags = reader.readInt()
       this.ttl = type === OpCode.createTTL ? readTtl(reader) : 0
+      // Compatibility: a create or create2 with the container flag creates a container. Outside a multi, Apache ZooKeeper stores a
+      // persistent node and reports a digest mismatch.
+      if (this.flags === CreateMode.container && type !== OpCode.createTTL)
+        this.type = OpCode.createContainer
       return
     }
     if (type === OpCode.setData) this.#readData(reader)
@@ -61,9 +65,17 @@ export class WriteRequest {
     this.version = reader.readInt()
   }
 
-  /** Whether there is an ACL vector, and no null in it. */
-  get isAclReadable(): boolean {
-    return this.aclError === ErrorCode.Ok && readInt32(this.bytes, this.aclStart) >= 0
+  /** As {@link read}, for an operation of a multi. There, a createTTL without a TTL flag ignores its TTL (Op.create). */
+  readMultiOp(type: number, reader: JuteReader): void {
+    this.read(type, reader)
+    const { flags } = this
+    if (type !== OpCode.createTTL || !isCreateMode(flags) || hasTtl(flags)) return
+    this.type = flags === CreateMode.container ? OpCode.createContainer : OpCode.create
+  }
+
+  /** Whether the ACL vector itself is null. */
+  get isAclNull(): boolean {
+    return readInt32(this.bytes, this.aclStart) < 0
   }
 
   get dataLength(): number {
@@ -85,23 +97,36 @@ export class WriteRequest {
     return isCreate(type) && type !== OpCode.createTTL && isCreateMode(flags) && hasTtl(flags)
   }
 
+  /** Whether it creates an ephemeral node. A createContainer never does, whatever its flags. */
   get isEphemeral(): boolean {
-    return this.flags === CreateMode.ephemeral || this.flags === CreateMode.ephemeralSequential
+    const { type, flags } = this
+    return (
+      (type === OpCode.create || type === OpCode.create2) &&
+      (flags === CreateMode.ephemeral || flags === CreateMode.ephemeralSequential)
+    )
   }
 
-  /** The ACL that was asked for, when there is no {@link aclError}; null: there is no vector. */
-  readAcl(): readonly Acl[] | null {
+  /** The requested ACL, with an empty string for a null scheme or id. A null vector has no entries. */
+  readAcl(): readonly Acl[] {
+    return this.readAclEntries().map(({ perms, scheme, id }) => ({
+      perms,
+      id: { scheme: scheme ?? '', id: id ?? '' },
+    }))
+  }
+
+  readAclEntries(): readonly RequestedEntry[] {
     const reader = new JuteReader(this.bytes, this.aclStart, this.aclEnd, {
       lengthMax: 0x7fff_ffff,
     })
     const count = reader.readCount()
-    if (count < 0) return null
-    const acl: Acl[] = []
-    for (let i = 0; i < count; i++) {
-      const perms = reader.readInt()
-      acl.push({ perms, id: { scheme: reader.readString() ?? '', id: reader.readString() ?? '' } })
-    }
-    return acl
+    const entries: RequestedEntry[] = []
+    for (let i = 0; i < count; i++)
+      entries.push({
+        perms: reader.readInt(),
+        scheme: reader.readString(),
+        id: reader.readString(),
+      })
+    return entries
   }
 
   #readData(reader: JuteReader): void {
@@ -110,7 +135,7 @@ export class WriteRequest {
 
   #readAcl(reader: JuteReader): void {
     this.aclStart = reader.position
-    this.aclError = readAclError(reader)
+    this.hasNullAclEntry = skipAclEntries(reader)
     this.aclEnd = reader.position
   }
 }
@@ -129,28 +154,14 @@ function readTtl(reader: JuteReader): number {
   return Number(reader.readLongBits())
 }
 
-const authScheme = Uint8Array.of(0x61, 0x75, 0x74, 0x68)
-
-function isAuth(scheme: Uint8Array): boolean {
-  return bytesEqual(scheme, authScheme)
-}
-
-/**
- * Steps over a vector of ACLs. A null scheme is no scheme that exists; a null id Apache fails to look at, but with the scheme
- * `auth` it does not try to, and clients do send null there.
- */
-function readAclError(reader: JuteReader): number {
-  let error: number = ErrorCode.Ok
+/** Skips an ACL vector and returns whether an entry has a null scheme or id. */
+function skipAclEntries(reader: JuteReader): boolean {
+  let hasNull = false
   const count = reader.readCount()
   for (let i = 0; i < count; i++) {
     reader.readInt()
-    const schemeLength = reader.skipBuffer()
-    const schemeEnd = reader.position
-    const isIdNull = reader.skipBuffer() < 0
-    if (error !== ErrorCode.Ok) continue
-    if (schemeLength < 0) error = ErrorCode.InvalidACL
-    else if (isIdNull && !isAuth(reader.bytes.subarray(schemeEnd - schemeLength, schemeEnd)))
-      error = ErrorCode.MarshallingError
+    if (reader.skipBuffer() < 0) hasNull = true
+    if (reader.skipBuffer() < 0) hasNull = true
   }
-  return error
+  return hasNull
 }

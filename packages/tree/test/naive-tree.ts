@@ -83,7 +83,7 @@ export class NaiveTree {
     const before = new Map(Array.from(this.nodes, ([path, node]) => [path, { ...node }] as const))
     const results: NaiveResult[] = []
     for (const op of ops) {
-      const result = this.write(op, context)
+      const result = this.write({ ...op, type: typeInMulti(op) }, context)
       results.push(result)
       if (result.err === ErrorCode.Ok) continue
       this.nodes = before
@@ -239,21 +239,22 @@ function emptyNode(acl: readonly Acl[]): NaiveNode {
   }
 }
 
+/** In a multi, the flags decide which kind of create an operation is. */
+export function typeInMulti({ type, flags = 0 }: NaiveOp): number {
+  if (flags === 4) return OpCode.createContainer
+  return type === OpCode.createTTL && flags < 4 ? OpCode.create : type
+}
+
 function ownerOf({ type, flags, ttl = 0 }: NaiveOp, { session }: NaiveContext): bigint {
+  if (type === OpCode.createContainer || flags === 4) return containerOwner
   if (flags === 1 || flags === 3) return session
-  if (type === OpCode.createContainer) return containerOwner
   return type === OpCode.createTTL ? (0xffn << 56n) | BigInt(ttl) : 0n
 }
 
 function createFlagsError({ type, flags = 0, ttl = 0 }: NaiveOp): number {
   if (flags < 0 || flags > 6) return ErrorCode.BadArguments
   const isTtl = flags === 5 || flags === 6
-  const wanted: readonly number[] = isTtl
-    ? [OpCode.createTTL]
-    : flags === 4
-      ? [OpCode.createContainer]
-      : [1, 15]
-  if (!wanted.includes(type)) return ErrorCode.BadArguments
+  if (isTtl !== (type === OpCode.createTTL)) return ErrorCode.BadArguments
   return isTtl && (ttl < 1 || ttl >= 2 ** 40) ? ErrorCode.BadArguments : ErrorCode.Ok
 }
 

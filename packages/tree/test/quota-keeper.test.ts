@@ -102,6 +102,18 @@ test('what is used is counted when a quota is set, and follows every change', ()
   assert.equal(world.use('/q'), 'count=2,bytes=6')
 })
 
+test('a quota is recounted when its limits node is deleted and created again', () => {
+  const world = new World(true)
+  world.create('/q', 'four')
+  world.setQuota('/q', 'count=10,bytes=100')
+  world.do(OpCode.delete, limitsOf('/q'))
+  world.create('/q/a', 'xx')
+  assert.equal(world.use('/q'), 'count=1,bytes=4', 'nothing is counted without limits')
+  world.create(limitsOf('/q'), 'count=-1,bytes=-1=;countHardLimit=2')
+  assert.equal(world.use('/q'), 'count=2,bytes=6')
+  assert.equal(world.create('/q/b'), ErrorCode.QuotaExceeded)
+})
+
 test('the stats node changes in place: same version, same zxid', () => {
   const world = new World()
   world.create('/q')

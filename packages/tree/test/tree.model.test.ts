@@ -4,7 +4,13 @@ import { test } from 'node:test'
 import { ErrorCode, OpCode, type TxnBody, utf8Encode } from '@quorate/protocol'
 import { type Tree } from '@quorate/tree'
 import * as fc from 'fast-check'
-import { isSessionOwner, type NaiveContext, type NaiveOp, NaiveTree } from './naive-tree.ts'
+import {
+  isSessionOwner,
+  type NaiveContext,
+  type NaiveOp,
+  NaiveTree,
+  typeInMulti,
+} from './naive-tree.ts'
 import { openList, people, sessions, step, type Step } from './tree-steps.ts'
 import {
   assertSameTree,
@@ -81,7 +87,7 @@ class Run {
     const failure = expected.findIndex(({ err }) => err !== ErrorCode.Ok)
     const found = body.txns.map((txn, i) => [txn.type, txn.type === OpCode.error ? txn.err : 0, i])
     const wanted = expected.map(({ err }, i) => [
-      failure !== -1 && i >= failure ? OpCode.error : loggedType(ops[i].type),
+      failure !== -1 && i >= failure ? OpCode.error : loggedType(typeInMulti(ops[i])),
       err,
       i,
     ])

@@ -182,7 +182,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
       this.#sync(request, body, () => this.#order.ready(request, () => this.#synced(request, path)))
     } else if (type === OpCode.closeSession) {
       if (session.isLocal) this.#closeLocal(request)
-      else this.#forwardWrite(request, noBytes)
+      else this.#forwardWrite(request, type, noBytes)
     } else if (this.#term.isLeaderBefore35 && isWriteSince35(type)) {
       // Compatibility: such a leader drops it, and behind an Apache follower the client waits for ever.
       this.fail(request, ErrorCode.Unimplemented)
@@ -190,7 +190,10 @@ export class LearnerAuthority implements Authority, LearnerHost {
       const isEphemeral = this.#read(type, reader)
       if (isEphemeral && session.isLocal && !this.#upgrade(session))
         this.fail(request, ErrorCode.EphemeralOnLocalSession)
-      else this.#forwardWrite(request, reader.bytes.subarray(start, reader.end))
+      else {
+        const forwardedType = this.#term.isLeaderBefore35 ? type : this.#check.forwardedType(type)
+        this.#forwardWrite(request, forwardedType, reader.bytes.subarray(start, reader.end))
+      }
     }
   }
 
@@ -307,8 +310,8 @@ export class LearnerAuthority implements Authority, LearnerHost {
     return false
   }
 
-  #forwardWrite(request: OrderedRequest, body: Uint8Array): void {
-    this.#forward(request, request.type, body, (zxid, isError) => {
+  #forwardWrite(request: OrderedRequest, type: number, body: Uint8Array): void {
+    this.#forward(request, type, body, (zxid, isError) => {
       const { result } = this.#tree
       if (result.isMoved) this.#dropMoved(request.connection)
       if (request.type === OpCode.closeSession && !isError) this.#endSession(request)

@@ -32,6 +32,8 @@ export interface ClientPortOptions {
   readonly keepsAlive: boolean
   readonly sessionlessTimeoutMs: number
   readonly juteMaxBuffer: number
+  /** The whitelist. Any other word is refused without waiting for its argument. Default: all. */
+  readonly fourLetterWords?: ReadonlySet<string> | 'all'
 }
 
 /** Who connections are for. `C` is the replica's connection. */
@@ -82,6 +84,11 @@ export class ClientPort<C> implements LinkOwner<C> {
     this.#handler = handler
     this.#limits = new ConnectionLimits(options)
     this.#throttle = new ConnectionThrottle(options.throttle, performance.now(), Math.random)
+  }
+
+  isWhitelisted(word: FourLetterWord): boolean {
+    const { fourLetterWords = 'all' } = this.#options
+    return fourLetterWords === 'all' || fourLetterWords.has(word)
   }
 
   /**

@@ -12,6 +12,7 @@ export interface LinkOwner<C> {
   receivedBytes: number
   connected(link: SocketLink<C>): C | undefined
   received(connection: C, bytes: Uint8Array, start: number, end: number): void
+  isWhitelisted(word: FourLetterWord): boolean
   answer(word: FourLetterWord, argument: Uint8Array): string
   reportStranger(link: SocketLink<C>, greeting: Extract<Greeting, { kind: 'stranger' }>): void
   drained(connection: C): void
@@ -124,7 +125,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
   }
 
   #receiveWord(word: FourLetterWord): void {
-    const end = 4 + argumentLength(word)
+    const end = 4 + (this.#owner.isWhitelisted(word) ? argumentLength(word) : 0)
     if (this.#openingLength < end) return
     this.isWord = true
     this.pause()

@@ -276,6 +276,13 @@ describe('ClientPort', () => {
     assert.equal(await readAll(pieces), 'stmk:0,0,0,0,0,0,1,2')
   })
 
+  it('does not wait for the argument of a word outside the whitelist', async () => {
+    const { number } = await open({ fourLetterWords: new Set(['srvr']) })
+    const socket = await dial(number)
+    socket.write('stmk')
+    assert.equal(await readAll(socket), 'stmk:')
+  })
+
   it('sends an answer of any length before it closes', async () => {
     const { recorder, number } = await open()
     const length = 24 * 1_048_576
