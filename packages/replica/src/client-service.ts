@@ -39,6 +39,8 @@ import type { OrderedRequest } from './write.ts'
 export interface ServicePorts {
   /** Call `turnEnded` once when all input that is there has been handled. */
   requestTurnEnd(): void
+  /** Advances the clock and calls `run` after `delayMs`. */
+  after?(delayMs: number, run: () => void): void
   /** One more transaction of this length has been applied. */
   txnApplied(lengthBytes: number): void
   /** The answer to a reconfiguration has been made, and has not left yet. */
@@ -90,6 +92,7 @@ export class ClientService<A extends Authority = Authority>
   readonly #silent: SilentConnections
   /** Connections whose input may go on. */
   #resumable: ClientConnection[] = []
+  #isStopped = false
 
   constructor(parts: ServiceParts<A>) {
     const { options, tree } = parts
@@ -212,6 +215,7 @@ export class ClientService<A extends Authority = Authority>
 
   /** The term is over: everybody is cut off, and nobody hears of this service any more. */
   stop(): void {
+    this.#isStopped = true
     for (const connection of Array.from(this.connections())) {
       connection.close()
       this.#forget(connection)
@@ -295,6 +299,14 @@ export class ClientService<A extends Authority = Authority>
 
   requestTurnEnd(): void {
     this.#ports.requestTurnEnd()
+  }
+
+  after(delayMs: number, run: () => void): void {
+    this.#ports.after?.(delayMs, () => {
+      if (this.#isStopped) return
+      run()
+      this.requestTurnEndIfNeeded()
+    })
   }
 
   txnApplied(lengthBytes: number): void {

@@ -41,6 +41,11 @@ export interface ReplicaDriver {
   sync(upTo: Zxid): void
   /** There is work for `Replica.turnEnded`: call it once when all input that is there has been handled. */
   requestTurnEnd(): void
+  /**
+   * Calls `Replica.advanceClock` and then `run` after `delayMs`, unless the driver has stopped. Without it, containers and TTL nodes
+   * are cleaned only in `Replica.ticked`.
+   */
+  after?(delayMs: number, run: () => void): void
   /** Starts a new log file and writes the image to a snapshot file in slices. Asked for only while none is being written. */
   takeSnapshot(image: SnapshotImage): void
   report(report: ReplicaReport): void

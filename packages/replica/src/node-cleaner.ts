@@ -1,49 +1,63 @@
 /**
- * Finds the containers and TTL nodes whose time is over (ContainerManager). Only the leader cleans, by ordinary transactions.
+ * Finds the containers and TTL nodes that are due for deletion (ContainerManager). Only the leader cleans, with ordinary transactions.
  *
- * A container goes when it has no children and once had some, or was never used for too long. A TTL node goes when it has no
- * children and was not changed for its time.
+ * A container is due when it has no children and once had some, or was never used for too long. A TTL node is due when it has no
+ * children and was not modified for its TTL.
+ *
+ * 1. Passes are one check interval apart, the first one interval after the start. A pass waits until the previous one has finished.
+ * 2. Deletions follow a schedule of `containerMaxPerMinute`, also across passes. A late call catches up on one tick at most.
  */
 import { absent, IntField, LongField, ttlOf, type Tree } from '@quorate/tree'
 import type { ReplicaOptions } from './replica-options.ts'
 
+/** Bounds the work of one call, so that a high rate does not keep clients waiting. */
+const deletionsPerCallMax = 1_000
+
 export class NodeCleaner {
   readonly #tree: Tree
   readonly #options: ReplicaOptions
-  #nextCheckAtMs = 0
-  /** Paths found by the last check and not yet deleted. */
+  #nextPassAtMs: number
+  /** The paths that the current pass has yet to delete, the next one last. */
   #queue: Uint8Array[] = []
   #nextDeleteAtMs = 0
 
-  constructor(tree: Tree, options: ReplicaOptions) {
+  constructor(tree: Tree, options: ReplicaOptions, nowMs: number) {
     this.#tree = tree
     this.#options = options
+    this.#nextPassAtMs = nowMs + options.containerCheckIntervalMs
+  }
+
+  /** When {@link due} has work again, on the monotonic clock. */
+  get nextAtMs(): number {
+    return this.#queue.length > 0 ? this.#nextDeleteAtMs : this.#nextPassAtMs
   }
 
   /**
-   * The paths to delete now: those that are due, at no more than the allowed rate.
-   * @param nowMs monotonic; when a check is due
-   * @param wallMs what nodes' times are compared with
+   * The paths to delete now.
+   * @param nowMs the monotonic clock, for the schedule
+   * @param wallMs the time of day, for the ages of nodes
    */
   due(nowMs: number, wallMs: number): readonly Uint8Array[] {
-    if (nowMs >= this.#nextCheckAtMs) {
-      this.#nextCheckAtMs = nowMs + this.#options.containerCheckIntervalMs
-      if (this.#queue.length === 0) this.#queue = this.#find(wallMs)
+    const { containerMaxPerMinute, tickTimeMs } = this.#options
+    if (this.#queue.length === 0 && nowMs >= this.#nextPassAtMs) this.#startPass(nowMs, wallMs)
+    this.#nextDeleteAtMs = Math.max(this.#nextDeleteAtMs, nowMs - tickTimeMs)
+    const paths: Uint8Array[] = []
+    while (this.#nextDeleteAtMs <= nowMs && paths.length < deletionsPerCallMax) {
+      const path = this.#queue.pop()
+      if (path === undefined) break
+      // The node may have been used or replaced since the pass found it.
+      if (!this.#isStillDue(path, wallMs)) continue
+      paths.push(path)
+      this.#nextDeleteAtMs += 60_000 / containerMaxPerMinute
     }
-    // What was found up to a minute ago may have been used or replaced since.
-    return this.#takeAllowed(nowMs).filter((path) => this.#isStillDue(path, wallMs))
+    return paths
   }
 
-  #takeAllowed(nowMs: number): Uint8Array[] {
-    if (this.#queue.length === 0) return []
-    const intervalMs = 60_000 / this.#options.containerMaxPerMinute
-    if (this.#nextDeleteAtMs < nowMs - 1_000) this.#nextDeleteAtMs = nowMs - 1_000
-    const count = Math.min(
-      this.#queue.length,
-      Math.max(0, Math.floor((nowMs - this.#nextDeleteAtMs) / intervalMs)),
-    )
-    this.#nextDeleteAtMs += count * intervalMs
-    return this.#queue.splice(0, count)
+  #startPass(nowMs: number, wallMs: number): void {
+    const intervalMs = this.#options.containerCheckIntervalMs
+    this.#nextDeleteAtMs = Math.max(this.#nextDeleteAtMs, this.#nextPassAtMs)
+    this.#nextPassAtMs += intervalMs * (1 + Math.floor((nowMs - this.#nextPassAtMs) / intervalMs))
+    this.#queue = this.#find(wallMs).toReversed()
   }
 
   #isStillDue(path: Uint8Array, wallMs: number): boolean {

@@ -61,6 +61,7 @@ export class Replica {
       tree,
       ports: {
         requestTurnEnd: () => this.#requestTurnEnd(),
+        after: (delayMs: number, run: () => void) => driver.after?.(delayMs, run),
         txnApplied: (lengthBytes: number) => this.#txnApplied(lengthBytes),
         report: (report: ReplicaReport) => driver.report(report),
       },

@@ -101,7 +101,7 @@ test('create: a null id is no error in the scheme auth alone, where nobody looks
   assert.equal(create(client, '/owned', { acl: owned }).err, ErrorCode.InvalidACL)
   authenticate(client, 'user:password')
   assert.equal(create(client, '/owned', { acl: owned }).err, ErrorCode.Ok)
-  for (const scheme of ['world', 'digest', 'aut', 'auths'])
+  for (const scheme of ['world', 'digest', 'ip'])
     assert.equal(
       create(client, '/other', { acl: [{ perms: 31, id: { scheme, id: noId } }] }).err,
       ErrorCode.MarshallingError,

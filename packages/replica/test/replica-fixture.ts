@@ -198,6 +198,7 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
   isDiskImmediate = true
   nowMs = 1_000_000
   wallMs = 1_700_000_000_000
+  #timers: { readonly atMs: number; readonly run: () => void }[] = []
   #syncing: Zxid | undefined
   #isTurnEndWanted = false
   #isEndingTurn = false
@@ -259,6 +260,21 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
     this.wallMs += ms
     this.replica.advanceClock(this.nowMs, this.wallMs)
     this.replica.ticked()
+    this.endTurn()
+  }
+
+  after(delayMs: number, run: () => void): void {
+    this.#timers.push({ atMs: this.nowMs + delayMs, run })
+  }
+
+  /** Advances the clock without a tick, and runs the timers that are due. */
+  runTimers(ms: number): void {
+    this.nowMs += ms
+    this.wallMs += ms
+    this.replica.advanceClock(this.nowMs, this.wallMs)
+    const due = this.#timers.filter(({ atMs }) => atMs <= this.nowMs)
+    this.#timers = this.#timers.filter(({ atMs }) => atMs > this.nowMs)
+    for (const { run } of due) run()
     this.endTurn()
   }
 

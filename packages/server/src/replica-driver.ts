@@ -23,6 +23,7 @@ import type { SnapshotImage, Tree } from '@quorate/tree'
 import type { ClientPortHandler } from './client-port/client-port.ts'
 import type { SocketLink } from './client-port/socket-link.ts'
 import { DigestHistory } from './digest-history.ts'
+import { MemberTimers } from './ensemble/member-timers.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { monotonicMs } from './monotonic-ms.ts'
 import type { InspectedReplica } from './server-inspection.ts'
@@ -52,6 +53,7 @@ export class ReplicaDriver
   readonly replica: Replica
   readonly digests: DigestHistory = new DigestHistory()
   readonly #options: ReplicaDriverOptions
+  readonly #timers = new MemberTimers()
   #isTurnEndDue = false
   #isSyncing = false
   #isStopped = false
@@ -106,6 +108,14 @@ export class ReplicaDriver
       this.#advanceClock()
       this.replica.turnEnded()
       this.#tellWhenIdle()
+    })
+  }
+
+  after(delayMs: number, run: () => void): void {
+    this.#timers.after(delayMs, () => {
+      if (!this.isServing) return
+      this.#advanceClock()
+      run()
     })
   }
 
@@ -192,6 +202,7 @@ export class ReplicaDriver
   /** Takes no more input; resolves when what was under way is durable and answered. */
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.#timers.cancelAll()
     if (this.#isIdle) return
     await new Promise<void>((resolve) => (this.#idle = resolve))
   }

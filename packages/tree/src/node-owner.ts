@@ -4,6 +4,9 @@
  *
  *     0x8000_0000_0000_0000             a container
  *     0xff · 16 reserved bits, 0 · ttl  a TTL node, ttl in ms (40 bits), when extended types are enabled
+ *
+ * A session id can have the bits of a TTL owner: ZooKeeper server 255 issues such ids if its machine has been up for less than
+ * 4.6 hours. The bits alone therefore do not decide; see `TreeState.ownerKind`.
  */
 export type OwnerKind = 'none' | 'session' | 'container' | 'ttl'
 

@@ -30,7 +30,7 @@ import type { PendingChanges } from './pending-changes.ts'
 import type { PendingNode } from './pending-node.ts'
 import { type PathSpan, SequentialPath } from './sequential-path.ts'
 import type { NodeDigester } from './node-digest.ts'
-import { absent, IntField } from './node-store.ts'
+import { absent, IntField, LongField } from './node-store.ts'
 import { type Quota, type QuotaUse, wouldExceed } from './quota.ts'
 import type { QuotaKeeper } from './quota-keeper.ts'
 import type { PreparerOptions, RequestContext } from './request-context.ts'
@@ -284,7 +284,14 @@ export class OpPreparer {
   }
 
   ownerKind(node: PendingNode): OwnerKind {
-    return ownerKind(node.ownerHigh, node.ownerLow, this.#state.extendedTypesEnabled)
+    const state = this.#state
+    const kind = ownerKind(node.ownerHigh, node.ownerLow, state.extendedTypesEnabled)
+    if (kind !== 'ttl') return kind
+    // The owner may be a session whose id looks like a TTL.
+    const applied = state.nodes.find(node.bytes, 0, node.pathLength)
+    if (applied !== absent && state.nodes.long(applied, LongField.czxid) === node.czxid)
+      return state.ownerKind(applied)
+    return this.#changes.births.has(sessionIdOf(node.ownerHigh, node.ownerLow)) ? 'session' : 'ttl'
   }
 
   #isAllowed(node: PendingNode, perms: number, context: RequestContext): boolean {

@@ -162,10 +162,11 @@ export class Preparer {
     this.#begin()
     const paths = this.#ephemeralPaths(context)
     this.#writeHeader(OpCode.closeSession, context, writer)
-    const listed = listedPaths(paths)
+    const isListFinal = this.#state.looksLikeTtl(context.sessionHigh, context.sessionLow)
+    const listed = isListFinal ? this.#deletablePaths(paths) : listedPaths(paths)
     writer.writeInt(listed.length)
     for (const path of listed) writer.writeBuffer(path)
-    for (const path of paths) {
+    for (const path of isListFinal ? listed : paths) {
       const node = this.#changes.find(path, 0, path.length)
       if (node !== undefined) this.#ops.delete(node, this.#parentOf(path)!, context.zxid)
     }
@@ -266,6 +267,18 @@ export class Preparer {
     for (const { bytes, pathLength } of born.toSorted((a, b) => a.czxid - b.czxid))
       paths.push(bytes.slice(0, pathLength))
     return paths
+  }
+
+  /**
+   * What to delete of a session whose id looks like a TTL; servers delete only what is listed then. While its ephemerals were mistaken
+   * for TTL nodes they could get children, and those stay until the children are gone.
+   */
+  #deletablePaths(paths: readonly Uint8Array[]): readonly Uint8Array[] {
+    const childless = paths.filter((path) => {
+      this.#changes.beginRequest()
+      return this.#changes.find(path, 0, path.length)?.childCount === 0
+    })
+    return childless.slice(0, Math.max(1, listedPaths(childless).length))
   }
 
   #parentOf(path: Uint8Array): PendingNode | undefined {

@@ -4,6 +4,9 @@ import {
   readInt32,
   readLong,
   type SessionId,
+  sessionIdHigh,
+  sessionIdLow,
+  sessionIdOf,
   utf8Decode,
   type Zxid,
 } from '@quorate/protocol'
@@ -11,6 +14,7 @@ import { absent, IntField, LongField } from './node-store.ts'
 import type { KeptOutcome, OutcomeTable } from './outcome-table.ts'
 import type { OutcomeBounds } from './outcome-walk.ts'
 import type { QuotaKeeper } from './quota-keeper.ts'
+import { TtlLikeSessions } from './sessions/ttl-like-sessions.ts'
 import type { TreeLoader } from './snapshot-image.ts'
 import { TreeError } from './tree-error.ts'
 import type { TreeState } from './tree-state.ts'
@@ -23,6 +27,7 @@ export class StoreLoader implements TreeLoader {
   readonly #outcomes: OutcomeTable
   /** Adds what every tree has, when all nodes are there. */
   readonly #complete: () => void
+  readonly #ttlLikeSessions: TtlLikeSessions
   #outcomeBounds: OutcomeBounds | undefined
 
   constructor(state: TreeState, quotas: QuotaKeeper, outcomes: OutcomeTable, complete: () => void) {
@@ -30,10 +35,12 @@ export class StoreLoader implements TreeLoader {
     this.#quotas = quotas
     this.#outcomes = outcomes
     this.#complete = complete
+    this.#ttlLikeSessions = new TtlLikeSessions(state)
   }
 
   addSession(id: SessionId, timeoutMs: number): void {
     this.#state.timeoutMsBySession.set(id, timeoutMs)
+    this.#ttlLikeSessions.add(sessionIdHigh(id), sessionIdLow(id))
   }
 
   addAcl(aclId: number, acl: readonly Acl[]): void {
@@ -57,12 +64,18 @@ export class StoreLoader implements TreeLoader {
         `the node ${text(bytes, pathStart, pathEnd)} refers to the ACL ${aclId}, which no snapshot's table can have`,
       )
     }
+    const ownerHigh = readInt32(bytes, statAt + 44)
+    const ownerLow = readInt32(bytes, statAt + 48)
     const birth = {
       zxid: readLong(bytes, statAt),
       timeMs: readLong(bytes, statAt + 16),
-      ownerHigh: readInt32(bytes, statAt + 44),
-      ownerLow: readInt32(bytes, statAt + 48),
+      ownerHigh,
+      ownerLow,
       aclId,
+      // A snapshot lists its sessions before its nodes.
+      isEphemeral:
+        state.looksLikeTtl(ownerHigh, ownerLow) &&
+        state.timeoutMsBySession.has(sessionIdOf(ownerHigh, ownerLow)),
     }
     const node =
       parent === absent
@@ -81,13 +94,17 @@ export class StoreLoader implements TreeLoader {
 
   loadOutcomes(bounds: OutcomeBounds, entries: Iterable<KeptOutcome>): void {
     this.#outcomeBounds = bounds
-    for (const entry of entries) this.#outcomes.restore(entry)
+    for (const entry of entries) {
+      this.#outcomes.restore(entry)
+      this.#ttlLikeSessions.add(entry.sessionHigh, entry.sessionLow)
+    }
   }
 
   finish(zxid: Zxid, writtenUntil: Zxid = Infinity): void {
     if (this.#state.nodes.count === 0)
       throw new TreeError('TREE_CORRUPT', 'the snapshot holds no node, not even the root')
     this.#complete()
+    this.#ttlLikeSessions.markEphemerals()
     this.#state.lastZxid = zxid
     this.#state.exactZxid = writtenUntil
     this.#state.acls.purgeUnreferenced()

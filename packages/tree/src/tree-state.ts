@@ -24,6 +24,8 @@ export interface NodeBirth {
   readonly ownerHigh: number
   readonly ownerLow: number
   readonly aclId: number
+  /** The owner is known to be a session, even if its id looks like a TTL. */
+  readonly isEphemeral?: boolean
 }
 
 export class TreeState {
@@ -35,6 +37,8 @@ export class TreeState {
   readonly ephemeralsBySession: Map<SessionId, Set<number>> = new Map()
   readonly containers: Set<number> = new Set()
   readonly ttlNodes: Set<number> = new Set()
+  /** Closed sessions that still own ephemerals. Only sessions whose id looks like a TTL can; see `TxnApplier`. */
+  readonly closedOwners: Set<SessionId> = new Set()
   readonly digest: DigestSum = new DigestSum()
   readonly digester: NodeDigester
   readonly extendedTypesEnabled: boolean
@@ -57,12 +61,18 @@ export class TreeState {
   }
 
   ownerKind(node: number): OwnerKind {
-    const { nodes } = this
-    return ownerKind(
-      nodes.int(node, IntField.ownerHigh),
-      nodes.int(node, IntField.ownerLow),
-      this.extendedTypesEnabled,
-    )
+    const kind = this.#ownerKindByBits(node)
+    return kind === 'ttl' && !this.ttlNodes.has(node) ? 'session' : kind
+  }
+
+  /** Whether the bits of an owner, or of a session id, are those of a TTL node. */
+  looksLikeTtl(high: number, low: number): boolean {
+    return ownerKind(high, low, this.extendedTypesEnabled) === 'ttl'
+  }
+
+  /** Reclassifies a node that was loaded as a TTL node and has turned out to be an ephemeral. */
+  markEphemeral(node: number): void {
+    if (this.ttlNodes.delete(node)) this.#register(node, true)
   }
 
   /** Adds a node below `parent` (absent for the root only); data and the parent's counters are the caller's affair. */
@@ -87,7 +97,7 @@ export class TreeState {
     this.acls.addReference(birth.aclId)
     // A snapshot under way is of the time before this node.
     nodes.setInt(node, IntField.writtenTo, this.walkNumber)
-    this.#register(node)
+    this.#register(node, birth.isEphemeral === true)
     return node
   }
 
@@ -184,8 +194,18 @@ export class TreeState {
     )
   }
 
-  #register(node: number): void {
-    switch (this.ownerKind(node)) {
+  #ownerKindByBits(node: number): OwnerKind {
+    const { nodes } = this
+    return ownerKind(
+      nodes.int(node, IntField.ownerHigh),
+      nodes.int(node, IntField.ownerLow),
+      this.extendedTypesEnabled,
+    )
+  }
+
+  #register(node: number, isEphemeral: boolean): void {
+    const kind = this.#ownerKindByBits(node)
+    switch (kind === 'ttl' && isEphemeral ? 'session' : kind) {
       case 'session': {
         const session = this.ownerSession(node)
         const ephemerals = this.ephemeralsBySession.get(session)
@@ -206,13 +226,17 @@ export class TreeState {
   }
 
   #unregister(node: number): void {
+    const kind = this.ownerKind(node)
     this.containers.delete(node)
     this.ttlNodes.delete(node)
-    if (this.ownerKind(node) !== 'session') return
+    if (kind !== 'session') return
     const session = this.ownerSession(node)
     const ephemerals = this.ephemeralsBySession.get(session)
     ephemerals?.delete(node)
-    if (ephemerals?.size === 0) this.ephemeralsBySession.delete(session)
+    if (ephemerals?.size === 0) {
+      this.ephemeralsBySession.delete(session)
+      this.closedOwners.delete(session)
+    }
     this.ephemeralCount--
   }
 }

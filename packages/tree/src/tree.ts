@@ -126,6 +126,11 @@ export class Tree {
     return this.#state.ephemeralsBySession
   }
 
+  /** Closed sessions that still own ephemerals, because an earlier leader mistook those for TTL nodes. The leader closes them again. */
+  get closedOwners(): ReadonlySet<SessionId> {
+    return this.#state.closedOwners
+  }
+
   /** Containers and TTL nodes, for the cleaner. */
   get containers(): ReadonlySet<number> {
     return this.#state.containers

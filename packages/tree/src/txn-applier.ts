@@ -10,13 +10,14 @@ import {
   lastSlash,
   OpCode,
   type Platform,
+  type SessionId,
   sessionIdOf,
   type Zxid,
 } from '@quorate/protocol'
 import { containerOwnerHigh, ttlOwnerHigh, ttlOwnerLow } from './node-owner.ts'
 import { absent, IntField, LongField, rootNode } from './node-store.ts'
 import type { QuotaKeeper } from './quota-keeper.ts'
-import type { TreeState } from './tree-state.ts'
+import type { NodeBirth, TreeState } from './tree-state.ts'
 import { TxnOp } from './txn-op.ts'
 import type { WatchTable } from './watch-table.ts'
 
@@ -167,6 +168,9 @@ export class TxnApplier {
     if (known !== absent) {
       // The snapshot already has the node; its ACL may be a number that the snapshot's table gave away (ZOOKEEPER-4846).
       state.setAclId(known, this.#aclId(op))
+      // The session may be younger than the session table of a fuzzy snapshot.
+      if (op.isEphemeral && nodes.long(known, LongField.czxid) === moment.zxid)
+        state.markEphemeral(known)
       return known
     }
     const node = state.createNode(parent, bytes, pathStart, pathEnd, this.#birth(op, moment))
@@ -184,16 +188,14 @@ export class TxnApplier {
     return node
   }
 
-  #birth(
-    op: TxnOp,
-    moment: TxnMoment,
-  ): { zxid: Zxid; timeMs: number; ownerHigh: number; ownerLow: number; aclId: number } {
+  #birth(op: TxnOp, moment: TxnMoment): NodeBirth {
     const birth = {
       zxid: moment.zxid,
       timeMs: moment.timeMs,
       ownerHigh: 0,
       ownerLow: 0,
       aclId: this.#aclId(op),
+      isEphemeral: op.isEphemeral,
     }
     if (op.isEphemeral) {
       birth.ownerHigh = moment.sessionHigh
@@ -305,13 +307,22 @@ export class TxnApplier {
         this.#delete(op.bytes, paths.position - length, paths.position, moment.zxid)
       }
     }
-    // What the transaction does not list: its form before 3.6 lists nothing.
-    for (const node of Array.from(state.ephemeralsOf(session))) {
-      const path = state.nodes.pathCopy(node)
-      this.#delete(path, 0, path.length, moment.zxid)
-    }
+    // Servers can disagree on whether the nodes of such a session are ephemerals, so only the leader's list counts. A leader that
+    // mistook them for TTL nodes has listed none; they stay until a leader closes the session again.
+    if (op.pathsAt < 0 || !state.looksLikeTtl(moment.sessionHigh, moment.sessionLow))
+      this.#deleteUnlisted(session, moment.zxid)
+    else if (state.ephemeralsBySession.has(session)) state.closedOwners.add(session)
     state.timeoutMsBySession.delete(session)
     state.sessionEnds.record(session, moment.cxid)
+  }
+
+  /** Deletes the ephemerals that a closeSession does not list. Before ZooKeeper 3.6 it lists none. */
+  #deleteUnlisted(session: SessionId, zxid: Zxid): void {
+    const state = this.#state
+    for (const node of Array.from(state.ephemeralsOf(session))) {
+      const path = state.nodes.pathCopy(node)
+      this.#delete(path, 0, path.length, zxid)
+    }
   }
 
   #tellParent(parent: number, bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {

@@ -381,6 +381,13 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
       connection.link = new HeldLink(connection.link, this.#driver)
   }
 
+  after(delayMs: number, run: () => void): void {
+    this.#driver.after(delayMs, () => {
+      this.entered()
+      run()
+    })
+  }
+
   report(report: Parameters<MemberDriver['report']>[0]): void {
     this.#driver.report(report)
   }

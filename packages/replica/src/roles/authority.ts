@@ -82,6 +82,8 @@ export interface AuthorityHost {
   isKeptFromReading(session: Session): boolean
   /** All input that is there has been handled when {@link Authority.turnEnded} is called. */
   requestTurnEnd(): void
+  /** Calls `run` after `delayMs`, unless the term ends first. With a driver that has no timers, only ticks come. */
+  after(delayMs: number, run: () => void): void
   txnApplied(lengthBytes: number): void
   sessionExpired(): void
   report(report: ReplicaReport): void

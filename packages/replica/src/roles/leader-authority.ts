@@ -29,7 +29,7 @@ import {
   sessionIdOf,
   type Zxid,
 } from '@quorate/protocol'
-import { type Identity, RequestCheck, type Tree } from '@quorate/tree'
+import { absent, type Identity, IntField, RequestCheck, type Tree } from '@quorate/tree'
 import { ClientConnection } from '../client-connection.ts'
 import { LocalSessions } from '../local-sessions.ts'
 import { NodeCleaner } from '../node-cleaner.ts'
@@ -38,6 +38,7 @@ import type { ReplyOrder } from '../reply-order.ts'
 import { SessionExpiry, type SessionExpiryHost } from '../session-expiry.ts'
 import type { SessionIds } from '../session-ids.ts'
 import { Session, type SessionHalves, SessionTracker } from '../session-tracker.ts'
+import { suspectTtlNodesReport } from '../sessions/suspect-ttl-nodes.ts'
 import { endedFenceCxid, fenceCxid, type OrderedRequest, type Write } from '../write.ts'
 import { type PipelineListener, WritePipeline } from '../write-pipeline.ts'
 import type { Authority, AuthorityHost } from './authority.ts'
@@ -79,6 +80,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
   /** Requests that wait for a confirmation of the leadership, or for a fence. */
   #waitingCount = 0
   #tickedAtMs: number
+  #isCleaningScheduled = false
 
   constructor(parts: LeaderParts) {
     const { host, tree, options } = parts
@@ -94,7 +96,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
     this.#expiry = new SessionExpiry(this.#sessions, this)
     this.#refusals = new SessionRefusals(parts.term)
     this.#locals = new LocalSessions(host, options.tickTimeMs)
-    this.#cleaner = new NodeCleaner(tree, options)
+    this.#cleaner = new NodeCleaner(tree, options, host.nowMs)
     this.#pipeline = new WritePipeline({
       tree,
       engine: parts.term,
@@ -142,13 +144,16 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
     return this.#pipeline.changeCounts
   }
 
-  /** Ends the owners of ephemerals that no session table knows: their ephemerals go, as after Apache's load. To be called once. */
+  /** Deletes the ephemerals whose owner is not in the session table, and starts the cleaner. Call it once, at the start of the term. */
   expireOrphans(): void {
     const { timeoutMsBySession, ephemeralsBySession } = this.#tree
     for (const id of Array.from(ephemeralsBySession.keys())) {
       if (!timeoutMsBySession.has(id))
         this.#pipeline.closeSession(this.#ownWrite(OpCode.closeSession, new Session(id, 0)))
     }
+    const suspects = suspectTtlNodesReport(this.#tree)
+    if (suspects !== undefined) this.#host.report(suspects)
+    this.#scheduleCleaning()
     if (this.isTurnEndNeeded) this.#host.requestTurnEnd()
   }
 
@@ -236,12 +241,40 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
   }
 
   ticked(): void {
-    const { nowMs, wallMs } = this.#host
+    const { nowMs } = this.#host
     this.#giveTimeAfterPause(nowMs)
     this.#expiry.run(nowMs)
     this.#locals.ticked()
+    this.#closeOwnersAgain()
+    this.#clean()
+  }
+
+  #closeOwnersAgain(): void {
+    const { closedOwners, ephemeralsBySession, nodes, timeoutMsBySession } = this.#tree
+    for (const id of closedOwners) {
+      const owned = Array.from(ephemeralsBySession.get(id) ?? [])
+      const isDeletable = owned.some((node) => nodes.int(node, IntField.firstChild) === absent)
+      if (isDeletable && !timeoutMsBySession.has(id))
+        this.#pipeline.closeSession(this.#ownWrite(OpCode.closeSession, new Session(id, 0)))
+    }
+  }
+
+  #clean(): void {
+    const { nowMs, wallMs } = this.#host
     for (const path of this.#cleaner.due(nowMs, wallMs))
       this.#pipeline.deleteContainer(this.#ownWrite(OpCode.deleteContainer, noSession), path)
+    this.#scheduleCleaning()
+  }
+
+  /** Sets a timer if the cleaner has work before the next tick is certain to come. */
+  #scheduleCleaning(): void {
+    const delayMs = this.#cleaner.nextAtMs - this.#host.nowMs
+    if (this.#isCleaningScheduled || delayMs > this.#options.tickTimeMs) return
+    this.#isCleaningScheduled = true
+    this.#host.after(Math.max(1, Math.ceil(delayMs)), () => {
+      this.#isCleaningScheduled = false
+      this.#clean()
+    })
   }
 
   turnEnded(): void {
@@ -345,7 +378,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
     this.#host.report({
       level: 'info',
       code: 'SESSION_EXPIRED',
-      message: `the session ${formatSessionId(session.id)} was not heard of for its ${session.timeoutMs} ms and expires`,
+      message: `Session ${formatSessionId(session.id)} expired: no heartbeat arrived within its timeout of ${session.timeoutMs} ms.`,
       fields: { sessionId: formatSessionId(session.id), timeoutMs: session.timeoutMs },
     })
     this.#host.sessionExpired()
@@ -469,9 +502,8 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
 
   /** Whether a session that not everybody knows may live all the same: on this server, which knows, or on another. */
   #mayBeLocal({ idHigh, idLow }: SessionHalves): boolean {
-    const { localSessionsEnabled, serverId } = this.#options
-    if (!localSessionsEnabled) return false
-    return idHigh >>> 24 !== (serverId & 0xff) || this.#locals.has(sessionIdOf(idHigh, idLow))
+    if (!this.#options.localSessionsEnabled) return false
+    return !this.#sessionIds.isOwn(idHigh) || this.#locals.has(sessionIdOf(idHigh, idLow))
   }
 
   /**
