@@ -28,6 +28,8 @@ export type ElectionPart = 'candidate' | 'elector' | 'bystander'
 export interface ElectionStart {
   /** A candidate, if it does not say. */
   readonly part?: ElectionPart
+  /** Servers that get no vote from this server. It still joins one of them that a quorum follows. */
+  readonly avoided?: ReadonlySet<number>
   /** Of the last transaction in the log, committed or not; −1: the data should be there and are not. */
   readonly lastZxid: Zxid
   readonly currentEpoch: number

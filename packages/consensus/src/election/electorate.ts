@@ -17,6 +17,14 @@ export class Electorate {
     return committed.quorums.isVoter(serverId) || lastSeen.quorums.isVoter(serverId)
   }
 
+  isActiveVoter(serverId: number): boolean {
+    return this.#memberships.committed.quorums.isVoter(serverId)
+  }
+
+  get hasPendingMembership(): boolean {
+    return this.#memberships.lastSeen.version > this.#memberships.committed.version
+  }
+
   /** Everybody that a vote is sent to. */
   get voterIds(): readonly number[] {
     const { committed, lastSeen } = this.#memberships
@@ -27,9 +35,13 @@ export class Electorate {
   }
 
   isQuorum(servers: ReadonlySet<number>): boolean {
-    const { committed, lastSeen } = this.#memberships
-    const isIn = (serverId: number): boolean => servers.has(serverId)
-    if (!committed.quorums.isQuorum(isIn)) return false
-    return lastSeen.version <= committed.version || lastSeen.quorums.isQuorum(isIn)
+    if (!this.isActiveQuorum(servers)) return false
+    const { quorums } = this.#memberships.lastSeen
+    return !this.hasPendingMembership || quorums.isQuorum((serverId) => servers.has(serverId))
+  }
+
+  /** Whether the servers are a quorum of the active configuration, whatever is pending. */
+  isActiveQuorum(servers: ReadonlySet<number>): boolean {
+    return this.#memberships.committed.quorums.isQuorum((serverId) => servers.has(serverId))
   }
 }

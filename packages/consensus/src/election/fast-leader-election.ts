@@ -27,6 +27,7 @@ import { Electorate } from './electorate.ts'
 import { membershipVersionOf } from './membership-version.ts'
 import { RecentAnswers } from './recent-answers.ts'
 import { ReserveCandidate } from './reserve-candidate.ts'
+import { ReserveFallback } from './reserve-fallback.ts'
 import { VoteSet } from './vote-set.ts'
 import {
   agree,
@@ -72,6 +73,9 @@ export class FastLeaderElection {
   #initial = nobody
   /** Of who votes only in a membership that was proposed: itself, for the case that nobody else can lead. */
   #reserve: ReserveCandidate | undefined
+  /** Set for a voter of the active configuration while another configuration is pending. */
+  #fallback: ReserveFallback | undefined
+  #avoided: ReadonlySet<number> | undefined
   #proposal = nobody
   #decision: Vote = { ...nobody, round: 0 }
   /** Whose votes have decided, or will when nothing better turns up. */
@@ -135,6 +139,9 @@ export class FastLeaderElection {
     const isNeeded = proposed.isVoter(this.#serverId) && proposed.weightOf(this.#serverId) > 0
     const isReserve = isCandidate && !this.#isVoting && isNeeded
     this.#reserve = isReserve ? new ReserveCandidate(self, this.#options) : undefined
+    const mayFallBack = this.#isVoting && this.#electorate.hasPendingMembership
+    this.#fallback = mayFallBack ? new ReserveFallback(this.#options) : undefined
+    this.#avoided = from.avoided
     this.#intervalMs = this.#options.minNotificationIntervalMs
     this.#propose(this.#initial)
     this.#hearOwn()
@@ -234,7 +241,7 @@ export class FastLeaderElection {
   }
 
   get #isVoting(): boolean {
-    return this.#memberships.committed.quorums.isVoter(this.#serverId)
+    return this.#electorate.isActiveVoter(this.#serverId)
   }
 
   /** Hands a newer membership to the host. @returns whether that has made another election of this one */
@@ -331,6 +338,8 @@ export class FastLeaderElection {
   #hear(from: number, notification: Notification, state: ElectionState): void {
     const { leader, zxid, electionEpoch: round, peerEpoch, version } = notification
     if (leader === noVote && state === 'looking') return this.#joinRound(round)
+    if (state === 'looking' && !this.#electorate.isActiveVoter(leader))
+      this.#fallback?.reserveProposed(this.#clock.nowMs)
     if (!this.#electorate.isVoter(leader)) {
       this.#ignored(from, `server ${leader}, which it proposes, has no vote`)
       return
@@ -358,7 +367,7 @@ export class FastLeaderElection {
     // Who looks for a leader follows none.
     const hadLeader = this.#established.delete(from)
     const { quorums } = this.#memberships.committed
-    const isBetter = beats(vote, this.#proposal, quorums) && this.#reserve?.isAheadOf(vote) !== true
+    const isBetter = beats(vote, this.#proposal, quorums) && this.#maySupport(vote)
     // Compatibility: Apache lets it wait for the next notification. It had a leader when it was told, and took no proposal.
     if (hadLeader && vote.round === this.#round && beats(this.#proposal, vote, quorums))
       this.#transport.send(from, this.#notificationOf(this.vote))
@@ -373,13 +382,19 @@ export class FastLeaderElection {
     }
     if (vote.round > this.#round) {
       this.#followRound(vote.round)
-      const isBest = beats(vote, this.#initial, quorums) && this.#reserve?.isAheadOf(vote) !== true
+      const isBest = beats(vote, this.#initial, quorums) && this.#maySupport(vote)
       this.#propose(isBest ? vote : this.#initial)
     } else if (isBetter) {
       this.#propose(vote)
     }
     this.#votes.set(from, vote)
     this.#count()
+  }
+
+  #maySupport(candidate: Candidate): boolean {
+    if (this.#reserve?.isAheadOf(candidate) === true) return false
+    if (this.#avoided?.has(candidate.leader) === true) return false
+    return this.#fallback?.isActive !== true || this.#electorate.isActiveVoter(candidate.leader)
   }
 
   /**
@@ -401,6 +416,13 @@ export class FastLeaderElection {
     this.#proposal = this.#initial
   }
 
+  /** A proposal only improves within a round, so dropping a reserve candidate takes a new one. */
+  #fallBackIfDue(): void {
+    if (this.#fallback?.activateIfDue(this.#clock.nowMs) !== true) return
+    this.#followRound(this.#round + 1)
+    this.#proposal = this.#initial
+  }
+
   #enterRound(round: number): void {
     this.#round = round
     this.#votes.clear()
@@ -412,7 +434,11 @@ export class FastLeaderElection {
   #count(): void {
     const { vote } = this
     const supporters = this.#votes.supportersOf(this.#ownVote)
-    if (!this.#electorate.isQuorum(supporters)) return
+    const isElected =
+      this.#fallback?.isActive === true
+        ? this.#electorate.isActiveQuorum(supporters)
+        : this.#electorate.isQuorum(supporters)
+    if (!isElected) return
     this.#electors = supporters
     this.#phase = 'finalizing'
     if (this.#decideIfComplete()) return
@@ -457,8 +483,7 @@ export class FastLeaderElection {
     const supporters = votes.supportersOf(vote)
     // Compatibility: Apache also asks for a quorum of a membership that was proposed. Where only this server knows of that, it would
     // never join anybody; and whether the leader has the quorums it needs is settled by its epoch and NEWLEADER, not here.
-    const { quorums } = this.#memberships.committed
-    if (!quorums.isQuorum((serverId) => supporters.has(serverId))) return false
+    if (!this.#electorate.isActiveQuorum(supporters)) return false
     const isConfirmed =
       vote.leader === this.#serverId ? vote.round === this.#round : votes.isLeading(vote.leader)
     if (!isConfirmed) return false
@@ -486,7 +511,8 @@ export class FastLeaderElection {
 
   #appoint(): void {
     this.#cancelTimer()
-    this.#timer = this.#clock.after(this.#intervalMs, () => this.#timedOut())
+    const delayMs = Math.min(this.#intervalMs, this.#reserve?.intervalMsMax ?? Infinity)
+    this.#timer = this.#clock.after(delayMs, () => this.#timedOut())
   }
 
   #cancelTimer(): void {
@@ -497,6 +523,7 @@ export class FastLeaderElection {
   #timedOut(): void {
     this.#intervalMs = Math.min(2 * this.#intervalMs, this.#options.maxNotificationIntervalMs)
     this.#standInTurns()
+    this.#fallBackIfDue()
     if (this.#transport.hasDelivered) {
       this.#tellAll()
       this.#hearOwn()

@@ -1,15 +1,18 @@
 /**
  * A server that votes only in a membership that was proposed, and may be needed as a leader all the same.
  *
- * Compatibility: Apache's servers are candidates only when they vote in the membership in force. When all of these lack what those of
- * the proposed one have, no leader has both quorums ever again. Here one of the latter proposes itself, and nobody, in turns: who does
- * not know of the proposed membership can't follow it, and may help another one to the quorums that are there.
+ * Compatibility: in Apache ZooKeeper only voters of the active configuration are candidates, so no leader is established if all of
+ * them are behind the voters of a pending configuration. In Quorate such a voter alternates between proposing itself and abstaining,
+ * because servers that never logged the pending configuration cannot vote for it.
  */
 import type { ElectionOptions } from './election-ports.ts'
 import type { Candidate } from './vote.ts'
 
 /** Of the shortest interval: how long somebody stands, or steps back, at most. Who comes meanwhile may have to wait for the other. */
 const turnIntervalsMax = 16
+
+/** In shortest intervals: the longest pause between two notifications. */
+const pauseIntervalsMax = 4
 
 export interface Turn {
   /** Whom to propose; undefined: nobody. */
@@ -18,6 +21,8 @@ export interface Turn {
 }
 
 export class ReserveCandidate {
+  /** A new leader waits for this server, and voters that do not know of it only answer it, so it must keep asking. */
+  readonly intervalMsMax: number
   readonly #self: Candidate
   readonly #turnMsMax: number
   #turnMs: number
@@ -28,6 +33,7 @@ export class ReserveCandidate {
 
   constructor(self: Candidate, options: ElectionOptions) {
     const { minNotificationIntervalMs, maxNotificationIntervalMs } = options
+    this.intervalMsMax = pauseIntervalsMax * minNotificationIntervalMs
     this.#self = self
     this.#turnMs = minNotificationIntervalMs
     this.#turnMsMax = Math.min(

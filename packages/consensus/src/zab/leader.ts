@@ -9,6 +9,7 @@
  *    have all that it has proposed.
  * 5. Whether its disk is slow or its epoch has no zxid left: what it has proposed is committed before it ends, if that takes no
  *    longer than a tick.
+ * 6. It fetches a learner's history only before its epoch is agreed, and never agrees on that epoch afterwards.
  */
 import {
   makeZxid,
@@ -26,6 +27,9 @@ import type { QuorumSystem } from '../quorum/quorum-system.ts'
 import { Broadcast } from './broadcast.ts'
 import { Discovery } from './discovery.ts'
 import { DiskLag } from './disk-lag.ts'
+import { HistoryFetch } from './history-transfer/history-fetch.ts'
+import { VotersAhead } from './history-transfer/voters-ahead.ts'
+import type { RoleProgress } from './leader-avoidance.ts'
 import { LeadershipConfirmation } from './leadership-confirmation.ts'
 import { LeadingTerm } from './leading-term.ts'
 import type { HandlerOwner, LearnerHandler, Welcome } from './learner-handler.ts'
@@ -40,6 +44,9 @@ export class Leader implements HandlerOwner {
   readonly #life: RoleLife
   readonly #learners: ServedLearners
   readonly #discovery: Discovery
+  readonly #votersAhead: VotersAhead
+  /** This server's history is being replaced. The role ends when that succeeds or fails. */
+  #isFetching = false
   readonly #broadcast: Broadcast
   readonly #confirmation: LeadershipConfirmation
   /** This server's own history and epoch are on disk. */
@@ -51,6 +58,8 @@ export class Leader implements HandlerOwner {
   /** Set while this leader serves. */
   #host: LeaderHost | undefined
   #isEstablished = false
+  /** Dismissing the learners at the end of the role must not end it again. */
+  #isEnding = false
   /** When the role ends if no quorum is in step by then. */
   #deadlineMs = 0
   readonly #startedAtMs: number
@@ -74,6 +83,7 @@ export class Leader implements HandlerOwner {
       currentEpoch,
       lastZxid,
     })
+    this.#votersAhead = new VotersAhead(options)
     this.#broadcast = new Broadcast({
       serverId,
       ports,
@@ -96,6 +106,11 @@ export class Leader implements HandlerOwner {
 
   get nowMs(): number {
     return this.#parts.ports.clock.nowMs
+  }
+
+  get progress(): RoleProgress {
+    if (this.#isFetching) return 'transfer'
+    return this.#discovery.epoch === undefined ? 'no-epoch' : 'epoch'
   }
 
   later(run: () => void): void {
@@ -131,7 +146,7 @@ export class Leader implements HandlerOwner {
    * @param isElected whether those that have elected this leader and have not left it are a quorum yet
    */
   voterLeft(serverId: number, isElected: boolean): void {
-    if (this.#isEstablished) return
+    if (this.#isEstablished || this.#isFetching) return
     const { maxTimeToWaitForEpochMs: limitMs } = this.#parts.options
     const hasWaited = limitMs >= 0 && this.nowMs - this.#startedAtMs > limitMs
     const mayBegin = isElected || this.#isFollowed
@@ -165,7 +180,8 @@ export class Leader implements HandlerOwner {
   end(idle: () => void): void {
     this.#parts.logSync.onDurable = undefined
     this.#host = undefined
-    this.#learners.dismissAll('this server leads no more')
+    this.#isEnding = true
+    this.#learners.dismissAll('this server is no longer the leader')
     this.#life.end(idle)
   }
 
@@ -187,9 +203,12 @@ export class Leader implements HandlerOwner {
   }
 
   epochAcknowledged(handler: LearnerHandler, currentEpoch: number): void {
-    const { serverId, peerLastZxid } = handler
-    if (!this.#discovery.accepted({ serverId, currentEpoch, lastZxid: peerLastZxid }))
-      return handler.dismiss('its history is beyond the leader’s')
+    const { serverId, peerLastZxid: lastZxid } = handler
+    if (!this.#discovery.accepted({ serverId, currentEpoch, lastZxid })) {
+      if (!handler.sendsHistory || !this.#quorums.isVoter(serverId))
+        return handler.dismiss('its history is ahead of the leader’s')
+      return this.#votersAhead.add({ handler, currentEpoch, lastZxid }, this.nowMs)
+    }
     if (this.#sync === undefined) this.#agree()
     else this.#sync.begin(handler)
   }
@@ -298,8 +317,27 @@ export class Leader implements HandlerOwner {
     this.#learners.sendLeaderInfo(handler, this.#epoch, capabilities)
   }
 
+  /**
+   * Compatibility: an Apache ZooKeeper leader rejects a follower whose history is ahead of its own. A Quorate leader that has no
+   * quorum without such a follower fetches its history, if the follower is also a Quorate server.
+   */
+  #fetchIfNeeded(): void {
+    if (this.#isFetching || this.#discovery.isAgreed) return
+    const { handlers } = this.#learners
+    const source = this.#votersAhead.neededSource(this.#quorums, handlers, this.nowMs)
+    if (source === undefined) return
+    this.#isFetching = true
+    new HistoryFetch({
+      role: this.#parts,
+      life: this.#life,
+      source,
+      progressed: () => this.#progressed(),
+      ended: (code, reason) => this.#end(code, reason),
+    }).start()
+  }
+
   #agree(): void {
-    if (!this.#isEpochKnown || !this.#discovery.agree()) return
+    if (this.#isFetching || !this.#isEpochKnown || !this.#discovery.agree()) return
     const { history } = this.#parts.ports
     this.#life.run(
       (done) => history.writeEpoch('currentEpoch', this.#epoch, done),
@@ -398,6 +436,7 @@ export class Leader implements HandlerOwner {
     this.#learners.ticked(this.#parts.window.lastZxid, ({ serverId }) => {
       if (this.#quorums.isVoter(serverId)) this.#progressed()
     })
+    this.#fetchIfNeeded()
     this.#confirmation.ticked()
     this.#considerHandingOver()
     this.#requireQuorum()
@@ -462,6 +501,6 @@ export class Leader implements HandlerOwner {
     reason: string,
     next: Pick<RoleEnd, 'designatedLeader' | 'epochHeard' | 'givesWay'> = {},
   ): void {
-    if (!this.#life.isOver) this.#parts.ended({ code, reason, ...next })
+    if (!this.#isEnding) this.#parts.ended({ code, reason, ...next })
   }
 }

@@ -62,6 +62,10 @@ export interface HandlerOwner {
   outputAppeared(handler: LearnerHandler): void
 }
 
+export interface HistoryReceiver extends Pick<ChannelOwner, 'packetReceived' | 'rawReceived'> {
+  disconnected(reason: string): void
+}
+
 /** Who may come on a connection: to an observer master's port observers alone. */
 export type Welcome = 'learners' | 'observers'
 
@@ -92,6 +96,10 @@ export class LearnerHandler implements Learner, ChannelOwner {
   takesOutcomes = false
   /** It takes SESSIONMOVED. */
   #takesMoves = false
+  /** It answers FETCHHISTORY. */
+  sendsHistory = false
+  /** Set while the leader fetches this learner's history. It takes all input. */
+  fetch: HistoryReceiver | undefined
   phase: LearnerPhase = 'connected'
   lastHeardMs: number
   /** All of this leader's proposals up to here are on its disk. */
@@ -222,6 +230,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
   packetReceived(packet: ReceivedPacket): void {
     if (this.isGone) return
     this.lastHeardMs = this.#owner.nowMs
+    if (this.fetch !== undefined) return this.fetch.packetReceived(packet)
     switch (this.phase) {
       case 'connected':
         return this.#takeInfo(packet)
@@ -237,8 +246,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
     }
   }
 
-  rawReceived(_bytes: Uint8Array, _start: number, end: number): number {
-    return end
+  rawReceived(bytes: Uint8Array, start: number, end: number): number {
+    return this.fetch?.rawReceived(bytes, start, end) ?? end
   }
 
   drained(): void {
@@ -259,6 +268,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.cancelImage?.()
     this.feed.close()
     this.#owner.handlerLeft(this, reason)
+    this.fetch?.disconnected(reason)
   }
 
   #takeInfo({ type, zxid, bytes, start, end }: ReceivedPacket): void {
@@ -279,6 +289,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.#takesCumulativeCommits = (capabilities & PeerCapability.cumulative) !== 0
     this.takesOutcomes = (capabilities & PeerCapability.outcomes) !== 0
     this.#takesMoves = (capabilities & PeerCapability.fencesMoves) !== 0
+    this.sendsHistory = (capabilities & PeerCapability.sendsHistory) !== 0
     this.phase = 'awaits-epoch'
     this.#owner.learnerArrived(this, epochOf(zxid), info.configVersion ?? 0)
   }

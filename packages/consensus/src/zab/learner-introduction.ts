@@ -15,7 +15,8 @@ const capabilities: number =
   PeerCapability.earlyPings |
   PeerCapability.cumulative |
   PeerCapability.outcomes |
-  PeerCapability.fencesMoves
+  PeerCapability.fencesMoves |
+  PeerCapability.sendsHistory
 
 export function introduceLearner(
   channel: PacketChannel,

@@ -21,6 +21,8 @@ import {
 import type { Proposal } from '../engine.ts'
 import type { PeerLink, PeerLinkListener } from '../peer-link.ts'
 import { spreadMs } from './fleet-spread.ts'
+import { HistorySender } from './history-transfer/history-sender.ts'
+import type { RoleProgress } from './leader-avoidance.ts'
 import { LeaderDialler } from './leader-dialler.ts'
 import { LeaderSilence, type SilentLeader } from './leader-silence.ts'
 import { LearnedHistory } from './learned-history.ts'
@@ -70,6 +72,8 @@ export class Learner implements ChannelOwner {
   /** Its NEWLEADER said nothing of a membership. */
   #isLeaderBefore35 = false
   #term: LearningTerm | undefined
+  /** Set once the leader has asked for this server's history. The role then never serves. */
+  #sender: HistorySender | undefined
   /** The disk works, and no packet is taken. */
   #isBusy = false
   /** Who leads from here on, while the transaction that says so is delivered. */
@@ -142,6 +146,11 @@ export class Learner implements ChannelOwner {
     logSync.onDurable = () => this.#history.synced()
     this.#life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
     this.#dial()
+  }
+
+  get progress(): RoleProgress {
+    if (this.#sender !== undefined) return 'transfer'
+    return this.#epoch === 0 ? 'no-epoch' : 'epoch'
   }
 
   /** Those that it serves. */
@@ -237,6 +246,7 @@ export class Learner implements ChannelOwner {
     this.#channel?.close()
     this.#channel = undefined
     this.#state.abort()
+    this.#sender?.close()
   }
 
   packetReceived(packet: ReceivedPacket): void {
@@ -262,11 +272,15 @@ export class Learner implements ChannelOwner {
     return this.#state.take(bytes, start, end)
   }
 
-  drained(): void {}
+  drained(): void {
+    this.#sender?.drained()
+  }
 
   channelClosed(reason: string): void {
     // Two servers don't decide at the same moment: who comes before the leader knows that it leads comes again.
     if (this.#phase === 'awaits-epoch') return this.#turnedAway(reason)
+    if (this.#sender?.isComplete === true)
+      return this.#end('HISTORY_SENT', `sent this server's history to server ${this.peerId}`)
     this.#end('LEADER_LOST', `the connection with server ${this.peerId} is over: ${reason}`)
   }
 
@@ -322,6 +336,11 @@ export class Learner implements ChannelOwner {
   #takeSync({ type, zxid }: ReceivedPacket): void {
     // The leader is there; an image of its state is not to be had yet.
     if (type === PacketType.ping) return
+    if (this.#sender !== undefined) return this.#unexpected(type)
+    if (type === PacketType.fetchHistory) {
+      this.#sender = new HistorySender(this.#parts, this.#channel!)
+      return
+    }
     this.#phase = 'synchronising'
     switch (type) {
       case PacketType.diff:
@@ -510,6 +529,7 @@ export class Learner implements ChannelOwner {
 
   #ticked(): void {
     this.#observerMaster?.ticked(this.#hasEpoch)
+    this.#sender?.ticked()
     this.#silence.look()
   }
 

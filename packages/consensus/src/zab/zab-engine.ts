@@ -13,6 +13,7 @@ import { isFollower, type Membership } from '../quorum/membership.ts'
 import { parseMembership } from '../quorum/parse-membership.ts'
 import { followHistory } from './history-membership.ts'
 import { Leader } from './leader.ts'
+import { LeaderAvoidance } from './leader-avoidance.ts'
 import { Learner } from './learner.ts'
 import { spreadMs } from './fleet-spread.ts'
 import { LogSync } from './log-sync.ts'
@@ -32,6 +33,7 @@ export class ZabEngine {
   readonly #logSync: LogSync
   readonly #election: FastLeaderElection
   readonly #masters: MasterRotation | undefined
+  readonly #avoidance: LeaderAvoidance
   #state: ElectionState = 'looking'
   #role: Leader | Learner | undefined
   /** Whether the replica was told of the role. */
@@ -40,7 +42,7 @@ export class ZabEngine {
   #isStopped = false
   /** Until then, on the clock, it votes for others only. */
   #givesWayUntilMs = 0
-  /** When it is a candidate again. */
+  /** Restarts the election when this server stops giving way or avoiding others. */
   #comingBack: Appointment | undefined
   /** The highest epoch that a voter had accepted when this server led a lower one. */
   #epochHeard = 0
@@ -53,6 +55,7 @@ export class ZabEngine {
     this.#window = new ProposalWindow(options.commitLogCount)
     this.#window.reset(history.recent, history.lastZxid)
     this.#logSync = new LogSync(history)
+    this.#avoidance = new LeaderAvoidance(options)
     this.#masters = options.hasObserverMasters
       ? new MasterRotation(options.serverId, memberships)
       : undefined
@@ -137,6 +140,7 @@ export class ZabEngine {
 
   /** A connection of the election has ended. */
   voterDisconnected(serverId: number): void {
+    this.#avoidance.peerLost(serverId)
     this.#election.connectionLost(serverId)
   }
 
@@ -158,18 +162,22 @@ export class ZabEngine {
     this.#state = 'looking'
     if (this.#options.reconfigEnabled) followHistory(this.#ports)
     const { lastZxid, currentEpoch } = this.#ports.history
-    const elector = this.#givesWay() ? 'elector' : 'candidate'
+    const { avoided } = this.#avoidance
+    const givesWayMs = this.#givesWayUntilMs - this.#ports.clock.nowMs
+    const elector = givesWayMs > 0 || avoided.has(this.#options.serverId) ? 'elector' : 'candidate'
     const part = this.#options.isDiskless ? 'bystander' : elector
-    this.#election.start({ part, lastZxid, currentEpoch })
+    this.#lookAgainAfter(avoided.size > 0 ? this.#avoidance.patienceMs : givesWayMs)
+    this.#election.start({ part, avoided, lastZxid, currentEpoch })
   }
 
-  /** @returns whether another one is to lead; if none does, the election begins anew when that time is over */
-  #givesWay(): boolean {
-    const { clock } = this.#ports
-    const leftMs = this.#givesWayUntilMs - clock.nowMs
+  /** A server that was passed over may be the only one that can lead. It gets its turn if the election stays undecided. */
+  #lookAgainAfter(delayMs: number): void {
     this.#comingBack?.cancel()
-    this.#comingBack = leftMs > 0 ? clock.after(leftMs, () => this.#look()) : undefined
-    return leftMs > 0
+    if (delayMs <= 0) return
+    this.#comingBack = this.#ports.clock.after(delayMs, () => {
+      this.#avoidance.clear()
+      this.#look()
+    })
   }
 
   #decided(state: Exclude<ElectionState, 'looking'>, vote: Vote): void {
@@ -188,11 +196,13 @@ export class ZabEngine {
       ended: (end) => this.#ended(end),
       established: (epoch) => {
         this.#isServing = true
+        this.#avoidance.served()
         this.#election.setPeerEpoch(epoch)
       },
       activated: () => this.#election.restartConnections(),
     }
     this.#state = state
+    if (state !== 'observing') this.#avoidance.began(leaderId, this.#ports.clock.nowMs)
     const role =
       state === 'leading'
         ? new Leader(parts)
@@ -213,6 +223,7 @@ export class ZabEngine {
       code: end.code,
       message: `${this.#state} is over: ${end.reason}`,
     })
+    this.#avoidFailedLeader()
     const { serverId: ownId, observerElectionDelayMs } = this.#options
     const lookDelayMs = this.#state === 'observing' ? spreadMs(ownId, observerElectionDelayMs) : 0
     this.#leave(end.reason, () => {
@@ -224,6 +235,17 @@ export class ZabEngine {
       if (end.designatedLeader === undefined || mayNotLead) this.#lookAfter(lookDelayMs)
       else this.#followDesignated(end.designatedLeader)
     })
+  }
+
+  #avoidFailedLeader(): void {
+    const progress = this.#role?.progress ?? 'epoch'
+    const serverId = this.#avoidance.ended(progress, this.#ports.clock.nowMs)
+    if (serverId === undefined) return
+    const message =
+      serverId === this.#options.serverId
+        ? 'This server was elected but could not form a quorum. It will vote for another server. Check that the other servers can reach its quorum port.'
+        : `Server ${serverId} was elected but did not accept this server as a follower. This server will vote for another one. Check that the quorum port of server ${serverId} is reachable.`
+    this.#ports.report({ level: 'warn', code: 'LEADER_AVOIDED', message, fields: { serverId } })
   }
 
   #lookAfter(delayMs: number): void {

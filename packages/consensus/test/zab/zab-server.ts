@@ -82,8 +82,7 @@ export class ZabServer implements ConsensusHost {
         restart: () => {},
       },
       host: this,
-      dial: (serverId, listener) =>
-        this.#dial(serverId, listener, (engine, link) => engine.accept(link)),
+      dial: (serverId, listener) => this.#dialQuorumPort(serverId, listener),
       dialMaster: (serverId, listener) =>
         this.#dial(serverId, listener, (engine, link) => engine.acceptObserver(link)),
       report: (report) => world.observer.reported?.(id, report),
@@ -282,6 +281,17 @@ export class ZabServer implements ConsensusHost {
     })
   }
 
+  #dialQuorumPort(serverId: number, listener: DialListener): Dialling {
+    const failure = this.#world.brokenQuorumPorts.get(serverId)
+    if (failure === 'refuses') return this.#whileAlive(1, () => listener.failed('refused'))
+    if (failure === 'drops') return this.#whileAlive(5_000, () => listener.failed('timed out'))
+    return this.#dial(serverId, listener, (engine, link) => {
+      if (failure === undefined) return engine.accept(link)
+      if (failure === 'closes') link.close()
+      return { received() {}, drained() {}, closed() {} }
+    })
+  }
+
   #dial(
     serverId: number,
     listener: DialListener,
@@ -304,7 +314,7 @@ export class ZabServer implements ConsensusHost {
   }
 }
 
-function reconfigTxn(zxid: Zxid, text: string): Uint8Array {
+export function reconfigTxn(zxid: Zxid, text: string): Uint8Array {
   const data = new TextEncoder().encode(text)
   return encode(txn, {
     header: { clientId: 1n as SessionId, cxid: 1, zxid, time: 0, type: OpCode.reconfig },

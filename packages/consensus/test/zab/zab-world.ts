@@ -21,6 +21,9 @@ export interface ZabObserver {
   membershipChanged?(serverId: number, text: string): void
 }
 
+/** Connections are refused, time out, are accepted and never answered, or are accepted and closed. */
+export type PortFailure = 'refuses' | 'drops' | 'hangs' | 'closes'
+
 interface Event {
   readonly dueMs: number
   readonly order: number
@@ -44,6 +47,8 @@ export class ZabWorld {
   readonly servers = new Map<number, ZabServer>()
   /** Servers for which megabytes seem to wait on every link. */
   readonly congested = new Set<number>()
+  /** Servers whose quorum port does not work, although their election port does. */
+  readonly brokenQuorumPorts = new Map<number, PortFailure>()
   readonly observer: ZabObserver
   readonly delayMs: () => number
   readonly diskDelayMs: () => number

@@ -1,0 +1,52 @@
+/** A learner's answer to FETCHHISTORY: a snapshot of its whole history, then its currentEpoch and last seen configuration. */
+import { makeZxid, PacketType, purePlatform } from '@quorate/protocol'
+import type { Appointment } from '../../peer-link.ts'
+import { LearnerFeed } from '../learner-feed.ts'
+import type { PacketChannel } from '../packet-channel.ts'
+import type { RoleParts } from '../role-parts.ts'
+
+export class HistorySender {
+  readonly #channel: PacketChannel
+  readonly #feed: LearnerFeed
+  readonly #opening: Appointment
+  #hasBegun = false
+
+  /** The learner has received no transaction in this role, so its state is its whole durable history. */
+  constructor({ ports, options }: RoleParts, channel: PacketChannel) {
+    const { history, memberships, clock } = ports
+    this.#channel = channel
+    const feed = new LearnerFeed({
+      channel,
+      queueBytesMax: options.learnerQueueBytesMax,
+      later: (run) => clock.after(0, run),
+      broken: () => channel.close(),
+    })
+    this.#feed = feed
+    this.#opening = history.openImage((image) => {
+      this.#hasBegun = true
+      feed.send(PacketType.snap, image.zxid)
+      feed.awaitLongPart()
+      const lastSeen = purePlatform.utf8Encode(memberships.lastSeen.text)
+      feed.send(PacketType.newLeader, makeZxid(history.currentEpoch, 0), lastSeen)
+      feed.begin({ kind: 'image', image, hasTail: true })
+    })
+  }
+
+  get isComplete(): boolean {
+    return this.#hasBegun && this.#feed.isLive
+  }
+
+  /** Keeps the leader waiting while another snapshot delays this one. */
+  ticked(): void {
+    if (!this.#hasBegun) this.#channel.send(PacketType.ping, -1)
+  }
+
+  drained(): void {
+    this.#feed.drained()
+  }
+
+  close(): void {
+    if (!this.#hasBegun) this.#opening.cancel()
+    this.#feed.close()
+  }
+}

@@ -1,0 +1,42 @@
+/**
+ * The voters that are ahead of a prospective leader and can send it their history. They do not count towards its epoch. If the
+ * other voters form a quorum, they are truncated like any late learner; otherwise the most recent history is fetched.
+ */
+import type { QuorumSystem } from '../../quorum/quorum-system.ts'
+import type { LearnerHandler } from '../learner-handler.ts'
+import type { ZabOptions } from '../zab-ports.ts'
+import type { HistorySource } from './history-fetch.ts'
+
+export class VotersAhead {
+  readonly #serverId: number
+  /** A snapshot is expensive, and Apache ZooKeeper's followers connect one finalization wait after Quorate's. */
+  readonly #graceMs: number
+  readonly #sourceByServerId = new Map<number, HistorySource>()
+  #sinceMs: number | undefined
+
+  constructor({ serverId, finalizeWaitMs, tickTimeMs }: ZabOptions) {
+    this.#serverId = serverId
+    this.#graceMs = Math.min(2 * finalizeWaitMs, tickTimeMs)
+  }
+
+  add(source: HistorySource, nowMs: number): void {
+    this.#sourceByServerId.set(source.handler.serverId, source)
+    this.#sinceMs ??= nowMs
+  }
+
+  /** The voter to fetch from, if the connected learners form a quorum only with voters that are ahead. */
+  neededSource(
+    quorums: QuorumSystem,
+    handlers: ReadonlySet<LearnerHandler>,
+    nowMs: number,
+  ): HistorySource | undefined {
+    if (this.#sinceMs === undefined || nowMs - this.#sinceMs < this.#graceMs) return undefined
+    const connected = new Set([this.#serverId, ...Array.from(handlers, (it) => it.serverId)])
+    if (!quorums.isQuorum((id) => connected.has(id))) return undefined
+    if (quorums.isQuorum((id) => connected.has(id) && !this.#sourceByServerId.has(id)))
+      return undefined
+    return [...this.#sourceByServerId.values()]
+      .filter(({ handler }) => !handler.isGone)
+      .toSorted((a, b) => b.currentEpoch - a.currentEpoch || b.lastZxid - a.lastZxid)[0]
+  }
+}

@@ -1,0 +1,102 @@
+/** The preferred server's quorum port is unreachable while its election port works. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseMembership } from '@quorate/consensus'
+import { makeZxid } from '@quorate/protocol'
+import { txnOf } from './role-fixture.ts'
+import { type PortFailure, type ZabServer, ZabWorld } from './zab-world.ts'
+
+const failures: readonly PortFailure[] = ['refuses', 'drops', 'hangs', 'closes']
+
+/** Server N's log ends at 1:`logLengths[N - 1]`. */
+function ensembleOf(logLengths: readonly number[], tickTimeMs = 200) {
+  const codes: string[] = []
+  const world = new ZabWorld({ observer: { reported: (_id, { code }) => codes.push(code) } })
+  const lines = logLengths.map((_, at) => `server.${at + 1}=s${at + 1}:2888:3888:participant;2181`)
+  const membership = parseMembership([...lines, 'version=0'].join('\n'))
+  const servers = logLengths.map((length, at) => {
+    const server = world.add(at + 1, membership, { tickTimeMs })
+    const log = Array.from({ length }, (_, counter) => txnOf(makeZxid(1, counter + 1)))
+    server.history.plant({ currentEpoch: 1, acceptedEpoch: 1, log })
+    return server
+  })
+  return { world, servers, codes }
+}
+
+function allServe(servers: readonly ZabServer[]): () => boolean {
+  return () => servers.every(({ term }) => term !== undefined)
+}
+
+for (const failure of failures) {
+  test(`another server leads when the preferred server's quorum port ${failure}`, () => {
+    for (const tickTimeMs of [50, 200, 2_000])
+      for (const ownLength of [2, 3]) {
+        const { world, servers, codes } = ensembleOf([2, 2, ownLength], tickTimeMs)
+        world.brokenQuorumPorts.set(3, failure)
+        for (const server of servers) server.start()
+        world.runUntil(allServe(servers), 10 * tickTimeMs + 3_000)
+        assert.equal(world.leader?.id, 2)
+        assert.ok(codes.includes('LEADER_AVOIDED'))
+        assert.ok(!codes.includes('HISTORY_FETCHED'))
+        const zxid = world.leader.submit('a')
+        world.run(60_000)
+        for (const { delivered } of servers) assert.equal(delivered.at(-1)?.zxid, zxid)
+      }
+  })
+
+  test(`a quorum that needs the longest log gets it from a server whose port ${failure}`, () => {
+    // Servers 2 and 3 may have committed 1:3, and server 2 is down.
+    const { world, servers } = ensembleOf([1, 3, 3])
+    const running = [servers[0], servers[2]]
+    world.brokenQuorumPorts.set(3, failure)
+    for (const server of running) server.start()
+    world.runUntil(allServe(running), 6_000)
+    assert.equal(world.leader?.id, 1)
+    for (const { history } of running) assert.equal(history.lastZxid, makeZxid(1, 3))
+  })
+
+  test(`the only reachable server of five leads when the port of every other ${failure}`, () => {
+    const { world, servers } = ensembleOf([1, 2, 3, 4, 5])
+    for (const id of [2, 3, 4, 5]) world.brokenQuorumPorts.set(id, failure)
+    for (const server of servers) server.start()
+    world.runUntil(allServe(servers), 20_000)
+    assert.equal(world.leader?.id, 1)
+    // A majority had 1:3, so it may have been committed.
+    assert.ok(world.leader.history.lastZxid >= makeZxid(1, 3))
+  })
+}
+
+test('the server leads again after its quorum port has been repaired', () => {
+  const { world, servers } = ensembleOf([2, 2, 2])
+  world.brokenQuorumPorts.set(3, 'refuses')
+  for (const server of servers) server.start()
+  world.runUntil(allServe(servers))
+  world.brokenQuorumPorts.clear()
+  world.server(2).crash()
+  world.runUntil(() => world.leader?.id === 3, 300)
+})
+
+test('an ensemble in which no quorum port works recovers when one is repaired', () => {
+  for (const repairedId of [1, 2, 3]) {
+    const { world, servers } = ensembleOf([2, 2, 2])
+    for (const { id } of servers) world.brokenQuorumPorts.set(id, 'refuses')
+    for (const server of servers) server.start()
+    world.run(30_000)
+    world.brokenQuorumPorts.delete(repairedId)
+    world.runUntil(allServe(servers), 6_000)
+    assert.equal(world.leader?.history.currentEpoch, 2)
+  }
+})
+
+test('an ordinary failover avoids no server', () => {
+  const { world, servers, codes } = ensembleOf([2, 2, 2])
+  for (const server of servers) server.start()
+  for (let failover = 0; failover < 5; failover++) {
+    world.runUntil(allServe(servers))
+    const lost = world.leader!
+    lost.crash()
+    world.runUntil(() => world.leader !== undefined, 50)
+    lost.start()
+  }
+  assert.ok(!codes.includes('LEADER_AVOIDED'))
+})
