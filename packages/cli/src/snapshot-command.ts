@@ -1,4 +1,5 @@
 /** `quorate snapshot`: shows, checks and sums up snapshot files. */
+import { printableText } from '@quorate/log'
 import { type SnapshotArguments, parseSnapshotArguments } from './snapshot/snapshot-arguments.ts'
 import { listSnapshot, listSnapshotAsJson } from './snapshot/snapshot-listing.ts'
 import {
@@ -12,22 +13,22 @@ import { problemText } from './tool-disk.ts'
 
 const usage = `usage: quorate snapshot FILE... [options]
 
-Prints the nodes and sessions of snapshot files (plain, gz or snappy), as Apache's
-SnapshotFormatter does, and checks the seals. What is wrong is said on standard error.
+Prints the nodes and sessions of snapshot files (plain, gz or snappy), like ZooKeeper's
+SnapshotFormatter, and checks their checksums. Problems are reported on standard error.
 
 options
-  --json              one JSON object a line: nodes, then sessions, then the file
-  --data              the data of the nodes too, in base64
-  --verify            print one line about each file instead: load it as a server does,
-                      and compare the digest of the tree with the one in the file
-  --summary [PATH]    print the number of nodes and the bytes of data below PATH and
-                      the nodes below it that have children            default /
-  --depth N           levels below PATH that are printed; 0 for all    default 1
-  --help              this text
+  --json              print one JSON object per line: nodes, sessions, then the file
+  --data              include the data of each node, in base64
+  --verify            load each file as a server would, compare the tree's digest with
+                      the one in the file, and print one line per file
+  --summary [PATH]    print the node count and data size of PATH and of the subtrees
+                      under it                                         default /
+  --depth N           levels under PATH to print; 0 for all            default 1
+  --help              show this help
 
-cversion is the stored number of creates, as on disk. Only --verify and gz files take memory in
-proportion to the file. Exit codes: 0 all is whole; 1 something is damaged or could not be read;
-2 wrong arguments.
+cversion is printed as stored on disk: the number of children ever created. Only --verify
+needs memory in proportion to the file. Exit codes: 0 all files are intact, 1 a file is
+damaged or unreadable, 2 invalid arguments.
 `
 
 /** @returns the exit code */
@@ -53,7 +54,7 @@ export async function run(
       const problem = problemOf(file, options, output)
       if (problem === undefined) continue
       exitCode = 1
-      output.notice(`quorate snapshot: ${problem}`)
+      output.notice(`quorate snapshot: ${printableText(problem)}`)
     }
     return exitCode
   })
@@ -86,6 +87,6 @@ function verify(file: string, options: SnapshotArguments, output: TextOutput): s
     wantsJson ? JSON.stringify(verificationToJson(verification)) : verificationText(verification),
   )
   return verification.digest === 'differs'
-    ? `${file}: the tree does not have the digest that the file says it has`
+    ? `${file}: the tree's digest differs from the digest stored in the file`
     : undefined
 }

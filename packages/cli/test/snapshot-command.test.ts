@@ -95,7 +95,7 @@ describe('quorate snapshot', () => {
     assert.deepEqual([code, notices], [0, []])
     assert.deepEqual(output.trimEnd().split('\n'), [
       `${exactPath}: zxid 0xa, 11 nodes, 1 sessions, seals match, digest 0x4da02386f matches`,
-      `${fuzzyPath}: zxid 0x22, 32 nodes, 1 sessions, seals match, digest of zxid 0x23, which the tree has only with the log up to there`,
+      `${fuzzyPath}: zxid 0x22, 32 nodes, 1 sessions, seals match, digest of zxid 0x23, which can be checked only after replaying the log to that zxid`,
       `${empty[0]}: zxid 0x0, 4 nodes, 0 sessions, seals match, no digest`,
       `${empty[1]}: zxid 0x0, 4 nodes, 0 sessions, seals match, no digest`,
     ])
@@ -116,7 +116,7 @@ describe('quorate snapshot', () => {
     const { code, output, notices } = await snapshot('--verify', wrong)
     assert.equal(code, 1)
     assert.match(output, /digest 0x4da02386e differs from the tree's 0x4da02386f/)
-    assert.match(notices[0] ?? '', /snapshot\.a: the tree does not have the digest/)
+    assert.match(notices[0] ?? '', /snapshot\.a: the tree's digest differs/)
   })
 
   it('prints what it can of a damaged file, and says where the damage is', async () => {
@@ -155,7 +155,7 @@ describe('quorate snapshot', () => {
     ])
     const nowhere = await snapshot(exactPath, '--summary', '/nowhere')
     assert.equal(nowhere.code, 1)
-    assert.match(nowhere.notices[0] ?? '', /there is no node "\/nowhere"/)
+    assert.match(nowhere.notices[0] ?? '', /has no node "\/nowhere"/)
   })
 
   it('sums up a snapshot that was written while its tree changed', async () => {

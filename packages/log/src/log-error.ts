@@ -1,72 +1,66 @@
-/** Every way in which files on disk, or the disk, are not what they should be. Callers match {@link LogError.code}. */
+/** The ways in which the files on disk, or the disk itself, can be faulty. Callers match {@link LogError.code}. */
 export type LogErrorCode =
   /**
-   * A log file does not start with the magic "ZKLG". Expected: the 16-byte header. To do: move the file away if it is no
-   * transaction log; otherwise restore it from a backup or let the server be synchronised by the others.
+   * A log file does not start with the magic "ZKLG". If it is not a transaction log, move it away. Otherwise restore it from a
+   * backup or, in an ensemble, empty this server's data directories so that it resynchronises.
    */
   | 'LOG_BAD_HEADER'
   /**
-   * A record's checksum, length or end marker is wrong, and records that were durable follow it. Expected: every record but
-   * the last ones of a crash to be whole. To do: on an ensemble, empty this server's data folders and let it synchronise;
-   * alone, copy the valid prefix with the log tool's `recover` and accept that what follows is lost.
+   * A record's checksum, length or end marker is wrong, and durable records follow it. In an ensemble, empty this server's data
+   * directories so that it resynchronises. On a standalone server, restore a backup, or keep the valid prefix with
+   * `quorate log --recover` and accept the loss of the rest.
    */
   | 'LOG_DAMAGED'
-  /** A record's bytes are whole but are no transaction (too short, or a zxid of a refused epoch). To do: as LOG_DAMAGED. */
+  /** A record is intact but is not a valid transaction: it is too short, or its epoch is too large. Proceed as for `LOG_DAMAGED`. */
   | 'LOG_BAD_RECORD'
-  /**
-   * A record has a transaction type that this version doesn't know. Expected: the types of Apache ZooKeeper 3.9. To do: start
-   * the version that wrote it.
-   */
+  /** A record has a transaction type that ZooKeeper 3.9 does not define. Start the version that wrote it. */
   | 'LOG_UNKNOWN_TYPE'
-  /** A zxid is not larger than the one before it in the log. To do: as LOG_DAMAGED. */
+  /** A zxid is not greater than the one before it in the log. Proceed as for `LOG_DAMAGED`. */
   | 'LOG_ORDER'
   /**
-   * Records are missing between two zxids: behind the snapshot, or between two log files. To do: put the missing log file
-   * back, or let the server synchronise from the others with empty data folders.
+   * Transactions are missing after the snapshot or between two log files. Restore the missing log file or, in an ensemble, empty
+   * this server's data directories so that it resynchronises.
    */
   | 'LOG_HOLE'
-  /** A log file that is not the last is empty or ends in a broken record, and the next one does not go on from there. To do: as LOG_HOLE. */
+  /** A log file other than the last is empty or ends in a broken record, and the next file does not continue it. Proceed as for `LOG_HOLE`. */
   | 'LOG_CUT'
-  /** There are log files but no snapshot. To do: restore the snapshot, or start with `snapshot.trust.empty=true` once. */
+  /** There are log files but no snapshot. Restore the snapshot or, if there never was one, start once with `snapshot.trust.empty=true`. */
   | 'LOG_WITHOUT_SNAPSHOT'
-  /** A log file is in the snapshot directory although `dataLogDir` is another. To do: move it to `dataLogDir`/version-2. */
+  /** A log file is in `dataDir` although `dataLogDir` is a different directory. Move it to `version-2` in `dataLogDir`. */
   | 'LOG_IN_SNAPSHOT_DIRECTORY'
-  /** A snapshot is in the log directory although `dataDir` is another. To do: move it to `dataDir`/version-2. */
+  /** A snapshot is in `dataLogDir` although `dataDir` is a different directory. Move it to `version-2` in `dataDir`. */
   | 'SNAPSHOT_IN_LOG_DIRECTORY'
-  /** A log file of the name that the next one must have is there already. To do: report it; nothing was overwritten. */
+  /** The next log file already exists. Nothing was overwritten. Report this as a bug. */
   | 'LOG_FILE_EXISTS'
-  /**
-   * A write or sync of the log failed before; what the disk holds since is unknown, so nothing more is appended. To do: see
-   * the cause (disk full, I/O error), mend it, restart the server.
-   */
+  /** A write or fsync of the log failed, so writes have stopped. Fix the disk error named in the message and restart the server. */
   | 'LOG_FAILED'
-  /** The log was closed. A broken invariant of the caller. */
+  /** The log was used after it was closed. This is a bug in the calling program. */
   | 'LOG_CLOSED'
-  /** The zxid to cut the log at lies before what the log holds. To do: synchronise with a whole snapshot instead. */
+  /** The log cannot be truncated to a zxid that is older than all it holds. A follower asks its leader for a snapshot instead. */
   | 'LOG_TRUNCATE_IMPOSSIBLE'
-  /** A snapshot's header, a length or its end is wrong. To do: delete it, if an older one and all logs since are there. */
+  /** A snapshot's header, a length in it or its end is wrong. Delete it if an older snapshot and all later logs are present. */
   | 'SNAPSHOT_DAMAGED'
-  /** A snapshot's Adler-32 seal doesn't match its bytes. To do: as SNAPSHOT_DAMAGED. */
+  /** A snapshot's Adler-32 checksum does not match its contents. Proceed as for `SNAPSHOT_DAMAGED`. */
   | 'SNAPSHOT_SEAL'
-  /** The tree refuses what a snapshot holds (a node without its parent or its ACL). To do: as SNAPSHOT_DAMAGED. */
+  /** A snapshot's contents are inconsistent, for example a node has no parent. Proceed as for `SNAPSHOT_DAMAGED`. */
   | 'SNAPSHOT_REFUSED'
-  /** A snapshot is compressed in a way for which the driver gave no decompressor, or its compressed bytes are wrong. */
+  /** A compressed snapshot cannot be decompressed, or the calling program supplied no decompressor. Proceed as for `SNAPSHOT_DAMAGED`. */
   | 'SNAPSHOT_COMPRESSION'
-  /** A snapshot was given up while it was written, as the history that it holds is about to be dropped. To do: nothing. */
+  /** A snapshot was cancelled while being written, because its history is about to be replaced. No action is needed. */
   | 'SNAPSHOT_REVOKED'
   /**
-   * Snapshots are there and none can be loaded, or the logs don't reach from an older one to the newest. To do: restore the
-   * newest snapshot from a backup, or let the server synchronise from the others with empty data folders.
+   * No snapshot can be loaded, or the logs do not reach from an older snapshot to the damaged newest one. Restore the newest
+   * snapshot from a backup or, in an ensemble, empty this server's data directories so that it resynchronises.
    */
   | 'SNAPSHOT_NONE_USABLE'
-  /** An epoch file doesn't hold a decimal number. To do: write the epoch of the last zxid into it if that is known. */
+  /** An epoch file does not hold a decimal number. Write the epoch of the last zxid into it, if you know it. */
   | 'EPOCH_FILE_BAD'
   /**
-   * acceptedEpoch is less than currentEpoch. Expected: an epoch is accepted before it becomes the current one. To do: put the
-   * files of one moment back; or empty the data folders and let the server synchronise from the others.
+   * `acceptedEpoch` is less than `currentEpoch`. Restore both files from the same backup, or empty this server's data directories
+   * so that it resynchronises.
    */
   | 'EPOCH_ORDER'
-  /** What a leader sends as its state is malformed. To do: see what is wrong with the leader; nothing was changed here. */
+  /** The snapshot that the leader sent is malformed. Nothing was changed on this server. Check the leader's log. */
   | 'STATE_STREAM_BAD'
 
 export interface LogErrorPlace {

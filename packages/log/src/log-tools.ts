@@ -97,7 +97,7 @@ function findPrefix(disk: Disk, task: PrefixCopy): Omit<LogCopy, 'leftOutBytes'>
   }
   try {
     if (reader.header === undefined) {
-      throw new LogError('LOG_BAD_HEADER', 'not even a header is left of the file', {
+      throw new LogError('LOG_BAD_HEADER', 'the file has no intact header', {
         file: task.path,
         offset: 0,
       })

@@ -85,7 +85,7 @@ export class StateSpool {
    */
   push(bytes: Uint8Array, start: number, end: number): number {
     if (this.#scanner.isComplete) {
-      throw new LogError('STATE_STREAM_BAD', 'the state that the leader sends has ended already')
+      throw new LogError('STATE_STREAM_BAD', 'the snapshot from the leader has already ended')
     }
     const { imageBytes, takenBytes } = this.#scanner
     const streamEnd = this.#scanner.scan(bytes, start, end)

@@ -106,7 +106,7 @@ function readAround(
 function impossible(options: TruncateLogOptions, found: string, cause?: LogError): LogError {
   return new LogError(
     'LOG_TRUNCATE_IMPOSSIBLE',
-    `the history can't be cut at zxid 0x${options.zxid.toString(16)}, because ${found}; synchronise with a whole snapshot instead`,
+    `cannot truncate the history to zxid 0x${options.zxid.toString(16)}, because ${found}; a full snapshot is needed instead`,
     { file: options.logDirectory, cause },
   )
 }

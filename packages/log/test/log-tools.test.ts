@@ -121,7 +121,7 @@ test('a file without a header is not copied', () => {
   disk.install(path, new Uint8Array(9))
   let failure: Error | undefined
   recoverLog(disk, { path, to: `${path}.fixed` }, (error) => (failure = error))
-  assert.match(failure?.message ?? '', /log\.1 at byte 0: not even a header/)
+  assert.match(failure?.message ?? '', /log\.1 at byte 0: the file has no intact header/)
   assert.deepEqual(disk.list(directory), ['log.1'])
 })
 

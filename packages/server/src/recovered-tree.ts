@@ -1,6 +1,8 @@
 /** The tree as the disk has it: the start of a server. */
 import {
   type Disk,
+  LoadProgressReporter,
+  type PausedLoad,
   type Recovery,
   recover,
   SnapshotWriter,
@@ -13,6 +15,7 @@ import { ExitCode } from './exit-code.ts'
 import { nativeDecompressor } from './native-gzip.ts'
 import { nativePlatform } from './native-platform.ts'
 import { ServerError } from './server-error.ts'
+import type { LogSink } from './server-log.ts'
 
 export interface RecoveredTree {
   readonly tree: Tree
@@ -20,14 +23,16 @@ export interface RecoveredTree {
 }
 
 /**
- * Loads the newest snapshot and replays the log behind it. A first start leaves an empty snapshot behind, without which
- * logs are worth nothing to the next start.
+ * Loads the newest snapshot and replays the log after it, in slices. A first start writes an empty snapshot, without which the next
+ * start would refuse the logs.
+ * @param log receives the progress of a long load
  * @throws ServerError RECOVERY_FAILED
  */
 export async function recoverTree(
   config: ServerConfig,
   disk: Disk,
   notices: Required<Pick<TreeOptions, 'digestMismatched' | 'softQuotaExceeded'>>,
+  log?: LogSink,
 ): Promise<RecoveredTree> {
   const options: TreeOptions = {
     platform: nativePlatform,
@@ -55,6 +60,7 @@ export async function recoverTree(
         platform: nativePlatform,
         decompressor: nativeDecompressor,
         trustsEmptySnapshot: config.trustsEmptySnapshot,
+        pauseLoad: yieldToEventLoop(log),
       }
       recover({ disk, ...directories, target, ...more }, (error, found) =>
         found === undefined ? reject(error) : resolve(found),
@@ -65,6 +71,14 @@ export async function recoverTree(
     return { tree, recovery }
   } catch (error) {
     throw recoveryFailed(error)
+  }
+}
+
+function yieldToEventLoop(log: LogSink | undefined): (load: PausedLoad) => void {
+  const progress = new LoadProgressReporter((event) => log?.write(event))
+  return (load) => {
+    progress.sliceLoaded(load.progress, performance.now())
+    setImmediate(() => load.resume())
   }
 }
 

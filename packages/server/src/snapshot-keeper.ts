@@ -7,11 +7,11 @@
 import { type Disk, purge, SnapshotWriter, versionDirectory } from '@quorate/log'
 import type { SnapshotImage } from '@quorate/tree'
 import type { ServerConfig } from './config/server-config.ts'
-import { newGzipCompressor } from './native-gzip.ts'
 import type { Machine } from './machine.ts'
 import { nativePlatform } from './native-platform.ts'
 import type { LogSink } from './server-log.ts'
 import type { ServerMeters } from './server-meters.ts'
+import { compressionOptions } from './snapshot-compression.ts'
 import { SnapshotJob } from './snapshot-job.ts'
 
 export class SnapshotKeeper {
@@ -52,7 +52,7 @@ export class SnapshotKeeper {
       platform: nativePlatform,
       writesDigest: this.#config.digestEnabled,
       writesLastZxid: this.#config.snapshotsHaveLastZxid,
-      gzip: this.#config.compressesSnapshots ? newGzipCompressor() : undefined,
+      ...compressionOptions(this.#config),
     })
     this.#job = new SnapshotJob(writer, (error) => {
       this.#job = undefined
@@ -68,7 +68,7 @@ export class SnapshotKeeper {
     this.#log.write({
       level: 'info',
       code: 'SNAPSHOT_WRITTEN',
-      message: `wrote the snapshot ${writer.path}`,
+      message: `Wrote snapshot ${writer.path}.`,
       fields: { bytes: writer.writtenBytes, durationMs: Math.round(durationMs) },
     })
   }
@@ -77,7 +77,7 @@ export class SnapshotKeeper {
     this.#log.write({
       level: 'error',
       code: 'SNAPSHOT_FAILED',
-      message: `the snapshot ${writer.path} could not be written (${error.message}); the server goes on, and the log keeps everything; mend the disk`,
+      message: `Cannot write snapshot ${writer.path} (${error.message}). The server keeps running and the transaction log still holds all data. Fix the disk error.`,
     })
   }
 
@@ -100,7 +100,7 @@ export class SnapshotKeeper {
         retainCount: snapRetainCount + this.#unloadable.size,
       })
       if (files.length === 0) return
-      const message = `removed ${files.length} old snapshots and logs`
+      const message = `Removed ${files.length} old snapshot and log files.`
       this.#log.write({
         level: 'info',
         code: 'PURGED',
@@ -108,7 +108,7 @@ export class SnapshotKeeper {
         fields: { files: files.map((file) => file.name) },
       })
     } catch (error) {
-      const message = `old snapshots and logs could not be removed: ${(error as Error).message}; mend the disk or remove them by hand`
+      const message = `Cannot remove old snapshots and logs (${(error as Error).message}). Fix the disk error or remove the files manually.`
       this.#log.write({ level: 'warn', code: 'PURGE_FAILED', message })
     }
   }

@@ -40,15 +40,15 @@ export function parseSnapshotArguments(args: readonly string[]): SnapshotArgumen
     summary: { path: parsePath(summary), depthMax: parseDepth(depth) },
   }
   if (values.help) return { ...parsed, action: 'help' }
-  if (positionals.length === 0) throw new Error('no file was given; files come first')
+  if (positionals.length === 0) throw new Error('no snapshot file was given')
   if (verify && summary !== undefined) {
-    throw new Error('--verify and --summary were given together; one of them is allowed')
+    throw new Error('--verify and --summary cannot be combined')
   }
   if (data && (verify || summary !== undefined)) {
-    throw new Error('--data was given; it is allowed where nodes are printed')
+    throw new Error('--data cannot be combined with --verify or --summary')
   }
   if (depth !== undefined && summary === undefined) {
-    throw new Error('--depth was given; it is allowed with --summary')
+    throw new Error('--depth requires --summary')
   }
   if (verify) return { ...parsed, action: 'verify' }
   return { ...parsed, action: summary === undefined ? 'list' : 'summarise' }
@@ -72,11 +72,11 @@ function joinSummaryPath(args: readonly string[]): string[] {
 
 function parsePath(path = summaryDefaults.path): string {
   if (path === '/' || /^(\/[^/]+)+$/.test(path)) return path
-  throw new Error(`found --summary=${path}; a path such as /a/b is allowed`)
+  throw new Error(`invalid --summary=${path}; expected a path such as /a/b`)
 }
 
 function parseDepth(text: string | undefined): number {
   if (text === undefined) return summaryDefaults.depthMax
   if (/^\d{1,9}$/.test(text)) return Number(text)
-  throw new Error(`found --depth ${text}; a number is allowed, 0 for all levels`)
+  throw new Error(`invalid --depth ${text}; expected a number, or 0 for all levels`)
 }

@@ -9,18 +9,32 @@ import {
 import type { Zxid } from '@quorate/protocol'
 import { nativeDecompressor, nativePlatform } from '@quorate/server'
 import type { TreeLoader } from '@quorate/tree'
+import { startProgress } from '../terminal/progress.ts'
 import { toolDisk } from '../tool-disk.ts'
 
 /**
- * Reads the file into the loader, once for each call. An uncompressed or snappy file takes a chunk of memory, a gz file as
- * much as it holds.
+ * Streams the file into the loader, with a progress line on a terminal.
+ * @param options printsMeanwhile: the loader writes to standard output, which a progress line on the same terminal would garble
  * @throws LogError when the file is damaged, and whatever the loader throws as its cause
  */
-export function readSnapshotFile(path: string, loader: TreeLoader): SnapshotSections {
+export function readSnapshotFile(
+  path: string,
+  loader: TreeLoader,
+  options: { readonly printsMeanwhile?: boolean } = {},
+): SnapshotSections {
   const name = basename(path)
   const snapshot = { name, path, zxid: zxidInName(path) ?? 0, compression: compressionOf(path) }
   const ports = { disk: toolDisk, platform: nativePlatform, decompressor: nativeDecompressor }
-  return readSnapshot({ ...ports, snapshot, loader })
+  if (options.printsMeanwhile === true && process.stdout.isTTY)
+    return readSnapshot({ ...ports, snapshot, loader })
+  const progress = startProgress(`Reading ${name}`)
+  try {
+    return readSnapshot({ ...ports, snapshot, loader }, ({ doneBytes, totalBytes }) =>
+      progress.update({ done: doneBytes, total: totalBytes, unit: 'bytes' }),
+    )
+  } finally {
+    progress.end()
+  }
 }
 
 /** From `snapshot.<hex>`, whatever stands behind it. */

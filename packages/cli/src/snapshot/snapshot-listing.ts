@@ -1,4 +1,5 @@
 /** All of a snapshot, as Apache's SnapshotFormatter prints it or as JSON lines. */
+import { printableJson, printableText } from '@quorate/log'
 import { formatSessionId, formatZxid, type Zxid } from '@quorate/protocol'
 import { rememberSecond } from '../second-memory.ts'
 import { dateText } from '../shell/stat-text.ts'
@@ -20,7 +21,7 @@ export function listSnapshot(file: string, output: TextOutput, options: ListingO
     lastZxid = Math.max(lastZxid, node.stat.mzxid, node.stat.pzxid)
     output.line(nodeText(node, options))
   })
-  readSnapshotFile(file, stream)
+  readSnapshotFile(file, stream, { printsMeanwhile: true })
   output.line('----\nSession Details (sid, timeout, ephemeralCount):')
   for (const [id, { timeoutMs, ephemeralCount }] of stream.sessions) {
     output.line(`${paddedHex(id)}, ${timeoutMs}, ${ephemeralCount}`)
@@ -35,16 +36,16 @@ export function listSnapshotAsJson(
   options: ListingOptions,
 ): void {
   const stream = new NodeStream((node) => {
-    output.line(JSON.stringify({ type: 'node', ...nodeToJson(node, options) }))
+    output.line(printableJson({ type: 'node', ...nodeToJson(node, options) }))
   })
-  const { lastZxid } = readSnapshotFile(file, stream)
+  const { lastZxid } = readSnapshotFile(file, stream, { printsMeanwhile: true })
   for (const [id, session] of stream.sessions) {
-    output.line(JSON.stringify({ type: 'session', session: formatSessionId(id), ...session }))
+    output.line(printableJson({ type: 'session', session: formatSessionId(id), ...session }))
   }
   const counts = { nodeCount: stream.nodeCount, sessionCount: stream.sessions.size }
   const zxid = zxidInName(file) ?? lastZxid
   output.line(
-    JSON.stringify({
+    printableJson({
       type: 'snapshot',
       file,
       ...(zxid !== undefined && hexOf({ zxid })),
@@ -69,7 +70,7 @@ function countNodes(file: string): number {
 
 function nodeText({ path, stat, data }: SnapshotNode, { wantsData }: ListingOptions): string {
   return `----
-${path}
+${printableText(path)}
   cZxid = ${paddedHex(stat.czxid)}
   ctime = ${dateOf(stat.ctime)}
   mZxid = ${paddedHex(stat.mzxid)}

@@ -61,7 +61,7 @@ function digestVerdict({ digest, expected, found }: SnapshotVerification): strin
   if (expected === undefined) return 'no digest'
   if (digest === 'matches') return `digest 0x${found} matches`
   if (digest === 'differs') return `digest 0x${expected.digest} differs from the tree's 0x${found}`
-  return `digest of zxid 0x${formatZxid(expected.zxid)}, which the tree has only with the log up to there`
+  return `digest of zxid 0x${formatZxid(expected.zxid)}, which can be checked only after replaying the log to that zxid`
 }
 
 export function verificationToJson(

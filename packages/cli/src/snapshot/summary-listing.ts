@@ -1,4 +1,5 @@
 /** The sums of a snapshot's subtrees, as Apache's SnapshotRecursiveSummary prints them or as JSON lines. */
+import { printableJson, printableText } from '@quorate/log'
 import type { TextOutput } from '../text-output.ts'
 import { NodeStream } from './node-stream.ts'
 import type { SummaryRange } from './snapshot-arguments.ts'
@@ -19,14 +20,14 @@ export function summariseSnapshot(
   read((path, dataBytes) => summary.add(path, dataBytes))
   summary.sumUp()
   const { rows } = summary
-  if (rows.length === 0) throw new Error(`there is no node "${range.path}" in it`)
+  if (rows.length === 0) throw new Error(`the snapshot has no node "${range.path}"`)
   read((path, dataBytes) => summary.addOwn(path, dataBytes))
   for (const row of rows) {
-    output.line(wantsJson ? JSON.stringify({ file, ...row }) : rowText(row))
+    output.line(wantsJson ? printableJson({ file, ...row }) : rowText(row))
   }
 }
 
 function rowText({ path, level, descendantCount, dataBytes }: SubtreeRow): string {
   const indent = '--'.repeat(level)
-  return `${indent} ${path}\n${indent}   children: ${descendantCount}\n${indent}   data: ${dataBytes}`
+  return `${indent} ${printableText(path)}\n${indent}   children: ${descendantCount}\n${indent}   data: ${dataBytes}`
 }

@@ -27,8 +27,8 @@ test('without an action the nodes are printed', () => {
 
 test('arguments that say nothing clear are refused', () => {
   const wrong: readonly [string[], RegExp][] = [
-    [['--summary', '/data/snapshot.0'], /no file/],
-    [['f', '--summary', '--verify'], /together/],
+    [['--summary', '/data/snapshot.0'], /no snapshot file/],
+    [['f', '--summary', '--verify'], /cannot be combined/],
     [['f', '--depth', '1'], /--summary/],
     [['f', '--summary', '--depth', 'all'], /--depth all/],
     [['f', '--summary=/a/'], /--summary=\/a\//],

@@ -50,7 +50,7 @@ export class HistoryEpochs {
     if (accepted !== undefined && accepted < this.currentEpoch) {
       throw new LogError(
         'EPOCH_ORDER',
-        `acceptedEpoch is ${accepted}, but currentEpoch is ${this.currentEpoch}; an epoch is accepted first. Put files of one moment back, or let the server synchronise from the others with empty data folders`,
+        `acceptedEpoch is ${accepted}, but currentEpoch is ${this.currentEpoch}; it must not be lower. Restore both files from the same backup, or empty this server's data directories so that it resynchronises`,
         { file: `${this.#directory}/acceptedEpoch` },
       )
     }

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { ask, RawClient } from '../raw-client.ts'
+import { TestEnsemble } from './test-ensemble.ts'
+
+const valueBytes = 65 << 20
+
+async function storedBytes(port: number): Promise<number> {
+  return Number(/zk_approximate_data_size\t(\d+)/.exec(await ask(port, 'mntr'))![1])
+}
+
+test(
+  'a value above 64 MiB is replicated by proposal, by DIFF and by SNAP, and survives restarts',
+  { timeout: 120_000 },
+  async (t) => {
+    const root = mkdtempSync(join(tmpdir(), 'quorate-large-'))
+    const roles = ['participant', 'participant', 'participant']
+    const settings =
+      'jute.maxbuffer=104857600\ninitLimit=300\nsyncLimit=300\nmaxSessionTimeout=60000\nquorate.silentLeaderLimit=0'
+    const ensemble = await TestEnsemble.create(root, roles, settings)
+    t.after(async () => {
+      await ensemble.stopAll()
+      rmSync(root, { recursive: true })
+    })
+    await ensemble.startAll()
+    const leader = await ensemble.leader()
+    const [writer, late] = ensemble.ids.filter((id) => id !== leader)
+    const { client } = await RawClient.open(ensemble.port(writer), { timeoutMs: 60_000 })
+    assert.equal((await client.create('/small', '')).err, 0)
+    await ensemble.stop(late)
+    assert.equal((await client.create('/large', 'x'.repeat(valueBytes))).err, 0)
+    client.end()
+
+    await ensemble.start(late)
+    await ensemble.leader()
+    assert.ok((await storedBytes(ensemble.port(late))) > valueBytes)
+
+    await ensemble.stop(late)
+    ensemble.wipe(late)
+    await ensemble.start(late)
+    await ensemble.leader()
+    const synchronising = ensemble.log(late).lines.find(({ code }) => code === 'SYNCHRONISING')
+    assert.equal(synchronising?.fields?.['kind'], 'SNAP')
+
+    await ensemble.stopAll()
+    await ensemble.startAll()
+    await ensemble.leader()
+    for (const id of ensemble.ids) assert.ok((await storedBytes(ensemble.port(id))) > valueBytes)
+  },
+)
