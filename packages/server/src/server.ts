@@ -221,10 +221,15 @@ async function recover(
     chooseSyncMode: () => 'blocking',
     onFileChanged: (path) => marker.fileChanged(path),
   })
-  const { tree, recovery } = await recoverTree(config, disk, {
-    digestMismatched: (mismatch) => reports.digestMismatched(mismatch),
-    softQuotaExceeded: (excess) => reports.softQuotaExceeded(excess),
-  })
+  const { tree, recovery } = await recoverTree(
+    config,
+    disk,
+    {
+      digestMismatched: (mismatch) => reports.digestMismatched(mismatch),
+      softQuotaExceeded: (excess) => reports.softQuotaExceeded(excess),
+    },
+    log,
+  )
   meters.recoveryMs = Math.round(performance.now() - startedAtMs)
   for (const report of recovery.reports) {
     const code = report.type === 'tailCut' ? 'LOG_TAIL_CUT' : 'SNAPSHOT_SKIPPED'
