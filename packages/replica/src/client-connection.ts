@@ -76,6 +76,8 @@ export class ClientConnection implements ConnectionView, Watcher {
   isThrottled = false
   /** Reading is stopped until the peer takes its replies. */
   isBacklogged = false
+  /** The large replies to reads since the client last read everything. They do not count against `queuedBytesMax`. */
+  readonly largeReplies: { count: number; bytes: number } = { count: 0, bytes: 0 }
   writesSubmitted = 0
   writesAnswered = 0
   readonly deferred: DeferredRequest[] = []
@@ -83,7 +85,7 @@ export class ClientConnection implements ConnectionView, Watcher {
   deferredBytes = 0
   /** How many of these wait for writes, and how long they are: all, or none when only the peer is waited for. */
   deferredBehindWrites = { count: 0, bytes: 0 }
-  /** About how long the answers to these will be. */
+  /** The estimated size of the replies to these, and to linearizable reads in flight. */
   deferredAnswerBytes = 0
   /** Syncs and linearizable reads that are not yet answered: they may wait for more than the writes behind them would. */
   barrierCount = 0
@@ -105,6 +107,7 @@ export class ClientConnection implements ConnectionView, Watcher {
   #identities: readonly Identity[]
   #isDirty = false
   #lastFlushBytes = 0
+  #flushedBytes = 0
   #replyStart = 0
 
   constructor(link: ClientLink, host: ConnectionHost, ordinal: number) {
@@ -136,6 +139,11 @@ export class ClientConnection implements ConnectionView, Watcher {
 
   get outstandingCount(): number {
     return this.writesSubmitted - this.writesAnswered + this.deferred.length
+  }
+
+  /** All output that the client has read, or that the operating system has accepted for it. */
+  get takenBytes(): number {
+    return this.#flushedBytes - this.link.queuedBytes
   }
 
   get isReading(): boolean {
@@ -286,6 +294,7 @@ export class ClientConnection implements ConnectionView, Watcher {
       return
     }
     this.#lastFlushBytes = out.position
+    this.#flushedBytes += out.position
     const isGone = this.link.write(out.bytes, 0, out.position)
     if (isGone) this.#host.buffers.give(out.bytes)
     out.bytes = noBytes

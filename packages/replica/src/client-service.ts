@@ -33,6 +33,7 @@ import type { Session } from './session-tracker.ts'
 import { SilentConnections } from './silent-connections.ts'
 import { TransientMap } from './transient-map.ts'
 import { UnreadOutput } from './unread-output.ts'
+import { WatchBudget, type WatchBudgetHost } from './watches/watch-budget.ts'
 import type { OrderedRequest } from './write.ts'
 
 /** What a service asks of the composition that it is part of. */
@@ -69,7 +70,7 @@ export interface ServiceParts<A extends Authority> {
 }
 
 export class ClientService<A extends Authority = Authority>
-  implements ConnectionHost, RouterHost, AuthorityHost
+  implements ConnectionHost, RouterHost, AuthorityHost, WatchBudgetHost
 {
   readonly buffers: ReplyBuffers
   readonly authority: A
@@ -100,6 +101,7 @@ export class ClientService<A extends Authority = Authority>
     this.#tree = tree
     this.#ports = parts.ports
     this.#stats = parts.memory.stats
+    this.#stats.watches = tree.watches
     this.buffers = parts.memory.buffers
     this.nowMs = parts.now.monotonicMs
     this.wallMs = parts.now.wallMs
@@ -107,7 +109,7 @@ export class ClientService<A extends Authority = Authority>
     this.authority = parts.authority(this, this.#order)
     this.#router = new RequestRouter({
       host: this,
-      reads: new ReadHandler(tree, options),
+      reads: new ReadHandler(tree, options, new WatchBudget(tree.watches, options, this)),
       outcomes: new OutcomeHandler({ tree, authority: this.authority, order: this.#order }),
       authority: this.authority,
       order: this.#order,
@@ -177,6 +179,7 @@ export class ClientService<A extends Authority = Authority>
   drained(connection: ClientConnection): void {
     if (!connection.isBacklogged) return
     connection.isBacklogged = false
+    connection.largeReplies.count = connection.largeReplies.bytes = 0
     this.#unread.forget(connection)
     this.#router.resume(connection)
     this.#considerParked(connection)
@@ -208,7 +211,7 @@ export class ClientService<A extends Authority = Authority>
       this.drop(
         connection,
         'CLIENT_SILENT',
-        'nothing came for longer than its session may be silent',
+        'The client sent nothing for longer than its session timeout',
       )
     this.requestTurnEndIfNeeded()
   }
@@ -216,6 +219,7 @@ export class ClientService<A extends Authority = Authority>
   /** The term is over: everybody is cut off, and nobody hears of this service any more. */
   stop(): void {
     this.#isStopped = true
+    this.#stats.watches = undefined
     for (const connection of Array.from(this.connections())) {
       connection.close()
       this.#forget(connection)
@@ -281,7 +285,7 @@ export class ClientService<A extends Authority = Authority>
     this.#ports.report({
       level: 'warn',
       code,
-      message: `${message}; the connection is closed`,
+      message: `${message}. Closing the connection.`,
       fields: connection.logFields,
     })
     connection.close()
@@ -314,6 +318,10 @@ export class ClientService<A extends Authority = Authority>
     this.#ports.txnApplied(lengthBytes)
   }
 
+  watchRefused(): void {
+    this.#stats.counters.watches_refused++
+  }
+
   sessionExpired(): void {
     this.#stats.counters.stale_sessions_expired++
   }
@@ -340,7 +348,7 @@ export class ClientService<A extends Authority = Authority>
     if (connection.isClosed) return
     const session = { id: 0n as SessionId, timeoutMs: 0, refusal }
     this.#connecting.writeResponse(connection, session, this.authority.isReadOnly)
-    const reason = 'the session is unknown or over, or its password is wrong'
+    const reason = 'The session is unknown or has ended, or its password is wrong'
     this.drop(connection, 'SESSION_REFUSED', reason)
   }
 
@@ -385,7 +393,7 @@ export class ClientService<A extends Authority = Authority>
         // At once: what comes on it from here on could be carried out after the client has its session on the new connection.
         const before = this.#connectionsBySession.get(outcome.sessionId)
         if (before !== undefined)
-          this.drop(before, 'SESSION_MOVED', 'the session has come back on another connection')
+          this.drop(before, 'SESSION_MOVED', 'The session has reconnected on another connection')
         this.authority.reattach(connection, outcome.sessionId, outcome.timeoutMs)
       }
       connection.isConnecting = connection.session === undefined && !connection.isClosed
@@ -477,22 +485,25 @@ export class ClientService<A extends Authority = Authority>
     }
   }
 
-  /** A peer that does not read costs bounded memory: first its requests wait, then it is cut off. */
+  /** A client that does not read costs bounded memory: first its requests are no longer read, then it is disconnected. */
   #boundOutput(connection: ClientConnection): void {
-    const { queuedBytes } = connection.link
+    const { link, largeReplies } = connection
     const { queuedReplyBytesMax, queuedBytesMax, queuedBytesTotalMax } = this.#options
-    if (queuedBytes <= queuedReplyBytesMax || connection.isClosed) return
-    const greatest = this.#unread.grew(connection)
-    if (queuedBytes > queuedBytesMax) this.#cutOff(connection, `${queuedBytesMax} are allowed`)
-    else if (greatest !== undefined)
-      this.#cutOff(greatest, `all peers together have left more than ${queuedBytesTotalMax}`)
-    if (connection.isClosed || connection.isBacklogged) return
-    connection.isBacklogged = true
-    connection.link.pause()
+    if (link.queuedBytes <= queuedReplyBytesMax) largeReplies.count = largeReplies.bytes = 0
+    else if (!connection.isClosed) {
+      this.#unread.grew(connection)
+      if (link.queuedBytes > queuedBytesMax + largeReplies.bytes)
+        this.#cutOff(connection, `the limit is ${queuedBytesMax}`)
+      for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
+        this.#cutOff(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)
+      if (connection.isClosed || connection.isBacklogged) return
+      connection.isBacklogged = true
+      link.pause()
+    }
   }
 
   #cutOff(connection: ClientConnection, reason: string): void {
-    const message = `${connection.link.queuedBytes} bytes wait for the peer; ${reason}`
+    const message = `The client has not read ${connection.link.queuedBytes} bytes of output; ${reason}`
     this.#unread.forget(connection)
     this.drop(connection, 'PEER_DOES_NOT_READ', message)
   }

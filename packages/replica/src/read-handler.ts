@@ -20,17 +20,21 @@ import {
 import { absent, IntField, isAllowed, maskDigests, type Tree } from '@quorate/tree'
 import type { ClientConnection } from './client-connection.ts'
 import { catchUpWatches } from './watch-catch-up.ts'
+import type { WatchBudget } from './watches/watch-budget.ts'
 
 /** What the reads need to know of the server besides its tree. */
 export interface ReadOptions {
   readonly skipAcl: boolean
+  readonly queuedReplyBytesMax: number
 }
 
 export class ReadHandler {
   readonly #tree: Tree
   readonly #options: ReadOptions
+  readonly #budget: WatchBudget
 
-  constructor(tree: Tree, options: ReadOptions) {
+  constructor(tree: Tree, options: ReadOptions, budget: WatchBudget) {
+    this.#budget = budget
     this.#tree = tree
     this.#options = options
   }
@@ -49,8 +53,14 @@ export class ReadHandler {
     }
     const replyXid = type === OpCode.ping ? Xid.ping : xid
     const out = connection.beginReply(replyXid, this.#tree.lastZxid, ErrorCode.Ok)
+    const start = out.position
     const err = this.#body(connection, type, reader, out)
+    const bodyBytes = out.position - start
     if (err !== ErrorCode.Ok) connection.failReply(err)
+    else if (bodyBytes > this.#options.queuedReplyBytesMax) {
+      connection.largeReplies.count++
+      connection.largeReplies.bytes += bodyBytes
+    }
     connection.endReply()
     return true
   }
@@ -79,9 +89,19 @@ export class ReadHandler {
     const { nodes } = this.#tree
     const node = nodes.find(bytes, start, start + length)
     if (node === absent) return 0
-    return isList
-      ? nodes.int(node, IntField.childCount) * childBytes
-      : Math.max(0, nodes.int(node, IntField.dataLength))
+    return isList ? this.#listBytes(node) : Math.max(0, nodes.int(node, IntField.dataLength))
+  }
+
+  /** Estimates the size of a list of children from its first and its last name. */
+  #listBytes(node: number): number {
+    const { nodes } = this.#tree
+    const count = nodes.int(node, IntField.childCount)
+    if (count === 0) return 0
+    const pathBytes = Math.max(
+      nodes.int(nodes.int(node, IntField.firstChild), IntField.pathLength),
+      nodes.int(nodes.int(node, IntField.lastChild), IntField.pathLength),
+    )
+    return count * Math.max(childBytes, 4 + pathBytes - nodes.int(node, IntField.pathLength))
   }
 
   /** Writes the body of a reply and returns its error code; what cannot be decoded is answered as such. */
@@ -127,7 +147,8 @@ export class ReadHandler {
 
   #setWatches(connection: ClientConnection, type: number, reader: JuteReader): number {
     try {
-      catchUpWatches(this.#tree, connection, reader, type === OpCode.setWatches2)
+      const parts = { tree: this.#tree, budget: this.#budget }
+      catchUpWatches(parts, connection, reader, type === OpCode.setWatches2)
       return ErrorCode.Ok
     } catch (error) {
       if (error instanceof JuteError) return ErrorCode.MarshallingError
@@ -142,7 +163,8 @@ export class ReadHandler {
     const node = this.#tree.nodes.find(reader.bytes, start, end)
     const err = this.#readError(connection, node, Perms.read)
     if (err !== ErrorCode.Ok) return err
-    if (isWatched) this.#tree.watches.addData(reader.bytes, start, end, connection)
+    if (isWatched && !this.#budget.add('data', reader.bytes, start, end, connection))
+      return ErrorCode.SystemError
     this.#writeData(node, out)
     this.#writeStat(node, out)
     return ErrorCode.Ok
@@ -157,7 +179,8 @@ export class ReadHandler {
     const node = this.#tree.nodes.find(bytes, start, end)
     if (node !== absent && !this.#isAllowed(connection, node, Perms.read)) return ErrorCode.NoAuth
     // A node that does not exist can be waited for.
-    if (isWatched) this.#tree.watches.addData(bytes, start, end, connection)
+    if (isWatched && !this.#budget.add('data', bytes, start, end, connection))
+      return ErrorCode.SystemError
     if (node === absent) return ErrorCode.NoNode
     this.#writeStat(node, out)
     return ErrorCode.Ok
@@ -175,7 +198,8 @@ export class ReadHandler {
     const node = this.#tree.nodes.find(reader.bytes, start, end)
     const err = this.#readError(connection, node, Perms.read)
     if (err !== ErrorCode.Ok) return err
-    if (isWatched) this.#tree.watches.addChild(reader.bytes, start, end, connection)
+    if (isWatched && !this.#budget.add('child', reader.bytes, start, end, connection))
+      return ErrorCode.SystemError
     this.#writeChildren(node, out)
     if (hasStat) this.#writeStat(node, out)
     return ErrorCode.Ok
@@ -222,16 +246,17 @@ export class ReadHandler {
   #multiRead(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
     const start = out.position
     for (;;) {
-      // Compatibility: Apache has no bound, so that one frame of reads of a large node takes all of the server's memory.
-      if (out.position - start > multiReadBytesMax) return ErrorCode.SystemError
       const type = reader.readInt()
       const isDone = reader.readBoolean()
       reader.readInt()
       if (isDone) break
+      // Compatibility: a multiRead fails with SystemError if the results before its last operation exceed 128 MiB. Apache ZooKeeper has
+      // no limit, so one request can exhaust its memory.
+      if (out.position - start > multiReadBytesMax) return ErrorCode.SystemError
       if (type !== OpCode.getData && type !== OpCode.getChildren) {
         throw new JuteError(
           'JUTE_UNKNOWN_TYPE',
-          `a multiRead holds an operation of type ${type}; ${OpCode.getData} and ${OpCode.getChildren} are allowed`,
+          `A multiRead contains an operation of type ${type}. Only getData and getChildren are allowed.`,
         )
       }
       const pathStart = requiredPath(reader)
@@ -260,12 +285,10 @@ export class ReadHandler {
     const start = requiredPath(reader)
     const end = reader.position
     const mode = reader.readInt()
-    const { watches } = this.#tree
-    if (mode === AddWatchMode.persistent)
-      watches.addPersistent(reader.bytes, start, end, connection)
-    else if (mode === AddWatchMode.persistentRecursive)
-      watches.addPersistentRecursive(reader.bytes, start, end, connection)
-    else return ErrorCode.MarshallingError
+    if (mode !== AddWatchMode.persistent && mode !== AddWatchMode.persistentRecursive)
+      return ErrorCode.MarshallingError
+    const kind = mode === AddWatchMode.persistent ? 'persistent' : 'recursive'
+    if (!this.#budget.add(kind, reader.bytes, start, end, connection)) return ErrorCode.SystemError
     out.writeInt(ErrorCode.Ok)
     return ErrorCode.Ok
   }
@@ -339,14 +362,14 @@ export class ReadHandler {
 /** Steps over the path and returns where it starts; it ends at the reader's position. */
 function requiredPath(reader: JuteReader): number {
   const length = reader.skipBuffer()
-  if (length < 0) throw new JuteError('JUTE_NULL', 'the path of a request is null')
+  if (length < 0) throw new JuteError('JUTE_NULL', 'The path of a request is null.')
   return reader.position - length
 }
 
-/** A name in a list of children, as far as it is only guessed. */
+/** The smallest estimate for a name in a list of children. */
 const childBytes = 32
-/** The longest answer to a multiRead. */
-const multiReadBytesMax = 64 * 1_048_576
+/** A multiRead performs no further operation once its reply has this size. */
+const multiReadBytesMax = 128 * 1_048_576
 
 function isRead(type: number): boolean {
   switch (type) {

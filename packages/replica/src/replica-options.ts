@@ -46,10 +46,12 @@ export interface ReplicaOptions {
   readonly containerMaxNeverUsedIntervalMs: number
   /** Reply bytes a peer may leave unread before its requests are no longer read. */
   readonly queuedReplyBytesMax: number
-  /** Bytes (replies and watch events) a peer may leave unread before its connection is closed. */
+  /** Bytes a client may leave unread before it is disconnected. Replies to reads that exceed queuedReplyBytesMax do not count. */
   readonly queuedBytesMax: number
-  /** The same of all peers together that leave more than queuedReplyBytesMax unread. */
+  /** The limit for all unread output of the clients that are above queuedReplyBytesMax. */
   readonly queuedBytesTotalMax: number
+  /** Bytes that watched paths may take beyond the first 1,024 of each. Default: 256 MiB. */
+  readonly longWatchPathBytesMax?: number
   readonly platform: Platform
   /** A number in [0, 1): the only randomness a replica uses. */
   readonly random: () => number

@@ -7,6 +7,17 @@ import { Latency } from './latency.ts'
 import type { Authority } from './roles/authority.ts'
 import type { Session } from './session-tracker.ts'
 
+interface ReplicaCounters {
+  commit_count: number
+  connection_revalidate_count: number
+  stale_sessions_expired: number
+  watch_bytes: number
+  /** Watches that were not set because of `longWatchPathBytesMax`. */
+  watches_refused: number
+  /** A gauge: the current use of that limit. */
+  readonly long_watch_path_bytes: number
+}
+
 export class ReplicaStats {
   readonly latency: Latency = new Latency()
   receivedCount = 0
@@ -15,13 +26,10 @@ export class ReplicaStats {
   #lastReplyBytes = -1
   #minReplyBytes = -1
   #maxReplyBytes = -1
-  /** By the names of Apache's metrics. */
-  readonly counters = {
-    commit_count: 0,
-    connection_revalidate_count: 0,
-    stale_sessions_expired: 0,
-    watch_bytes: 0,
-  }
+  /** The watches of the tree that is being served, if one is. */
+  watches: WatchTable | undefined
+  /** By metric name. */
+  readonly counters: ReplicaCounters = countersOf(this)
 
   recordAnswer(
     connection: ClientConnection,
@@ -128,4 +136,17 @@ function idsByExpiry(sessions: ReadonlyMap<number, ReadonlySet<Session>>): Sessi
 /** All watchers of a replica's tree are its connections. */
 function sessionIdOf(watcher: Watcher): SessionId {
   return (watcher as ClientConnection).sessionId
+}
+
+function countersOf(stats: ReplicaStats): ReplicaCounters {
+  return {
+    commit_count: 0,
+    connection_revalidate_count: 0,
+    stale_sessions_expired: 0,
+    watch_bytes: 0,
+    watches_refused: 0,
+    get long_watch_path_bytes(): number {
+      return stats.watches?.longPathBytes ?? 0
+    },
+  }
 }

@@ -216,8 +216,17 @@ export class RequestRouter {
     if (this.#refuseUnauthenticated(connection, xid)) return
     const request = this.#ordered(connection, xid, OpCode.linearizableRead)
     connection.barrierCount++
+    const answerBytes =
+      bytes.length < 12
+        ? 0
+        : this.#reads.expectedBytes(
+            readInt32(bytes, 8),
+            this.#reader.reset(bytes, 12, bytes.length),
+          )
+    connection.deferredAnswerBytes += answerBytes
     this.#authority.confirmRead(request, (err) =>
       this.#order.ready(request, () => {
+        connection.deferredAnswerBytes -= answerBytes
         if (err === ErrorCode.Ok) this.#answerLinearizably(connection, xid, bytes)
         else connection.reply(xid, this.#host.lastZxid, err)
       }),

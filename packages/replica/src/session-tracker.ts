@@ -29,6 +29,8 @@ export class Session implements SessionHalves {
   isLocal = false
   /** On the leader: the connection or the learner through which its writes have to come; undefined until one has. */
   owner: object | undefined
+  /** On a learner: the session came from another connection, and nothing has been forwarded for this one yet. */
+  needsTakeoverFence = false
 
   constructor(id: SessionId, timeoutMs: number) {
     this.id = id

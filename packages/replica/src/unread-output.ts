@@ -1,57 +1,72 @@
 /**
- * Keeps what all peers together leave unread bounded. Each of them is bounded by itself, but an address may have many connections: when
- * it is too much in all, who has left the most unread is cut off.
+ * Bounds the output that all clients together leave unread. Each connection has its own limit, but an address may have many
+ * connections. Above the total limit, clients that have stopped reading are disconnected first, the one with the most output first.
  */
 import type { ClientConnection } from './client-connection.ts'
 
+interface Backlog {
+  /** As last measured; the client may have read some since. */
+  bytes: number
+  /** How much the client had read in total at the last tick. */
+  takenBytes: number
+  /** Whether it read nothing before the last tick. */
+  isStalled: boolean
+}
+
 export class UnreadOutput {
   readonly #bytesMax: number
-  /** As it was when somebody last looked: they may have taken some since. */
-  readonly #bytesByConnection = new Map<ClientConnection, number>()
+  readonly #backlogs = new Map<ClientConnection, Backlog>()
   #bytes = 0
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
   }
 
-  /**
-   * Something was written to a peer that leaves much unread.
-   * @returns who is to be cut off for it, if anybody is
-   */
-  grew(connection: ClientConnection): ClientConnection | undefined {
-    this.#look(connection)
-    if (this.#bytes <= this.#bytesMax) return undefined
-    for (const other of this.#bytesByConnection.keys()) this.#look(other)
-    return this.#bytes <= this.#bytesMax ? undefined : this.#greatest()
+  /** Output was added for a client that has a backlog. */
+  grew(connection: ClientConnection): void {
+    const backlog = this.#backlogs.get(connection) ?? {
+      bytes: 0,
+      takenBytes: connection.takenBytes,
+      isStalled: false,
+    }
+    this.#backlogs.set(connection, backlog)
+    this.#measure(connection, backlog)
   }
 
-  /** Who takes some of it, however slowly. */
+  /** The client to disconnect next; undefined if the total is within the limit. */
+  victim(): ClientConnection | undefined {
+    if (this.#bytes <= this.#bytesMax) return undefined
+    for (const [connection, backlog] of this.#backlogs) this.#measure(connection, backlog)
+    if (this.#bytes <= this.#bytesMax) return undefined
+    const [connection] = [...this.#backlogs].reduce((a, b) => (isWorse(b[1], a[1]) ? b : a))
+    // A single reply may exceed the limit while no other client has a backlog.
+    const isOneReply = this.#backlogs.size === 1 && connection.largeReplies.count === 1
+    return isOneReply ? undefined : connection
+  }
+
+  /** The clients that have read some output since the last call, however slowly. Call it once per tick. */
   *takers(): Iterable<ClientConnection> {
-    for (const [connection, bytes] of this.#bytesByConnection)
-      if (this.#look(connection) < bytes) yield connection
+    for (const [connection, backlog] of this.#backlogs) {
+      const { takenBytes } = connection
+      backlog.isStalled = takenBytes <= backlog.takenBytes
+      backlog.takenBytes = takenBytes
+      if (!backlog.isStalled) yield connection
+    }
   }
 
   forget(connection: ClientConnection): void {
-    this.#bytes -= this.#bytesByConnection.get(connection) ?? 0
-    this.#bytesByConnection.delete(connection)
+    this.#bytes -= this.#backlogs.get(connection)?.bytes ?? 0
+    this.#backlogs.delete(connection)
   }
 
-  /** With its requests that wait until it has taken the answers to earlier ones. */
-  #look(connection: ClientConnection): number {
+  /** Includes the requests that wait until the client has read the earlier replies. */
+  #measure(connection: ClientConnection, backlog: Backlog): void {
     const bytes = connection.link.queuedBytes + connection.deferredBytes
-    this.#bytes += bytes - (this.#bytesByConnection.get(connection) ?? 0)
-    this.#bytesByConnection.set(connection, bytes)
-    return bytes
+    this.#bytes += bytes - backlog.bytes
+    backlog.bytes = bytes
   }
+}
 
-  #greatest(): ClientConnection | undefined {
-    let greatest: ClientConnection | undefined
-    let most = 0
-    for (const [connection, bytes] of this.#bytesByConnection) {
-      if (bytes <= most) continue
-      greatest = connection
-      most = bytes
-    }
-    return greatest
-  }
+function isWorse(a: Backlog, b: Backlog): boolean {
+  return a.isStalled === b.isStalled ? a.bytes > b.bytes : a.isStalled
 }

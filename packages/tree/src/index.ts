@@ -1,4 +1,4 @@
-/** The public face of the tree room. */
+/** The public API of @quorate/tree. */
 export { isAllowed, maskDigests } from './acl-check.ts'
 export { identitiesLength, type Identity, ipIdentity, isSuper, superIdentity } from './identity.ts'
 export { type OwnerKind, ttlOf } from './node-owner.ts'
@@ -21,4 +21,4 @@ export * from './snapshot-image.ts'
 export { Tree, type TreeOptions } from './tree.ts'
 export { TreeError, type TreeErrorCode } from './tree-error.ts'
 export type { TxnResult } from './txn-result.ts'
-export type { Watcher, WatchTable } from './watch-table.ts'
+export type { Watcher, WatchKind, WatchTable } from './watch-table.ts'

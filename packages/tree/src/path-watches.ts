@@ -17,6 +17,9 @@ import { extendHash, finishHash, hashStart, pathHash } from './path-hash.ts'
 /** Bits: the modes of one watcher on one path coexist (ZOOKEEPER-4466). */
 export const WatchMode = { standard: 1, persistent: 2, recursive: 4, any: 7 } as const
 
+/** Up to this length, a path takes about as much memory as the bookkeeping for its watches. */
+const ordinaryPathBytes = 1_024
+
 interface WatchedPath<W> {
   path: Uint8Array
   readonly hash: number
@@ -38,10 +41,24 @@ export class PathWatches<W> {
   readonly #watchesByWatcher = new Map<W, Map<WatchedPath<W>, Watch<W>>>()
   #watchCount = 0
   #recursiveCount = 0
+  #longPathBytes = 0
 
   /** Pairs of a watcher and a path. */
   get watchCount(): number {
     return this.#watchCount
+  }
+
+  /** The bytes of all watched paths beyond the first 1,024 of each. */
+  get longPathBytes(): number {
+    return this.#longPathBytes
+  }
+
+  /** By how much a watch on this path would increase {@link longPathBytes}. */
+  addedLongPathBytes(bytes: Uint8Array, start: number, end: number): number {
+    const excess = excessBytes(end - start)
+    if (excess === 0) return 0
+    const known = this.#watchedPaths.get(pathHash(bytes, start, end), bytes, start, end)
+    return known === undefined ? excess : 0
   }
 
   get pathCount(): number {
@@ -151,6 +168,7 @@ export class PathWatches<W> {
       recursiveCount: 0,
     }
     watched.path = this.#watchedPaths.set(hash, bytes, start, end, watched)
+    this.#longPathBytes += excessBytes(end - start)
     return watched
   }
 
@@ -204,9 +222,14 @@ export class PathWatches<W> {
     if (next === undefined) watched.last = previous
     else next.previous = previous
     this.#watchCount--
-    if (watched.first === undefined)
-      this.#watchedPaths.delete(watched.hash, watched.path, 0, watched.path.length)
+    if (watched.first !== undefined) return
+    this.#watchedPaths.delete(watched.hash, watched.path, 0, watched.path.length)
+    this.#longPathBytes -= excessBytes(watched.path.length)
   }
+}
+
+function excessBytes(pathBytes: number): number {
+  return Math.max(0, pathBytes - ordinaryPathBytes)
 }
 
 function addRecursive<W>(ancestor: WatchedPath<W>, fired: Set<W> | undefined): Set<W> | undefined {

@@ -41,6 +41,8 @@ export interface DataWatchCounts {
   readonly watchCount: number
 }
 
+export type WatchKind = 'data' | 'child' | 'persistent' | 'recursive'
+
 export class WatchTable {
   readonly #data = new PathWatches<Watcher>()
   readonly #children = new PathWatches<Watcher>()
@@ -129,6 +131,20 @@ export class WatchTable {
   /** `watch_count` of mntr: pairs of a connection and a path, in both tables. */
   get watchCount(): number {
     return this.#data.watchCount + this.#children.watchCount
+  }
+
+  /** The bytes of watched paths beyond the first 1,024 of each. A path counts once in each table that has it. */
+  get longPathBytes(): number {
+    return this.#data.longPathBytes + this.#children.longPathBytes
+  }
+
+  /** By how much a watch of this kind on this path would increase {@link longPathBytes}. */
+  addedLongPathBytes(kind: WatchKind, bytes: Uint8Array, start: number, end: number): number {
+    const isInChildren = kind === 'child' || kind === 'persistent'
+    return (
+      (kind === 'child' ? 0 : this.#data.addedLongPathBytes(bytes, start, end)) +
+      (isInChildren ? this.#children.addedLongPathBytes(bytes, start, end) : 0)
+    )
   }
 
   dataWatchCounts(): DataWatchCounts {

@@ -363,7 +363,11 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
   }
 
   sessionMoved(connection: ClientConnection): void {
-    this.#host.drop(connection, 'SESSION_MOVED', 'a write came after its session had moved')
+    this.#host.drop(
+      connection,
+      'SESSION_MOVED',
+      'A write arrived after its session had moved to another connection',
+    )
   }
 
   txnApplied(lengthBytes: number): void {

@@ -5,6 +5,9 @@
  * 1. For every request that was forwarded a transaction with its session and cxid is delivered, in the order of forwarding: the
  *    first that waits is looked at only.
  * 2. What the leader could not read is never forwarded: an Apache leader may answer it never.
+ * 3. A transaction names only a session and a cxid, and a client that takes a session over may number its requests from 1 again. So
+ *    the first request after a reconnect is forwarded after a fence. The previous owner's accepted writes are delivered before that
+ *    fence and match nothing; its later ones fail with SessionMoved, which is never passed to a client.
  */
 import type { ForwardedRequest, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
 import {
@@ -33,7 +36,7 @@ import type { SessionIds } from '../session-ids.ts'
 import { Session } from '../session-tracker.ts'
 import { TransientMap } from '../transient-map.ts'
 import { replyWithResult } from '../txn-reply.ts'
-import { endedFenceCxid, fenceCxid, type OrderedRequest } from '../write.ts'
+import { endedFenceCxid, fenceCxid, type OrderedRequest, takeoverFenceCxid } from '../write.ts'
 import type { Authority, AuthorityHost } from './authority.ts'
 import { Revalidations } from './revalidations.ts'
 import { isWrite, isWriteSince35 } from './write-types.ts'
@@ -83,6 +86,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   /** The latest of each session: thousands may come back while thousands of requests are under way. */
   readonly #lastForwardedBySession = new TransientMap<SessionId, Forwarded>()
   #forwardedBytes = 0
+  #takeoverFenceCount: number
   /** What to do when the leader answers the next sync. */
   readonly #syncs = new Queue<() => void>()
   /** Sessions that were heard of since the leader was last told. */
@@ -98,6 +102,8 @@ export class LearnerAuthority implements Authority, LearnerHost {
     this.#term = parts.term
     this.#locals = new LocalSessions(host, options.tickTimeMs)
     this.#revalidations = new Revalidations()
+    // A fence from this server's previous connection to the same leader may still be in flight.
+    this.#takeoverFenceCount = host.wallMs
   }
 
   get epochZxid(): Zxid {
@@ -157,7 +163,11 @@ export class LearnerAuthority implements Authority, LearnerHost {
     if (this.#locals.reattach(connection, id, timeoutMs)) return
     const before = this.#revalidations.add(id, { connection, timeoutMs })
     if (before !== undefined)
-      this.#host.drop(before.connection, 'SESSION_MOVED', 'the session was asked for again')
+      this.#host.drop(
+        before.connection,
+        'SESSION_MOVED',
+        'The session is reconnecting on another connection',
+      )
     const ask = (): void => {
       // Its client may have its session elsewhere by now, and would lose it there.
       if (connection.isClosed) this.#revalidations.take(id)
@@ -274,6 +284,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
       return
     }
     const session = new Session(id, asked.timeoutMs)
+    session.needsTakeoverFence = true
     this.touch(session)
     this.#host.welcome(asked.connection, session)
   }
@@ -329,10 +340,23 @@ export class LearnerAuthority implements Authority, LearnerHost {
     delivered: Forwarded['delivered'],
   ): void {
     const { connection, session, xid: cxid } = request
+    if (session.needsTakeoverFence) this.#fenceTakeover(request)
     const lengthBytes = forwardedLength(request, body)
     this.#await({ connection, session, cxid, type, lengthBytes, delivered })
     this.#forwardedBytes += lengthBytes
     this.#term.forward(forwardedOf(request, type, body))
+  }
+
+  /**
+   * Compatibility: a follower or observer forwards a failing delete of the root before the first write of a reconnected session, which
+   * uses one zxid. An Apache follower does not, and can give the new owner the result of the previous owner's write.
+   */
+  #fenceTakeover(request: OrderedRequest): void {
+    request.session.needsTakeoverFence = false
+    const xid = takeoverFenceCxid(this.#options.serverId, this.#takeoverFenceCount++)
+    this.#forward({ ...request, xid }, OpCode.delete, rootDelete, () => {
+      if (this.#tree.result.isMoved) this.#dropMoved(request.connection)
+    })
   }
 
   #forwardCreateSession(session: Session, delivered: () => void): void {
@@ -390,7 +414,11 @@ export class LearnerAuthority implements Authority, LearnerHost {
   }
 
   #dropMoved(connection: ClientConnection): void {
-    this.#host.drop(connection, 'SESSION_MOVED', 'a write came after its session had moved')
+    this.#host.drop(
+      connection,
+      'SESSION_MOVED',
+      'A write arrived after its session had moved to another server',
+    )
   }
 
   /** The leader has ended a session; when its client asked for that here, the answer comes before the close. */

@@ -1,0 +1,76 @@
+/**
+ * Bounds the memory of watches on long paths. A path need not exist to be watched and can be as long as a request, so a few thousand
+ * watches could otherwise take gigabytes. Watches on paths of ordinary length are never refused.
+ */
+import type { WatchKind, WatchTable } from '@quorate/tree'
+import type { ClientConnection } from '../client-connection.ts'
+import type { ReplicaReport } from '../driver-port.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
+
+const bytesMaxDefault = 256 * 1_048_576
+
+export interface WatchBudgetHost {
+  watchRefused(): void
+  report(report: ReplicaReport): void
+  drop(connection: ClientConnection, code: string, reason: string): void
+}
+
+export class WatchBudget {
+  readonly #watches: WatchTable
+  readonly #bytesMax: number
+  readonly #host: WatchBudgetHost
+  /** Each connection is reported once. */
+  readonly #reported = new WeakSet<ClientConnection>()
+
+  constructor(watches: WatchTable, options: ReplicaOptions, host: WatchBudgetHost) {
+    this.#watches = watches
+    this.#bytesMax = options.longWatchPathBytesMax ?? bytesMaxDefault
+    this.#host = host
+  }
+
+  /**
+   * Sets a watch on the path `bytes[start, end)` if it fits, and returns whether it did.
+   *
+   * Compatibility: at the limit quorate.longWatchPathBytes, a request for a watch on another path of more than 1,024 bytes fails with
+   * SystemError. Apache ZooKeeper has no limit.
+   */
+  add(
+    kind: WatchKind,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    connection: ClientConnection,
+  ): boolean {
+    const watches = this.#watches
+    const addedBytes = watches.addedLongPathBytes(kind, bytes, start, end)
+    if (addedBytes > 0 && watches.longPathBytes + addedBytes > this.#bytesMax) {
+      this.#refuse(connection, end - start)
+      return false
+    }
+    if (kind === 'data') watches.addData(bytes, start, end, connection)
+    else if (kind === 'child') watches.addChild(bytes, start, end, connection)
+    else if (kind === 'persistent') watches.addPersistent(bytes, start, end, connection)
+    else watches.addPersistentRecursive(bytes, start, end, connection)
+    return true
+  }
+
+  /** A watch of a setWatches was refused. Clients ignore an error in that reply and would wait for events that never come. */
+  disconnect(connection: ClientConnection): void {
+    const reason = 'The watches of a reconnecting client do not fit in quorate.longWatchPathBytes'
+    this.#host.drop(connection, 'WATCH_LIMIT_REACHED', reason)
+  }
+
+  #refuse(connection: ClientConnection, pathBytes: number): void {
+    this.#host.watchRefused()
+    if (this.#reported.has(connection)) return
+    this.#reported.add(connection)
+    this.#host.report({
+      level: 'warn',
+      code: 'WATCH_LIMIT_REACHED',
+      message:
+        `Refused a watch on a path of ${pathBytes} bytes: watches on long paths have reached their limit of ${this.#bytesMax} bytes. ` +
+        'Use shorter paths or raise quorate.longWatchPathBytes.',
+      fields: connection.logFields,
+    })
+  }
+}

@@ -1,0 +1,117 @@
+/** A client takes a session over through a follower and numbers its requests from 1, as the previous owner did. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  createRequest,
+  pathRecord,
+  decode,
+  ErrorCode,
+  OpCode,
+  sessionPassword,
+} from '@quorate/protocol'
+import { create, createDefaults, noRecord, type TestClient } from '../replica-fixture.ts'
+import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
+
+function takeOver(server: TestServer, previous: TestClient): TestClient {
+  const { sessionId } = previous.connection
+  return server.connectedClient({ sessionId, passwd: sessionPassword(sessionId) })
+}
+
+function sendCreate(client: TestClient, path: string): void {
+  client.send(OpCode.create, createRequest, { path, ...createDefaults })
+}
+
+function createdPaths(client: TestClient): (string | number)[] {
+  return client
+    .takeReplies()
+    .map(({ err, body }) => (err === ErrorCode.Ok ? decode(pathRecord, body).path : err))
+}
+
+function commit(world: TestEnsemble): void {
+  world.isCommitting = true
+  world.settle()
+}
+
+for (const isLeaderApache of [false, true]) {
+  const leader = isLeaderApache ? 'a leader without extensions' : 'a Quorate leader'
+
+  for (const [place, index] of [
+    ['the leader', 0],
+    ['another follower', 2],
+  ] as const)
+    test(`under ${leader}, writes in flight from ${place} do not answer the new owner`, () => {
+      const world = new TestEnsemble({ isLeaderApache })
+      const previous = world.servers[index].connectedClient()
+      world.isCommitting = false
+      for (const path of ['/old-1', '/old-2']) sendCreate(previous, path)
+      const next = takeOver(world.servers[1], previous)
+      for (const path of ['/new-1', '/new-2', '/new-3']) sendCreate(next, path)
+      commit(world)
+      assert.deepEqual(createdPaths(next), ['/new-1', '/new-2', '/new-3'])
+    })
+
+  test(`under ${leader}, each of several owners in a row gets its own answer`, () => {
+    const world = new TestEnsemble({ isLeaderApache }, 4)
+    let owner = world.leading.connectedClient()
+    world.isCommitting = false
+    const owners = [1, 2, 3].map((index) => {
+      owner = takeOver(world.servers[index], owner)
+      sendCreate(owner, `/${index}`)
+      return owner
+    })
+    commit(world)
+    assert.deepEqual(owners.map(createdPaths), [['/1'], ['/2'], ['/3']])
+  })
+}
+
+test("the previous owner's write is not the answer to a closeSession", () => {
+  const world = new TestEnsemble()
+  const previous = world.leading.connectedClient()
+  world.isCommitting = false
+  sendCreate(previous, '/missing/child')
+  const next = takeOver(world.servers[1], previous)
+  next.send(OpCode.closeSession, noRecord, {})
+  commit(world)
+  assert.deepEqual(
+    next.takeReplies().map(({ err }) => err),
+    [ErrorCode.Ok],
+  )
+})
+
+test("the new owner is never told the error of the previous owner's late write", () => {
+  const world = new TestEnsemble()
+  const [, near, far] = world.servers
+  const previous = far.connectedClient()
+  far.isHeard = false
+  sendCreate(previous, '/old')
+  const next = takeOver(near, previous)
+  world.isCommitting = false
+  far.isHeard = true
+  world.settle()
+  sendCreate(next, '/new')
+  commit(world)
+  assert.deepEqual(createdPaths(next), ['/new'])
+})
+
+test('a late write of the previous owner after the fence gives no answer to the new owner', () => {
+  const world = new TestEnsemble()
+  const [, near, far] = world.servers
+  const previous = far.connectedClient()
+  far.isHeard = false
+  for (const path of ['/old-1', '/old-2']) sendCreate(previous, path)
+  const next = takeOver(near, previous)
+  assert.equal(create(next, '/new-1').err, ErrorCode.Ok)
+  near.isHeard = false
+  sendCreate(next, '/new-2')
+  far.isHeard = true
+  world.settle()
+  assert.deepEqual([createdPaths(next), next.isClosed], [[], true])
+})
+
+test('a reconnect costs one transaction, and only if the client writes', () => {
+  const world = new TestEnsemble()
+  const next = takeOver(world.servers[1], world.leading.connectedClient())
+  assert.equal(world.forwarded.length, 0)
+  for (const path of ['/a', '/b']) create(next, path)
+  assert.equal(world.forwarded.length, 3)
+})
