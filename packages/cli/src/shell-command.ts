@@ -2,7 +2,8 @@
 import type { ShellOutput } from './shell/command.ts'
 import { CommandError } from './shell/command-error.ts'
 import { errorText } from './shell/error-text.ts'
-import { launchUsage, type LaunchOptions, parseLaunchOptions } from './shell/launch-options.ts'
+import { jvmFlagWarnings } from './shell/jvm-flags.ts'
+import { launchHelp, type LaunchOptions, parseLaunchOptions } from './shell/launch-options.ts'
 import { runScript, runTerminal } from './shell/line-reading.ts'
 import { Shell } from './shell/shell.ts'
 import { goOnUnread } from './unread-output.ts'
@@ -13,7 +14,7 @@ import { goOnUnread } from './unread-output.ts'
  */
 export async function run(args: readonly string[]): Promise<number> {
   if (args[0] === '--help' || args[0] === '-h') {
-    process.stdout.write(`${launchUsage}\n`)
+    process.stdout.write(`${launchHelp}\n`)
     return 0
   }
   goOnUnread()
@@ -27,6 +28,7 @@ export async function run(args: readonly string[]): Promise<number> {
     return 2
   }
   try {
+    for (const warning of await jvmFlagWarnings(process.env)) processOutput.notice(warning)
     return (await runShell(shell, options)) ? 0 : 1
   } finally {
     await shell.close()

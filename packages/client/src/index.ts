@@ -20,6 +20,7 @@ export type {
   ClientOptions,
   CreateOptions,
   DeleteOptions,
+  DeleteProgress,
   ReadLevel,
   ReadOptions,
   ReconfigOptions,

@@ -95,6 +95,16 @@ export interface DeleteOptions extends SetOptions {
   readonly recursive?: boolean
   /** How many nodes one transaction of a recursive delete may hold. Default 1000. */
   readonly batchSize?: number
+  /** Called repeatedly during a recursive delete: first while the subtree is listed, then after each transaction. */
+  readonly onProgress?: (progress: DeleteProgress) => void
+}
+
+/** The progress of a recursive delete. */
+export interface DeleteProgress {
+  /** The nodes found so far, including those already deleted. */
+  readonly found: number
+  /** The nodes deleted so far. */
+  readonly deleted: number
 }
 
 export interface AddWatchOptions extends CallOptions {

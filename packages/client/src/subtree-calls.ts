@@ -31,7 +31,7 @@ export async function removeSubtree(
     operations.versionOf(options),
   )
   await caller.inSteps((steps) =>
-    deleteSubtree(accessOf(steps, options, { path, version }), path, batchSize),
+    deleteSubtree(accessOf(steps, options, { path, version }), path, batchSize, options.onProgress),
   )
 }
 

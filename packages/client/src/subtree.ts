@@ -1,5 +1,6 @@
 /** Lists and deletes a node with everything below it. Neither is atomic: others may change the subtree meanwhile. */
 import { utf8Length } from '@quorate/protocol'
+import type { DeleteProgress } from './options.ts'
 import { partlyDone, ZooKeeperError } from './zookeeper-error.ts'
 
 /** What is asked of the client. */
@@ -10,7 +11,11 @@ export interface SubtreeAccess {
 }
 
 /** The node and all below it, each after its parent. @throws ZooKeeperError NoNode if the node does not exist */
-export async function listSubtree(access: SubtreeAccess, root: string): Promise<readonly string[]> {
+export async function listSubtree(
+  access: SubtreeAccess,
+  root: string,
+  onFound?: (count: number) => void,
+): Promise<readonly string[]> {
   const paths = [root]
   for (let at = 0; at < paths.length;) {
     const parents = paths.slice(at, at + listsAtOnce)
@@ -22,6 +27,7 @@ export async function listSubtree(access: SubtreeAccess, root: string): Promise<
     )
     for (const [i, children] of lists.entries())
       for (const child of children) paths.push(childPath(parents[i]!, child))
+    onFound?.(paths.length)
   }
   return paths
 }
@@ -35,22 +41,40 @@ export async function deleteSubtree(
   access: SubtreeAccess,
   root: string,
   batchSize: number,
+  onProgress?: (progress: DeleteProgress) => void,
 ): Promise<void> {
-  let hasDeleted = false
+  let deleted = 0
+  let found = 0
+  // A chroot lengthens the paths, and `requestBytesMax` may be below the default.
+  const deleteBatch = async (batch: readonly string[]): Promise<void> => {
+    try {
+      await access.deleteTogether(batch)
+    } catch (error) {
+      const isTooLarge = error instanceof ZooKeeperError && error.code === 'RequestTooLarge'
+      if (!isTooLarge || batch.length === 1) throw error
+      await deleteBatch(batch.slice(0, batch.length >> 1))
+      return deleteBatch(batch.slice(batch.length >> 1))
+    }
+    deleted += batch.length
+    onProgress?.({ found, deleted })
+  }
+  const onFound = (count: number): void => {
+    found = deleted + count
+    onProgress?.({ found, deleted })
+  }
   for (let round = 1; ; round++) {
     try {
-      const paths = await listSubtree(access, root)
-      for (const batch of batches(paths.toReversed(), batchSize)) {
-        await access.deleteTogether(batch)
-        hasDeleted = true
-      }
+      const paths = await listSubtree(access, root, onFound)
+      for (const batch of batches(paths.toReversed(), batchSize)) await deleteBatch(batch)
       return
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       const isGone = error.code === 'NoNode' && error.path === root
       if (isGone && round > 1) return
       if (isGone || round === roundsMax || !changedMeanwhile.has(error.code))
-        throw hasDeleted ? partlyDone(error, `a part of ${root} was deleted before this`) : error
+        throw deleted > 0
+          ? partlyDone(error, `Part of ${root} was deleted before this error`)
+          : error
     }
   }
 }

@@ -54,6 +54,26 @@ it('deletes leaves first, in batches', async () => {
   )
 })
 
+it('splits a batch that is larger than the client may send', async () => {
+  const tree = new PathTree('/a', ...Array.from({ length: 20 }, (_, i) => `/a/${i}`))
+  const access: SubtreeAccess = {
+    children: (path) => tree.children(path),
+    deleteTogether: (paths) =>
+      paths.length > 3
+        ? Promise.reject(new ZooKeeperError('RequestTooLarge'))
+        : tree.deleteTogether(paths),
+  }
+  await deleteSubtree(access, '/a', 1000)
+  assert.deepEqual([...tree.paths], [])
+})
+
+it('reports the nodes found and deleted', async () => {
+  const reports: string[] = []
+  const tree = new PathTree('/a', '/a/x', '/a/x/1', '/a/y')
+  await deleteSubtree(tree, '/a', 3, ({ found, deleted }) => reports.push(`${deleted}/${found}`))
+  assert.deepEqual(reports, ['0/3', '0/4', '0/4', '3/4', '4/4'])
+})
+
 it('keeps a batch below half of the default limit of a request', async () => {
   const long = 'x'.repeat(20_000)
   const tree = new PathTree('/a', ...Array.from({ length: 40 }, (_, i) => `/a/${long}${i}`))

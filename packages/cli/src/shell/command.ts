@@ -1,5 +1,6 @@
 /** What a command of the shell is, and what it works with. */
 import type { ZooKeeper } from '@quorate/client'
+import type { CommandHistory } from './command-history.ts'
 import type { Invocation, OptionNames } from './invocation.ts'
 
 export type Client = ZooKeeper<'bytes'>
@@ -16,7 +17,7 @@ export interface ShellOutput {
 export interface ShellControl {
   printsWatches: boolean
   /** Every line so far, the present one included. */
-  readonly history: readonly string[]
+  readonly history: CommandHistory
   usage(): string
   connect(servers: string | undefined): Promise<void>
   close(): Promise<void>
@@ -37,6 +38,8 @@ export interface Command {
   /** What follows the name. */
   readonly usage: string
   readonly options?: OptionNames
+  /** Whether a word that starts with a dash is an argument. A secret must not be reported as an unknown option. */
+  readonly takesSecret?: boolean
   /** With fewer arguments the usage is shown. */
   readonly argumentsMin: number
   /** @throws CommandError or ZooKeeperError when it fails */

@@ -6,12 +6,13 @@ const header = [
 const rule = '+--------+-------------------------------------------------+----------------+'
 const rowLength = 16
 
-export function hexDump(bytes: Uint8Array): string {
-  if (bytes.length === 0) return ''
-  const rows: string[] = []
+/** The table in pieces, without a final line end. Empty data has no table. */
+export function* hexDump(bytes: Uint8Array): Generator<string> {
+  if (bytes.length === 0) return
+  yield `${[...header, rule].join('\n')}\n`
   for (let at = 0; at < bytes.length; at += rowLength)
-    rows.push(row(at, bytes.subarray(at, at + rowLength)))
-  return [...header, rule, ...rows, rule].join('\n')
+    yield `${row(at, bytes.subarray(at, at + rowLength))}\n`
+  yield rule
 }
 
 function row(at: number, bytes: Uint8Array): string {

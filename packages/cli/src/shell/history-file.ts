@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { devNull, homedir } from 'node:os'
 import { join } from 'node:path'
+import { mayContainSecret } from './secrets.ts'
 
 export const historySize = 1000
 
@@ -28,7 +29,7 @@ export function readHistory(path: string): string[] {
 
 /** Lines with credentials are not kept. */
 export function writeHistory(path: string, lines: readonly string[]): void {
-  const kept = lines.filter((line) => !/^\s*addauth\b/.test(line)).slice(0, historySize)
+  const kept = lines.filter((line) => !mayContainSecret(line)).slice(0, historySize)
   try {
     writeFileSync(path, kept.map((line) => `${line}\n`).join(''), { mode: 0o600 })
   } catch {

@@ -14,6 +14,26 @@ export interface LaunchOptions {
 export const launchUsage =
   'usage: quorate shell [-server host:port[,host:port…][/chroot]] [-timeout ms] [-r] [-waitforconnection] [command args…]'
 
+export const launchHelp: string = `${launchUsage}
+
+Runs the commands of Apache ZooKeeper's zkCli. If a command is given, the shell runs it and exits.
+Otherwise it reads commands from the terminal or from standard input. "help" lists the commands.
+
+options
+  -server SERVERS      the connect string (default localhost:2181)
+  -timeout MS          the session timeout to request (default 30000)
+  -r                   accept a read-only server, which has lost its quorum
+  -waitforconnection   connect before the first command, and fail if that takes longer than -timeout
+
+scripts
+  A script is UTF-8 or UTF-16 text with one command per line. Lines that start with # are ignored.
+  The script continues after a command fails.
+
+environment
+  QUORATE_HISTORY      the history file (default ~/.quorate_history); credentials are never stored
+
+exit codes: 0 all commands succeeded, 1 a command failed, 2 invalid arguments`
+
 /** Either one or two dashes will do. @throws CommandError for an option that is unknown or lacks its value */
 export function parseLaunchOptions(args: readonly string[]): LaunchOptions {
   let servers = 'localhost:2181'
@@ -52,6 +72,6 @@ function milliseconds(option: string, text: string): number {
   const number = Number(text)
   if (Number.isInteger(number) && number > 0) return number
   throw new CommandError(
-    `Error: ${option} takes milliseconds, and "${text}" is not a positive number`,
+    `Error: ${option} must be a positive whole number of milliseconds, but is "${text}"`,
   )
 }

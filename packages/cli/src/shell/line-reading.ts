@@ -2,28 +2,18 @@
 import { createInterface } from 'node:readline/promises'
 import { complete } from './completion.ts'
 import { historyPath, historySize, readHistory, writeHistory } from './history-file.ts'
+import { scriptLines } from './script-lines.ts'
 import type { Shell } from './shell.ts'
 
 /** One command after the other, whether or not the ones before failed. @returns whether all of them succeeded */
 export async function runScript(shell: Shell, input: NodeJS.ReadableStream): Promise<boolean> {
   let hasSucceeded = true
-  for await (const line of linesOf(input)) {
-    if (!(await shell.executeLine(line))) hasSucceeded = false
+  for await (const line of scriptLines(input)) {
+    if ('problem' in line) shell.output.notice(line.problem)
+    if ('problem' in line || !(await shell.executeLine(line.text))) hasSucceeded = false
     if (shell.hasQuit) break
   }
   return hasSucceeded
-}
-
-/** For node:readline lines end at U+2028 and U+2029, too, which values may hold. */
-async function* linesOf(input: NodeJS.ReadableStream): AsyncGenerator<string> {
-  let rest = ''
-  input.setEncoding('utf8')
-  for await (const chunk of input) {
-    const lines = `${rest}${String(chunk)}`.split(/\r?\n/)
-    rest = lines.pop()!
-    yield* lines
-  }
-  yield rest
 }
 
 export interface Terminal {

@@ -1,13 +1,20 @@
 /** The shell: one connection at a time, the lines so far, and the running of commands. Reading lines is another's work. */
-import { ZooKeeper } from '@quorate/client'
+import { ZooKeeper, ZooKeeperError } from '@quorate/client'
 import type { Client, Command, CommandContext, ShellControl, ShellOutput } from './command.ts'
 import { CommandError } from './command-error.ts'
+import { CommandHistory } from './command-history.ts'
 import { commandsByName, usageText } from './command-table.ts'
 import { errorText } from './error-text.ts'
 import { parseInvocation } from './invocation.ts'
 import type { LaunchOptions } from './launch-options.ts'
+import { withoutSecret } from './secrets.ts'
 import { changeText, promptState, stateText } from './watch-text.ts'
-import { splitWords } from './words.ts'
+import { isComment, splitWords } from './words.ts'
+
+/** The largest frame of the protocol. The shell leaves all size limits to the server. */
+const frameBytesMax = 0x7fff_ffff
+/** The smallest `jute.maxbuffer` that is seen in practice. A shorter command is unlikely to have exceeded it. */
+const largeCommandBytes = 1024
 
 export class Shell implements ShellControl, CommandContext {
   printsWatches = true
@@ -15,7 +22,7 @@ export class Shell implements ShellControl, CommandContext {
   readonly #options: LaunchOptions
   /** Whether changes of the session's state are told like watch events. */
   readonly #tellsState: boolean
-  readonly #history: string[] = []
+  readonly history: CommandHistory = new CommandHistory()
   #servers: string
   #client: Client
   #hasQuit = false
@@ -34,10 +41,6 @@ export class Shell implements ShellControl, CommandContext {
     return this
   }
 
-  get history(): readonly string[] {
-    return this.#history
-  }
-
   get hasQuit(): boolean {
     return this.#hasQuit
   }
@@ -49,7 +52,7 @@ export class Shell implements ShellControl, CommandContext {
 
   get prompt(): string {
     const state = promptState(this.#client.state, this.#client.isReadOnly)
-    return `[zk: ${this.#servers}(${state}) ${this.#history.length}] `
+    return `[zk: ${this.#servers}(${state}) ${this.history.count}] `
   }
 
   client(): Client {
@@ -92,9 +95,9 @@ export class Shell implements ShellControl, CommandContext {
   }
 
   async redo(index: number): Promise<void> {
-    const line = this.#history[index]!
-    this.#history[this.#history.length - 1] = line
-    await this.#run(splitWords(line))
+    const line = this.history.at(index)!
+    this.history.replaceLast(line)
+    if (!isComment(line)) await this.#run(splitWords(line))
   }
 
   quit(): void {
@@ -110,12 +113,13 @@ export class Shell implements ShellControl, CommandContext {
     }
   }
 
-  /** Runs a line that was typed; false when it failed. Empty lines do nothing. */
+  /** Runs a line that was typed; false when it failed. Empty lines and comments do nothing. */
   async executeLine(line: string): Promise<boolean> {
     const words = splitWords(line)
     if (words.length === 0) return true
-    this.#history.push(line)
-    return this.execute(words)
+    // As in zkCli, a comment has a number, so `redo` refers to the same line in both.
+    this.history.add(line)
+    return isComment(line) || this.execute(words)
   }
 
   /** Runs one command; false when it failed, after its error was printed. */
@@ -124,7 +128,7 @@ export class Shell implements ShellControl, CommandContext {
       await this.#run(words)
       return true
     } catch (error) {
-      this.output.notice(errorText(error))
+      this.output.notice(errorText(error) + sizeHint(error, words))
       return false
     }
   }
@@ -133,9 +137,10 @@ export class Shell implements ShellControl, CommandContext {
     const command = commandsByName.get(name)
     if (command === undefined) {
       this.output.notice(usageText())
-      throw new CommandError(`Command not found: Command not found ${name}`)
+      throw new CommandError(unknownCommandText(name))
     }
-    const invocation = parseInvocation(rest, command.options ?? {})
+    const words = command.takesSecret ? ['--', ...rest.filter((word) => word !== '--')] : rest
+    const invocation = parseInvocation(words, command.options ?? {})
     if (invocation.arguments.length < command.argumentsMin)
       throw new CommandError(commandUsage(command))
     await command.run(this, invocation)
@@ -146,6 +151,8 @@ export class Shell implements ShellControl, CommandContext {
       codec: 'bytes',
       timeout: this.#options.timeoutMs,
       readOnly: this.#options.acceptsReadOnly,
+      requestBytesMax: frameBytesMax,
+      replyBytesMax: frameBytesMax,
     })
     client.on('change', (change) => this.#tell(changeText(change)))
     client.on('unreachable', ({ message }) => {
@@ -165,6 +172,26 @@ export class Shell implements ShellControl, CommandContext {
     this.output.line(`\nWATCHER::\n\n${event}`)
     this.#afterEvent()
   }
+}
+
+/** A character such as a no-break space is invisible in a message, so it is named by its code point. */
+function unknownCommandText(name: string): string {
+  const at = name.search(/[^!-~]/)
+  const visible = at === -1 ? name : name.slice(0, at)
+  const shown = /^[A-Za-z]*$/.test(visible) ? visible : withoutSecret(visible)
+  if (at === -1) return `Command not found: Command not found ${shown}`
+  const codePoint = name.codePointAt(at)!.toString(16).toUpperCase().padStart(4, '0')
+  const position = at === 0 ? 'at the start of the line' : `after "${shown}"`
+  return `Command not found: unexpected character U+${codePoint} ${position}. Remove it, or replace it with a space.`
+}
+
+/** A server gives no reason when it closes the connection of a request that is too large. */
+function sizeHint(error: unknown, words: readonly string[]): string {
+  if (!(error instanceof ZooKeeperError) || error.code !== 'ConnectionLoss') return ''
+  const bytes = words.reduce((sum, word) => sum + Buffer.byteLength(word), 0)
+  return bytes < largeCommandBytes
+    ? ''
+    : `\nThe command has ${bytes} bytes. A server closes the connection if a request exceeds its jute.maxbuffer (1048575 bytes by default).`
 }
 
 function commandUsage({ name, usage }: Command): string {

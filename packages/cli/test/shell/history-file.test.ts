@@ -17,6 +17,21 @@ it('keeps lines, but none with a secret, for the user alone', () => {
   assert.equal(statSync(path).mode & 0o77, 0)
 })
 
+it('omits every line that may contain a credential', () => {
+  const path = join(folder, 'history')
+  writeHistory(path, [
+    '"addauth" digest bob:secret',
+    'addAuth digest bob:secret',
+    'adauth digest bob:secret',
+    '# addauth digest bob:secret',
+    'setAcl /a auth:bob:secret:cdrwa',
+    'create /a x world:anyone:r,digest:bob:secret:cdrwa',
+    'setAcl /a world:anyone:r',
+    'connect localhost:2181',
+  ])
+  assert.deepEqual(readHistory(path), ['setAcl /a world:anyone:r', 'connect localhost:2181'])
+})
+
 it('does without a file that cannot be used', () => {
   const path = join(folder, 'missing', 'history')
   writeHistory(path, ['ls /'])

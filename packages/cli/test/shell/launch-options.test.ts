@@ -25,6 +25,6 @@ it('takes options up to the command, and leaves the command its own', () => {
 
 it('says what is wrong', () => {
   assert.throws(() => parseLaunchOptions(['-server']), /no argument found for option -server/)
-  assert.throws(() => parseLaunchOptions(['-timeout', 'soon']), /"soon" is not a positive number/)
+  assert.throws(() => parseLaunchOptions(['-timeout', 'soon']), /positive whole number.*"soon"/)
   assert.throws(() => parseLaunchOptions(['-x']), /unknown option -x\nusage:/)
 })

@@ -80,6 +80,7 @@ describe('a shell that reads a script', () => {
     input.write('\nprintwatches\n\nprint')
     input.end('watches off')
     await ended
-    assert.deepEqual(shell.history, ['printwatches "a\u2028b"', 'printwatches', 'printwatches off'])
+    const lines = Array.from({ length: shell.history.count }, (_, i) => shell.history.at(i))
+    assert.deepEqual(lines, ['printwatches "a\u2028b"', 'printwatches', 'printwatches off'])
   })
 })

@@ -55,10 +55,10 @@ describe('the shell', () => {
       ],
       ['create -e -t 5 /a', 'TTLs cannot be used with Ephemeral znodes'],
       ['create -t 0 /a', 'ttl must be positive and cannot be larger than: 1099511627775'],
-      ['set -b /a x', '"x" is not valid base64'],
+      ['set -b /a x', 'The value given to set -b is not valid base64.'],
       [
         'set /a good morning',
-        'set takes one value and found 2: put quotes around one with blanks, and name a version with -v',
+        'set takes one value, but 2 were given. Quote a value that contains spaces, and use -v to give a version.',
       ],
       ['setquota -n 0 /a', 'the num quota must be greater than zero'],
       ['setquota -n 1 /zookeeper/quota/a', 'cannot set a quota under the path: /zookeeper/quota'],

@@ -122,14 +122,16 @@ describe('bytes', () => {
   })
 
   it('are a table of sixteen a row', () => {
-    const rows = hexDump(new Uint8Array(Array.from({ length: 17 }, (_, i) => 0x3e + i))).split('\n')
+    const rows = [...hexDump(new Uint8Array(Array.from({ length: 17 }, (_, i) => 0x3e + i)))]
+      .join('')
+      .split('\n')
     assert.equal(rows.length, 6)
     assert.equal(
       rows[3],
       '|00000000| 3e 3f 40 41 42 43 44 45 46 47 48 49 4a 4b 4c 4d |>?@ABCDEFGHIJKLM|',
     )
     assert.equal(rows[4], `|00000010| 4e${' '.repeat(46)}|N${' '.repeat(15)}|`)
-    assert.equal(hexDump(new Uint8Array(0)), '')
+    assert.deepEqual([...hexDump(new Uint8Array(0))], [])
   })
 })
 

@@ -87,7 +87,10 @@ function configVersion(text: string | undefined): number {
 
 async function readMembers(file: string): Promise<string> {
   try {
-    const lines = (await readFile(file, 'utf8')).split('\n').map((line) => line.trim())
+    const { decodeConfigText } = await import('@quorate/server')
+    const lines = decodeConfigText(await readFile(file))
+      .split(/[\r\n]/)
+      .map((line) => line.trim())
     return lines.filter((line) => /^(server|group|weight)\./.test(line)).join(',')
   } catch (error) {
     throw new CommandError(`Error processing ${file}: ${(error as Error).message}`)

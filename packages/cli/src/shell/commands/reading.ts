@@ -2,9 +2,9 @@
 import { childPath, ZooKeeperError } from '@quorate/client'
 import type { Client, Command, CommandContext } from '../command.ts'
 import { CommandError } from '../command-error.ts'
-import { dataText } from '../data-text.ts'
 import { hexDump } from '../hex-dump.ts'
 import type { Invocation } from '../invocation.ts'
+import { base64Pieces, listPieces, printPieces, textPieces } from '../long-output.ts'
 import { checkPath } from '../path-check.ts'
 import { statLines } from '../stat-text.ts'
 
@@ -16,7 +16,7 @@ const get: Command = {
   async run(context, invocation) {
     const { path, watch } = watchedPath(context, invocation, 'get [-s] [-w] path')
     const { value, stat } = await context.client().getWithStat(path, { watch })
-    context.output.line(format(value, invocation))
+    printPieces(context.output, format(value, invocation))
     if (invocation.has('s')) for (const line of statLines(stat)) context.output.line(line)
   },
 }
@@ -34,7 +34,7 @@ const ls: Command = {
       return
     }
     const { children, stat } = await context.client().childrenWithStat(path, { watch })
-    output.line(`[${children.toSorted().join(', ')}]`)
+    printPieces(output, listPieces(children.toSorted()))
     if (invocation.has('s')) for (const line of statLines(stat)) output.line(line)
   },
 }
@@ -69,7 +69,7 @@ const getEphemerals: Command = {
   async run(context, invocation) {
     const [prefix = '/'] = invocation.arguments
     const paths = await context.client().ephemerals(checkPath(prefix))
-    context.output.line(`[${paths.join(', ')}]`)
+    printPieces(context.output, listPieces(paths))
   },
 }
 
@@ -129,10 +129,10 @@ function watchedPath(
   return { path: checkPath(path!), watch: isDeprecated || invocation.has('w') }
 }
 
-function format(data: Uint8Array | null, invocation: Invocation): string {
+function format(data: Uint8Array | null, invocation: Invocation): Iterable<string> {
   if (invocation.has('b') && invocation.has('x'))
     throw new CommandError('-b and -x cannot be used together')
   const bytes = data ?? new TextEncoder().encode('null')
-  if (invocation.has('b')) return Buffer.from(bytes).toString('base64')
-  return invocation.has('x') ? hexDump(bytes) : dataText(data)
+  if (invocation.has('b')) return base64Pieces(bytes)
+  return invocation.has('x') ? hexDump(bytes) : textPieces(bytes)
 }

@@ -12,6 +12,7 @@ import { visitSubtree } from './reading.ts'
 const addAuth: Command = {
   name: 'addauth',
   usage: 'scheme auth',
+  takesSecret: true,
   argumentsMin: 1,
   async run(context, invocation) {
     const [scheme, auth] = invocation.arguments

@@ -1,6 +1,7 @@
 /** Commands about the shell itself: connect, close, history, redo, printwatches, version, help, quit. */
 import type { Command } from '../command.ts'
 import { CommandError } from '../command-error.ts'
+import { withoutSecret } from '../secrets.ts'
 
 const connect: Command = {
   name: 'connect',
@@ -27,9 +28,11 @@ const history: Command = {
   usage: '',
   argumentsMin: 0,
   async run({ shell, output }) {
-    const first = Math.max(0, shell.history.length - historyShown)
-    for (const [i, line] of shell.history.slice(first).entries())
-      output.line(`${first + i} - ${line}`)
+    const { count } = shell.history
+    for (let index = Math.max(0, count - historyShown); index < count; index++) {
+      const line = shell.history.at(index)
+      if (line !== undefined) output.line(`${index} - ${withoutSecret(line)}`)
+    }
   },
 }
 
@@ -40,8 +43,8 @@ const redo: Command = {
   async run({ shell }, invocation) {
     const text = invocation.arguments[0]!
     const index = Number(text)
-    const line = /^\d+$/.test(text) ? shell.history[index] : undefined
-    if (line === undefined || index >= shell.history.length - 1)
+    const line = /^\d+$/.test(text) ? shell.history.at(index) : undefined
+    if (line === undefined || index >= shell.history.count - 1)
       throw new CommandError('Command index out of range')
     if (line.trim().split(/\s/)[0] === 'redo') throw new CommandError('No redoing redos')
     await shell.redo(index)

@@ -4,10 +4,11 @@ import { parseAcl } from '../acl-text.ts'
 import type { Command, CommandContext } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import { dataBytes } from '../data-text.ts'
-import { errorText, keeperErrorText } from '../error-text.ts'
+import { keeperErrorText } from '../error-text.ts'
 import type { Invocation } from '../invocation.ts'
 import { checkPath } from '../path-check.ts'
 import { statLines } from '../stat-text.ts'
+import { deleteAll } from './delete-all.ts'
 
 const ttlMax = 0xff_ffff_ffff
 
@@ -44,7 +45,7 @@ const set: Command = {
     const [path, data, ...surplus] = invocation.arguments
     if (surplus.length > 0) {
       throw new CommandError(
-        `set takes one value and found ${surplus.length + 1}: put quotes around one with blanks, and name a version with -v`,
+        `set takes one value, but ${surplus.length + 1} were given. Quote a value that contains spaces, and use -v to give a version.`,
       )
     }
     const version = invocation.integer('v', { kind: 'int' }) ?? -1
@@ -72,24 +73,6 @@ const remove: Command = {
     }
     const version = invocation.integer('v', { kind: 'int' }) ?? -1
     await context.client().delete(checkPath(path!), { version })
-  },
-}
-
-/** Compatibility: zkCli's deleteall succeeds without a word when a permission is missing; here it says why and fails. */
-const deleteAll: Command = {
-  name: 'deleteall',
-  usage: 'path [-b batch size]',
-  options: { values: ['b'] },
-  argumentsMin: 1,
-  async run(context, invocation) {
-    const path = checkPath(invocation.arguments[0]!)
-    const batchSize = Math.max(1, invocation.integer('b', { kind: 'int' }) ?? 1000)
-    try {
-      await context.client().delete(path, { recursive: true, batchSize })
-    } catch (error) {
-      if (error instanceof ZooKeeperError && error.op !== 'multi') throw error
-      throw new CommandError(`Failed to delete some node(s) in the subtree!\n${errorText(error)}`)
-    }
   },
 }
 
@@ -133,6 +116,7 @@ function complainOfCreate({ output }: CommandContext, error: unknown): void {
 
 function base64Bytes(text: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64')
-  if (bytes.toString('base64') !== text) throw new CommandError(`"${text}" is not valid base64`)
+  if (bytes.toString('base64') !== text)
+    throw new CommandError('The value given to set -b is not valid base64.')
   return new Uint8Array(bytes)
 }
