@@ -58,19 +58,20 @@ export function withResult<T, U>(operation: Operation<T>, result: (value: T) => 
   return answered === undefined ? same : { ...same, answered, ended, watch }
 }
 
+/** The options that every call accepts. */
 export interface CallOptions {
-  /** Rejects the call with `Aborted`. A request that was sent already may still be carried out. */
+  /** Aborting the signal rejects the call with `Aborted`. A request that was already sent may still be applied. */
   readonly signal?: AbortSignalLike
-  /** Rejects the call with `OperationTimeout` after so many milliseconds. */
+  /** Rejects the call with `OperationTimeout` after this many milliseconds. A request that was already sent may still be applied. */
   readonly deadlineMs?: number
   /**
-   * Whether a write that was lost with its connection is sent again when the server says that it was never carried out, which
-   * servers of ours can. Otherwise it is rejected with ConnectionLoss and `applied: 'no'`. Default true.
+   * Whether to resend a write after a connection loss if the server confirms that it was never applied. Only Quorate servers can confirm
+   * this. If false, such a write is rejected with `ConnectionLoss` and `applied: 'no'`. Default: true.
    */
   readonly resend?: boolean
 }
 
-/** Of the options of a call only those that every call takes: for calls that are made of several. */
+/** Extracts `signal`, `deadlineMs` and `resend` from an options object, so that they can be passed on to other calls. */
 export function callOptionsOf({ signal, deadlineMs, resend }: CallOptions): CallOptions {
   return {
     ...(signal === undefined ? {} : { signal }),
@@ -184,7 +185,7 @@ export class Call implements Abortable, Bounded {
     this.#isResent = resend
     if (deadlineMs !== undefined) {
       if (typeof deadlineMs !== 'number' || Number.isNaN(deadlineMs)) {
-        this.fail('BadArguments', new Error('deadlineMs is no number of milliseconds'))
+        this.fail('BadArguments', new Error('deadlineMs must be a number of milliseconds'))
         return
       }
       this.#whyLate = whyLate
@@ -192,7 +193,10 @@ export class Call implements Abortable, Bounded {
     }
     if (signal === undefined) return
     if (typeof signal?.addEventListener !== 'function') {
-      this.fail('BadArguments', new Error('signal is no AbortSignal; a controller has one'))
+      this.fail(
+        'BadArguments',
+        new Error('signal must be an AbortSignal, such as controller.signal'),
+      )
       return
     }
     if (signal.aborted) this.abort(signal.reason)

@@ -3,7 +3,7 @@
  * one, and with tens of thousands the process stood still for seconds.
  */
 
-/** The part of AbortSignal that is used here. */
+/** The part of `AbortSignal` that the client uses. */
 export interface AbortSignalLike {
   readonly aborted: boolean
   readonly reason?: unknown

@@ -1,17 +1,19 @@
-/** What watches tell. */
+/** Watch events. */
 import { EventType, type Zxid } from '@quorate/protocol'
 
-/** ZooKeeper's names of events; the three removals are told by the client itself, after removeWatches. */
+/** The type of a watch event, named as in ZooKeeper. The client itself emits the three `…WatchRemoved` types after `removeWatches`. */
 export type ChangeType = Exclude<keyof typeof EventType, 'none'>
 
+/** A watch event. */
 export interface Change {
   readonly type: ChangeType
-  /** The node, as this client sees its path. For nodeChildrenChanged it is the parent. */
+  /** The path of the node, relative to the client's chroot. For `nodeChildrenChanged` it is the path of the parent. */
   readonly path: string
-  /** The transaction that made the change; servers before 3.9 do not tell it. */
+  /** The ID of the transaction that caused the change. Undefined if the server does not report it, as with ZooKeeper before 3.9. */
   readonly zxid: Zxid | undefined
 }
 
+/** A function that receives watch events. */
 export type ChangeListener = (change: Change) => void
 
 const typesByNumber = new Map<number, ChangeType>(

@@ -27,16 +27,20 @@ export function checkOptions(options: ClientOptions<ClientCodec>): void {
     const value = given[name]
     if (value === undefined) continue
     if (typeof value !== 'number' || !(value > 0 && value <= most))
-      throw refused(name, `a number of ${unit} above 0`, value)
+      throw refused(
+        name,
+        `a number of ${unit} above 0${most === Infinity ? '' : ` and at most ${most}`}`,
+        value,
+      )
   }
   if (options.session !== undefined) checkSession(options.session)
 }
 
 function checkSession(session: SessionIdentity): void {
   const { id, password } = (session ?? {}) as Partial<SessionIdentity>
-  if (typeof id !== 'bigint') throw refused('session.id', 'a bigint, as sessionId is', id)
+  if (typeof id !== 'bigint') throw refused('session.id', 'a bigint, like sessionId', id)
   if (!(password instanceof Uint8Array) || password.length !== passwordBytes)
-    throw refused('session.password', `${passwordBytes} bytes, as sessionPassword is`, password)
+    throw refused('session.password', `${passwordBytes} bytes, like sessionPassword`, password)
 }
 
 const passwordBytes = 16
@@ -49,6 +53,6 @@ function refused(name: string, expected: string, found: unknown): ZooKeeperError
         ? String(found)
         : kindOf(found)
   return new ZooKeeperError('BadArguments', {
-    message: `the option ${name} must be ${expected}, and is ${what}.`,
+    message: `The option ${name} must be ${expected}, but is ${what}.`,
   })
 }

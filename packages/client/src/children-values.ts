@@ -11,6 +11,7 @@ import type { ReadOptions } from './options.ts'
 import { childPath } from './subtree.ts'
 import { errorCodeOf, ZooKeeperError } from './zookeeper-error.ts'
 
+/** A child node, as returned by `childrenWithValues`. */
 export interface Child<Value> {
   readonly name: string
   readonly path: string

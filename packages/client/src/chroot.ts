@@ -17,9 +17,9 @@ export class Chroot {
    */
   resolve(path: string, isPrefix = false): NodePath {
     const problem =
-      typeof path === 'string' ? pathProblem(isPrefix ? `${path}1` : path) : 'it is no string'
+      typeof path === 'string' ? pathProblem(isPrefix ? `${path}1` : path) : 'it is not a string'
     if (problem !== undefined) {
-      const message = `"${path}" cannot be a path because ${problem}. Write it as /parent/node.`
+      const message = `Invalid path "${path}": ${problem}. Use the form /parent/node.`
       throw new ZooKeeperError('BadArguments', { path, message })
     }
     // The number goes behind the slash, and not behind the name of the root: that would be a node outside.

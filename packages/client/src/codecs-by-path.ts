@@ -8,22 +8,31 @@ import type { Platform } from '@quorate/protocol'
 import { type CodecChoice, type ValueCodec, valueCodecOf, type ValueOf } from './value-codec.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
-/** `{ paths: { '/config/*': schema, '/jobs/**': 'json' }, otherwise: 'bytes' }` */
+/**
+ * Selects a codec by path:
+ *
+ *     { paths: { '/config/port': schema, '/jobs/**': 'json' }, otherwise: 'bytes' }
+ *
+ * In a pattern, `*` matches one path component and a final `**` matches all descendants. The most specific pattern wins: at each component,
+ * a name beats `*`, and `*` beats `**`.
+ */
 export interface CodecsByPath {
-  /** Codecs by pattern. Paths are the client's own, below its chroot. */
+  /** The codec for each pattern. Patterns are relative to the client's chroot. */
   readonly paths: Readonly<Record<string, CodecChoice>>
-  /** For nodes that no pattern fits. Default 'utf8'. */
+  /** The codec for nodes that match no pattern. Default: `'utf8'`. */
   readonly otherwise?: CodecChoice
 }
 
+/** The `codec` option of a client: one codec for all nodes, or codecs by path. */
 export type ClientCodec = CodecChoice | CodecsByPath
 
-/** How the value of this call becomes bytes. Default: as the client's option says. */
+/** The option that selects a codec for one call. */
 export interface CodecOption<K extends ClientCodec> {
+  /** The codec for this call. Default: the client's codec for the path. */
   readonly codec?: K & CodecChoice
 }
 
-/** The type of the value of a node: by its path, as far as the path is known to the compiler. */
+/** The type of the value at path `P`. If `P` is not a literal type, this is the union of the types of all codecs that could apply. */
 export type ValueAt<C extends ClientCodec, P extends string> = C extends CodecsByPath
   ? ValueByPath<C['paths'], ValueOtherwise<C>, P>
   : C extends CodecChoice
@@ -107,7 +116,7 @@ export class PathCodecs {
     try {
       return codec.encode(value)
     } catch (cause) {
-      throw invalid('written', path, cause)
+      throw invalid('encode', path, cause)
     }
   }
 
@@ -116,7 +125,7 @@ export class PathCodecs {
     try {
       return codec.decode(bytes)
     } catch (cause) {
-      throw invalid('read', path, cause)
+      throw invalid('decode', path, cause)
     }
   }
 
@@ -158,7 +167,7 @@ function addPattern(root: Step, pattern: string, codec: ValueCodec<unknown>): vo
   const isBelow = components.at(-1) === '**'
   if (isBelow) components.pop()
   if (!pattern.startsWith('/') || components.some((name) => name === '' || name === '**')) {
-    const message = `"${pattern}" is no pattern of paths. Write it as /config/*, or as /config/** for all below.`
+    const message = `Invalid path pattern "${pattern}". Use /config/* for children, or /config/** for all descendants.`
     throw new ZooKeeperError('BadArguments', { message })
   }
   let step = root
@@ -193,8 +202,8 @@ function find(
   )
 }
 
-function invalid(verb: 'read' | 'written', path: string, cause: unknown): ZooKeeperError {
+function invalid(verb: 'decode' | 'encode', path: string, cause: unknown): ZooKeeperError {
   const why = cause instanceof Error ? cause.message : String(cause)
-  const message = `the value of ${path} cannot be ${verb} by its codec: ${why}`
+  const message = `Cannot ${verb} the value of ${path}: ${why}`
   return new ZooKeeperError('InvalidValue', { path, cause, message })
 }

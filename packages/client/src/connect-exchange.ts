@@ -42,7 +42,7 @@ export function readConnectResponse(
   try {
     return connectResponse.decode(new JuteReader(bytes, start, end))
   } catch (cause) {
-    throw noSession('it answered the connect request with something else', cause)
+    throw noSession('its reply to the connect request is not a valid connect response', cause)
   }
 }
 
@@ -50,13 +50,13 @@ export function readConnectResponse(
 function refusalOf(err: number): string {
   const name = errorName(err) ?? `error ${err}`
   return name === 'NotReadOnly'
-    ? 'it is cut off from its ensemble and read-only, and an Apache server gives new sessions then only with localSessionsEnabled=true (NotReadOnly)'
-    : `it refused the connect request with ${name}`
+    ? 'it is in read-only mode, in which Apache ZooKeeper creates sessions only with localSessionsEnabled=true (NotReadOnly)'
+    : `it rejected the connect request with ${name}`
 }
 
 function noSession(why: string, cause?: unknown): ZooKeeperError {
   return new ZooKeeperError('ConnectionLoss', {
-    message: `the server takes no session: ${why}.`,
+    message: `The server did not create a session: ${why}.`,
     cause,
   })
 }

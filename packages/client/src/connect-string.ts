@@ -12,7 +12,7 @@ export interface ConnectString {
 
 export const portDefault = 2181
 
-/** @throws ZooKeeperError BadArguments for what is no text, or when it names no server, a bad port or a bad chroot */
+/** @throws ZooKeeperError BadArguments for what is no text, or when it lists no server, a bad port or a bad chroot */
 export function parseConnectString(text: string): ConnectString {
   if (typeof text !== 'string') throw noText(text)
   const slash = text.indexOf('/')
@@ -20,7 +20,8 @@ export function parseConnectString(text: string): ConnectString {
   const chroot = slash < 0 || slash === text.length - 1 ? '' : text.slice(slash)
   if (chroot !== '') {
     const problem = pathProblem(chroot)
-    if (problem !== undefined) throw invalid(text, `the chroot ${chroot} is no path: ${problem}`)
+    if (problem !== undefined)
+      throw invalid(text, `the chroot ${chroot} is not a valid path: ${problem}`)
   }
   const servers = hosts
     .split(',')
@@ -37,20 +38,22 @@ const serverPattern = /^(?:\[([\da-f:.]+(?:%[\w.-]+)?)\]|([\p{L}\p{M}\p{N}_.-]+)
 /** A host name, an IPv4 address or an IPv6 address in brackets, with or without a port. */
 function parseServer(text: string, server: string): ServerAddress {
   const match = serverPattern.exec(server)
-  if (match === null) throw invalid(text, `"${server}" is not host, host:port or [ipv6]:port`)
+  if (match === null)
+    throw invalid(text, `"${server}" does not have the form host, host:port or [ipv6]:port`)
   const port = match[3] === undefined ? portDefault : Number(match[3])
-  if (port < 1 || port > 65_535) throw invalid(text, `the port ${port} is not in 1 to 65535`)
+  if (port < 1 || port > 65_535)
+    throw invalid(text, `the port ${port} is outside the range 1 to 65535`)
   return { host: match[1] ?? match[2]!, port }
 }
 
 function noText(found: unknown): ZooKeeperError {
   return new ZooKeeperError('BadArguments', {
-    message: `the connect string must be text such as host1:2181,host2:2181/chroot, and is ${kindOf(found)}. Is a variable of the environment not set?`,
+    message: `The connect string must be a string such as host1:2181,host2:2181/chroot, but is ${kindOf(found)}. Check for an unset environment variable.`,
   })
 }
 
 function invalid(text: string, why: string): ZooKeeperError {
   return new ZooKeeperError('BadArguments', {
-    message: `the connect string "${text}" cannot be used: ${why}. Write it as host1:2181,host2:2181/chroot.`,
+    message: `Invalid connect string "${text}": ${why}. Use the form host1:2181,host2:2181/chroot.`,
   })
 }

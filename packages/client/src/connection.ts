@@ -200,7 +200,9 @@ export class Connection implements FrameSink {
         this.#writer.position = start
         call.fail(
           'RequestTooLarge',
-          new Error(`${length} bytes, and ${this.#limits.requestBytesMax} are allowed`),
+          new Error(
+            `the request has ${length} bytes, and the limit is ${this.#limits.requestBytesMax}`,
+          ),
         )
         return
       }
@@ -360,7 +362,7 @@ export class Connection implements FrameSink {
   #take(xid: number): Call {
     const call = this.#inFlightByXid.get(xid)
     if (call === undefined)
-      throw new Error(`the server answered xid ${xid}, which waits for no answer`)
+      throw new Error(`the server replied to xid ${xid}, which is not a pending request`)
     this.#inFlightByXid.delete(xid)
     call.left()
     if (call.question !== undefined) this.#writesInFlight--
@@ -385,7 +387,7 @@ export class Connection implements FrameSink {
   #answerAuth(err: number): void {
     const credential = this.#credentialsInFlight.shift()
     if (credential === undefined)
-      throw new Error('the server answered an addAuth that was never made')
+      throw new Error('the server replied to an addAuth that was never sent')
     if (err === 0) credential.call.succeed(undefined)
     else {
       this.#listener.refused(credential)

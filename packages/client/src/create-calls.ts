@@ -21,6 +21,7 @@ import { protectedPath } from './protection.ts'
 import { childPath } from './subtree.ts'
 import { inDoubt, ZooKeeperError } from './zookeeper-error.ts'
 
+/** The path and Stat of a new node. */
 export interface CreatedNode {
   readonly path: string
   readonly stat: Stat

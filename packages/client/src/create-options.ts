@@ -2,16 +2,20 @@
 import { type Acl, CreateMode, openAcl, ttlMax } from '@quorate/protocol'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
+/** The kind of node to create, and its ACL. */
 export interface CreateOptions {
-  /** The node goes with this session. */
+  /** The node is deleted when this session ends. It cannot have children. */
   readonly ephemeral?: boolean
-  /** The server appends the parent's counter: ten digits. */
+  /** The server appends a ten-digit counter, kept by the parent, to the name. */
   readonly sequential?: boolean
-  /** The server deletes the node some time after its last child is gone. */
+  /** The server deletes the node some time after its last child is deleted. */
   readonly container?: boolean
-  /** The server deletes the node when it has no children and was not changed for so many milliseconds. */
+  /**
+   * The server deletes the node once it has no children and has not been modified for this many milliseconds. The server needs
+   * `extendedTypesEnabled=true`.
+   */
   readonly ttl?: number
-  /** Default: everybody may do everything. */
+  /** The node's access control list. Default: `openAcl`, which grants all permissions to every client. */
   readonly acl?: readonly Acl[]
 }
 
@@ -26,13 +30,16 @@ export interface CreateFlags {
 export function createFlags(path: string, options: CreateOptions): CreateFlags {
   const { ephemeral = false, sequential = false, container = false, ttl, acl = openAcl } = options
   if (container && (ephemeral || sequential))
-    throw refused(path, 'a container can be neither ephemeral nor sequential')
+    throw refused(path, 'a container cannot be ephemeral or sequential')
   if (ttl === undefined) return { mode: modeWithoutTtl(options), ttl: 0, acl }
 
   if (ephemeral || container)
-    throw refused(path, 'a node with a ttl can be no ephemeral or container')
+    throw refused(path, 'a node with a ttl cannot be ephemeral or a container')
   if (!Number.isInteger(ttl) || ttl < 1 || ttl > ttlMax)
-    throw refused(path, `the ttl is ${ttl}, and 1 to ${ttlMax} milliseconds are allowed`)
+    throw refused(
+      path,
+      `ttl must be a whole number from 1 to ${ttlMax} milliseconds, but is ${ttl}`,
+    )
   const mode = sequential ? CreateMode.persistentSequentialWithTtl : CreateMode.persistentWithTtl
   return { mode, ttl, acl }
 }
@@ -43,11 +50,17 @@ export function requireKeepable(
   options: CreateOptions & { readonly protected?: boolean },
 ): void {
   const { ephemeral, sequential } = options
-  if (!ephemeral)
-    throw refused(path, 'only an ephemeral node goes with its session and can be kept')
-  if (sequential) throw refused(path, 'a sequential node cannot be kept, it would get another path')
+  if (!ephemeral) throw refused(path, 'keep requires an ephemeral node')
+  if (sequential)
+    throw refused(
+      path,
+      'keep cannot be combined with sequential, because the recreated node would have a different path',
+    )
   if (options.protected)
-    throw refused(path, 'a protected node cannot be kept, as its path is chosen anew')
+    throw refused(
+      path,
+      'keep cannot be combined with protected, because the recreated node would have a different path',
+    )
 }
 
 function modeWithoutTtl({ ephemeral, sequential, container }: CreateOptions): CreateMode {
@@ -60,6 +73,6 @@ function refused(path: string, why: string): ZooKeeperError {
   return new ZooKeeperError('BadArguments', {
     path,
     op: 'create',
-    message: `${path} cannot be created so: ${why}.`,
+    message: `Cannot create ${path}: ${why}.`,
   })
 }

@@ -88,23 +88,23 @@ export class Credentials {
 function packetOf({ scheme, auth }: Claim, bytesMax: number): Uint8Array {
   if (typeof scheme !== 'string' || scheme === '')
     throw refused(
-      `the scheme must be a name such as 'digest', and is ${scheme === '' ? 'empty' : kindOf(scheme)}.`,
+      `the scheme must be a name such as 'digest', but is ${scheme === '' ? 'empty' : kindOf(scheme)}.`,
     )
   if (auth !== null && !(auth instanceof Uint8Array))
     throw refused(
-      `what is claimed must be text, bytes or null, and is ${kindOf(auth)}. Is a variable of the environment not set?`,
+      `the credential must be a string, a Uint8Array or null, but is ${kindOf(auth)}. Check for an unset environment variable.`,
     )
   const packet = encode(authPacket, { type: 0, scheme, auth })
   const length = packet.length + headerBytes
   if (length <= bytesMax) return packet
-  const cause = new Error(`${length} bytes, and ${bytesMax} are allowed`)
+  const cause = new Error(`the request has ${length} bytes, and the limit is ${bytesMax}`)
   throw new ZooKeeperError('RequestTooLarge', { op: 'auth', cause })
 }
 
 function refused(why: string): ZooKeeperError {
   return new ZooKeeperError('BadArguments', {
     op: 'auth',
-    message: `addAuth cannot claim this identity: ${why}`,
+    message: `Invalid arguments for addAuth: ${why}`,
   })
 }
 

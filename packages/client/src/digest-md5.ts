@@ -7,12 +7,13 @@
 import { concatBytes, utf8Decode, utf8Encode } from '@quorate/protocol'
 import type { SaslExchange, SaslMechanism } from './sasl.ts'
 
+/** The credentials and cryptographic functions for {@link digestMd5}. */
 export interface DigestMd5Options {
   readonly username: string
   readonly password: string
-  /** 16 bytes for all of `bytes`. */
+  /** Returns the 16-byte MD5 hash of `bytes`. */
   readonly md5: (bytes: Uint8Array) => Uint8Array
-  /** Text that nobody can foresee, of characters that need no quoting: another at each call. */
+  /** Returns a new unpredictable string on each call. The string must not contain quotes or backslashes. */
   readonly nonce: () => string
 }
 
@@ -20,6 +21,10 @@ export interface DigestMd5Options {
 const digestUri = 'zookeeper/zk-sasl-md5'
 const nonceCount = '00000001'
 
+/**
+ * The SASL mechanism DIGEST-MD5 (RFC 2831). The client and the server each prove that they know the password without sending it. The
+ * mechanism does not encrypt the connection, and an eavesdropper can try passwords offline, so use it over TLS.
+ */
 export function digestMd5(options: DigestMd5Options): SaslMechanism {
   return () => new DigestMd5Exchange(options)
 }
@@ -46,7 +51,9 @@ class DigestMd5Exchange implements SaslExchange {
     const nonce = nonceOf(directives)
     const qops = (directives.get('qop') ?? 'auth').split(',').map((qop) => qop.trim())
     if (!qops.includes('auth'))
-      throw new Error(`the server demands a protection (${qops.join(', ')}) and not "auth" alone`)
+      throw new Error(
+        `the server requires qop ${qops.join(', ')}, but the client supports only "auth"`,
+      )
     const realm = directives.get('realm') ?? ''
     const cnonce = newNonce()
     const secret = this.#secret({ realm, nonce, cnonce })
@@ -107,7 +114,7 @@ function parseDirectives(text: string): ReadonlyMap<string, string> {
   while (directive.lastIndex < text.length) {
     const match = directive.exec(text)
     if (match === null)
-      throw new Error(`its challenge is none of DIGEST-MD5: ${JSON.stringify(text)}`)
+      throw new Error(`the challenge is not valid DIGEST-MD5: ${JSON.stringify(text)}`)
     const name = match[1]!.toLowerCase()
     const value = match[2]?.replaceAll(/\\(.)/g, '$1') ?? match[3]!
     if (!directives.has(name)) directives.set(name, value)
@@ -119,7 +126,7 @@ function nonceOf(directives: ReadonlyMap<string, string>): string {
   const nonce = directives.get('nonce')
   const algorithm = directives.get('algorithm')
   if (nonce === undefined || algorithm !== 'md5-sess')
-    throw new Error('its challenge has no nonce for the algorithm md5-sess')
+    throw new Error('the challenge lacks a nonce or the algorithm md5-sess')
   return nonce
 }
 

@@ -2,21 +2,24 @@
 import { isWildcardHost, parsePort, splitHostAndPorts, type Zxid } from '@quorate/protocol'
 import type { ServerAddress } from './world.ts'
 
+/** The ensemble's membership, parsed from `/zookeeper/config`. */
 export interface EnsembleConfig {
-  /** The transaction that made it; a reconfig may name it as its `version`. */
+  /** The ID of the transaction that created this configuration. Pass it as `version` to `reconfig` for a conditional change. */
   readonly version: Zxid
   readonly servers: readonly EnsembleServer[]
 }
 
+/** A member of the ensemble. */
 export interface EnsembleServer {
   readonly id: number
   readonly role: 'participant' | 'observer'
-  /** Where its peers find it: more than one if it is in several networks. */
+  /** The addresses at which other members reach this server. A server on several networks has more than one. */
   readonly addresses: readonly PeerAddress[]
-  /** Where clients find it; undefined in an ensemble that is configured the old way. */
+  /** The address for clients. Undefined if the server's line in the configuration has no client port. */
   readonly clientAddress: ServerAddress | undefined
 }
 
+/** The host and ports that a server uses for replication and leader election. */
 export interface PeerAddress {
   readonly host: string
   readonly quorumPort: number

@@ -89,6 +89,6 @@ function readLength(bytes: Uint8Array, at: number): number {
   const length = readInt32(bytes, at)
   if (length >= 0) return length
   throw new Error(
-    `a frame of ${length} bytes was announced; the peer does not speak ZooKeeper's protocol`,
+    `the peer sent the invalid frame length ${length}, so it is probably not a ZooKeeper server`,
   )
 }

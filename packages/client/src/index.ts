@@ -1,4 +1,4 @@
-/** The public face of the client room without a platform: the client over a World that is handed in. */
+/** The platform-independent client. It runs in any environment that implements `World`. */
 export { type CallOptions, callOptionsOf } from './call.ts'
 export type { AbortSignalLike } from './calls-by-signal.ts'
 export type { Change, ChangeListener, ChangeType } from './change.ts'
@@ -32,7 +32,7 @@ export type {
 } from './options.ts'
 export { digestMd5, type DigestMd5Options } from './digest-md5.ts'
 export type { SaslExchange, SaslMechanism } from './sasl.ts'
-export type { UnkeptNode } from './kept-ephemerals.ts'
+export type { UnkeptNode, UnrestoredNode } from './kept-ephemerals.ts'
 export type { SessionRenewal } from './renewal.ts'
 export { SessionLoss, type SessionLossReason } from './session-loss.ts'
 export type { SessionIdentity, SessionState, StateChange } from './session-state.ts'

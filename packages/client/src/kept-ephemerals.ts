@@ -22,11 +22,14 @@ interface KeptEntry extends KeptNode {
   readonly writes: Set<Promise<unknown>>
 }
 
-/** A node that could not be put back. */
-export interface UnkeptNode {
+/** An ephemeral node, created with `keep`, that could not be recreated in a new session. */
+export interface UnrestoredNode {
   readonly path: string
   readonly error: ZooKeeperError
 }
+
+/** @deprecated Use {@link UnrestoredNode}. */
+export type UnkeptNode = UnrestoredNode
 
 export interface Restoration {
   /** The new session. */
@@ -81,8 +84,8 @@ export class KeptEphemerals {
    * Asks for all nodes at once, ahead of the calls that are made after this one. Those that fail are kept no longer. A node that was being
    * written when the session was lost waits until it is known what became of that.
    */
-  async restore(restoration: Restoration): Promise<readonly UnkeptNode[]> {
-    const unkept: UnkeptNode[] = []
+  async restore(restoration: Restoration): Promise<readonly UnrestoredNode[]> {
+    const unrestored: UnrestoredNode[] = []
     let isLostAgain = false
     this.#lostOwners.add(restoration.previousSessionId)
     await Promise.all(
@@ -95,11 +98,11 @@ export class KeptEphemerals {
           return
         }
         this.#nodesByPath.delete(server)
-        unkept.push({ path: path.client, error })
+        unrestored.push({ path: path.client, error })
       }),
     )
     if (!isLostAgain) this.#lostOwners.clear()
-    return unkept
+    return unrestored
   }
 
   #await(write: Promise<unknown>, path: string): void {

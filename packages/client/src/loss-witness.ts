@@ -39,7 +39,7 @@ export class LossWitness {
   turnedAway(server: ServerAddress, cause?: unknown): Error {
     this.#failedDials = 0
     return new Error(
-      `${describeServer(server)} took the connection and gave no session: it has no leader, takes no more connections from here, wants TLS, or is no ZooKeeper server`,
+      `${describeServer(server)} accepted the connection but did not establish a session. It may have no leader, have reached its connection limit, require TLS, or not be a ZooKeeper server`,
       { cause },
     )
   }

@@ -8,8 +8,9 @@ import type { NodePath } from './operations.ts'
 import type { ReconfigOptions, WatchOptions } from './options.ts'
 import { isWatched, type WatchCalls } from './watch-calls.ts'
 
+/** The ensemble's membership, with the text and Stat of `/zookeeper/config`. */
 export interface Membership extends EnsembleConfig {
-  /** The text: the lines of the members' `server.N=…`, and `version=` in hexadecimal. */
+  /** The node's text: one `server.N=…` line per member, and a `version=` line with a hexadecimal value. */
   readonly config: string
   readonly stat: Stat
 }

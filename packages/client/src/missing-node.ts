@@ -23,8 +23,8 @@ export function missingNode({ type, path, serverPath }: AskedNode): string | und
   const chroot = serverPath.endsWith(path) ? serverPath.slice(0, -path.length) : serverPath
   const isBelowRoot = isCreate && path.lastIndexOf('/') === 0
   if (chroot !== '' && chroot !== '/' && (path === '/' || isBelowRoot))
-    return `the chroot ${chroot} does not exist. Create it first; a create with createParents does.`
+    return `The chroot ${chroot} does not exist. Create it first, or call create with createParents.`
   return isCreate
-    ? `the parent of ${path} does not exist. Create it first; createParents does.`
+    ? `The parent of ${path} does not exist. Create it first, or use createParents.`
     : undefined
 }

@@ -5,11 +5,12 @@ import type { ClientCodec, PathCodecs, ValueAt } from './codecs-by-path.ts'
 import type { CodecChoice, ValueOf } from './value-codec.ts'
 import { errorCodeOf, ZooKeeperError } from './zookeeper-error.ts'
 
-/** `{ get: path }`, with a codec of its own if one is named, or `{ children: path }` */
+/** One read of `multiRead`: `{ get: path }` with an optional codec, or `{ children: path }`. */
 export type ReadRequest =
   | { readonly get: string; readonly codec?: CodecChoice }
   | { readonly children: string }
 
+/** The result of one read of `multiRead`: its data, or an `error`. */
 export type ReadResult<C extends ClientCodec, R extends ReadRequest> =
   | (R extends { readonly get: infer P extends string }
       ? {
@@ -22,6 +23,7 @@ export type ReadResult<C extends ClientCodec, R extends ReadRequest> =
       : { readonly children: readonly string[]; readonly error?: undefined })
   | { readonly error: ZooKeeperError }
 
+/** The results of `multiRead`, in request order. */
 export type ReadResults<C extends ClientCodec, R extends readonly ReadRequest[]> = {
   readonly [I in keyof R]: ReadResult<C, R[I]>
 }

@@ -7,11 +7,11 @@
 import type { Change, ChangeListener } from './change.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
-/** What a read gives besides its result when it watches. */
+/** The watch that `getAndWatch` and similar calls return with their result. Disposing of it removes the watch. */
 export interface Watched extends AsyncDisposable {
   /**
-   * Resolves with the next change; rejects with SessionExpired or Closed when the session ends first. A rejection that
-   * nobody waits for is no unhandled one.
+   * Resolves with the next change. Rejects with `SessionExpired` or `Closed` if the session ends or the watch is disposed of first. You
+   * need not await it: it never causes an unhandled rejection.
    */
   readonly changed: Promise<Change>
 }

@@ -107,7 +107,7 @@ export function versionOf(options: { readonly version?: number } | number): numb
  */
 export function checkedVersion({ client: path }: NodePath, version: number): number {
   if (version === (version | 0)) return version
-  const message = `a change of ${path} can depend on a whole number as the node's version, and found ${version}; -1 is any.`
+  const message = `The version for ${path} must be a 32-bit integer, but is ${version}. Use -1 to match any version.`
   throw new ZooKeeperError('BadArguments', { path, message })
 }
 

@@ -8,41 +8,54 @@ import type { SessionIdentity } from './session-state.ts'
 import type { VersionOptions } from './transaction.ts'
 import type { ClientCodec } from './codecs-by-path.ts'
 
-/** What each view of a session has of its own. */
+/** The options that each view of a session can set for itself. */
 export interface ViewOptions<C extends ClientCodec> {
-  /** How values become bytes: for all nodes, or by path. Default 'utf8'. */
+  /** How values are converted to and from bytes, for all nodes or by path. Default: `'utf8'`. */
   readonly codec?: C
-  /** The deadline of calls that give none. Default: none but the session's end; for a view, that of its origin. */
+  /**
+   * The deadline in milliseconds for calls that do not set one. By default a call waits until the session ends. A view inherits its
+   * parent's value.
+   */
   readonly deadlineMs?: number
 }
 
-/** What a client can be told, but for its hooks. */
+/** The options of a client, except for `onExpired`. */
 export interface ClientOptions<C extends ClientCodec> extends ViewOptions<C> {
-  /** The session timeout to ask for, in ms; the server has its own bounds. Default 30 000. */
+  /** The session timeout to request, in milliseconds. The server adjusts it to its own minimum and maximum. Default: 30,000. */
   readonly timeout?: number
-  /** Accept a server that is cut off from the ensemble; see {@link ZooKeeper.isReadOnly}. Default false. */
+  /** Whether to accept a read-only server, which has lost contact with the quorum. See {@link ZooKeeper.isReadOnly}. Default: false. */
   readonly readOnly?: boolean
   /**
-   * Keep the list of servers as the ensemble's membership has it: new members are used, those that left are not, and when
-   * the list grows a part of the clients moves, so that the load is even again. Needs client ports in the configuration
-   * (`server.1=host:2888:3888;2181`) and the right to read /zookeeper/config; with `tls`, these ports have to take it too
-   * (`client.portUnification`). Default false.
+   * Whether to keep the server list in sync with the ensemble's membership. The client then uses new members and stops using removed ones.
+   * When the ensemble grows, some clients move to balance the load. Default: false.
+   *
+   * The configuration must include client ports (`server.1=host:2888:3888;2181`), and the client must be allowed to read
+   * `/zookeeper/config`. With `tls`, those ports must accept TLS (`client.portUnification`).
    */
   readonly followConfig?: boolean
-  /** A session to take over from another client: what its `handOver()` gave. */
+  /** A session to take over from another client, as returned by that client's `handOver()`. */
   readonly session?: SessionIdentity
-  /** How each connection proves who the client is, before anything else is sent on it. */
+  /** The SASL mechanism that authenticates each connection before any other request is sent. */
   readonly sasl?: SaslMechanism
   /**
-   * How many calls may wait for answers; one more is rejected with Overloaded. Await {@link ZooKeeper.drained} now and
-   * then where more are made than a server answers. Default 131 072.
+   * The maximum number of calls that may wait for a reply. Further calls are rejected with `Overloaded`. Await {@link ZooKeeper.drained} in
+   * loops that issue calls faster than the server answers them. Default: 131,072.
    */
   readonly pendingMax?: number
-  /** The same by the bytes of their requests: what is over goes on, and the next call is rejected. Default 64 MiB. */
+  /**
+   * The maximum total size of pending requests, in bytes. The call that crosses the limit is accepted, and further calls are rejected with
+   * `Overloaded`. Default: 64 MiB.
+   */
   readonly pendingBytesMax?: number
-  /** The longest request; the server's limit is jute.maxbuffer. Default 1 048 575. */
+  /**
+   * The maximum size of a request, in bytes. A larger request is rejected with `RequestTooLarge` and is not sent. Set it to the server's
+   * `jute.maxbuffer`. Default: 1,048,575.
+   */
   readonly requestBytesMax?: number
-  /** The longest reply. Default 128 MiB. */
+  /**
+   * The maximum size of a reply, in bytes, up to 2,147,483,647. A larger reply fails its call with `ReplyTooLarge`, and the connection
+   * stays open. Default: 128 MiB.
+   */
   readonly replyBytesMax?: number
 }
 
@@ -51,49 +64,60 @@ export const pendingMaxDefault = 131_072
 export const pendingBytesMaxDefault: number = 64 * 1024 * 1024
 export const replyBytesMaxDefault: number = 128 * 1024 * 1024
 
+/** The options of `create`. */
 export interface CreateOptions extends NodeOptions, CallOptions {
   /**
-   * Create the ephemeral node again when a new session takes the place of a lost one (`onExpired`), with the value that
-   * this client wrote last. Not for sequential nodes, whose path would be another.
+   * Recreates this ephemeral node, with the value that this client last wrote, when a new session replaces an expired one (see
+   * `onExpired`). Cannot be combined with `sequential` or `protected`.
    */
   readonly keep?: boolean
-  /** Create the nodes above that are missing, too: persistent, without data, with the same ACL. */
+  /** Also creates any missing ancestors. They are persistent and empty, and have the same ACL as the node. */
   readonly createParents?: boolean
   /**
-   * Put an identity before the name (`_c_<uuid>-`, as Curator does), by which the node is found again when the connection
-   * is lost before the answer comes. The call then resolves instead of being rejected with `applied: 'unknown'`. A node
-   * that others delete before it is found is created a second time.
+   * Prefixes the name with a unique ID (`_c_<uuid>-`, as Curator does). If the connection is lost before the reply arrives, the client
+   * finds the node by this ID, and the call resolves instead of failing with `applied: 'unknown'`. If another client deletes the node
+   * before it is found, it is created again.
    */
   readonly protected?: boolean
 }
 
+/** The options of a read. */
 export interface ReadOptions extends CallOptions {
   /**
-   * - `local` (the default): what the server of the connection has. Never older than anything this client was told, but
-   *   maybe than what others have seen.
-   * - `linearizable`: all that was acknowledged to anybody before the call. Servers of ours ask a quorum, and write
-   *   nothing for it; on Apache's the read goes behind a `sync`, which a leader that was replaced and does not know it
-   *   yet may answer, so that it is linearizable as long as no leader is cut off.
+   * The consistency of the read.
+   *
+   * - `'local'` (default): the state of the connected server. It is never older than what this client has already seen, but may be older
+   *   than what other clients have seen.
+   * - `'linearizable'`: includes every write that was acknowledged to any client before the call. Quorate confirms this with a quorum and
+   *   writes nothing to its log. On Apache ZooKeeper the client sends a `sync` before the read. That can return stale data if a partitioned
+   *   leader does not yet know that it has been replaced.
    */
   readonly read?: ReadLevel
 }
 
+/** The consistency of a read. See {@link ReadOptions.read}. */
 export type ReadLevel = 'local' | 'linearizable'
 
+/** The options of a read that can set a watch. */
 export interface WatchOptions extends ReadOptions {
   /**
-   * Tell the next change of what is read: `true` tells the listeners of 'change', a function is told as well. Set on the
-   * server with the read itself, so no change is missed between the two.
+   * Sets a one-shot watch for the next change of the data that is read. The change is emitted as a `change` event. If you pass a function,
+   * it is called as well. The server sets the watch atomically with the read, so no change is missed.
    */
   readonly watch?: boolean | ChangeListener
 }
 
+/** The options of a write that can depend on the node's version. */
 export type SetOptions = VersionOptions & CallOptions
 
+/** The options of `delete`. */
 export interface DeleteOptions extends SetOptions {
-  /** Delete what is below the node first. Not atomic beyond `batchSize` nodes. */
+  /** Deletes the node's descendants first. This is atomic only if the subtree fits in one transaction. */
   readonly recursive?: boolean
-  /** How many nodes one transaction of a recursive delete may hold. Default 1000. */
+  /**
+   * The maximum number of nodes in one transaction of a recursive delete. A transaction is also limited to 512 KiB of paths. Default:
+   * 1,000.
+   */
   readonly batchSize?: number
   /** Called repeatedly during a recursive delete: first while the subtree is listed, then after each transaction. */
   readonly onProgress?: (progress: DeleteProgress) => void
@@ -107,31 +131,36 @@ export interface DeleteProgress {
   readonly deleted: number
 }
 
+/** The options of `addWatch`. */
 export interface AddWatchOptions extends CallOptions {
-  /** Everything below the path, too. */
+  /** Also watches all descendants. A recursive watch reports each node's creation and deletion instead of `nodeChildrenChanged`. */
   readonly recursive?: boolean
+  /** Called for each change, in addition to the client's `change` event. */
   readonly listener?: ChangeListener
 }
 
+/** The options of `watch`. */
 export interface WatchStreamOptions {
-  /** Everything below the path, too. */
+  /** Also watches all descendants. A recursive watch reports each node's creation and deletion instead of `nodeChildrenChanged`. */
   readonly recursive?: boolean
-  /** Ends the stream with `Aborted`, and takes the watch away. */
+  /** Aborting the signal removes the watch and ends the stream with `Aborted`. */
   readonly signal?: AbortSignalLike
 }
 
+/** The options of `removeWatches`. */
 export interface RemoveWatchesOptions extends CallOptions {
-  /** Default 'any'. Servers before 3.9 know no 'persistent' and 'persistentRecursive'. */
+  /** The type of watch to remove. Default: `'any'`. */
   readonly type?: 'any' | 'children' | 'data' | 'persistent' | 'persistentRecursive'
 }
 
+/** The options of `reconfig`. */
 export interface ReconfigOptions extends CallOptions {
-  /** Servers to add or change: `id=host:port:port:role;clientPort`, separated by commas. */
+  /** The servers to add or change, separated by commas: `server.4=host:2888:3888:participant;2181`. */
   readonly joining?: string
-  /** Ids of servers to remove, separated by commas. */
+  /** The IDs of the servers to remove, separated by commas. */
   readonly leaving?: string
-  /** The whole new membership instead. */
+  /** The complete new membership, in the format of `joining`. Cannot be combined with `joining` or `leaving`. */
   readonly members?: string
-  /** The version that the present configuration must have. */
+  /** Applies the change only if the active configuration has this version. Default: any version. */
   readonly version?: number
 }

@@ -1,19 +1,21 @@
 /** What takes the place of a lost session, when that is asked for: a new one, with what the lost one had. */
 import type { SessionId } from '@quorate/protocol'
-import type { KeptEphemerals, UnkeptNode } from './kept-ephemerals.ts'
+import type { KeptEphemerals, UnrestoredNode } from './kept-ephemerals.ts'
 import type { Pauses } from './pauses.ts'
 import type { Session } from './session.ts'
 import type { Random } from './world.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
-/** What is told of a new session in a lost one's place. */
+/** Describes the replacement of an expired session by a new one. */
 export interface SessionRenewal {
   readonly sessionId: SessionId
   readonly previousSessionId: SessionId
-  /** Why the session before was lost: a SessionLoss. */
+  /** A `SessionLoss` that explains why the previous session ended. */
   readonly cause: unknown
-  /** The kept ephemeral nodes that could not be put back, such as those that somebody else has made meanwhile. */
-  readonly unkept: readonly UnkeptNode[]
+  /** The nodes created with `keep` that could not be recreated, for example because another client has taken the path. */
+  readonly unrestored: readonly UnrestoredNode[]
+  /** @deprecated Use {@link unrestored}. */
+  readonly unkept: readonly UnrestoredNode[]
 }
 
 export interface LostSession {
@@ -49,10 +51,16 @@ export async function renew(parts: RenewalParts): Promise<SessionRenewal | undef
   const restored = kept.restore({ session, previousSessionId: lost.id, pauses })
   session.open()
   const isConnected = await parts.connected
-  const unkept = await restored
+  const unrestored = await restored
   const { identity } = session
   if (!isConnected || identity === undefined || isOver(session)) return undefined
-  return { sessionId: identity.id, previousSessionId: lost.id, cause: lost.cause, unkept }
+  return {
+    sessionId: identity.id,
+    previousSessionId: lost.id,
+    cause: lost.cause,
+    unrestored,
+    unkept: unrestored,
+  }
 }
 
 /**

@@ -10,16 +10,16 @@ import { Call, type Operation } from './call.ts'
 import type { Connection } from './connection.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
-/** The client's side of one exchange. */
+/** The client's side of one SASL exchange. */
 export interface SaslExchange {
   /**
-   * The answer to a challenge, or undefined when nothing is left to say.
-   * @throws Error when the challenge is none, or the server does not prove that it knows the secret
+   * Returns the response to a challenge, or undefined when the exchange is complete.
+   * @throws Error if the challenge is invalid, or if the server fails to prove that it knows the secret
    */
   answer(challenge: Uint8Array): Uint8Array | undefined
 }
 
-/** Begins an exchange. Called for each connection. */
+/** Starts a SASL exchange. The client calls it once per connection. */
 export type SaslMechanism = () => SaslExchange
 
 export interface SaslListener {
@@ -67,7 +67,7 @@ function tokenRequest(token: Uint8Array): Operation<unknown> {
 function challengeOf(token: unknown): Uint8Array {
   if (token instanceof Uint8Array) return token
   throw new Error(
-    'the server does no SASL: it has no "Server" section in its JAAS configuration, or no SASL provider',
+    'SASL is not enabled on the server. It needs a SASL provider and a "Server" section in its JAAS configuration',
   )
 }
 
@@ -78,7 +78,7 @@ function isRefusal({ code }: ZooKeeperError): boolean {
 function refusal(cause: Error): ZooKeeperError {
   const message =
     cause instanceof ZooKeeperError
-      ? 'the server refused the SASL credentials. Check the user name and the password.'
-      : `the SASL exchange with the server failed: ${cause.message}.`
+      ? 'The server rejected the SASL credentials. Check the user name and the password.'
+      : `The SASL exchange with the server failed: ${cause.message}.`
   return new ZooKeeperError('AuthFailed', { op: 'sasl', message, cause })
 }

@@ -1,6 +1,6 @@
-/** Where a server is. */
+/** The address of a server. */
 
-/** One server as the connect string names it. The host is resolved at every dial, so that a server may move. */
+/** A server's host and port. The host name is resolved on every connection attempt, so the server's IP address may change. */
 export interface ServerAddress {
   readonly host: string
   readonly port: number

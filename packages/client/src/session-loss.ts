@@ -1,53 +1,54 @@
-/** Why a session was lost: what was heard last, what a server says of its end, and whether this process slept. */
+/** Explains why a session was lost, from the client's timers, the server's reason and any pause of this process. */
 import { SessionRefusal } from '@quorate/protocol'
 import type { ServerAddress } from './world.ts'
 
+/** Why a session was lost. */
 export type SessionLossReason =
-  /** No server was heard for 4/3 of the timeout; by then a leader has expired the session. */
+  /** No server responded for 4/3 of the session timeout. By then the leader has expired the session. */
   | 'silence'
-  /** The same, though connections were taken: no session was given on them, as by servers that have no leader. */
+  /** Like `silence`, but servers accepted connections and then closed them, as servers without a leader do. */
   | 'notServing'
-  /** This process stood still for longer than half of the timeout, and the session expired meanwhile. */
+  /** This process was paused for at least half of the session timeout, and the session expired. */
   | 'stall'
-  /** A server expired the session: the leader had not heard of it for its timeout. */
+  /** The leader expired the session because it received no heartbeat within the session timeout. */
   | 'expiredByServer'
-  /** Whoever has its password closed it: a server says so, or was heard so lately that the session can hardly have expired. */
+  /** Another client with the session's password closed it. The server reported this, or the session ended too soon to have expired. */
   | 'closedElsewhere'
-  /** Only the server that gave the session knew of it (`localSessionsEnabled`): it could not be reached any more, or has forgotten it. */
+  /** The session was local to one server (`localSessionsEnabled`), which became unreachable or discarded it. */
   | 'localToServer'
-  /** The session that was to be taken over does not exist, or has another password. */
+  /** The session to take over does not exist, or its password is wrong. */
   | 'unknownToServer'
 
-/** What the session saw of its own end. Times are in ms. */
+/** The observations from which the reason for a session loss is derived. Times are in milliseconds. */
 export interface SessionLossEvidence {
-  /** The server that said that there is no such session, if one did. */
+  /** The server that rejected the session, if any. */
   readonly refusedBy: ServerAddress | undefined
-  /** Why, as one of SessionRefusal, where that server says it; Apache's don't. */
+  /** The server's reason, a `SessionRefusal` value. Apache ZooKeeper gives none. */
   readonly refusal: number | undefined
   /** Whether this client ever held the session. */
   readonly wasHeld: boolean
-  /** Whether a server took the connection in the last round of dials, and neither gave the session nor could say that it is over. */
+  /** Whether a server accepted a connection in the last round of attempts, but neither resumed nor rejected the session. */
   readonly isTurnedAway: boolean
   readonly timeoutMs: number
-  /** How long ago a server was last heard. */
+  /** The time since the last data from a server. */
   readonly silentMs: number
-  /** How long ago the latest request went out that a server has answered: no server need have heard of the session since. */
+  /** The time since the latest answered request was sent. The servers may have received nothing since then. */
   readonly unansweredMs: number
-  /** The longest time for which this process stood still of late. */
+  /** The longest recent pause of this process. */
   readonly stallMs: number
-  /** Why the last connection or dial failed. */
+  /** The failure of the last connection or connection attempt. */
   readonly cause: unknown
 }
 
-/** The `cause` of a ZooKeeperError SessionExpired, and of the state 'expired'. */
+/** Explains why a session was lost. It is the `cause` of a `SessionExpired` error and of the change to the state `'expired'`. */
 export class SessionLoss extends Error {
   override readonly name = 'SessionLoss'
   readonly reason: SessionLossReason
-  /** How long no server had been heard, in ms. */
+  /** The time since the last data from a server, in milliseconds. */
   readonly silentMs: number
-  /** How long this process stood still, in ms; 0 if it did not. */
+  /** The longest recent pause of this process in milliseconds, or 0 if there was none. */
   readonly stallMs: number
-  /** The server that said that there is no such session. */
+  /** The server that rejected the session, if any. */
   readonly server: ServerAddress | undefined
 
   constructor(evidence: SessionLossEvidence) {
@@ -77,33 +78,33 @@ function isOverdue({ unansweredMs, timeoutMs }: SessionLossEvidence): boolean {
 function sentence(reason: SessionLossReason, evidence: SessionLossEvidence): string {
   const { timeoutMs, silentMs, stallMs, refusedBy, refusal } = evidence
   const server = refusedBy === undefined ? 'a server' : `${refusedBy.host}:${refusedBy.port}`
-  const timeout = `a timeout of ${seconds(timeoutMs)}`
-  const silent = `no server was heard for ${seconds(silentMs)} of ${timeout}`
-  const heard = `though a server was heard ${seconds(silentMs)} ago`
+  const timeout = `the session timeout is ${seconds(timeoutMs)}`
+  const silent = `no server responded for ${seconds(silentMs)} (${timeout})`
+  const heard = `although a server responded ${seconds(silentMs)} ago`
   switch (reason) {
     case 'silence':
-      return `${silent}. Look at the network and at the servers`
+      return `${silent}. Check the network and the servers`
     case 'notServing':
-      return `${silent}: connections were taken, and no session was given. So it is with servers that have no leader, or whose data is older than what this client has seen, and with proxies that reach no server. Look for what keeps a majority of the servers from running and reaching each other`
+      return `${silent}. Connections were accepted, but the session was not resumed. This happens when the servers have no leader, when their data is older than what this client has seen, or when a proxy reaches no server. Check that a majority of the servers are running and can reach each other`
     case 'stall':
-      return `this process stood still for at least ${seconds(stallMs)} of ${timeout}. Look for what blocks its event loop, or ask for a longer timeout`
+      return `this process was paused for at least ${seconds(stallMs)} (${timeout}). Find what blocks its event loop, or request a longer timeout`
     case 'expiredByServer':
       return isOverdue(evidence)
-        ? `${server} has expired it: no server had answered for ${seconds(evidence.unansweredMs)} of ${timeout}`
-        : `${server} has expired it ${heard}: the leader had not heard of it for ${timeout}. This machine slept, and its clock too, or that server was cut off from the leader`
+        ? `${server} expired the session: no request was answered for ${seconds(evidence.unansweredMs)} (${timeout})`
+        : `${server} expired the session ${heard}: the leader received no heartbeat in time (${timeout}). Either this machine was suspended, or that server was partitioned from the leader`
     case 'closedElsewhere':
       return refusal === SessionRefusal.closed
-        ? `another client that had its password has closed it, as ${server} says`
-        : `${server} does not know it ${heard}: another client with its password closed it, it expired while this machine slept, and its clock too, or the servers lost their data`
+        ? `${server} reports that another client with the session's password closed it`
+        : `${server} does not know the session ${heard}. Another client with its password closed it, it expired while this machine was suspended, or the servers lost their data`
     case 'localToServer':
-      return `${server} does not know it: ${localOnly}. The first ephemeral node makes it known to all, with localSessionsUpgradingEnabled=true`
+      return `${server} does not know the session: ${localOnly}. With localSessionsUpgradingEnabled=true, creating an ephemeral node makes the session global`
     default:
-      return `${server} does not give the session that was to be taken over: ${whyNotGiven(refusal)}`
+      return `${server} rejected the session to take over: ${whyNotGiven(refusal)}`
   }
 }
 
 const localOnly =
-  'with localSessionsEnabled=true only the server that gave a session knows it, until it stops or loses its leader'
+  'with localSessionsEnabled=true a session exists only on the server that created it, until that server stops or loses its leader'
 
 /** @param refusal one of SessionRefusal, or undefined */
 function whyNotGiven(refusal: number | undefined): string {
@@ -113,11 +114,11 @@ function whyNotGiven(refusal: number | undefined): string {
     case SessionRefusal.closed:
       return 'it was closed'
     case SessionRefusal.wrongPassword:
-      return 'it has another password'
+      return 'the password is wrong'
     case SessionRefusal.local:
       return localOnly
     default:
-      return 'it is unknown, or has another password'
+      return 'it does not exist, or the password is wrong'
   }
 }
 

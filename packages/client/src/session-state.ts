@@ -1,29 +1,31 @@
-/** What is told of a session: its state, and what makes it usable by another client. */
+/** The state and the identity of a session. */
 import type { SessionId } from '@quorate/protocol'
 import type { ServerAddress } from './server-address.ts'
 
+/** The state of a client's session. */
 export type SessionState =
-  /** There is no session: no call was made yet, or no server could be reached for the last ones. */
+  /** There is no session: no call has been made yet, or the last calls reached no server. */
   | 'idle'
-  /** The first connection is being made. */
+  /** The client is making the session's first connection. */
   | 'connecting'
   | 'connected'
-  /** The connection is lost and another is being made; the session may still live. */
+  /** The connection was lost and the client is reconnecting. The session may still be alive. */
   | 'disconnected'
-  /** The session is lost, with its ephemeral nodes and watches. Final, unless the client makes another (`onExpired`). */
+  /** The session has ended, and its ephemeral nodes and watches are gone. This state is final unless `onExpired` renews the session. */
   | 'expired'
-  /** Final. */
+  /** The client was closed. This state is final. */
   | 'closed'
 
+/** The payload of the `state` event. */
 export interface StateChange {
   readonly state: SessionState
-  /** The server, when connected. */
+  /** The connected server, if the state is `'connected'`. */
   readonly server?: ServerAddress
-  /** Why the connection or the session was lost; a SessionLoss when expired. */
+  /** Why the connection or the session was lost. If the state is `'expired'`, it is a `SessionLoss`. */
   readonly cause?: unknown
 }
 
-/** What makes a session usable by another client object. */
+/** The ID and password with which another client can take over a session. */
 export interface SessionIdentity {
   readonly id: SessionId
   readonly password: Uint8Array

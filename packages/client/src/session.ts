@@ -118,7 +118,7 @@ export class Session implements Heir {
       isTakenOver: options.identity !== undefined,
       serverCount: () => this.#servers.size,
       lessened: () => this.#pending.lessened(),
-      moveOn: () => this.#leaveLink('has forgotten what became of earlier writes'),
+      moveOn: () => this.#leaveLink('no longer knows the outcome of earlier writes'),
     })
   }
 
@@ -182,7 +182,7 @@ export class Session implements Heir {
     const phase = this.#phase
     if (phase.type === 'linked' || phase.type === 'ended') return undefined
     if (this.#lastCause !== undefined || !('server' in phase)) return this.#lastCause
-    return new Error(`${describeServer(phase.server)} has not taken the session yet`)
+    return new Error(`${describeServer(phase.server)} has not accepted the session yet`)
   }
 
   /** Leaves this server for the next one once no answer is due; what is called meanwhile waits. No call is cut off. */
@@ -342,7 +342,9 @@ export class Session implements Heir {
     if (phase.type !== 'linked' || this.#closing !== undefined) return
     if (phase.connection.inFlightCount > 0) return
     phase.link.close()
-    const cause = new Error(`left ${describeServer(phase.server)} for another`)
+    const cause = new Error(
+      `the client left ${describeServer(phase.server)} to connect to another server`,
+    )
     this.#calls.detach(phase.connection.abandon(), cause)
     this.#enter('disconnected', { cause })
     this.#dial()
@@ -501,9 +503,9 @@ export class Session implements Heir {
       case 'dial':
         return this.#dial()
       case 'dialOver':
-        return this.#leaveLink('took no session in time')
+        return this.#leaveLink('did not accept the session in time')
       case 'silent':
-        return this.#leaveLink('was silent for two thirds of the session timeout')
+        return this.#leaveLink('did not respond for two thirds of the session timeout')
       case 'ping':
         if (phase.type === 'linked') phase.connection.sendPing()
         return this.#schedule()

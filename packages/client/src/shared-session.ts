@@ -268,7 +268,7 @@ export class SharedSession {
     const cause = this.#session.whyNoServer()
     const why = cause instanceof Error ? messageOf(cause) : String(cause)
     const error = new ZooKeeperError('ConnectionLoss', {
-      message: `no ZooKeeper server was reached in ${patienceMs / 1000} s, and the client goes on trying. Why: ${why}.`,
+      message: `No ZooKeeper server was reached within ${patienceMs / 1000} s. The client keeps trying. Cause: ${why}.`,
       cause,
     })
     if (this.events.isHeard('unreachable')) this.events.emit('unreachable', error)

@@ -79,6 +79,7 @@ export async function deleteSubtree(
   }
 }
 
+/** Joins the path of a parent and the name of a child. Handles the root: `childPath('/', 'a')` is `/a`. */
 export function childPath(parent: string, child: string): string {
   return parent === '/' ? `/${child}` : `${parent}/${child}`
 }

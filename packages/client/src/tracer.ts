@@ -1,19 +1,21 @@
-/** What a platform may listen to: each call from its making to its end, and the life of connections and sessions. */
+/** Hooks for tracing calls, connections and sessions. */
 import type { SessionId } from '@quorate/protocol'
 import type { StateChange } from './session-state.ts'
 import type { ServerAddress } from './server-address.ts'
 import type { ZooKeeperError } from './zookeeper-error.ts'
 
+/** A request, as reported to a tracer. */
 export interface TracedCall {
-  /** The request's name in the protocol (`create`, `getData`). */
+  /** The operation's name in the protocol, such as `create` or `getData`. */
   readonly op: string
-  /** As the caller wrote it; undefined for calls without a path. */
+  /** The path that the caller passed. Undefined for calls without a path. */
   readonly path: string | undefined
   readonly sessionId: SessionId | undefined
-  /** The server of the connection that stood when the call was made. */
+  /** The server that was connected when the call was made, if any. */
   readonly server: ServerAddress | undefined
 }
 
+/** A connection attempt, an established connection or a lost connection, as reported to a tracer. */
 export interface TracedConnection {
   readonly type: 'dialing' | 'connected' | 'lost'
   readonly server: ServerAddress
@@ -21,15 +23,16 @@ export interface TracedConnection {
   readonly cause?: unknown
 }
 
+/** A change of a session's state, as reported to a tracer. */
 export interface TracedState extends StateChange {
   readonly sessionId: SessionId | undefined
 }
 
-/** Told in the middle of the client's work: it must not throw, nor call the client. */
+/** Receives trace events. Its methods run synchronously inside the client, so they must not throw or call the client. */
 export interface Tracer {
-  /** Whether anybody listens to calls now. Nothing is put together for them otherwise. */
+  /** Whether calls are being traced. While it is false, `callStarted` is not called. */
   readonly isActive: boolean
-  /** @returns what to tell the end of the call */
+  /** Called when a call is made. @returns a function that the client calls when the call settles */
   callStarted(call: TracedCall): (error?: ZooKeeperError) => void
   connectionChanged(change: TracedConnection): void
   stateChanged(change: TracedState): void

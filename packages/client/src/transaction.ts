@@ -8,8 +8,9 @@ import { missingNode } from './missing-node.ts'
 import { checkedVersion, createBody, type NodePath, versionOf } from './operations.ts'
 import { errorCodeOf, ZooKeeperError } from './zookeeper-error.ts'
 
+/** The option that makes a write conditional. */
 export interface VersionOptions {
-  /** The version that the node must have; −1 (the default) is any. */
+  /** The version that the node must have. Default: -1, which matches any version. */
   readonly version?: number
 }
 
@@ -21,8 +22,10 @@ export interface TransactionHost {
 }
 
 /**
- * Collects operations; `commit` sends them. `Results` is the tuple of their results in order: a path for a create, a
- * Stat for a set, undefined for a delete and a check.
+ * Collects operations that {@link commit} applies together or not at all. `Results` is the tuple of their results in order: a path for
+ * `create`, a Stat for `set`, and undefined for `delete` and `check`.
+ *
+ * The methods that add an operation throw `BadArguments` or `InvalidValue` synchronously.
  */
 export class Transaction<C extends ClientCodec, Results extends readonly unknown[] = []> {
   readonly #host: TransactionHost
@@ -33,7 +36,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     this.#host = host
   }
 
-  /** @throws ZooKeeperError BadArguments or InvalidValue, at once */
+  /** Adds the creation of a node. Its result is the path of the new node. */
   create<P extends string, K extends ClientCodec = C>(
     path: P,
     value?: ValueAt<K, P>,
@@ -45,6 +48,7 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     return this.#add(node, createBody(node, { ...createFlags(path, options), data }))
   }
 
+  /** Adds a write of a node's value. Its result is the new Stat. */
   set<P extends string, K extends ClientCodec = C>(
     path: P,
     value: ValueAt<K, P>,
@@ -56,20 +60,25 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     return this.#add(node, { type: OpCode.setData, data, ...depending })
   }
 
+  /** Adds the deletion of a node. */
   delete(path: string, options: VersionOptions = {}): Transaction<C, [...Results, undefined]> {
     const node = this.#host.chroot.resolve(path)
     const depending = { path: node.server, version: checkedVersion(node, versionOf(options)) }
     return this.#add(node, { type: OpCode.delete, ...depending })
   }
 
-  /** Makes the transaction depend on a node's version without changing the node. */
+  /** Makes the transaction fail unless the node has this version. The node is not changed. */
   check(path: string, version: number): Transaction<C, [...Results, undefined]> {
     const node = this.#host.chroot.resolve(path)
     const depending = { path: node.server, version: checkedVersion(node, version) }
     return this.#add(node, { type: OpCode.check, ...depending })
   }
 
-  /** @throws ZooKeeperError with the code of the operation that failed, and its `index` */
+  /**
+   * Sends the operations and applies them atomically.
+   * @returns the result of each operation, in order
+   * @throws ZooKeeperError with the code and the `index` of the operation that failed
+   */
   async commit(options: CallOptions = {}): Promise<Results> {
     const results = await this.#host.multi(this.#ops, options)
     const failure = multiFailure(results, this.#paths, this.#ops)

@@ -17,22 +17,25 @@ import type { NodePath } from './operations.ts'
 import type { Follower } from './shared-session.ts'
 import { inDoubt, ZooKeeperError } from './zookeeper-error.ts'
 
+/** The options of `update`. */
 export interface UpdateOptions extends CallOptions {
-  /** How often to try while others write between the read and the write. Default 20. */
+  /** The maximum number of attempts when other clients write between the read and the write. Default: 20. */
   readonly triesMax?: number
 }
 
-/** How an update makes a node that does not exist. */
+/** How `update` creates a node that does not exist. */
 export type UpdateCreateOptions = Omit<NodeOptions, 'sequential'> & {
+  /** Also creates any missing ancestors. */
   readonly createParents?: boolean
 }
 
-/** Gives the new value, or undefined to leave the node as it is. */
+/** Computes a node's new value from its current value and Stat. Returns undefined to leave the node unchanged. */
 export type Change<Value, Read, ReadStat> = (
   value: Read,
   stat: ReadStat,
 ) => Value | undefined | Promise<Value | undefined>
 
+/** The value and Stat of a node after `update`. */
 export interface Updated<Value> {
   readonly value: Value
   readonly stat: Stat
@@ -189,7 +192,7 @@ class Update {
 
   #tooBusy(tries: number): ZooKeeperError {
     const path = this.#node.client
-    const message = `${path} was written by others in each of ${tries} tries to update it. Raise triesMax, or make fewer write at once.`
+    const message = `Other clients changed ${path} during each of ${tries} attempts to update it. Raise triesMax, or reduce the number of concurrent writers.`
     return new ZooKeeperError('BadVersion', { op: 'update', path, message })
   }
 }

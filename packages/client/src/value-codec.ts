@@ -2,36 +2,39 @@
 import type { Platform } from '@quorate/protocol'
 import { kindOf } from './value-kind.ts'
 
+/** Converts values to and from the bytes of a node. */
 export interface ValueCodec<V> {
-  /** May throw when the value is none of this codec's. */
+  /** Returns the bytes to store, or null for no data. If it throws, the call is rejected with `InvalidValue`. */
   encode(value: V): Uint8Array | null
-  /** Null for a node without data. The bytes are the codec's own. */
+  /**
+   * Returns the value for a node's bytes, which are null if the node has no data. The bytes are a view of a network buffer: copy them if
+   * you keep them for long.
+   */
   decode(bytes: Uint8Array | null): V
 }
 
-/**
- * Anything that checks a value and gives it back with its type, as the schemas of zod, valibot's parsers and their like
- * do. Nodes hold the value as JSON; one without data is parsed as null.
- */
+/** A validator that returns a typed value, such as a zod schema. Values are stored as JSON. A node without data is parsed as null. */
 export interface Schema<V> {
-  /** Throws for a value that does not fit. Takes again what it gave. */
+  /** Returns the validated value, or throws. It must be synchronous and, unless `encode` is defined, must accept its own output. */
   parse(value: unknown): V
-  /** What to write as JSON for a value, where that is another shape than `parse` gives. Without it: the parsed value. */
+  /** Converts a value to the form that is stored as JSON. If it is not defined, the result of `parse` is stored. */
   encode?(value: V): unknown
 }
 
 /**
- * - `utf8` (the default): strings; a node without data reads as ''.
- * - `bytes`: Uint8Array, or null for a node without data.
- * - `json`: whatever JSON.stringify takes; a node without data reads as null.
- * - a {@link Schema}: JSON that is checked when it is written and when it is read.
- * - a {@link ValueCodec}: what you make of it.
+ * A codec for the values of nodes.
+ *
+ * - `'utf8'` (default): strings. A node without data reads as `''`.
+ * - `'bytes'`: a Uint8Array, or null for a node without data.
+ * - `'json'`: any value that `JSON.stringify` accepts. A node without data reads as null.
+ * - A {@link Schema}: JSON that is validated on every write and read.
+ * - A {@link ValueCodec}: your own conversion.
  */
 export type CodecChoice = 'utf8' | 'bytes' | 'json' | Schema<unknown> | ValueCodec<unknown>
 
 /**
- * The type of the values that a codec reads and writes. Schemas come before codecs of one's own: zod's have `encode` and
- * `decode` beside `parse`, which do something else.
+ * The type of the values that a codec reads and writes. An object with `parse` counts as a schema even if it also has `encode` and
+ * `decode`, as zod's schemas do.
  */
 export type ValueOf<C extends CodecChoice> = C extends 'utf8'
   ? string
@@ -45,7 +48,7 @@ export type ValueOf<C extends CodecChoice> = C extends 'utf8'
           ? V
           : never
 
-/** The codec that a choice stands for. @throws TypeError for what is none */
+/** Returns the codec that implements a {@link CodecChoice}. @throws TypeError if the argument is not a codec */
 export function valueCodecOf(choice: CodecChoice, platform: Platform): ValueCodec<unknown> {
   if (choice === 'utf8') return utf8Codec(platform)
   if (choice === 'bytes') return bytesCodec
@@ -53,7 +56,7 @@ export function valueCodecOf(choice: CodecChoice, platform: Platform): ValueCode
   if (hasMethod(choice, 'parse')) return schemaCodec(choice, platform)
   if (hasMethod(choice, 'encode') && hasMethod(choice, 'decode')) return choice
   throw new TypeError(
-    "a codec is 'utf8', 'bytes', 'json', a schema with parse, or an object with encode and decode",
+    "A codec must be 'utf8', 'bytes', 'json', a schema with parse, or an object with encode and decode",
   )
 }
 
@@ -73,7 +76,7 @@ function utf8Codec(platform: Platform): ValueCodec<unknown> {
     encode(value) {
       if (typeof value !== 'string')
         throw new TypeError(
-          `the codec utf8 takes strings, and the value is ${kindOf(value)}${value instanceof Uint8Array ? ": for these there is the option codec: 'bytes'" : ''}`,
+          `the utf8 codec requires a string, but the value is ${kindOf(value)}${value instanceof Uint8Array ? ". Use the option codec: 'bytes'" : ''}`,
         )
       return platform.utf8Encode(value)
     },
@@ -85,7 +88,7 @@ const bytesCodec: ValueCodec<unknown> = {
   encode(value) {
     if (value !== null && !(value instanceof Uint8Array))
       throw new TypeError(
-        `the codec bytes takes Uint8Array or null, and the value is ${kindOf(value)}`,
+        `the bytes codec requires a Uint8Array or null, but the value is ${kindOf(value)}`,
       )
     return value
   },
@@ -97,7 +100,8 @@ function jsonCodec(platform: Platform): ValueCodec<unknown> {
   return {
     encode(value) {
       const text: string | undefined = JSON.stringify(value)
-      if (text === undefined) throw new TypeError(`${kindOf(value)} has no JSON`)
+      if (text === undefined)
+        throw new TypeError(`the value is ${kindOf(value)}, which JSON cannot represent`)
       return platform.utf8Encode(text)
     },
     decode(bytes) {
@@ -121,6 +125,6 @@ function schemaCodec(schema: Schema<unknown>, platform: Platform): ValueCodec<un
 /** @throws TypeError for a promise: values are checked while a call is made, and nothing waits there */
 function settled(value: unknown): unknown {
   if (hasMethod(value, 'then'))
-    throw new TypeError('the schema gave a promise; take one that checks values at once')
+    throw new TypeError('the schema returned a promise. Use a synchronous schema')
   return value
 }

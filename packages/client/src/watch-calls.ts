@@ -287,6 +287,6 @@ function listenerOf({ watch = false }: WatchOptions): ChangeListener | undefined
 function asListener(listener: ChangeListener): ChangeListener {
   if (typeof listener === 'function') return listener
   throw new ZooKeeperError('BadArguments', {
-    message: `a function must listen to the changes, and what was given is ${kindOf(listener)}.`,
+    message: `The watch listener must be a function, but is ${kindOf(listener)}.`,
   })
 }

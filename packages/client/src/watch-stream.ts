@@ -7,12 +7,16 @@
 import type { Change } from './change.ts'
 import type { ZooKeeperError } from './zookeeper-error.ts'
 
-/** Changes were missed: anything at or below the path may be different. */
+/**
+ * Changes may have been missed, so read the watched nodes again. A stream reports a gap after a reconnection, and when its consumer falls
+ * more than 10,000 changes behind.
+ */
 export interface Gap {
   readonly type: 'gap'
   readonly path: string
 }
 
+/** An item of a {@link WatchStream}. */
 export type WatchedChange = Change | Gap
 
 /** So many changes wait for a slow reader; with one more they all become a gap. */
@@ -23,6 +27,10 @@ interface Reader {
   reject(error: ZooKeeperError): void
 }
 
+/**
+ * The changes of a persistent watch, as an async iterable. The watch is removed when the iteration ends or the stream is disposed of. The
+ * stream ends when the client is closed, and throws `SessionExpired` if the session expires and is not renewed.
+ */
 export class WatchStream
   implements
     AsyncIterableIterator<WatchedChange, undefined, undefined>,
@@ -37,8 +45,9 @@ export class WatchStream
   #end: { readonly error: ZooKeeperError | undefined } | undefined
 
   /**
-   * @param unwatch takes the watch away; called once, when the reader stops
-   * @param ended called once, before that or when there is nothing more to tell
+   * Streams are created by `ZooKeeper.watch`.
+   * @param unwatch removes the watch; called once, when the consumer stops
+   * @param ended called once when the stream ends for any reason, before `unwatch`
    */
   constructor(path: string, unwatch: () => Promise<void>, ended: () => void = () => {}) {
     this.#path = path
@@ -46,6 +55,7 @@ export class WatchStream
     this.#ended = ended
   }
 
+  /** Queues a change for the consumer. The client calls this method. */
   push(change: WatchedChange): void {
     if (this.#end !== undefined) return
     const reader = this.#readers.shift()
@@ -54,11 +64,12 @@ export class WatchStream
     else this.#waiting = [{ type: 'gap', path: this.#path }]
   }
 
+  /** Queues a {@link Gap} for the consumer. The client calls this method. */
   pushGap(): void {
     this.push({ type: 'gap', path: this.#path })
   }
 
-  /** No more changes will come: because of the error, or because the client was closed. */
+  /** Ends the stream. The consumer receives the queued changes and then the error, if there is one. The client calls this method. */
   finish(error?: ZooKeeperError): void {
     if (this.#end !== undefined) return
     this.#end = { error }
@@ -68,6 +79,7 @@ export class WatchStream
     for (const reader of readers) this.#settle(reader)
   }
 
+  /** Waits for the next change. */
   next(): Promise<IteratorResult<WatchedChange, undefined>> {
     return new Promise((resolve, reject) => {
       const reader = { resolve, reject }
@@ -78,6 +90,7 @@ export class WatchStream
     })
   }
 
+  /** Ends the stream, discards the queued changes and removes the watch. */
   async return(): Promise<IteratorResult<WatchedChange, undefined>> {
     this.#waiting = []
     if (this.#end === undefined) {
@@ -87,11 +100,12 @@ export class WatchStream
     return { done: true, value: undefined }
   }
 
+  /** Ends the stream at the end of an `await using` scope. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.return()
   }
 
-  /** For `using`, which waits for nothing. */
+  /** Ends the stream at the end of a `using` scope, without waiting for the server to remove the watch. */
   [Symbol.dispose](): void {
     void this.return()
   }

@@ -1,7 +1,4 @@
-/**
- * What a client asks of the world it runs in. Node's answers are in `node/`; a simulation or a test gives its own, and
- * the client then does the same things in the same order for the same seed.
- */
+/** The interfaces through which the client reaches its environment. The Node.js implementations are in `node/`. */
 import type { Platform } from '@quorate/protocol'
 import type { ServerAddress } from './server-address.ts'
 import type { Tracer } from './tracer.ts'
@@ -13,50 +10,63 @@ export function describeServer({ host, port }: ServerAddress): string {
   return `${host}:${port}`
 }
 
-/** What happens to a link. Nothing is called while `dial` runs, and nothing after the link was closed from our side. */
+/** Receives the events of a {@link Link}. No method may be called during `dial`, or after the client has closed the link. */
 export interface LinkListener {
+  /** The connection is established. */
   opened(): void
-  /** The bytes belong to the listener: they are not reused. */
+  /** Data has arrived. The listener owns the bytes, so the transport must not reuse them. */
   received(bytes: Uint8Array): void
-  /** The link is gone, or was never made. Called once. */
+  /** The connection was lost or could not be established. Called at most once. */
   closed(cause: unknown): void
 }
 
-/** An ordered stream of bytes to one server. */
+/** A connection to one server: an ordered stream of bytes. */
 export interface Link {
-  /** Takes the bytes over: the caller does not touch them again. Only after `opened`. */
+  /** Sends bytes. The link owns them from then on. Valid only after `opened`. */
   send(bytes: Uint8Array): void
+  /** Closes the connection. */
   close(): void
 }
 
+/** Opens connections to servers. */
 export interface Transport {
+  /** Starts to connect, and returns without waiting. The outcome is reported to the listener. */
   dial(address: ServerAddress, listener: LinkListener): Link
 }
 
+/** A timer that can be cancelled. */
 export interface Alarm {
   cancel(): void
 }
 
+/** The client's source of time and timers. */
 export interface Clock {
-  /** Monotonic milliseconds since any origin. */
+  /** The time in milliseconds on a monotonic clock with an arbitrary origin. */
   nowMs(): number
+  /** Calls `wake` once after the delay. */
   wakeAfter(delayMs: number, wake: () => void): Alarm
-  /** Runs once the input that is there already has been handled. */
+  /** Calls `run` after the input of the current event-loop iteration has been handled. */
   afterTurn(run: () => void): void
 }
 
+/** The client's source of random numbers. */
 export interface Random {
-  /** At least 0, below 1. */
+  /** Returns a number that is at least 0 and less than 1. */
   next(): number
 }
 
+/**
+ * The environment that a client runs in. `nodeWorld` implements it for Node.js. With a simulated environment and a fixed seed, the client
+ * is deterministic.
+ */
 export interface World {
   readonly transport: Transport
   readonly clock: Clock
   readonly random: Random
+  /** The platform's functions for text and bytes, such as UTF-8 conversion. */
   readonly platform: Platform
-  /** Who is told of calls, connections and sessions. */
+  /** Receives trace events for calls, connections and sessions. */
   readonly tracer?: Tracer
-  /** Tells whoever runs the process what its code did not ask to be told. */
+  /** Reports a problem for which the application has no listener. */
   readonly warn?: (error: Error) => void
 }

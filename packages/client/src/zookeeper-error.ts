@@ -1,47 +1,55 @@
-/**
- * The one error class at the client's edge. Match on `code`; `applied` says whether the server may have carried the
- * call out all the same, and `retryable` whether the same call may succeed if it is made again.
- */
+/** The client's error class and its messages. */
 import { errorName, type ErrorName } from '@quorate/protocol'
 
-/** Errors that no server sends. */
+/** The error codes that the client produces itself. No server sends them. */
 export type ClientErrorName =
-  /** The caller's signal aborted the call. */
+  /** The call's signal was aborted. */
   | 'Aborted'
-  /** `close()` was called. */
+  /** The client was closed. */
   | 'Closed'
-  /** A value is not what the codec takes or makes. */
+  /** The codec could not encode or decode a value. */
   | 'InvalidValue'
-  /** So many calls wait for answers that one more would be unbounded. */
+  /** The pending calls have reached `pendingMax` or `pendingBytesMax`. */
   | 'Overloaded'
-  /** The reply is longer than `replyBytesMax`. */
+  /** The reply is larger than `replyBytesMax`. */
   | 'ReplyTooLarge'
-  /** The request is longer than `requestBytesMax`, beyond which servers cut the connection. */
+  /** The request is larger than `requestBytesMax` and was not sent. */
   | 'RequestTooLarge'
 
+/** The `code` of a {@link ZooKeeperError}: an error of the ZooKeeper protocol, or one of the client. */
 export type ZooKeeperErrorCode = Exclude<ErrorName, 'Ok'> | ClientErrorName
 
+/** The details of a {@link ZooKeeperError}. */
 export interface ZooKeeperErrorOptions {
   readonly path?: string | undefined
-  /** The request's name in the protocol (`create`, `getData`). */
+  /** The operation's name in the protocol, such as `create` or `getData`. */
   readonly op?: string | undefined
+  /** Whether the call may have been applied. Default: `'no'`. */
   readonly applied?: 'no' | 'unknown'
-  /** Which operation of a transaction failed, from 0. */
+  /** The zero-based index of the failed operation in a transaction. */
   readonly index?: number | undefined
-  /** Replaces the code's sentence. */
+  /** Replaces the default message of the code. */
   readonly message?: string | undefined
   readonly cause?: unknown
 }
 
+/** The error of every failed call. Match on `code`, not on the message. Before you retry a write, check `retryable` and `applied`. */
 export class ZooKeeperError extends Error {
   override readonly name = 'ZooKeeperError'
+  /** The stable name of the error, such as `'NoNode'`. */
   readonly code: ZooKeeperErrorCode
+  /** The path that the caller passed, if any. */
   readonly path: string | undefined
+  /** The operation's name in the protocol, such as `create` or `getData`. */
   readonly op: string | undefined
-  /** Whether the same call may succeed later. Whether that is safe is a question for {@link applied}. */
+  /** Whether the same call may succeed later. A retry is safe only if {@link applied} is `'no'` or the call is idempotent. */
   readonly retryable: boolean
-  /** 'no': nothing was changed. 'unknown': the answer was lost, so the change may have been made; or a part of it was made. */
+  /**
+   * `'no'` if nothing was changed. `'unknown'` if the reply was lost and the change may have been applied, or if only part of a multi-step
+   * call was applied.
+   */
   readonly applied: 'no' | 'unknown'
+  /** The zero-based index of the failed operation in a transaction. */
   readonly index: number | undefined
 
   constructor(code: ZooKeeperErrorCode, options: ZooKeeperErrorOptions = {}) {
@@ -93,61 +101,66 @@ const retryableCodes: ReadonlySet<ZooKeeperErrorCode> = new Set<ZooKeeperErrorCo
 
 /** `%` stands for the path, or for "the node" where there is none. */
 const sentences: Readonly<Record<ZooKeeperErrorCode, string>> = {
-  Aborted: 'the call on % was aborted by its signal.',
-  ApiError: 'the server refused the call on %.',
+  Aborted: 'The call on % was aborted by its signal.',
+  ApiError: 'The server rejected the call on %.',
   AuthFailed:
-    'the server refused the credentials. Check the scheme and the secret of addAuth, or the option sasl.',
-  BadArguments:
-    'the arguments of the call on % are refused. Check the path, the mode and the types of both.',
-  BadVersion: '% has another version than the one expected. Read it again and decide anew.',
-  Closed: 'this client was closed. Make a new ZooKeeper to go on.',
-  ConnectionLoss: 'the connection was lost before the call on % was answered.',
-  DataInconsistency: 'the server found its data inconsistent while it worked on %.',
+    'The server rejected the credentials. Check the scheme and secret passed to addAuth, or the sasl option.',
+  BadArguments: 'Invalid arguments for the call on %. Check the path, the options and their types.',
+  BadVersion: 'Version mismatch on %. Read the node again before retrying.',
+  Closed: 'The client is closed. Create a new ZooKeeper client to continue.',
+  ConnectionLoss: 'The connection was lost before the call on % received a reply.',
+  DataInconsistency: 'The server found inconsistent data while processing %.',
   EphemeralOnLocalSession:
-    '% is ephemeral, and this session is a local one, which may own no ephemeral node.',
-  InvalidACL: 'the ACL for % is empty, names an unknown scheme or id, or needs an addAuth first.',
-  InvalidCallback: 'the client library misused a callback.',
-  InvalidValue: 'the value of % does not fit the codec.',
-  MarshallingError: 'the request or the reply for % could not be decoded.',
+    'Cannot create % as an ephemeral node in a local session. Set localSessionsUpgradingEnabled=true on the server.',
+  InvalidACL:
+    'The ACL for % is empty, has an unknown scheme or an invalid ID, or uses the auth scheme before addAuth.',
+  InvalidCallback: 'The client library used an invalid callback.',
+  InvalidValue: 'The codec cannot convert the value of %.',
+  MarshallingError: 'The request or reply for % could not be decoded.',
   NewConfigNoQuorum:
-    'no quorum of the new configuration is connected and up to date. Try again when its servers are.',
-  NoAuth: 'the identities of this connection may not do this on %. See getAcl and whoAmI.',
-  NoChildrenForEphemerals: 'the parent of % is ephemeral, and ephemeral nodes have no children.',
+    'The new configuration has no quorum that is connected and in sync with the leader. Start its servers, then retry.',
+  NoAuth:
+    'Permission denied on %. Compare its ACL (getAcl) with the identities of this connection (whoAmI).',
+  NoChildrenForEphemerals:
+    'The parent of % is ephemeral, and ephemeral nodes cannot have children.',
   NoNode: '% does not exist.',
-  NoWatcher: 'this connection has no such watch on %.',
-  NodeExists: '% exists already.',
-  NotEmpty: '% has children. Delete them first, or delete recursively.',
-  NotReadOnly: 'the server is in read-only mode and takes no change of %.',
-  OperationTimeout: 'the deadline of the call on % passed before an answer came.',
+  NoWatcher: 'This connection has no such watch on %.',
+  NodeExists: '% already exists.',
+  NotEmpty: '% has children. Delete them first, or use the recursive option.',
+  NotReadOnly: 'Cannot change %, because the server is in read-only mode.',
+  OperationTimeout: 'The call on % received no reply before its deadline.',
   Overloaded:
-    'too many calls wait for answers (pendingMax, pendingBytesMax). Await some of them, or drained(), before more are made.',
-  QuotaExceeded: 'the change of % would exceed its quota.',
-  ReconfigDisabled: 'reconfiguration is disabled on the server (reconfigEnabled).',
-  ReconfigInProgress: 'another reconfiguration is in progress. Try again when it is done.',
-  ReplyTooLarge: 'the reply about % is longer than replyBytesMax. Raise it, or read less at once.',
-  RequestTimeout: 'the server gave no answer in time about %.',
+    'Too many calls are pending (pendingMax, pendingBytesMax). Await some of them, or drained(), before making more.',
+  QuotaExceeded: 'The change to % would exceed its quota.',
+  ReconfigDisabled: 'Reconfiguration is disabled. Set reconfigEnabled=true on the servers.',
+  ReconfigInProgress: 'Another reconfiguration is in progress. Retry when it has finished.',
+  ReplyTooLarge:
+    'The reply for % is larger than replyBytesMax. Raise that option, or read less in one call.',
+  RequestTimeout: 'The request for % timed out.',
   RequestTooLarge:
-    'the request for % is longer than requestBytesMax (the server has its own limit, jute.maxbuffer).',
-  RuntimeInconsistency: 'the server found its state inconsistent while it worked on %.',
-  SessionClosedRequireSaslAuth: 'the server demands an authentication that this client did not do.',
+    "The request for % is larger than requestBytesMax. Send less data, or raise that option and the server's jute.maxbuffer.",
+  RuntimeInconsistency: 'The server found an inconsistent state while processing %.',
+  SessionClosedRequireSaslAuth:
+    'The server requires authentication. Use the sasl option or addAuth.',
   SessionExpired:
-    'the session has expired; its ephemeral nodes and watches are gone. Make a new ZooKeeper to go on, or let this one do so (onExpired).',
-  SessionMoved: 'the session is now served by another server.',
-  SystemError: 'the server failed while it worked on %.',
-  ThrottledOp: 'the server is overloaded and did not carry out the call on %. Try again later.',
-  Unimplemented: 'the server does not know this operation, or it is not enabled there.',
-  UnknownSession: 'the server does not know this session.',
+    'The session has expired, and its ephemeral nodes and watches are gone. Create a new ZooKeeper client, or use the onExpired option to renew sessions.',
+  SessionMoved: 'The session has moved to another server.',
+  SystemError: 'The server failed while processing %.',
+  ThrottledOp: 'The server is overloaded and did not run the call on %. Retry later.',
+  Unimplemented: 'The server does not support this operation, or it is disabled.',
+  UnknownSession: 'The server does not know this session.',
 }
 
 function sentence(code: ZooKeeperErrorCode, options: ZooKeeperErrorOptions): string {
   // By a function: in a text `$&` and the like would stand for something else, and paths may hold them.
-  const subject = (): string => options.path ?? 'the node'
+  const subject = (_: string, at: number): string =>
+    options.path ?? (at === 0 ? 'The node' : 'the node')
   const text = (options.message ?? sentences[code].replace('%', subject)) + why(options)
   const position =
     options.index === undefined ? '' : ` (operation ${options.index + 1} of the transaction)`
   const doubt =
     options.applied === 'unknown'
-      ? ' The server may have carried it out: read before you retry.'
+      ? ' The change may have been applied. Read the node before retrying.'
       : ''
   return `${text}${position}${doubt}`
 }
@@ -156,7 +169,7 @@ function sentence(code: ZooKeeperErrorCode, options: ZooKeeperErrorOptions): str
 function why({ cause, message }: ZooKeeperErrorOptions): string {
   if (message !== undefined || !(cause instanceof Error)) return ''
   const text = messageOf(cause)
-  return text === '' ? '' : ` Why: ${text.replace(/\.$/, '')}.`
+  return text === '' ? '' : ` Cause: ${text.replace(/\.$/, '')}.`
 }
 
 /** Of a host with several addresses Node tells a failure for each, and none for the whole. */

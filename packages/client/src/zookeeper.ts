@@ -1,6 +1,6 @@
 /**
- * The client: one object for one session, or for a view of one. It connects when the first call is made, and every
- * promise it gives is settled. Methods do not throw: what is wrong with the arguments rejects the promise as well.
+ * The client: one object per session, or per view of a session. It connects on the first call, and every promise that it returns settles.
+ * Asynchronous methods do not throw: invalid arguments reject the promise.
  */
 import {
   type Acl,
@@ -61,39 +61,48 @@ import type { WatchStream } from './watch-stream.ts'
 import type { World } from './world.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
+/** A node's value and the metadata that was read with it. */
 export interface ValueWithStat<V> {
   readonly value: V
   readonly stat: Stat
 }
 
+/** Rebuilds the application's state in a new session. See {@link ZooKeeperOptions.onExpired}. */
 export type OnExpired<C extends ClientCodec> = (
   zk: ZooKeeper<C>,
   renewal: SessionRenewal,
 ) => Promise<void> | void
 
+/** The options of a client. */
 export interface ZooKeeperOptions<C extends ClientCodec> extends ClientOptions<C> {
   /**
-   * What to do when the session has expired. `'end'` (the default): the client stays expired. `'renew'`: it makes a new
-   * session, and puts its watches and the ephemeral nodes that were created with `keep` back; streams get a gap. A
-   * function is called once that is done, with the client and what was lost, to rebuild the rest; other calls do not wait
-   * for it. It is called again when it fails with an error that is `retryable`; with any other the client is closed.
+   * What to do when the session expires.
+   *
+   * - `'end'` (default): the client stays expired and rejects every call.
+   * - `'renew'`: the client opens a new session, restores its watches and recreates the ephemeral nodes that were created with `keep`.
+   *   Watch streams receive a gap.
+   * - A function: as `'renew'`, and the function is then called to rebuild any other state. Other calls do not wait for it. If it throws a
+   *   `retryable` error, it is called again. Any other error closes the client.
    */
   readonly onExpired?: 'end' | 'renew' | OnExpired<C>
 }
 
+/** The events of {@link ZooKeeper.on} and their payloads. */
 export interface ZooKeeperEvents {
-  /** A watch fired, whichever call of this object set it. */
+  /** A watch that was set through this client or view fired. */
   readonly change: Change
+  /** The state of the session changed. */
   readonly state: StateChange
-  /** A new session has taken the place of a lost one, and is rebuilt; see the option `onExpired`. */
+  /** A new session has replaced an expired one, and `onExpired` has finished. */
   readonly renewed: SessionRenewal
   /**
-   * No server was reached in the first 2 seconds: the last failure, told once. The client goes on trying. On Node it becomes a warning of
-   * the process where nobody listens for it.
+   * The client reached no server in its first 2 seconds. The event is emitted once, with the last failure, and the client keeps trying. On
+   * Node.js it becomes a process warning if it has no listener.
    */
   readonly unreachable: ZooKeeperError
 }
 
+/** A ZooKeeper client that runs on the transport, clock and random numbers of a {@link World}. It connects on the first call. */
 export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposable {
   readonly #caller: Caller
   readonly #codecs: PathCodecs
@@ -103,8 +112,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   readonly #isView: boolean
 
   /**
-   * @param origin the servers as a connect string; {@link chroot} gives a session to share instead
-   * @throws ZooKeeperError BadArguments for a connect string or an option that cannot be used
+   * @param origin a connect string such as `host1:2181,host2:2181/chroot`. {@link chroot} passes a shared session instead.
+   * @throws ZooKeeperError `BadArguments` if the connect string or an option is invalid
    */
   constructor(origin: string | ViewOrigin, options: ZooKeeperOptions<C>, world: World) {
     checkOptions(options)
@@ -120,57 +129,61 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     )
   }
 
-  /** What the client runs on. Recipes take their clock and their random numbers from it. */
+  /** The environment that the client runs in. Recipes use its clock and random numbers. */
   get world(): World {
     return this.#caller.shared.world
   }
 
+  /** The current state of the session. */
   get state(): SessionState {
     return this.#session.state
   }
 
-  /** Undefined until the first connection. */
+  /** The session ID, or undefined before the first connection. */
   get sessionId(): SessionId | undefined {
     return this.#session.identity?.id
   }
 
-  /** Whoever has it and the id can take the session over. */
+  /**
+   * The session password, or undefined before the first connection. Keep it secret: with the ID, it lets any client take over the session.
+   */
   get sessionPassword(): Uint8Array | undefined {
     return this.#session.identity?.password
   }
 
-  /** The negotiated session timeout in ms. */
+  /** The negotiated session timeout in milliseconds. Before the first connection, it is the requested timeout. */
   get timeout(): number {
     return this.#session.timeoutMs
   }
 
-  /** Whether the server of the present connection takes no changes. */
+  /** Whether the connected server is in read-only mode. */
   get isReadOnly(): boolean {
     return this.#session.isReadOnly
   }
 
-  /** The latest transaction that a server told of. No later answer of this client is older. */
+  /** The ID of the latest transaction that a server has reported. Later reads by this client never return an older state. */
   get lastZxid(): Zxid {
     return this.#session.seen.last
   }
 
   /**
-   * Every event of this client's watches up to this transaction has been received. Of the latest transaction that fired one, others
-   * may still come until a server has answered something behind them.
+   * The ID of the latest transaction for which all watch events have been received. One transaction can fire several watches, so this value
+   * can trail {@link lastZxid} until the next reply arrives.
    */
   get completeZxid(): Zxid {
     return this.#session.seen.complete
   }
 
   /**
-   * When the latest request went out that a server has answered, on the clock of the world. From then on the servers let the
-   * session live for `timeout`; what waited for a process that stood still makes it no later, nor does a read-only server.
+   * The time on `world.clock` at which the latest answered request was sent. The servers keep the session for at least `timeout`
+   * milliseconds from then. Because this is the time of sending, a reply that waited during a process pause does not extend it. Replies
+   * from a read-only server do not count.
    */
   get confirmedAtMs(): number {
     return this.#session.confirmedAtMs
   }
 
-  /** Returns the function that takes the listener away again. */
+  /** Adds a listener for an event. @returns a function that removes the listener */
   on<E extends keyof ZooKeeperEvents>(
     event: E,
     listener: (value: ZooKeeperEvents[E]) => void,
@@ -184,22 +197,22 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Resolves when no more than half of the calls and bytes are pending that may be (`pendingMax`, `pendingBytesMax`), or
-   * the session has ended: for a loop that makes more calls than a server answers.
+   * Resolves when the pending calls are at or below half of both `pendingMax` and `pendingBytesMax`, or when the session has ended. Await
+   * it in a loop that issues calls faster than the server answers them.
    */
   drained(): Promise<void> {
     return this.#session.drained()
   }
 
-  /** Connects without waiting for the first call. */
+  /** Starts to connect without waiting for the first call. */
   connect(): void {
     this.#session.open()
   }
 
   /**
-   * The node as the root of an object with the same calls, on the same session. It has a codec of its own, utf8 if none
-   * is given, and hears of its own watches alone. Closing it ends its streams and its calls, and not the session.
-   * @throws ZooKeeperError BadArguments for what is no path
+   * Returns a view: a client that shares this session and treats `path` as its root. The view has its own codec (`'utf8'` by default) and
+   * emits `change` only for its own watches. Closing it removes its watches and rejects its later calls, but does not end the session.
+   * @throws ZooKeeperError `BadArguments` if the path or an option is invalid
    */
   chroot<V extends ClientCodec = 'utf8'>(path: string, options: ViewOptions<V> = {}): ZooKeeper<V> {
     const { shared, chroot, deadlineMs } = this.#caller
@@ -210,11 +223,12 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Ends the session when the calls that were made before are settled: its ephemeral nodes go, and streams end. Calls that are made later
-   * are rejected. On a view of {@link chroot} it ends the view alone.
+   * Waits for the calls already made, then ends the session. The session's ephemeral nodes are deleted, its watch streams end, and later
+   * calls are rejected with `Closed`. On a view from {@link chroot}, only the view is closed.
    *
-   * At the deadline (`deadlineMs: 0` is at once) or the signal the connection is left as it is, and calls that are still open are rejected
-   * with `Closed`. Without a deadline these have the session timeout, and a third of it (10 s) while no server is connected.
+   * The wait ends at `deadlineMs` (0 means at once) or when the signal aborts. The client then drops the connection and rejects the
+   * remaining calls with `Closed`. Without a deadline it waits for up to the session timeout, or a third of that while it is disconnected.
+   * If the request to close does not reach a server, the session expires after its timeout.
    */
   async close(options: CallOptions = {}): Promise<void> {
     if (!this.#isView) return this.#caller.shared.close(this.#caller.limited(options))
@@ -223,25 +237,26 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Ends this object as {@link close} does, and not the session: it lives on for its timeout, with its ephemeral nodes, for another client to
-   * take it over (`session`). Two clients that both use one session take it from each other again and again.
-   * @throws ZooKeeperError Closed when there is no session to give
+   * Closes this client like {@link close}, but leaves the session and its ephemeral nodes alive until the session timeout. Pass the result
+   * to another client as its `session` option. Never use one session in two clients at once: they disconnect each other repeatedly.
+   * @throws ZooKeeperError `Closed` if there is no session to hand over
    */
   async handOver(options: CallOptions = {}): Promise<SessionIdentity> {
     const identity = await this.#caller.shared.handOver(this.#caller.limited(options))
     if (identity !== undefined && this.state === 'closed') return identity
-    throw new ZooKeeperError('Closed', { message: 'there is no session to hand over.' })
+    throw new ZooKeeperError('Closed', { message: 'There is no session to hand over.' })
   }
 
+  /** Closes the client at the end of an `await using` scope. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close()
   }
 
   /**
-   * Creates a node. Without a value it has no data, whatever the codec.
-   * @returns the node's path, which the server chooses the end of when the node is sequential
-   * @throws ZooKeeperError NodeExists; NoNode when the parent is missing and `createParents` is not set;
-   *   NoChildrenForEphemerals; NoAuth; InvalidValue; BadArguments for options that exclude each other
+   * Creates a node. If `value` is omitted, the node is empty, whatever the codec.
+   * @returns the path of the new node, including the number of a sequential node
+   * @throws ZooKeeperError `NodeExists`; `NoNode` if the parent is missing and `createParents` is not set; `NoChildrenForEphemerals`;
+   *   `NoAuth`; `InvalidValue`; `BadArguments` for conflicting options
    */
   create<P extends string, K extends ClientCodec = C>(
     path: P,
@@ -251,7 +266,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     return this.#creates.create(path, value, options)
   }
 
-  /** As {@link create}, with the new node's Stat. */
+  /** Like {@link create}, but also returns the new node's Stat. */
   createWithStat<P extends string, K extends ClientCodec = C>(
     path: P,
     value?: ValueAt<K, P>,
@@ -261,8 +276,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * The value alone; {@link getWithStat} has its version.
-   * @throws ZooKeeperError NoNode; NoAuth; InvalidValue when the data does not fit the codec
+   * Reads a node's value. Use {@link getWithStat} to get its version too.
+   * @throws ZooKeeperError `NoNode`; `NoAuth`; `InvalidValue` if the codec cannot decode the data
    */
   get<P extends string, K extends ClientCodec = C>(
     path: P,
@@ -277,7 +292,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     })
   }
 
-  /** The value and the Stat it was read with. @throws as {@link get} */
+  /** Reads a node's value and its Stat. Throws the same errors as {@link get}. */
   getWithStat<P extends string, K extends ClientCodec = C>(
     path: P,
     options: WatchOptions & CodecOption<K> = {},
@@ -293,9 +308,9 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Writes a value, whatever is there, or only over `version`.
+   * Writes a node's value. With `version`, the write succeeds only if the node has that version.
    * @returns the new Stat
-   * @throws ZooKeeperError NoNode; BadVersion; NoAuth; InvalidValue, before anything is sent
+   * @throws ZooKeeperError `NoNode`; `BadVersion`; `NoAuth`; `InvalidValue`, in which case nothing is sent
    */
   set<P extends string, K extends ClientCodec = C>(
     path: P,
@@ -312,17 +327,23 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Changes the value by what it is: `change` gets it and gives the new one, or undefined to leave it. When others write
-   * meanwhile it is called again, so it should do nothing else. With `create` it gets undefined if there is no node.
-   * Deadline and signal are for the whole, and do not wait for `change`.
-   * @returns the value that was written, or found and left, and its Stat
-   * @throws ZooKeeperError BadVersion after `triesMax` tries; NoNode without `create`; what `change` throws
+   * Updates a value with a compare-and-set loop. `change` receives the current value and returns the new one, or undefined to leave the
+   * node unchanged. It is called again after a concurrent write, so it should have no side effects. The deadline and the signal apply to
+   * the whole loop, including the time spent in `change`.
+   * @returns the value that was written or left unchanged, and its Stat
+   * @throws ZooKeeperError `BadVersion` after `triesMax` attempts; `NoNode`; any error that `change` throws
    */
   update<P extends string, K extends ClientCodec = C>(
     path: P,
     change: ValueChange<ValueAt<K, P>, ValueAt<K, P>, Stat>,
     options?: UpdateOptions & CodecOption<K> & { readonly create?: false },
   ): Promise<Updated<ValueAt<K, P>>>
+  /**
+   * Updates a value with a compare-and-set loop, and creates the node if it is missing. In that case `change` receives undefined.
+   * @returns the value that was written or left unchanged, and its Stat
+   * @throws ZooKeeperError `BadVersion` after `triesMax` attempts; `NoNode` if the node is missing and `change` returns undefined; any
+   *   error that `change` throws
+   */
   update<P extends string, K extends ClientCodec = C>(
     path: P,
     change: ValueChange<ValueAt<K, P>, ValueAt<K, P> | undefined, Stat | undefined>,
@@ -339,9 +360,11 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Deletes a node, of any version or of `version` only; with `recursive` what is below it first, in transactions of
-   * `batchSize` nodes. When one of these fails, those before it stay done, and the error's `applied` is 'unknown'.
-   * @throws ZooKeeperError NoNode; BadVersion; NotEmpty without `recursive`; NoAuth
+   * Deletes a node. With `version`, the delete succeeds only if the node has that version.
+   *
+   * With `recursive`, the descendants are deleted first, in transactions of up to `batchSize` nodes. If a transaction fails, the earlier
+   * ones are not undone, and the error has `applied: 'unknown'`.
+   * @throws ZooKeeperError `NoNode`; `BadVersion`; `NotEmpty` if the node has children and `recursive` is not set; `NoAuth`
    */
   delete(path: string, options: DeleteOptions = {}): Promise<void> {
     if (options.recursive) return removeSubtree(this.#caller, path, options)
@@ -353,7 +376,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     return this.#kept.following(deleted, () => [{ type: OpCode.delete, path: server, version }])
   }
 
-  /** @returns null when there is no such node; a watch then tells its creation */
+  /** Returns a node's Stat, or null if the node does not exist. A watch on a missing node reports its creation. */
   exists(path: string, options: WatchOptions = {}): Promise<Stat | null> {
     return this.#caller.read(options, () => {
       const node = this.#caller.chroot.resolve(path)
@@ -363,8 +386,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Names, not paths, in no particular order, and all of them in one reply: no server gives them in pages.
-   * @throws ZooKeeperError NoNode; ReplyTooLarge
+   * Lists the names of a node's children, in no particular order. The whole list arrives in one reply, which `replyBytesMax` limits.
+   * @throws ZooKeeperError `NoNode`; `NoAuth`; `ReplyTooLarge`
    */
   children(path: string, options: WatchOptions = {}): Promise<readonly string[]> {
     return this.#caller.read(options, () => {
@@ -374,7 +397,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     })
   }
 
-  /** As {@link children}, with the Stat of the node itself. */
+  /** Like {@link children}, but also returns the parent's Stat. */
   childrenWithStat(
     path: string,
     options: WatchOptions = {},
@@ -387,9 +410,9 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * The children with their values, in the order of their names. Not the picture of one moment: those that go meanwhile are
-   * left out.
-   * @throws ZooKeeperError NoNode if there is no such node; InvalidValue or NoAuth when one child cannot be read
+   * Reads a node's children and their values, sorted by name. This takes several requests and is not atomic. Children that are deleted in
+   * the meantime are omitted.
+   * @throws ZooKeeperError `NoNode` if the parent does not exist; `InvalidValue` or `NoAuth` if a child cannot be read
    */
   childrenWithValues<P extends string, K extends ClientCodec = C>(
     path: P,
@@ -400,12 +423,18 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     >
   }
 
-  /** The paths of the node and of all below it, each after its parent. Not the picture of one moment. @throws ZooKeeperError NoNode */
+  /**
+   * Lists the paths of a node and all its descendants, each after its parent. This takes several requests and is not atomic.
+   * @throws ZooKeeperError `NoNode`; `NoAuth`
+   */
   subtree(path: string, options: CallOptions = {}): Promise<readonly string[]> {
     return subtreeOf(this.#caller, path, options)
   }
 
-  /** Who may do what on the node, and its Stat, whose `aversion` {@link setAcl} may depend on. @throws ZooKeeperError NoNode */
+  /**
+   * Reads a node's access control list and Stat. Pass `stat.aversion` to {@link setAcl} for a conditional update.
+   * @throws ZooKeeperError `NoNode`; `NoAuth`
+   */
   getAcl(
     path: string,
     options: ReadOptions = {},
@@ -418,19 +447,22 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     )
   }
 
-  /** `version` is the ACL's own version (aversion). @throws ZooKeeperError NoNode; BadVersion; InvalidACL; NoAuth */
+  /**
+   * Replaces a node's access control list. `version` refers to the version of the ACL (`aversion`), not of the data.
+   * @throws ZooKeeperError `NoNode`; `BadVersion`; `InvalidACL`; `NoAuth`
+   */
   setAcl(path: string, acl: readonly Acl[], options: SetOptions = {}): Promise<Stat> {
     return this.#caller.call(options, () =>
       operations.setAcl(this.#caller.chroot.resolve(path), acl, operations.versionOf(options)),
     )
   }
 
-  /** Resolves when the server has caught up with all that the leader had committed. */
+  /** Resolves when the connected server has applied every transaction that the leader had committed when it received this request. */
   sync(path = '/', options: CallOptions = {}): Promise<void> {
     return this.#caller.call(options, () => operations.sync(this.#caller.chroot.resolve(path)))
   }
 
-  /** Changes that are made together or not at all; nothing is sent before its `commit()`. */
+  /** Starts a transaction: several changes that are applied together or not at all. Nothing is sent before `commit()`. */
   transaction(): Transaction<C> {
     return new Transaction<C>({
       chroot: this.#caller.chroot,
@@ -439,7 +471,10 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     })
   }
 
-  /** Each read has its own outcome, in the order of the requests: look at `error` first (NoNode, NoAuth, InvalidValue …). */
+  /**
+   * Sends several reads in one request. The results are in request order. Each read can fail separately (`NoNode`, `NoAuth`,
+   * `InvalidValue`), so check its `error` first.
+   */
   multiRead<const R extends readonly ReadRequest[]>(
     requests: R,
     options: ReadOptions = {},
@@ -456,8 +491,9 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Claims an identity, on this connection and on all later ones of the session: `addAuth('digest', 'user:password')`.
-   * @throws ZooKeeperError AuthFailed when the server knows no such scheme
+   * Adds credentials to the session, for example `addAuth('digest', 'user:password')`. The client sends them again on every later
+   * connection.
+   * @throws ZooKeeperError `AuthFailed` if the server does not know the scheme or rejects the credentials
    */
   async addAuth(
     scheme: string,
@@ -468,12 +504,15 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     await this.#caller.authenticate(scheme, bytes, options)
   }
 
-  /** The identities that the server has for this connection. Servers since 3.7 tell. @throws ZooKeeperError Unimplemented */
+  /**
+   * Lists the identities that the server has authenticated on this connection.
+   * @throws ZooKeeperError `Unimplemented` on ZooKeeper before 3.7
+   */
   whoAmI(options: CallOptions = {}): Promise<readonly ClientInfo[]> {
     return this.#caller.call(options, () => operations.whoAmI())
   }
 
-  /** The paths of the ephemeral nodes of this session that start with `prefix`, a plain text. Servers since 3.6 tell. */
+  /** Lists the paths of this session's ephemeral nodes that start with the string `prefix`. Requires ZooKeeper 3.6 or later. */
   ephemerals(prefix = '/', options: CallOptions = {}): Promise<readonly string[]> {
     const { chroot } = this.#caller
     return this.#caller.call(options, () => {
@@ -486,7 +525,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     })
   }
 
-  /** How many nodes are below the path, at any depth. Servers since 3.6 tell. */
+  /** Counts all descendants of a node. Requires ZooKeeper 3.6 or later. */
   allChildrenNumber(path: string, options: ReadOptions = {}): Promise<number> {
     return this.#caller.read(options, () =>
       operations.getAllChildrenNumber(this.#caller.chroot.resolve(path)),
@@ -494,8 +533,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * The value, and a promise of its next change: nothing is missed between the two. Leaving the scope of `await using`
-   * takes the watch away.
+   * Reads a value and returns it with `changed`, a promise for the next change. No change is missed between the read and the watch.
+   * Disposing of the result removes the watch.
    *
    *     await using config = await zk.getAndWatch('/config')
    *     apply(config.value)
@@ -510,7 +549,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     )
   }
 
-  /** As {@link getAndWatch}: the next change may be the node's creation. */
+  /** Like {@link getAndWatch}, but reads only the Stat. If the node does not exist, `stat` is null and `changed` reports its creation. */
   existsAndWatch(
     path: string,
     options: ReadOptions = {},
@@ -520,7 +559,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     }))
   }
 
-  /** As {@link getAndWatch}: the next change is that of the list, or the node's end. */
+  /** Like {@link getAndWatch}, but lists the children. `changed` reports a change of the list or the deletion of the node. */
   childrenAndWatch(
     path: string,
     options: ReadOptions = {},
@@ -530,34 +569,40 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     )
   }
 
-  /** Sets a watch that stays until it is removed. See {@link watch} for one that is read as a stream. */
+  /**
+   * Sets a persistent watch, which stays until it is removed. Changes that happen while the client is disconnected are not reported.
+   * {@link watch} provides the same watch as a stream that marks such gaps. Requires ZooKeeper 3.6 or later.
+   */
   addWatch(path: string, options: AddWatchOptions = {}): Promise<void> {
     return this.#watchCalls.addWatch(path, options)
   }
 
   /**
-   * Takes away all watches of the type on the path, whoever set them by this session: streams, caches and other recipes hear no more there.
-   * To end one alone, leave its stream or dispose of it.
-   * @throws ZooKeeperError NoWatcher when there is none
+   * Removes all of the session's watches of a type on a path. This includes the watches of streams, caches and other recipes, which then
+   * receive no more events. To remove a single watch, end its stream or dispose of it.
+   * @throws ZooKeeperError `NoWatcher` if there is no such watch
    */
   removeWatches(path: string, options: RemoveWatchesOptions = {}): Promise<void> {
     return this.#watchCalls.removeWatches(path, options)
   }
 
-  /** The changes of a node, or of all below it, until the loop is left. What is read after this call is not missed. */
+  /**
+   * Returns the changes of a node, or of a subtree, as an async iterable. Ending the iteration removes the watch. The watch is set before
+   * any later call of this client, so a read after `watch` misses no change. Requires ZooKeeper 3.6 or later.
+   */
   watch(path: string, options: WatchStreamOptions = {}): WatchStream {
     return this.#watchCalls.watch(path, options)
   }
 
-  /** The ensemble's membership, as `/zookeeper/config` holds it. */
+  /** Reads the ensemble's membership from `/zookeeper/config`. */
   getConfig(options: WatchOptions = {}): Promise<Membership> {
     return readMembership(this.#caller, this.#watchCalls, options)
   }
 
   /**
-   * Changes the ensemble's membership: by what joins and leaves, or as a whole (`members`).
+   * Changes the ensemble's membership, either incrementally (`joining`, `leaving`) or as a whole (`members`).
    * @returns the new membership
-   * @throws ZooKeeperError ReconfigDisabled; NoAuth; BadVersion; NewConfigNoQuorum; ReconfigInProgress; BadArguments
+   * @throws ZooKeeperError `ReconfigDisabled`; `NoAuth`; `BadVersion`; `NewConfigNoQuorum`; `ReconfigInProgress`; `BadArguments`
    */
   reconfig(options: ReconfigOptions): Promise<Membership> {
     return reconfigure(this.#caller, options)

@@ -11,7 +11,9 @@ import { channel, tracingChannel } from 'node:diagnostics_channel'
 import type { TracedCall, Tracer } from '../tracer.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 
+/** The message on the tracing channel `quorate.client.call`. All events of one call share the same object. */
 export interface CallMessage extends TracedCall {
+  /** Set if the call failed. */
   error?: ZooKeeperError
 }
 
@@ -25,6 +27,13 @@ const { start, end, asyncStart, asyncEnd, error } = tracingChannel<unknown, Call
 const connections = channel(connectionChannelName)
 const states = channel(stateChannelName)
 
+/**
+ * The default tracer on Node.js. It publishes to these channels of `node:diagnostics_channel`:
+ *
+ * - `quorate.client.call`, a tracing channel: a {@link CallMessage} for each request.
+ * - `quorate.client.connection`: a `TracedConnection` for each connection attempt, connection and connection loss.
+ * - `quorate.client.state`: a `TracedState` for each change of a session's state.
+ */
 export const diagnosticsTracer: Tracer = {
   get isActive() {
     return start.hasSubscribers || asyncEnd.hasSubscribers || error.hasSubscribers

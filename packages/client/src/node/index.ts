@@ -1,4 +1,4 @@
-/** The client for Node: everything of the plain room, with a ZooKeeper that speaks TCP, or TLS, and knows SASL. */
+/** The ZooKeeper client for Node.js, with TCP, TLS and SASL. */
 import { createHash, randomBytes } from 'node:crypto'
 import { digestMd5 } from '../digest-md5.ts'
 import {
@@ -19,28 +19,32 @@ export { nodeWorld } from './node-world.ts'
 export { type OpenTelemetryApi, type OpenTelemetrySpan, traceCalls } from './opentelemetry.ts'
 export { type TlsOptions, type TlsSource, tlsTransport } from './tls-transport.ts'
 
-/** A user and a password of the servers' JAAS configuration; the mechanism is DIGEST-MD5. */
+/** A user name and password from the servers' JAAS configuration, for the DIGEST-MD5 mechanism. */
 export interface SaslCredentials {
   readonly username: string
   readonly password: string
 }
 
+/** The options of a client on Node.js. */
 export interface ZooKeeperOptions<C extends ClientCodec> extends Omit<PlainOptions<C>, 'sasl'> {
-  /** Encrypt the connections, to the servers' secure client port; `{}` trusts the authorities that Node trusts. */
+  /** Connects with TLS. The connect string must name ports that accept TLS. `{}` trusts Node's default certificate authorities. */
   readonly tls?: TlsOptions
-  /** Prove who the client is on each connection, before anything else. A mechanism of one's own will do, too. */
+  /** Authenticates each connection with SASL before any other request is sent. Pass credentials for DIGEST-MD5, or your own mechanism. */
   readonly sasl?: SaslCredentials | SaslMechanism
 }
 
 /**
- * A client of the ensemble at `host1:2181,host2:2181/chroot`. It connects when the first call is made.
+ * A client for Quorate or Apache ZooKeeper. It connects on the first call and reconnects automatically.
  *
  *     const zk = new ZooKeeper('localhost:2181')
  *     await zk.create('/config', 'initial_value', { ephemeral: true })
  *     const value = await zk.get('/config', { watch: true })
  */
 export class ZooKeeper<C extends ClientCodec = 'utf8'> extends PlainZooKeeper<C> {
-  /** @throws ZooKeeperError BadArguments for a connect string or an option that cannot be used */
+  /**
+   * @param connectString the servers and an optional chroot, such as `host1:2181,host2:2181/app`. The default port is 2181.
+   * @throws ZooKeeperError `BadArguments` if the connect string or an option is invalid
+   */
   constructor(connectString: string, options: ZooKeeperOptions<C> = {}) {
     const { tls, sasl, ...plain } = options
     super(
@@ -60,7 +64,7 @@ function mechanismOf(sasl: SaslCredentials | SaslMechanism): SaslMechanism {
   for (const name of ['username', 'password'] as const)
     if (typeof sasl?.[name] !== 'string')
       throw new ZooKeeperError('BadArguments', {
-        message: `the option sasl.${name} must be text, and is ${kindOf(sasl?.[name])}. Is a variable of the environment not set?`,
+        message: `The option sasl.${name} must be a string, but is ${kindOf(sasl?.[name])}. Check for an unset environment variable.`,
       })
   return digestMd5({
     ...sasl,

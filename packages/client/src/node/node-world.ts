@@ -39,6 +39,7 @@ export const nodePlatform: Platform = {
   utf8Encode: (text) => Buffer.from(text, 'utf8'),
 }
 
+/** The client's environment on Node.js: TCP, the monotonic clock, timers, diagnostics channels and process warnings. */
 export const nodeWorld: World = {
   transport: tcpTransport,
   clock: nodeClock,

@@ -2,7 +2,7 @@
 import { tracingChannel } from 'node:diagnostics_channel'
 import { callChannelName, type CallMessage } from './diagnostics-tracer.ts'
 
-/** The part of `@opentelemetry/api` that is used. */
+/** The part of `@opentelemetry/api` that {@link traceCalls} uses. */
 export interface OpenTelemetryApi {
   readonly trace: {
     getTracer(name: string): {
@@ -14,6 +14,7 @@ export interface OpenTelemetryApi {
   }
 }
 
+/** The part of an OpenTelemetry span that {@link traceCalls} uses. */
 export interface OpenTelemetrySpan {
   setAttribute(name: string, value: string): unknown
   recordException(error: Error): void
@@ -25,12 +26,13 @@ const spanKindClient = 2
 const statusError = 2
 
 /**
- * Makes a span of each call of every client in this process, below the span that is active where the call is made.
+ * Creates an OpenTelemetry span for each request of every client in this process. Its parent is the span that is active when the call is
+ * made.
  *
  *     import * as api from '@opentelemetry/api'
  *     const stop = traceCalls(api)
  *
- * @returns the function that stops it
+ * @returns a function that stops the tracing
  */
 export function traceCalls(api: OpenTelemetryApi): () => void {
   const tracer = api.trace.getTracer('@quorate/client')

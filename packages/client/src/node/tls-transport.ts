@@ -1,9 +1,4 @@
-/**
- * Links that are encrypted, and whose servers (and clients, if they have a certificate) prove who they are.
- *
- * What is given as a file is read at each dial: a certificate that was renewed is used from the next connection on,
- * without a restart. A dial whose files cannot be read or used fails, and the next one tries them again.
- */
+/** Connections over TLS. */
 import { readFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { checkServerIdentity, connect, type ConnectionOptions } from 'node:tls'
@@ -11,28 +6,36 @@ import { byAnyAddress } from './any-address.ts'
 import { socketLink } from './socket-link.ts'
 import type { Link, LinkListener, ServerAddress, Transport } from '../world.ts'
 
-/** PEM text, the bytes of a file, or the path of one: text without `-----BEGIN` is a path. */
+/** PEM text, the contents of a file, or the path of a file. A string that does not contain `-----BEGIN` is treated as a path. */
 export type TlsSource = string | Uint8Array
 
+/**
+ * The TLS settings of a client. Files are read on every connection attempt, so a renewed certificate is used without a restart. If a file
+ * cannot be read, that attempt fails and the next one reads it again.
+ */
 export interface TlsOptions {
-  /** Certificates of the authorities, or of the servers themselves, to trust. Default: those that Node trusts. */
+  /** The certificates to trust: those of certificate authorities, or self-signed server certificates. Default: Node's authorities. */
   readonly ca?: TlsSource | readonly TlsSource[]
-  /** The client's certificate, with those of authorities in between behind it. */
+  /** The client's certificate, followed by any intermediate certificates. */
   readonly cert?: TlsSource
   /** The private key of `cert`. */
   readonly key?: TlsSource
-  /** Certificate and key in one, as PKCS #12 (`.p12`, `.pfx`). */
+  /** The client's certificate and private key in PKCS #12 format (`.p12`, `.pfx`). */
   readonly pfx?: TlsSource
-  /** Decrypts `key` or `pfx`. */
+  /** The passphrase of `key` or `pfx`. */
   readonly passphrase?: string
-  /** The name that the server's certificate must have. Default: the host of the connect string. */
+  /**
+   * The name that the client sends in the SNI extension and expects in the server's certificate. Default: the host as written in the
+   * connect string. An IP address is verified but never sent. An empty string disables SNI, and the host is still verified.
+   */
   readonly servername?: string
-  /** Whether the certificate must name the host; that an authority has signed it is always demanded. Default true. */
+  /** Whether the certificate must match the host or `servername`. The certificate chain is always verified. Default: true. */
   readonly verifyHostname?: boolean
-  /** Default: Node's, which is TLS 1.2. */
+  /** The oldest TLS version to accept. Default: Node's default, TLS 1.2. */
   readonly minVersion?: 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3'
 }
 
+/** Returns a transport that connects with TLS, for use in a custom `World`. */
 export function tlsTransport(options: TlsOptions): Transport {
   return { dial: (address, listener) => new TlsLink(options, address, listener) }
 }
