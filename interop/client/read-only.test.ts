@@ -71,7 +71,7 @@ for (const { name } of serversOfEitherKind) {
         // Apache's gives no session then, so the client waits for another server as long as a session would live.
         await assert.rejects(zk.get('/a'), (error: ZooKeeperError) => {
           assert.deepEqual([error.code, error.applied], ['ConnectionLoss', 'no'])
-          assert.match(error.message, /takes no session: .*localSessionsEnabled/)
+          assert.match(error.message, /did not create a session: .*localSessionsEnabled/)
           return true
         })
         assert.equal(zk.state, 'idle')

@@ -122,7 +122,7 @@ describe('our client against a secured Apache ZooKeeper', { timeout: 180_000 }, 
       await using zk = new ZooKeeper(plain.address, { sasl: bob })
       await assert.rejects(zk.get('/'), (error: { code: string; cause: Error }) => {
         assert.equal(error.code, 'AuthFailed')
-        assert.match(error.cause.message, /the server does no SASL/)
+        assert.match(error.cause.message, /SASL is not enabled on the server/)
         return true
       })
     } finally {

@@ -57,8 +57,8 @@ for (const underTest of serversOfEitherKind) {
       const { sessionId } = zk
       await end(zk)
       await observer.set(`${root}/watched`, 'new')
-      const { previousSessionId, unkept } = await renewed
-      assert.deepEqual([previousSessionId, unkept], [sessionId, []])
+      const { previousSessionId, unrestored } = await renewed
+      assert.deepEqual([previousSessionId, unrestored], [sessionId, []])
       assert.equal(await changed, `${root}/watched`)
       const { value, stat } = await observer.getWithStat(`${root}/kept`)
       assert.deepEqual([value, stat.ephemeralOwner], ['second', zk.sessionId])

@@ -56,7 +56,9 @@ describe('codecs by path', () => {
     for (const pattern of ['config/*', '', '/a//b', '/a/**/b', '/a/'])
       assert.throws(() => codecs({ paths: { [pattern]: 'json' } }), {
         code: 'BadArguments',
-        message: new RegExp(`^BadArguments: "${pattern.replaceAll('*', String.raw`\*`)}" is no`),
+        message: new RegExp(
+          `^BadArguments: Invalid path pattern "${pattern.replaceAll('*', String.raw`\*`)}"`,
+        ),
       })
   })
 })

@@ -36,7 +36,7 @@ for (const text of [
   it(`refuses ${JSON.stringify(text)} and says how to write it`, () => {
     assert.throws(() => parseConnectString(text), {
       code: 'BadArguments',
-      message: /Write it as host1:2181,host2:2181\/chroot/,
+      message: /Use the form host1:2181,host2:2181\/chroot/,
     })
   })
 }
@@ -51,6 +51,6 @@ it('takes names of any script', () => {
 it('says what is no text at all', () => {
   assert.throws(() => parseConnectString(undefined as unknown as string), {
     code: 'BadArguments',
-    message: /is undefined. Is a variable of the environment not set\?/,
+    message: /is undefined. Check for an unset environment variable/,
   })
 })

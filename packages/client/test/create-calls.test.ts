@@ -194,7 +194,7 @@ describe('a protected create', () => {
     const options = { protected: true, ephemeral: true, keep: true }
     await assert.rejects(zk.create('/lock', '', options), {
       code: 'BadArguments',
-      message: /a protected node cannot be kept/,
+      message: /keep cannot be combined with protected/,
     })
   })
 })

@@ -146,13 +146,13 @@ describe('a call whose deadline passes without a connection says why there is no
   const fails: Readonly<Record<string, [lose: (world: FakeWorld) => void, message: RegExp]>> = {
     'a server that refuses': [
       (world) => world.lastLink.break(new Error('connect ECONNREFUSED 127.0.0.1:2181')),
-      /passed before an answer came\. Why: connect ECONNREFUSED 127\.0\.0\.1:2181\.$/,
+      /no reply before its deadline\. Cause: connect ECONNREFUSED 127\.0\.0\.1:2181\.$/,
     ],
     'a name with several addresses': [
       (world) => world.lastLink.break(new AggregateError([new Error('one'), new Error('two')])),
-      /Why: one, two\.$/,
+      /Cause: one, two\.$/,
     ],
-    'a server that says nothing': [() => {}, /Why: a:2181 has not taken the session yet\.$/],
+    'a server that says nothing': [() => {}, /Cause: a:2181 has not accepted the session yet\.$/],
   }
   for (const [name, [lose, message]] of Object.entries(fails))
     it(name, async () => {
@@ -177,7 +177,7 @@ describe('a call whose deadline passes without a connection says why there is no
     world.lastLink.accept()
     await world.settle()
     const late = assert.rejects(zk.get('/a', { deadlineMs: 500 }), {
-      message: /passed before an answer came\.$/,
+      message: /no reply before its deadline\.$/,
     })
     await world.advance(500)
     await late
@@ -186,9 +186,12 @@ describe('a call whose deadline passes without a connection says why there is no
 
 describe('options that are none reject the call, and nothing stays open', () => {
   const options: Readonly<Record<string, [options: object, message: RegExp]>> = {
-    'a controller for a signal': [{ signal: new AbortController() }, /signal is no AbortSignal/],
-    'no signal': [{ signal: null }, /signal is no AbortSignal/],
-    'a deadline that is no number': [{ deadlineMs: '500' }, /deadlineMs is no number/],
+    'a controller for a signal': [
+      { signal: new AbortController() },
+      /signal must be an AbortSignal/,
+    ],
+    'no signal': [{ signal: null }, /signal must be an AbortSignal/],
+    'a deadline that is no number': [{ deadlineMs: '500' }, /deadlineMs must be a number/],
     'a listener that is no function': [{ watch: 'data' }, /is of type string/],
   }
   for (const [name, [given, message]] of Object.entries(options))

@@ -71,12 +71,9 @@ describe('the exchange', () => {
   })
 
   it('fails for challenges of other mechanisms and of other protections', () => {
-    assert.throws(failing('nonce="N0nce",algorithm=md5'), /no nonce for the algorithm md5-sess/)
-    assert.throws(failing('algorithm=md5-sess'), /no nonce for the algorithm/)
-    assert.throws(failing('r=abc"def'), /its challenge is none of DIGEST-MD5: "r=abc\\"def"/)
-    assert.throws(
-      failing('nonce="n",algorithm=md5-sess,qop="auth-conf"'),
-      /demands a protection \(auth-conf\)/,
-    )
+    assert.throws(failing('nonce="N0nce",algorithm=md5'), /lacks a nonce or the algorithm md5-sess/)
+    assert.throws(failing('algorithm=md5-sess'), /lacks a nonce or the algorithm/)
+    assert.throws(failing('r=abc"def'), /the challenge is not valid DIGEST-MD5: "r=abc\\"def"/)
+    assert.throws(failing('nonce="n",algorithm=md5-sess,qop="auth-conf"'), /requires qop auth-conf/)
   })
 })

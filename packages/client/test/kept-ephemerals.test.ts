@@ -89,7 +89,7 @@ describe('a kept ephemeral node', () => {
     await world.advance(1000)
     assert.ok('value' in deleted)
     assert.deepEqual(world.lastLink.requests(), [])
-    assert.deepEqual(renewals[0]?.unkept, [])
+    assert.deepEqual(renewals[0]?.unrestored, [])
   })
 
   it('comes back with the value whose write was lost with the session, and had been made', async () => {
@@ -112,7 +112,7 @@ describe('a kept ephemeral node', () => {
       assert.equal(deleted.error?.code, err === ErrorCode.Ok ? undefined : 'NoNode')
       await world.advance(1000)
       assert.deepEqual(world.lastLink.requests(), [])
-      assert.deepEqual(renewals[0]?.unkept, [])
+      assert.deepEqual(renewals[0]?.unrestored, [])
     })
 
   it('replaces its predecessor with the value that this client writes while it is put back', async () => {
@@ -142,7 +142,7 @@ describe('a kept ephemeral node', () => {
     await answerEach({ err: ErrorCode.NodeExists })
     await answerEach({ err: ErrorCode.NoAuth })
     assert.deepEqual(
-      renewals[0]?.unkept.map(({ path, error }) => [path, error.code]),
+      renewals[0]?.unrestored.map(({ path, error }) => [path, error.code]),
       [['/k', 'NodeExists']],
     )
   })
@@ -169,7 +169,7 @@ describe('a kept ephemeral node', () => {
       await world.advance(100)
     }
     await answered(OpCode.create, { body: pathBody('/k') })
-    assert.deepEqual(renewals[0]?.unkept, [])
+    assert.deepEqual(renewals[0]?.unrestored, [])
   })
 
   it('waits for a server that takes changes', async () => {
@@ -189,7 +189,7 @@ describe('a kept ephemeral node', () => {
     await world.advance(100)
     await answered(OpCode.create, { body: pathBody('/k') })
     assert.deepEqual(
-      renewals.map(({ sessionId, unkept }) => [sessionId, unkept]),
+      renewals.map(({ sessionId, unrestored }) => [sessionId, unrestored]),
       [[5n, []]],
     )
   })

@@ -48,8 +48,8 @@ describe('a session that expires', { timeout }, () => {
 
     await server.expire(zk)
     await observer.set(`${root}/watched`, 'new')
-    const { previousSessionId, cause, unkept } = await renewed
-    assert.deepEqual([previousSessionId, unkept], [sessionId, []])
+    const { previousSessionId, cause, unrestored } = await renewed
+    assert.deepEqual([previousSessionId, unrestored], [sessionId, []])
     assert.equal((cause as SessionLoss).reason, 'closedElsewhere')
     assert.equal(await changed, `${root}/watched`)
     const { value, stat } = await observer.getWithStat(`${root}/kept`)

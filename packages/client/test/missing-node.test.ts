@@ -12,22 +12,22 @@ const calls: Readonly<
   'of a create the node above': [
     'a',
     (zk) => zk.create('/x/y'),
-    'the parent of /x/y does not exist. Create it first; createParents does.',
+    'The parent of /x/y does not exist. Create it first, or use createParents.',
   ],
   'of a create below a chroot the node above': [
     'a/app',
     (zk) => zk.create('/x/y'),
-    'the parent of /x/y does not exist. Create it first; createParents does.',
+    'The parent of /x/y does not exist. Create it first, or use createParents.',
   ],
   'of a create at the top of a chroot the chroot': [
     'a/app',
     (zk) => zk.create('/x'),
-    'the chroot /app does not exist. Create it first; a create with createParents does.',
+    'The chroot /app does not exist. Create it first, or call create with createParents.',
   ],
   'of a read of the chroot the chroot': [
     'a/app',
     (zk) => zk.children('/'),
-    'the chroot /app does not exist. Create it first; a create with createParents does.',
+    'The chroot /app does not exist. Create it first, or call create with createParents.',
   ],
 }
 

@@ -86,7 +86,10 @@ describe('an expired session', () => {
     await assert.rejects(zk.get('/a'), (error: ZooKeeperError) => {
       assert.ok(error.cause instanceof SessionLoss)
       assert.equal(error.cause.reason, 'closedElsewhere')
-      assert.match(error.message, /Why: a:1 does not know it though a server was heard 0\.1 s ago/)
+      assert.match(
+        error.message,
+        /Cause: a:1 does not know the session although a server responded 0\.1 s ago/,
+      )
       return true
     })
   })
@@ -103,7 +106,10 @@ describe('an expired session', () => {
     await assert.rejects(zk.get('/a'), (error: ZooKeeperError) => {
       assert.ok(error.cause instanceof SessionLoss)
       assert.equal(error.cause.reason, 'expiredByServer')
-      assert.match(error.message, /Why: a:1 has expired it: no server had answered for 30\.\d s/)
+      assert.match(
+        error.message,
+        /Cause: a:1 expired the session: no request was answered for 30\.\d s/,
+      )
       return true
     })
   })
@@ -429,7 +435,7 @@ describe('a kept ephemeral node', () => {
     assert.deepEqual([path, String(data && Buffer.from(data)), flags], ['/k', 'second', 1])
     world.lastLink.reply(requests[0].xid, { body: pathBody('/k') })
     await world.settle()
-    assert.deepEqual(renewals[0]?.unkept, [])
+    assert.deepEqual(renewals[0]?.unrestored, [])
   })
 
   it('stays away when this client deleted it, in a transaction as well', async () => {
@@ -462,7 +468,7 @@ describe('a kept ephemeral node', () => {
       request.body(multiRequest).map(({ type }) => type),
       [OpCode.delete, OpCode.create],
     )
-    assert.deepEqual(renewals[0]?.unkept, [])
+    assert.deepEqual(renewals[0]?.unrestored, [])
   })
 
   it('is given up when somebody else has its path, and the application is told', async () => {
@@ -473,7 +479,7 @@ describe('a kept ephemeral node', () => {
     await answer(OpCode.create, { err: -110 })
     await answer(OpCode.exists, { body: ownedBy(9n) })
     assert.deepEqual(
-      renewals[0]?.unkept.map(({ path, error }) => [path, error.code]),
+      renewals[0]?.unrestored.map(({ path, error }) => [path, error.code]),
       [['/k', 'NodeExists']],
     )
   })
@@ -489,7 +495,7 @@ describe('a kept ephemeral node', () => {
     world.lastLink.accept({ id: 2n })
     await answer(OpCode.create, { err: -110 })
     await answer(OpCode.exists, { body: ownedBy(2n) })
-    assert.deepEqual(renewals[0]?.unkept, [])
+    assert.deepEqual(renewals[0]?.unrestored, [])
   })
 
   it('is ephemeral and not sequential', async () => {

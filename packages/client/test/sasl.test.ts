@@ -94,7 +94,10 @@ describe('a client with SASL', () => {
 
   it('serves no server that does no SASL, or that cannot prove who it is', async () => {
     for (const [token, message] of [
-      [null, /^AuthFailed: the SASL exchange with the server failed: the server does no SASL/],
+      [
+        null,
+        /^AuthFailed: The SASL exchange with the server failed: SASL is not enabled on the server/,
+      ],
       ['impostor', /could not prove who it is\.$/],
     ] as const) {
       const refused = assert.rejects(zk.get('/a'), (error: { code: string; cause: Error }) => {

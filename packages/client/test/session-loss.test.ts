@@ -43,35 +43,39 @@ describe('the loss of a session', () => {
     [
       'a machine that slept, whose clock did too',
       { refusal: SessionRefusal.expired, silentMs: 1_000 },
-      /^a:1 has expired it though a server was heard 1\.0 s ago: .* machine slept/,
+      /^a:1 expired the session although a server responded 1\.0 s ago: .* machine was suspended/,
     ],
-    ['the same, on servers of Apache’s', { silentMs: 1_000 }, /this machine slept/],
+    ['the same, on servers of Apache’s', { silentMs: 1_000 }, /this machine was suspended/],
     [
       'a proxy that has no server, or one whose data is older',
       { refusedBy: undefined, silentMs: 40_000, isTurnedAway: true },
-      /no session was given.* no leader.* older .* proxies/,
+      /session was not resumed.* no leader.* older .* proxy/,
     ],
     [
       'a server that has forgotten its own sessions',
       { refusal: SessionRefusal.local },
-      /only the server that gave a session knows it, until it stops or loses its leader/,
+      /exists only on the server that created it, until that server stops or loses its leader/,
     ],
     [
       'a session that expired before it was taken over',
       { wasHeld: false, refusal: SessionRefusal.expired },
-      /^a:1 does not give the session that was to be taken over: it has expired$/,
+      /^a:1 rejected the session to take over: it has expired$/,
     ],
     [
       'a session that was closed before it was taken over',
       { wasHeld: false, refusal: SessionRefusal.closed },
-      /taken over: it was closed$/,
+      /take over: it was closed$/,
     ],
     [
       'a session that was to be taken over on another server than its own',
       { wasHeld: false, refusal: SessionRefusal.local },
-      /taken over: .* localSessionsEnabled=true only the server that gave a session knows it/,
+      /take over: .* localSessionsEnabled=true a session exists only on the server that created it/,
     ],
-    ['a server that does not say why', { wasHeld: false }, /unknown, or has another password$/],
+    [
+      'a server that does not say why',
+      { wasHeld: false },
+      /does not exist, or the password is wrong$/,
+    ],
   ] as const)
     it(`tells of ${what}`, () => {
       assert.match(lossOf(evidence).message, words)
@@ -83,7 +87,7 @@ describe('the loss of a session', () => {
     assert.deepEqual([loss.silentMs, loss.stallMs, loss.server?.host], [31_235, 100, 'a'])
     assert.match(
       loss.message,
-      /^a:1 has expired it: no server had answered for 31\.2 s of a timeout/,
+      /^a:1 expired the session: no request was answered for 31\.2 s \(the session timeout/,
     )
     assert.equal(loss.cause, cause)
   })

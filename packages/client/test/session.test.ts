@@ -101,7 +101,7 @@ describe('connecting', () => {
     assert.equal(new Set(world.links.map((link) => link.server.host)).size, 3)
     assert.equal(get.error?.code, 'ConnectionLoss')
     assert.equal(get.error.applied, 'no')
-    assert.match(get.error.message, /takes no session: .*read-only.*localSessionsEnabled/)
+    assert.match(get.error.message, /did not create a session: .*read-only.*localSessionsEnabled/)
   })
 
   it('leaves a server that refuses the connect request with another error', async () => {
@@ -306,7 +306,7 @@ describe('a lost connection', () => {
     await world.advance(100)
     assert.equal(set.error?.code, 'ConnectionLoss')
     assert.deepEqual([set.error.applied, set.error.retryable], ['unknown', true])
-    assert.match(set.error.message, /may have carried it out/)
+    assert.match(set.error.message, /may have been applied/)
 
     const after = world.lastLink
     const request = after.accept()

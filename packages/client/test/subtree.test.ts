@@ -116,7 +116,7 @@ it('says that a part is deleted when a later transaction fails', async () => {
     index: 0,
     applied: 'unknown',
     cause: refusal,
-    message: /^NoAuth: a part of \/a was deleted before this: the identities .* on \/a\/x\./,
+    message: /^NoAuth: Part of \/a was deleted before this error: Permission denied on \/a\/x\./,
   })
   assert.deepEqual([...tree.paths], ['/a', '/a/x'])
   await assert.rejects(deleteSubtree(tree, '/a', 1), { code: 'NoAuth', applied: 'no' })

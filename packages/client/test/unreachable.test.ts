@@ -27,7 +27,7 @@ it('says once that no server is reached, and why', async () => {
   assert.deepEqual(told, [
     [
       'ConnectionLoss',
-      'ConnectionLoss: no ZooKeeper server was reached in 2 s, and the client goes on trying. Why: connect ECONNREFUSED 127.0.0.1:2181.',
+      'ConnectionLoss: No ZooKeeper server was reached within 2 s. The client keeps trying. Cause: connect ECONNREFUSED 127.0.0.1:2181.',
     ],
   ])
   assert.deepEqual(warnings, [])
@@ -41,7 +41,7 @@ it('says what it may be that a server takes connections and gives no session', a
   await world.advance(2_000)
   assert.match(
     String(warnings),
-    /Why: a:2181 .*no session: it has no leader, .*, or is no ZooKeeper/,
+    /Cause: a:2181 .*not establish a session\. It may have no leader, .*, or not be a ZooKeeper/,
   )
 })
 
@@ -51,7 +51,7 @@ it('warns whoever runs the process where nobody listens', async () => {
   await world.advance(1_999)
   assert.deepEqual(warnings, [])
   await world.advance(1)
-  assert.match(String(warnings), /Why: a:2181 has not taken the session yet\.$/)
+  assert.match(String(warnings), /Cause: a:2181 has not accepted the session yet\.$/)
 })
 
 it('says nothing of a client that is connected, or was, or is closed', async () => {

@@ -113,7 +113,7 @@ describe('update', () => {
       path: '/n',
       op: 'update',
       applied: 'no',
-      message: /was written by others in each of 3 tries/,
+      message: /during each of 3 attempts/,
     })
     assert.equal(writes, 3)
   })

@@ -32,10 +32,10 @@ it('writes and reads strings by default', () => {
     code: 'InvalidValue',
     path: '/a',
     message:
-      'InvalidValue: the value of /a cannot be written by its codec: the codec utf8 takes strings, and the value is of type number',
+      'InvalidValue: Cannot encode the value of /a: the utf8 codec requires a string, but the value is of type number',
   })
   assert.throws(() => codec.encode('/a', bytes), {
-    message: /the value is bytes: .* codec: 'bytes'$/,
+    message: /the value is a Uint8Array\. .* codec: 'bytes'$/,
   })
 })
 
@@ -73,11 +73,11 @@ it('checks values by a schema, when they are written and when they are read', ()
   assert.deepEqual(codec.decode('/a', data), { port: 80 })
   assert.throws(() => codec.encode('/a', { port: '80' }), {
     code: 'InvalidValue',
-    message: /cannot be written by its codec: port: expected a number$/,
+    message: /Cannot encode the value of \/a: port: expected a number$/,
   })
   assert.throws(() => codec.decode('/a', utf8Encode('{"port":"80"}')), {
     code: 'InvalidValue',
-    message: /cannot be read by its codec: port: expected a number$/,
+    message: /Cannot decode the value of \/a: port: expected a number$/,
   })
   assert.throws(() => codec.decode('/a', null), { code: 'InvalidValue' })
 })
@@ -102,6 +102,6 @@ it('refuses what is no codec', () => {
   for (const choice of ['utf-8', {}, { encode() {} }, null, 7])
     assert.throws(() => codecs(choice as never), {
       code: 'BadArguments',
-      message: /^BadArguments: a codec is 'utf8'/,
+      message: /^BadArguments: A codec must be 'utf8'/,
     })
 })

@@ -7,9 +7,9 @@ it('says what is behind it, and whether it may have been carried out', () => {
   const error = new ZooKeeperError('ConnectionLoss', { path: '/a', applied: 'unknown', cause })
   assert.equal(
     error.message,
-    'ConnectionLoss: the connection was lost before the call on /a was answered. ' +
-      'Why: connect ECONNREFUSED 127.0.0.1:2181. ' +
-      'The server may have carried it out: read before you retry.',
+    'ConnectionLoss: The connection was lost before the call on /a received a reply. ' +
+      'Cause: connect ECONNREFUSED 127.0.0.1:2181. ' +
+      'The change may have been applied. Read the node before retrying.',
   )
   assert.deepEqual([error.cause, error.retryable], [cause, true])
 })

@@ -87,7 +87,7 @@ describe('create', () => {
       op: 'create',
       applied: 'no',
       retryable: false,
-      message: 'NodeExists: /a exists already.',
+      message: 'NodeExists: /a already exists.',
     })
     await answered(createRequest, new Uint8Array(0), -110)
     await created
@@ -117,7 +117,11 @@ describe('set and delete', () => {
   it('send no version that the protocol would make another one', async () => {
     // As 32 bits these are 0 and -1: a new node, and any.
     for (const version of [NaN, 0.5, 2 ** 32, 2 ** 32 - 1]) {
-      const refused = { code: 'BadArguments', path: '/a', message: /found .*; -1 is any/ }
+      const refused = {
+        code: 'BadArguments',
+        path: '/a',
+        message: /but is .*\. Use -1 to match any version/,
+      }
       await assert.rejects(zk.set('/a', 'x', { version }), refused)
       await assert.rejects(zk.setAcl('/a', [], { version }), refused)
       await assert.rejects(zk.delete('/a', { version }), refused)

@@ -52,7 +52,7 @@ describe('a shell at a terminal', () => {
       const isShown = new Promise<void>((resolve) => {
         output.on('data', (text) => {
           const notice = events.at(-1)
-          if (notice?.startsWith('\nConnectionLoss: no') && String(text).includes('[zk: '))
+          if (notice?.startsWith('\nConnectionLoss: No') && String(text).includes('[zk: '))
             resolve()
         })
       })

@@ -105,7 +105,7 @@ describe('the shell', () => {
 
   it('keeps its session when it is told to connect to what is no server', async () => {
     assert.equal(await execute('connect 127.0.0.1:99999'), false)
-    assert.match(notices[0], /the port 99999 is not in 1 to 65535/)
+    assert.match(notices[0], /the port 99999 is outside the range 1 to 65535/)
     assert.equal(shell.prompt, '[zk: 127.0.0.1:1/app(CONNECTING) 1] ')
   })
 

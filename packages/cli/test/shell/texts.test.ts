@@ -97,7 +97,7 @@ describe('an error', () => {
       errorText(new ZooKeeperError('ConnectionLoss')),
       'KeeperErrorCode = ConnectionLoss',
     )
-    assert.match(errorText(new ZooKeeperError('Closed')), /was closed/)
+    assert.match(errorText(new ZooKeeperError('Closed')), /is closed/)
   })
 
   it('names no path for a reconfiguration', () => {
@@ -111,7 +111,7 @@ describe('an error', () => {
   it('says what is wrong with a connect string', () => {
     assert.throws(
       () => new ZooKeeper('host:port'),
-      (error) => /"host:port" is not host, host:port or/.test(errorText(error)),
+      (error) => /"host:port" does not have the form host, host:port or/.test(errorText(error)),
     )
   })
 })
