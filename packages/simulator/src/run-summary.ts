@@ -51,7 +51,8 @@ export class RunSummary {
     return [
       `simulated: ${hours(this.#virtualMs)} hours, ${this.#stepCount} events, ${this.#replyCount} operations, ${this.#recoveryCount} recoveries`,
       `elections won: ${this.#leaderCount}; synchronisations: ${syncs.join(', ')}`,
-      `handed over from a slow disk: ${this.#count('LEADER_DISK_SLOW')}; served without a full one: ${this.#count('SERVING_WITHOUT_DISK')}`,
+      `leaders avoided: ${this.#count('LEADER_AVOIDED')}; histories fetched: ${this.#count('HISTORY_FETCHED')}`,
+      `handovers because of a slow disk: ${this.#count('LEADER_DISK_SLOW')}; terms served with a full disk: ${this.#count('SERVING_WITHOUT_DISK')}`,
       `writes whose answers were lost: ${describe(this.#outcomes)}`,
       `faults: ${describe(this.#faultHits)}`,
       ...(missed.length > 0 ? [`faults without effect: ${missed.join(', ')}`] : []),

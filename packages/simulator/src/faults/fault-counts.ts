@@ -17,6 +17,7 @@ export const faultKinds = [
   'network.reorder',
   'network.duplicate-dial',
   'network.refuse',
+  'network.block-quorum-port',
   'disk.slow-sync',
   'disk.sync-error',
   'disk.write-error',

@@ -2,6 +2,7 @@
 import type { Prng } from '../prng.ts'
 import type { Appointment } from '../scheduler.ts'
 import { usPerMs } from '../world.ts'
+import { blockQuorumPort } from './block-quorum-port.ts'
 import { crashAtOperation } from './crash-at-operation.ts'
 import { crashInSync } from './crash-in-sync.ts'
 import { cutInSync } from './cut-in-sync.ts'
@@ -23,6 +24,7 @@ export const allFaults: readonly Fault[] = [
   cutInSync,
   lull,
   withhold,
+  blockQuorumPort,
 ]
 
 const name = 'nemesis'

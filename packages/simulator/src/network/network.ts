@@ -12,6 +12,9 @@ export interface DialHandler {
   failed(cause: string): void
 }
 
+/** What a firewall does with a connection attempt. */
+export type PortRule = 'refuse' | 'drop'
+
 type Accept = (endpoint: Endpoint) => void
 
 /** One dial on its way. */
@@ -33,6 +36,7 @@ export class Network {
   readonly #hosts = new Map<string, Host>()
   readonly #listeners = new Map<string, { readonly life: number; readonly accept: Accept }>()
   readonly #links = new Map<string, Map<string, Link>>()
+  readonly #quorumPortRules = new Map<Host, PortRule>()
   /** The dialling end of every connection that may still be open. */
   #connections: Endpoint[] = []
   #connectionCount = 0
@@ -59,6 +63,12 @@ export class Network {
     const place = `${host.name}:${port}`
     if (accept === undefined) this.#listeners.delete(place)
     else this.#listeners.set(place, { life: host.life, accept })
+  }
+
+  /** Applies to new connections and survives restarts of the host; `undefined` removes the rule. */
+  filterQuorumPort(host: Host, rule: PortRule | undefined): void {
+    if (rule === undefined) this.#quorumPortRules.delete(host)
+    else this.#quorumPortRules.set(host, rule)
   }
 
   /** The way from one host to another. */
@@ -126,6 +136,12 @@ export class Network {
     if (link.blockedBy !== undefined) {
       this.#world.faults.hit(link.blockedBy)
       link.whenFree(() => this.#answer(dial))
+      return
+    }
+    const rule = near.port === 'quorum' ? this.#quorumPortRules.get(target) : undefined
+    if (rule !== undefined) {
+      this.#world.faults.hit('network.block-quorum-port')
+      if (rule === 'refuse') this.#tell(dial, true)
       return
     }
     const listener = this.#listeners.get(`${target.name}:${near.port}`)

@@ -67,6 +67,7 @@ export function memberOptions(
         extendedTypesEnabled: true,
         digestMismatched: ({ zxid }) => parts.digestMismatched(zxid),
       },
+      loadSliceBytes: settings.loadSliceBytes,
       logOptions: { preallocateBytes: 8_192, fileSizeMax: 65_536 },
       snapshotOptions: { writesLastZxid: settings.snapshotsHaveOutcomes },
     },

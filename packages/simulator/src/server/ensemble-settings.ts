@@ -29,6 +29,8 @@ export interface EnsembleSettings {
   readonly containerCheckIntervalMs: number
   /** A leader whose own log is so far behind hands over; 0: it never does. */
   readonly leaderDiskLagMs: number
+  /** A server loads its state in slices of this size, so that faults can interrupt a load. */
+  readonly loadSliceBytes: number
 }
 
 const commitLogCounts = [5, 10, 20, 40, 500]
@@ -39,6 +41,7 @@ const snapCounts = [5, 12, 40, 150, 300]
 const snapshotSlicesBytes = [2_048, 8_192, 32_768]
 const snapshotPausesUs = [2_000, 8_000, 30_000]
 const containerCheckIntervalsMs = [100, 500]
+const loadSlicesBytes = [500, 2_000, 1_048_576, 1_048_576]
 const leaderDiskLagsMs = [0, 50, 150]
 
 export function drawSettings(random: Prng): EnsembleSettings {
@@ -62,5 +65,6 @@ export function drawSettings(random: Prng): EnsembleSettings {
     leaderDiskLagMs: random.pick(leaderDiskLagsMs),
     hasObserverMasters: random.fork('observer masters').chance(0.4),
     snapshotsHaveOutcomes: random.fork('outcomes in snapshots').chance(0.7),
+    loadSliceBytes: random.fork('load slices').pick(loadSlicesBytes),
   }
 }
