@@ -11,6 +11,7 @@ import { superCredentials } from '../src/client/super-user.ts'
 import { disconnect } from '../src/faults/withhold.ts'
 import { Host } from '../src/host.ts'
 import type { PortRule } from '../src/network/network.ts'
+import { createEnsembleMember } from '../src/server/ensemble-member-factory.ts'
 import type { EnsembleServer } from '../src/server/ensemble-server.ts'
 
 /** Yields the conditions that it waits for. */
@@ -36,8 +37,11 @@ function play(seed: number, spareCount: number, script: Script): SimulationResul
     seed,
     topology: { voterCount: 3, observerCount: 0, spareCount },
     durationMs: 3_000,
-    livenessBoundMs: 6_000,
+    livenessBoundMs: 8_000,
     workload: 'registers',
+    // As with the default settings, followers give up connecting before their leader gives up waiting.
+    createMember: (driver, options) =>
+      createEnsembleMember(driver, { ...options, zab: { ...options.zab, initLimit: 40 } }),
     faults: [{ name: 'scenario', weight: 1, durationMostMs: 0, begin }],
   })
   assert.equal(result.violation, undefined, reportRun(result))
