@@ -1,6 +1,6 @@
 /**
- * Writes each line of standard input to the configuration with the client alone, as an ephemeral node: the servers delete
- * it when this process ends, however it ends.
+ * Writes each line of standard input to the configuration, using only the client. The node is ephemeral, so the servers
+ * delete it when this process's session ends, even after a crash.
  */
 import { createInterface } from 'node:readline'
 import { ZooKeeper } from '@quorate/client'

@@ -1,6 +1,6 @@
 /**
- * Writes each line of standard input, which is JSON, to the configuration; its earlier versions are kept. At the end of
- * input the configuration is deleted.
+ * Writes each JSON line of standard input to the configuration, keeping the earlier versions. Deletes the configuration
+ * at the end of the input.
  */
 import { createInterface } from 'node:readline'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client'

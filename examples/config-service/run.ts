@@ -1,6 +1,6 @@
 /**
- * Runs a reader beside a publisher: first one that uses the recipe, then one whose configuration is ephemeral, then kazoo's if
- * it is installed. Each publishes something that is no configuration as well, which the reader must never show.
+ * Runs a reader with each of three publishers: one that uses the recipe, one that writes an ephemeral node, and one that uses
+ * kazoo, if it is installed. Each publisher is also given invalid values, which the reader must never print.
  */
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { configPath, defaults, type Settings } from './settings.ts'
 
-/** Debian's, for which its package python3-kazoo is made. */
+/** Debian installs python3-kazoo for this interpreter. */
 const python = '/usr/bin/python3'
 const timeoutMs = 30_000
 const values: readonly Settings[] = [
@@ -19,16 +19,16 @@ const values: readonly Settings[] = [
 const wrong = '{"color":"red","size":"huge"}'
 
 await follow('a configuration that is deleted', node('publish.ts'))
-await follow('a configuration that goes with its session', node('publish-ephemeral.ts'))
+await follow('a configuration that ends with its session', node('publish-ephemeral.ts'))
 if (spawnSync(python, ['-c', 'import kazoo']).status === 0)
   await follow('a configuration from Python', [python, '-u', file('publish.py')])
-else console.log('\nkazoo is not installed, so its publisher is left out')
+else console.log('\nkazoo is not installed, so its publisher is skipped')
 
-/** Gives the publisher the next value when the reader has shown the last one. */
+/** Gives the publisher the next value after the reader has printed the previous one. */
 async function follow(title: string, publisherCommand: readonly string[]): Promise<void> {
   console.log(`\n${title}`)
   const round = new AbortController()
-  const late = setTimeout(() => round.abort(new Error('the round takes too long')), timeoutMs)
+  const late = setTimeout(() => round.abort(new Error('The round timed out.')), timeoutMs)
   const reader = start(node('watch.ts'), round)
   const shown = createInterface({ input: reader.stdout! })[Symbol.asyncIterator]()
   await expectShown(shown, defaults)
@@ -56,7 +56,7 @@ async function expectShown(
   console.log(`  reader: ${line.value}`)
 }
 
-/** A program that fails ends the round, and with it the other one. */
+/** If one program fails, the round is aborted, which stops the other program. */
 function start([command, ...words]: readonly string[], round: AbortController): ChildProcess {
   const child = spawn(command!, words, {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -64,7 +64,7 @@ function start([command, ...words]: readonly string[], round: AbortController): 
   })
   child.once('error', (error) => console.error(error.cause ?? error))
   child.once('exit', (code) => {
-    if (code !== 0) round.abort(new Error(`${words.at(-1)} ended with ${code}`))
+    if (code !== 0) round.abort(new Error(`${words.at(-1)} exited with code ${code}`))
   })
   return child
 }

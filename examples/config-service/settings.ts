@@ -1,6 +1,6 @@
-/** What the programs of this example have in common: where the configuration is, and what it looks like. */
+/** The configuration's location, type and schema, shared by the programs of this example. */
 
-/** Where the examples find their server. */
+/** The address of the server. */
 export const connectString: string = process.env['QUORATE_CONNECT'] ?? 'localhost:2181'
 
 export const configPath = '/config'
@@ -10,15 +10,15 @@ export interface Settings {
   readonly size: number
 }
 
-/** Anything with `parse` will do; a schema of zod could stand here. */
+/** Any object with a `parse` method works, such as a zod schema. */
 export const schema = {
   parse(value: unknown): Settings {
     const { color, size } = (value ?? {}) as { readonly color?: unknown; readonly size?: unknown }
-    if (typeof color !== 'string') throw new TypeError('color must be text')
+    if (typeof color !== 'string') throw new TypeError('color must be a string')
     if (typeof size !== 'number' || size < 1) throw new TypeError('size must be 1 or more')
     return { color, size }
   },
 }
 
-/** What counts while nobody has written a configuration. */
+/** The settings to use while the node does not exist. */
 export const defaults: Settings = { color: 'grey', size: 1 }

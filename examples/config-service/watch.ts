@@ -9,7 +9,7 @@ await using settings = config(zk, configPath, { schema, default: defaults })
 let wasWritten = false
 for await (const value of settings) {
   console.log(`${configPath} = ${JSON.stringify(value)}`)
-  // Without a node the default counts again.
+  // The default applies again after the node is deleted.
   if (value === defaults && wasWritten) break
   wasWritten = value !== defaults
 }
