@@ -1,4 +1,7 @@
-/** What is built on the client: locks, elections, barriers, counters, queues, caches, membership, discovery. */
+/**
+ * Coordination recipes: locks, elections, barriers, counters, queues, caches, groups and service
+ * discovery.
+ */
 export { cache, type Cache, type CacheOptions } from './cache/cache.ts'
 export type { CacheChange, CacheChanges, CachedNode } from './cache/cache-change.ts'
 export { type Config, config, type ConfigOptions, type ConfigVersion } from './config/config.ts'
@@ -83,7 +86,7 @@ export {
 } from './lock/guarded-writer.ts'
 export { HeldLock } from './lock/held-lock.ts'
 export type { Contender } from './lock/line.ts'
-export { LineLock } from './lock/line-lock.ts'
+export { LineLock, QueuedLock } from './lock/queued-lock.ts'
 export type { AcquireOptions, Lock, LockLayout, LockOptions } from './lock/lock.ts'
 export { HeldLocks, MultiLock } from './lock/multi-lock.ts'
 export { Mutex } from './lock/mutex.ts'

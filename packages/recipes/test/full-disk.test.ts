@@ -32,7 +32,7 @@ async function fillDisk(): Promise<void> {
 }
 
 async function makeRoom(): Promise<void> {
-  server.mendDisk()
+  server.repairDisk()
   await eventually(async () => server.mode === 'standalone')
 }
 

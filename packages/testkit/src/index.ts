@@ -1,4 +1,4 @@
-/** The public face of the testkit. */
+/** ZooKeeper servers and ensembles that run inside a test process, with fault injection. */
 export { startServer, type StartServerOptions, type TestServer } from './server/test-server.ts'
 export {
   startEnsemble,

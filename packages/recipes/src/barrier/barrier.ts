@@ -10,6 +10,10 @@ import { untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
 import { codeOf, mayHaveBeenApplied } from '../foundation/outcome.ts'
 
+/**
+ * Blocks waiters for as long as its node exists. Compatible with Curator's DistributedBarrier and
+ * kazoo's Barrier.
+ */
 export class Barrier {
   readonly path: string
   readonly #client: BytesClient
@@ -19,19 +23,22 @@ export class Barrier {
     this.#client = bytesClient(zk)
   }
 
-  /** Puts the barrier up. It stays when this process ends. Does nothing if it stands. */
+  /** Sets the barrier if it is not set. The barrier outlives this client's session. */
   async set(options: CallOptions = {}): Promise<void> {
     using limit = this.#limit('set', options)
     await ensureNode(this.#client, this.path, limit)
   }
 
-  /** Takes the barrier away: everybody who waits goes on. Does nothing if there is none. */
+  /** Removes the barrier, if it is set, and so releases all waiters. */
   async remove(options: CallOptions = {}): Promise<void> {
     using limit = this.#limit('remove', options)
     await removeWithin(this.#client, this.path, limit)
   }
 
-  /** Waits until there is no barrier. @throws ZooKeeperError OperationTimeout, Aborted, or what the servers say */
+  /**
+   * Waits until the barrier is not set.
+   * @throws ZooKeeperError OperationTimeout, Aborted, or a server error
+   */
   async wait(options: CallOptions = {}): Promise<void> {
     using limit = this.#limit('wait', options)
     await untilDeleted(this.#client, this.path, limit)

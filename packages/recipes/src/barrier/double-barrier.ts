@@ -21,16 +21,21 @@ import { RecipeError } from '../foundation/recipe-error.ts'
 import { removeNode } from '../foundation/removal.ts'
 import { ensureNode, removeWithin } from './barrier.ts'
 
+/** Options of a {@link DoubleBarrier}. */
 export interface DoubleBarrierOptions {
-  /** Who enters, for others to read. */
+  /** Identifies this member. Stored as the data of its node. */
   readonly id?: string
 }
 
 const readyName = 'ready'
 
+/**
+ * Lets a fixed number of members start and finish a computation together. Compatible with Curator's
+ * DistributedDoubleBarrier and kazoo's DoubleBarrier.
+ */
 export class DoubleBarrier {
   readonly path: string
-  /** How many members have to enter. */
+  /** The number of members that must enter before the barrier opens. */
   readonly memberCount: number
   readonly #client: BytesClient
   readonly #options: DoubleBarrierOptions
@@ -40,7 +45,7 @@ export class DoubleBarrier {
   #memberPath: string | undefined
   #ready = new Occasion()
 
-  /** @throws RangeError for a number of members that is not a positive integer */
+  /** @throws RangeError if `memberCount` is not a positive integer */
   constructor(
     zk: AnyZooKeeper,
     path: string,
@@ -49,7 +54,7 @@ export class DoubleBarrier {
   ) {
     if (!Number.isInteger(memberCount) || memberCount < 1)
       throw new RangeError(
-        `a double barrier has ${memberCount} members, and a whole number from 1 on is needed`,
+        `Invalid member count ${memberCount} for a double barrier. Use a positive integer.`,
       )
     this.path = path
     this.memberCount = memberCount
@@ -59,9 +64,9 @@ export class DoubleBarrier {
   }
 
   /**
-   * Waits until all members have entered.
-   * @throws ZooKeeperError OperationTimeout, Aborted, or what the servers say; RecipeError LockLost when the member's
-   * node was taken away meanwhile
+   * Enters the barrier and waits until `memberCount` members have entered.
+   * @throws ZooKeeperError OperationTimeout, Aborted, or a server error
+   * @throws RecipeError LockLost if this member's node is deleted while it waits
    */
   async enter(options: CallOptions = {}): Promise<void> {
     using limit = this.#limit('enter', options)
@@ -89,13 +94,15 @@ export class DoubleBarrier {
   }
 
   /**
-   * Waits until all members have left. One that gives up waiting has left as well.
-   * @throws RecipeError Released, if it was not entered; ZooKeeperError
+   * Leaves the barrier and waits until all members have left. A member that cancels the wait has
+   * still left.
+   * @throws RecipeError Released if this member has not entered
+   * @throws ZooKeeperError OperationTimeout, Aborted, or a server error
    */
   async leave(options: CallOptions = {}): Promise<void> {
     const member = this.#member
     if (member === undefined) {
-      const message = `the barrier ${this.path} was not entered, so it cannot be left.`
+      const message = `Cannot leave the barrier ${this.path}: it was not entered. Call enter() first.`
       throw new RecipeError('Released', { path: this.path, message })
     }
     this.#member = undefined

@@ -1,33 +1,40 @@
 /** What a cache tells of a node that is not as it was. */
 import type { Zxid } from '@quorate/client/core'
 
-/** A node as the cache has it. Its other numbers (of children, of the ACL) change without a word and are not kept. */
+/**
+ * A cached node. Child counts and ACL versions change without a watch event, so they are not
+ * cached.
+ */
 export interface CachedNode<V> {
   readonly path: string
   readonly value: V
   readonly version: number
   readonly czxid: Zxid
   readonly mzxid: Zxid
-  /** 0n for a node that is not ephemeral. */
+  /** The id of the owning session, or 0n if the node is not ephemeral. */
   readonly ephemeralOwner: bigint
 }
 
+/** A change to one cached node. */
 export type CacheChange<V> =
   | { readonly type: 'added'; readonly path: string; readonly node: CachedNode<V> }
-  /** A node that was deleted and created again in a short time is told as changed as well: its czxid is another one. */
+  /**
+   * Also reported for a node that was quickly deleted and recreated. Its `czxid` then differs from
+   * the old one.
+   */
   | {
       readonly type: 'changed'
       readonly path: string
       readonly node: CachedNode<V>
       readonly old: CachedNode<V>
     }
-  /** `old` is undefined when the cache had no value of it. */
+  /** `old` is undefined if the cache had no valid value for the node. */
   | {
       readonly type: 'removed'
       readonly path: string
       readonly old: CachedNode<V> | undefined
     }
-  /** The node cannot be read, or its value does not fit the codec: the cache has no value of it. */
+  /** The node cannot be read or decoded, so the cache has no value for it. */
   | {
       readonly type: 'invalid'
       readonly path: string
@@ -35,6 +42,9 @@ export type CacheChange<V> =
       readonly old: CachedNode<V> | undefined
     }
 
-/** The changes of a cache, until the reader leaves its loop or disposes of them. */
+/**
+ * A stream of cache changes. It ends when the reader leaves the loop or disposes of it, or when the
+ * cache ends.
+ */
 export interface CacheChanges<V>
   extends AsyncIterableIterator<CacheChange<V>, undefined, undefined>, AsyncDisposable {}

@@ -32,18 +32,21 @@ import { ChangeFeed } from './change-feed.ts'
 import { NodeReader, type ReaderListener } from './node-reader.ts'
 import { type NodeStat, NodeTable, TableNode } from './node-table.ts'
 
+/** Options of {@link cache}. */
 export interface CacheOptions<C extends CodecChoice> {
-  /** The node alone, the node and its children, or all below it. Default 'tree'. */
+  /**
+   * What to cache: only the node, the node and its children, or the whole subtree. Default 'tree'.
+   */
   readonly scope?: 'node' | 'children' | 'tree'
-  /** Of the values. Default 'utf8'. */
+  /** The codec of the values. Default 'utf8'. */
   readonly codec?: C
-  /** With more nodes the cache gives up, with the error CacheTooLarge. Default 10 million. */
+  /** The cache fails with CacheTooLarge if it exceeds this number of nodes. Default 10 million. */
   readonly nodesMax?: number
 }
 
 const nodesMaxDefault = 10_000_000
 
-/** Starts to follow the node at `path`, which need not exist. */
+/** Starts caching the node at `path`, which need not exist. Await `ready()` before reading. */
 export function cache<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
   path: string,
@@ -64,6 +67,10 @@ interface CacheSettings<V> {
   readonly nodesMax: number
 }
 
+/**
+ * A local copy of a node, its children or its subtree, kept current by one persistent watch. Create
+ * one with {@link cache}.
+ */
 export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable {
   readonly path: string
   readonly #zk: BytesClient
@@ -96,27 +103,33 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
     this.#reload()
   }
 
-  /** The copy holds every change up to this transaction. 0 until the first load is done. */
+  /** The cache includes every change up to this zxid. It is 0 until the first load completes. */
   get zxid(): Zxid {
     return this.#zxid
   }
 
-  /** Whether the copy is the tree as it stood at {@link zxid}, with nothing newer in it. */
+  /** Whether the cache equals the tree at {@link zxid}, with no newer changes in it. */
   get isExact(): boolean {
     return this.#isExact
   }
 
-  /** How many nodes there are, those without a valid value included. */
+  /** The number of nodes, including those without a valid value. */
   get size(): number {
     return this.#table.size
   }
 
-  /** Resolves when everything has been read once. @throws ZooKeeperError when the nodes cannot be watched or read */
+  /**
+   * Resolves when the first load completes.
+   * @throws ZooKeeperError if the nodes cannot be watched or read
+   */
   ready(options: CallOptions = {}): Promise<void> {
     return this.#condition.until(() => this.#isReady, 'ready', options)
   }
 
-  /** Waits until the copy holds all that the ensemble has committed by now. @returns {@link zxid} */
+  /**
+   * Waits until the cache includes everything that the ensemble committed before this call.
+   * @returns the new {@link zxid}
+   */
   async sync(options: CallOptions = {}): Promise<Zxid> {
     using limit = new Limit(this.#zk.world.clock, options, { op: 'sync', path: this.path })
     try {
@@ -128,38 +141,41 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   }
 
   /**
-   * Waits until the copy holds all that this client has been told of by now, its own writes among it. Asks no server.
-   * @returns {@link zxid}
+   * Waits until the cache includes everything that this client has seen, including its own writes.
+   * Unlike {@link sync}, it sends no sync request.
+   * @returns the new {@link zxid}
    */
   async caughtUp(options: CallOptions = {}): Promise<Zxid> {
     using limit = new Limit(this.#zk.world.clock, options, { op: 'caughtUp', path: this.path })
     return await this.#reach(limit)
   }
 
-  /** Undefined when there is no such node, or none with a valid value. */
+  /** Returns a node's value, or undefined if the node is missing or has no valid value. */
   get(path: string): V | undefined {
     return this.node(path)?.value
   }
 
+  /** Like {@link get}, but returns the node's version, zxids and owner too. */
   node(path: string): CachedNode<V> | undefined {
     const node = this.#table.get(path)
     return node?.isValid ? node : undefined
   }
 
-  /** Names of the nodes below, in no particular order. */
+  /** Returns the names of a node's cached children, in no particular order. */
   children(path: string = this.path): readonly string[] {
     const start = path === '/' ? 1 : path.length + 1
     return Array.from(this.#table.childrenOf(path), (child) => child.slice(start))
   }
 
-  /** All nodes with valid values, in no particular order. */
+  /** Yields all nodes that have a valid value, in no particular order. */
   *nodes(): IterableIterator<CachedNode<V>> {
     for (const node of this.#table.all()) if (node.isValid) yield node
   }
 
   /**
-   * The changes from now on; with `initial`, what is there already comes first, as added. A slow reader gets the changes of
-   * one node merged to one. Leaving the loop ends it; who may leave before it begins takes them with `await using`.
+   * Yields changes from now on. With `initial`, the current nodes come first as `added` events. For
+   * a slow reader, the pending changes of each node are merged into one. Leaving the loop ends the
+   * stream; use `await using` if you might never start the loop.
    */
   changes(options: { readonly initial?: boolean } = {}): CacheChanges<V> {
     const feed = new ChangeFeed<V>((left) => this.#feeds.delete(left))
@@ -174,7 +190,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
     return this.changes()
   }
 
-  /** Stops to follow. What was read can still be looked at. */
+  /** Stops watching. The cached data remains readable. */
   async close(): Promise<void> {
     this.#end(undefined)
     await this.#stream.return()
@@ -323,7 +339,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
       this.#end(
         new RecipeError('CacheTooLarge', {
           path: this.path,
-          message: `there are more than ${this.#settings.nodesMax} nodes at ${this.path}. Raise nodesMax, or cache less.`,
+          message: `The cache of ${this.path} has more than ${this.#settings.nodesMax} nodes. Raise nodesMax or cache a smaller subtree.`,
         }),
       )
   }

@@ -23,12 +23,16 @@ import { codeOf, isPassing, mayHaveBeenApplied } from '../foundation/outcome.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { areEqual, pauseMs } from '../counter/conditional-write.ts'
 
+/** Options of {@link config}. */
 export interface ConfigOptions<V> {
-  /** What values are checked by, and typed: anything with `parse`, zod's schemas included. */
+  /** Validates and types the values: any object with a `parse` method, such as a zod schema. */
   readonly schema: Schema<V>
-  /** The value while there is no node, or none with a valid value. Without it there is none: see {@link Config.value}. */
+  /**
+   * The value to use while the node is missing or no valid value has been seen. See {@link
+   * Config.value}.
+   */
   readonly default?: V
-  /** So many versions are kept, the present one included. Default 20. */
+  /** The number of versions to keep, including the current one. Default 20. */
   readonly historyMax?: number
 }
 
@@ -36,14 +40,16 @@ export interface ConfigOptions<V> {
 export interface ConfigVersion<V> {
   readonly version: number
   readonly value: V
-  /** When the server took the version, in ms since 1970. */
+  /** When the history entry was created, in ms since the Unix epoch. */
   readonly time: number
 }
 
 const historyMaxDefault = 20
 const historyName = 'history'
 
-/** Follows the configuration at `path`, which need not exist. */
+/**
+ * Watches the JSON configuration at `path`, which need not exist. Await `ready()` before reading.
+ */
 export function config<V>(zk: AnyZooKeeper, path: string, options: ConfigOptions<V>): Config<V> {
   return new Config(bytesClient(zk), path, options)
 }
@@ -59,6 +65,10 @@ interface Present {
   readonly version: number
 }
 
+/**
+ * A typed, validated and watched configuration in one node, with a version history. Create one with
+ * {@link config}.
+ */
 export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   readonly path: string
   readonly #zk: BytesClient
@@ -78,14 +88,15 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     this.#following = this.#follow()
   }
 
-  /** Resolves when the configuration is known, or that there is none. */
+  /** Resolves when the node has been read or found to be missing. */
   async ready(options: CallOptions = {}): Promise<void> {
     await this.#cache.ready(options)
   }
 
   /**
-   * The last valid value that was seen; the default before that, and when the node is gone.
-   * @throws RecipeError NoValue when there is neither
+   * The last valid value seen. Before the first one, and after the node is deleted, it is the
+   * default.
+   * @throws RecipeError NoValue if there is neither a valid value nor a default
    */
   get value(): V {
     const present = this.#valid
@@ -93,21 +104,23 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     if (this.#options.default !== undefined) return this.#options.default
     throw new RecipeError('NoValue', {
       path: this.path,
-      message: `${this.path} holds no valid value yet, and there is no default. Await ready(), and set one.`,
+      message: `${this.path} has no valid value and no default. Await ready() before reading, and set a value or pass a default.`,
     })
   }
 
-  /** The version of {@link value}; −1 for the default. */
+  /** The version of {@link value}, or -1 for the default. */
   get version(): number {
     return this.#valid?.version ?? -1
   }
 
-  /** Why the node's present value is not the one that is used; undefined when it is. */
+  /**
+   * The error that prevents the node's current data from being used, or undefined if there is none.
+   */
   get problem(): unknown {
     return this.#problem
   }
 
-  /** The value as it is, and then each valid one that takes its place; a slow reader gets the last one. */
+  /** Yields the current value and each later valid one. A slow reader gets the latest. */
   async *[Symbol.asyncIterator](): AsyncGenerator<V, undefined, undefined> {
     await this.ready()
     await using changes = this.#cache.changes()
@@ -121,11 +134,13 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   /**
-   * Writes a value. When it resolves, {@link Config.value} shows it, or what others have written since.
-   * @param version the version that it was made for; −1 for a node that does not exist. Without it any will do
+   * Writes a value. When this resolves, {@link Config.value} is that value or a newer one.
+   * @param version the expected current version, or -1 if the node must not exist. If omitted, any
+   *   version is replaced.
    * @returns the new version
-   * @throws ZooKeeperError InvalidValue, before anything is sent; BadVersion when somebody else has written meanwhile; any
-   *   with `applied: 'unknown'` when the connection was lost and nobody can say
+   * @throws ZooKeeperError InvalidValue if the schema rejects the value (nothing is sent),
+   *   BadVersion if the version differs, or an error with `applied: 'unknown'` if the connection
+   *   was lost and the outcome is unknown
    */
   async set(
     value: V,
@@ -149,11 +164,12 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   /**
-   * Writes what `change` makes of the present value, or of the default; again on what others wrote meanwhile, so it should
-   * do nothing else.
+   * Writes the result of applying `change` to the current value, or to the default if there is no
+   * node. `change` runs again after a concurrent write, so it should have no side effects.
    * @returns the new version
-   * @throws RecipeError NoValue when there is no node and no default
-   * @throws ZooKeeperError InvalidValue when the new value does not fit, or the one that is there: `set` replaces that one
+   * @throws RecipeError NoValue if there is no node and no default
+   * @throws ZooKeeperError InvalidValue if the new value or the stored one is invalid. Use `set` to
+   *   replace an invalid stored value.
    */
   async update(change: (value: V) => V, options: CallOptions = {}): Promise<number> {
     using limit = this.#limit('update', options)
@@ -171,7 +187,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     }
   }
 
-  /** The versions that are kept, the latest first. Those that no longer fit the schema are left out. */
+  /** Returns the retained versions, newest first. Versions that the schema rejects are omitted. */
   async history(options: CallOptions = {}): Promise<readonly ConfigVersion<V>[]> {
     using limit = this.#limit('history', options)
     return await this.#history(limit)
@@ -195,9 +211,9 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   /**
-   * Writes the value of an earlier version as a new one.
+   * Writes the value of an earlier version as a new version.
    * @returns the new version
-   * @throws RecipeError NoVersion when it is not kept any more, or does not fit the schema any more
+   * @throws RecipeError NoVersion if that version is not retained or the schema rejects it
    */
   async rollBack(version: number, options: CallOptions = {}): Promise<number> {
     using limit = this.#limit('rollBack', options)
@@ -205,11 +221,12 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     if (found === undefined)
       throw new RecipeError('NoVersion', {
         path: this.path,
-        message: `version ${version} of ${this.path} is not kept. See history() for those that are.`,
+        message: `Version ${version} of ${this.path} is not available. Call history() to list the available versions.`,
       })
     return await this.#set(encodeValue(this.#codec, this.path, found.value), undefined, limit)
   }
 
+  /** Stops watching the configuration. */
   async close(): Promise<void> {
     await this.#cache.close()
     await this.#following
@@ -250,7 +267,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     if (value !== undefined) return value
     throw new RecipeError('NoValue', {
       path: this.path,
-      message: `${this.path} does not exist, and there is no default to change. Set a value first.`,
+      message: `${this.path} does not exist, and there is no default to update. Call set() first.`,
     })
   }
 

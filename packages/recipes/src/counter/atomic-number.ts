@@ -4,12 +4,16 @@ import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { type AtomicOptions, AtomicValue, type Changed } from './atomic-value.ts'
 import { int32Codec, int64Codec, textNumberCodec, withInitial } from './number-codecs.ts'
 
+/** Options of the atomic counters. */
 export interface CounterOptions extends AtomicOptions {
-  /** What a new counter begins with. Default 0. */
+  /** The value of a new counter. Default 0. */
   readonly initial?: number
 }
 
-/** Four bytes, as Curator's DistributedAtomicInteger and SharedCount keep it. */
+/**
+ * Returns a signed 32-bit counter, stored in four bytes like Curator's DistributedAtomicInteger and
+ * SharedCount.
+ */
 export function atomicInteger(
   zk: AnyZooKeeper,
   path: string,
@@ -18,7 +22,10 @@ export function atomicInteger(
   return atomicNumber(zk, path, int32Codec, options)
 }
 
-/** Eight bytes, as Curator's DistributedAtomicLong keeps it; up to 2^53 either way. */
+/**
+ * Returns a counter stored in eight bytes like Curator's DistributedAtomicLong. Values are limited
+ * to JavaScript's safe integers.
+ */
 export function atomicLong(
   zk: AnyZooKeeper,
   path: string,
@@ -27,7 +34,10 @@ export function atomicLong(
   return atomicNumber(zk, path, int64Codec, options)
 }
 
-/** Text, as kazoo's Counter keeps it; with fractions, too, and up to 2^53 either way. */
+/**
+ * Returns a counter stored as decimal text like kazoo's Counter. It accepts fractions, and
+ * magnitudes below 2^53.
+ */
 export function counter(
   zk: AnyZooKeeper,
   path: string,
@@ -48,22 +58,27 @@ function atomicNumber(
   return new AtomicNumber(bytesClient(zk), path, { values, initial, ...options })
 }
 
+/**
+ * A number that several processes update atomically. Create one with {@link atomicInteger}, {@link
+ * atomicLong} or {@link counter}.
+ */
 export class AtomicNumber extends AtomicValue<number> {
-  /** @returns the counter's value before and after */
+  /** Adds `amount` and returns the values before and after. */
   add(amount: number, options: CallOptions = {}): Promise<Changed<number>> {
     return this.update((value) => value + amount, options)
   }
 
+  /** Subtracts `amount` and returns the values before and after. */
   subtract(amount: number, options: CallOptions = {}): Promise<Changed<number>> {
     return this.add(-amount, options)
   }
 
-  /** @returns the counter's new value */
+  /** Adds 1 and returns the new value. */
   async increment(options: CallOptions = {}): Promise<number> {
     return (await this.add(1, options)).after
   }
 
-  /** @returns the counter's new value */
+  /** Subtracts 1 and returns the new value. */
   async decrement(options: CallOptions = {}): Promise<number> {
     return (await this.add(-1, options)).after
   }

@@ -21,20 +21,28 @@ import type { HeldLock } from '../lock/held-lock.ts'
 import { Mutex } from '../lock/mutex.ts'
 import { areEqual, pauseMs, writeConditionally } from './conditional-write.ts'
 
+/** How an atomic update handles concurrent writers. */
 export interface AtomicOptions {
-  /** So often a change is tried on what others leave before it is given up, with the error Contended. Default: no limit. */
+  /** The number of attempts after which an update fails with Contended. Default: unlimited. */
   readonly attemptsMax?: number
-  /** After so many attempts a change takes a lock, and goes on behind others who have done the same. */
+  /**
+   * After `after` failed attempts, an update acquires the mutex at `lockPath` and continues while
+   * holding it.
+   */
   readonly promote?: { readonly lockPath: string; readonly after: number }
 }
 
-/** Both values around one change. */
+/** The values before and after an update. */
 export interface Changed<V> {
   readonly before: V
   readonly after: V
 }
 
-/** @param initial what the node is created with */
+/**
+ * Returns a value that several processes update atomically. Compatible with Curator's
+ * DistributedAtomicValue.
+ * @param initial the value that the node is created with
+ */
 export function atomicValue<C extends CodecChoice>(
   zk: AnyZooKeeper,
   path: string,
@@ -54,6 +62,10 @@ interface AtomicSettings<V> extends AtomicOptions {
   readonly initial: V
 }
 
+/**
+ * A value that is updated by compare-and-set, with retries on conflict. Create one with {@link
+ * atomicValue}.
+ */
 export class AtomicValue<V> {
   readonly path: string
   readonly #zk: BytesClient
@@ -65,30 +77,36 @@ export class AtomicValue<V> {
     this.#settings = settings
   }
 
-  /** What the time of its calls goes by. */
+  /** The clock that measures this value's deadlines. */
   get clock(): Clock {
     return this.#zk.world.clock
   }
 
-  /** The value as the server has it that this client is connected to; `zk.sync` first, if others' last changes matter. */
+  /**
+   * Reads the value from the connected server, which may lag. Call `zk.sync` first to see all
+   * committed writes.
+   */
   async get(options: CallOptions = {}): Promise<V> {
     using limit = this.#limit('get', options)
     return (await this.#read(limit))?.value ?? this.#settings.initial
   }
 
-  /** Creates the node with the initial value, unless there is one. */
+  /** Creates the node with the initial value if it does not exist. */
   async ensure(options: CallOptions = {}): Promise<void> {
     using limit = this.#limit('ensure', options)
     await this.#readOrCreate(limit)
   }
 
+  /** Replaces the value, whatever it currently is. */
   async set(value: V, options: CallOptions = {}): Promise<void> {
     await this.update(() => value, options)
   }
 
   /**
-   * Changes the value by `change`, which may run several times, on what others left; it may give the value itself to leave it.
-   * @throws ZooKeeperError InvalidValue; any with `applied: 'unknown'` when the connection was lost and nobody can say
+   * Replaces the value with the result of `change`. `change` runs again after a concurrent write,
+   * so it should have no side effects.
+   * @throws ZooKeeperError InvalidValue, or an error with `applied: 'unknown'` if the connection
+   *   was lost and the outcome is unknown
    * @throws RecipeError Contended after `attemptsMax` attempts
    */
   async update(change: (value: V) => V, options: CallOptions = {}): Promise<Changed<V>> {
@@ -108,7 +126,7 @@ export class AtomicValue<V> {
     if (changed !== undefined) return changed
     throw new RecipeError('Contended', {
       path: this.path,
-      message: `${this.path} was changed by others in each of ${attemptsMax} attempts. Try again, or allow more attempts.`,
+      message: `Cannot update ${this.path}: another client changed it during each of ${attemptsMax} attempts. Retry, or raise attemptsMax.`,
     })
   }
 
@@ -136,9 +154,11 @@ export class AtomicValue<V> {
   }
 
   /**
-   * Sets the value if it is `expected` now, by its bytes.
-   * @returns whether it was
-   * @throws ZooKeeperError InvalidValue for either; with `applied: 'unknown'` when the connection was lost and nobody can say
+   * Sets the value if the current one equals `expected`. Values are compared by their encoded
+   * bytes.
+   * @returns whether the value was set
+   * @throws ZooKeeperError InvalidValue for either argument, or an error with `applied: 'unknown'`
+   *   if the connection was lost and the outcome is unknown
    */
   async compareAndSet(expected: V, value: V, options: CallOptions = {}): Promise<boolean> {
     using limit = this.#limit('compareAndSet', options)

@@ -9,6 +9,11 @@ import type { CallOptions } from '@quorate/client/core'
 import { Limit } from '../foundation/limit.ts'
 import type { AtomicNumber } from './atomic-number.ts'
 
+/**
+ * Generates unique ids, like Curator's CachedAtomicLong. One write reserves a block of numbers from
+ * a counter. Each instance returns its numbers in ascending order. The unused part of a block is
+ * lost when the process ends.
+ */
 export class CachedNumbers {
   readonly #counter: AtomicNumber
   readonly #blockSize: number
@@ -17,15 +22,22 @@ export class CachedNumbers {
   /** One block is taken at a time, for all who wait for a number, and under no limit of one of them. */
   #taking: Promise<void> | undefined
 
-  /** @throws RangeError for a block of no numbers */
+  /**
+   * @param blockSize the number of ids to reserve per write. Default 1000.
+   * @throws RangeError if `blockSize` is not a positive integer
+   */
   constructor(counter: AtomicNumber, { blockSize = 1000 }: { readonly blockSize?: number } = {}) {
     if (!Number.isSafeInteger(blockSize) || blockSize < 1)
-      throw new RangeError(`a block of ${blockSize} numbers is none. Take at least 1.`)
+      throw new RangeError(`Invalid blockSize ${blockSize}. Use a positive integer.`)
     this.#counter = counter
     this.#blockSize = blockSize
   }
 
-  /** @throws ZooKeeperError when a block was needed and could not be taken; its numbers may never be handed out then */
+  /**
+   * Returns the next id.
+   * @throws ZooKeeperError if a new block cannot be reserved. That block's numbers may then be
+   *   skipped.
+   */
   async next(options: CallOptions = {}): Promise<number> {
     if (this.#next < this.#end) return this.#next++
     const { clock, path } = this.#counter

@@ -5,7 +5,9 @@ import type { ValueCodec } from '@quorate/client/core'
 export const int32Codec: ValueCodec<number> = {
   encode(value) {
     if (!Number.isInteger(value) || value < int32Min || value > int32Max)
-      throw new RangeError(`${value} is no integer of 32 bits. Use atomicLong for larger ones.`)
+      throw new RangeError(
+        `${value} is not a signed 32-bit integer. Use atomicLong for larger integers.`,
+      )
     const bytes = new Uint8Array(4)
     new DataView(bytes.buffer).setInt32(0, value)
     return bytes
@@ -19,7 +21,9 @@ export const int32Codec: ValueCodec<number> = {
 export const int64Codec: ValueCodec<number> = {
   encode(value) {
     if (!Number.isSafeInteger(value))
-      throw new RangeError(`${value} is no integer that a number can hold exactly.`)
+      throw new RangeError(
+        `${value} is not a safe integer. Use an integer with a magnitude below 2^53.`,
+      )
     const bytes = new Uint8Array(8)
     new DataView(bytes.buffer).setBigInt64(0, BigInt(value))
     return bytes
@@ -27,7 +31,9 @@ export const int64Codec: ValueCodec<number> = {
   decode(bytes) {
     const value = viewOf(bytes, 8).getBigInt64(0)
     if (BigInt.asIntN(54, value) !== value)
-      throw new RangeError(`the counter is at ${value}, more than a number can hold exactly.`)
+      throw new RangeError(
+        `The counter's value ${value} is too large for a JavaScript number to hold exactly.`,
+      )
     return Number(value)
   },
 }
@@ -37,16 +43,20 @@ export function textNumberCodec(text: ValueCodec<string>): ValueCodec<number> {
   return {
     encode(value) {
       if (!canBeCounted(value))
-        throw new RangeError(`${value} cannot be counted with. Only numbers below 2^53 can.`)
+        throw new RangeError(
+          `Invalid counter value ${value}. Use a number with a magnitude below 2^53.`,
+        )
       return text.encode(String(value))
     },
     decode(bytes) {
       const written = text.decode(bytes)
       const value = Number(written)
       if (written.trim() === '' || !Number.isFinite(value))
-        throw new RangeError(`the counter holds "${written}", which is no number.`)
+        throw new RangeError(`The counter contains "${written}", which is not a number.`)
       if (!canBeCounted(value))
-        throw new RangeError(`the counter is at ${written}, more than a number can hold exactly.`)
+        throw new RangeError(
+          `The counter's value ${written} is too large for a JavaScript number to hold exactly.`,
+        )
       return value
     },
   }
@@ -69,6 +79,8 @@ const int32Max = 0x7fff_ffff
 
 function viewOf(bytes: Uint8Array | null, length: number): DataView {
   if (bytes?.length !== length)
-    throw new RangeError(`the counter has ${bytes?.length ?? 0} bytes, and ${length} are expected.`)
+    throw new RangeError(
+      `The counter has ${bytes?.length ?? 0} bytes instead of ${length}. Use the same counter type in all clients.`,
+    )
   return new DataView(bytes.buffer, bytes.byteOffset, length)
 }

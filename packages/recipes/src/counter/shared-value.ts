@@ -17,7 +17,10 @@ import { AtomicValue, type Changed } from './atomic-value.ts'
 import { writeConditionally } from './conditional-write.ts'
 import { int32Codec, withInitial } from './number-codecs.ts'
 
-/** Four bytes, as Curator's SharedCount and kazoo's Counter with `support_curator` keep it. */
+/**
+ * Returns a watched 32-bit integer, stored like Curator's SharedCount and kazoo's Counter with
+ * `support_curator`.
+ */
 export function sharedCount(
   zk: AnyZooKeeper,
   path: string,
@@ -29,7 +32,10 @@ export function sharedCount(
   })
 }
 
-/** @param initial what the node is created with */
+/**
+ * Returns a watched value. Compatible with Curator's SharedValue.
+ * @param initial the value that the node is created with
+ */
 export function sharedValue<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
   path: string,
@@ -40,7 +46,7 @@ export function sharedValue<C extends CodecChoice = 'utf8'>(
   return new SharedValue(client, path, { values, initial })
 }
 
-/** What was seen last: its version is what {@link SharedValue.trySet} depends on. */
+/** A value with its node version, which {@link SharedValue.trySet} uses as its condition. */
 export interface VersionedValue<V> {
   readonly value: V
   readonly version: number
@@ -51,6 +57,10 @@ interface SharedSettings<V> {
   readonly initial: V
 }
 
+/**
+ * A value that several processes watch and update. Rapid changes may be reported as one. Create one
+ * with {@link sharedValue} or {@link sharedCount}.
+ */
 export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
   readonly path: string
   readonly #zk: BytesClient
@@ -68,7 +78,7 @@ export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
     this.#cache = cache(zk, path, { scope: 'node', codec: settings.values })
   }
 
-  /** Resolves when the value is known. */
+  /** Resolves when the value has been loaded. Creates the node if it is missing. */
   async ready(options: CallOptions = {}): Promise<void> {
     using limit = this.#limit('ready', options)
     try {
@@ -81,22 +91,27 @@ export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
     }
   }
 
-  /** As it was seen last. The initial value before anything was, and while there is no node or none with a valid value. */
+  /**
+   * The last value seen. It is the initial value before the first load, and while the node is
+   * missing or invalid.
+   */
   get value(): V {
     return this.versioned.value
   }
 
-  /** {@link value} with its version; −1 where there is no node. */
+  /** {@link value} with its version, which is -1 if there is no valid node. */
   get versioned(): VersionedValue<V> {
     return this.#cache.node(this.path) ?? { value: this.#settings.initial, version: -1 }
   }
 
-  /** Sets the value, whatever it is now. When it resolves, {@link SharedValue.value} shows it, or what others have written since. */
+  /**
+   * Replaces the value. When this resolves, {@link SharedValue.value} is that value or a newer one.
+   */
   async set(value: V, options: CallOptions = {}): Promise<void> {
     await this.update(() => value, options)
   }
 
-  /** Changes the value by `change`, which may run several times, on what others left. */
+  /** Replaces the value with the result of `change`, which runs again after a concurrent write. */
   async update(change: (value: V) => V, options: CallOptions = {}): Promise<Changed<V>> {
     using limit = this.#limit('update', options)
     try {
@@ -109,9 +124,11 @@ export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
   }
 
   /**
-   * Sets the value if nobody has changed it since it was `seen`.
-   * @returns false when somebody has, or no node was seen
-   * @throws ZooKeeperError InvalidValue; any with `applied: 'unknown'` when the connection was lost and nobody can say
+   * Sets the value if the node still has the version of `seen`, which defaults to {@link
+   * versioned}.
+   * @returns false if the version has changed or no node was seen
+   * @throws ZooKeeperError InvalidValue, or an error with `applied: 'unknown'` if the connection
+   *   was lost and the outcome is unknown
    */
   async trySet(
     value: V,
@@ -126,7 +143,7 @@ export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
     return stat !== undefined
   }
 
-  /** The value as it is, and then each change of it; a slow reader gets the last one. */
+  /** Yields the current value and each later one. A slow reader gets the latest. */
   async *[Symbol.asyncIterator](): AsyncGenerator<V, undefined, undefined> {
     await this.ready()
     for await (const change of this.#cache.changes({ initial: true }))
@@ -134,6 +151,7 @@ export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
     return undefined
   }
 
+  /** Stops watching the value. */
   async close(): Promise<void> {
     await this.#cache.close()
   }

@@ -16,12 +16,14 @@ import { nameOf } from '../foundation/container.ts'
 import { Feed } from '../foundation/feed.ts'
 import { Arrivals } from './arrivals.ts'
 
+/** A member is `suspected` while its heartbeat is unusually late, and `alive` otherwise. */
 export type MemberStatus = 'alive' | 'suspected'
 
+/** Options of {@link failureDetector}. */
 export interface FailureDetectorOptions {
   /**
-   * How unlikely a silence has to be for a suspicion: φ. With 8, the default, a member is suspected after a silence of
-   * some 18 of its mean intervals.
+   * The φ at which a member is suspected. Default 8, which is reached after about 18 mean heartbeat
+   * intervals of silence.
    */
   readonly threshold?: number
 }
@@ -32,14 +34,17 @@ const stallMs = 500
 /** It rings at least so often: a stall that ends before it is due would not be seen. */
 const lookIntervalMs = 250
 
-/** Watches the group at `path`. @throws RangeError for a threshold that is not above 0 */
+/**
+ * Watches the heartbeats of the group at `path`.
+ * @throws RangeError if `threshold` is not greater than 0
+ */
 export function failureDetector(
   zk: AnyZooKeeper,
   path: string,
   { threshold = thresholdDefault }: FailureDetectorOptions = {},
 ): FailureDetector {
   if (!(threshold > 0))
-    throw new RangeError(`the threshold is ${threshold}, and more than 0 is needed`)
+    throw new RangeError(`Invalid threshold ${threshold}. Use a number greater than 0.`)
   return new FailureDetector(bytesClient(zk), cache(zk, path, { scope: 'children' }), threshold)
 }
 
@@ -48,6 +53,11 @@ interface Member {
   status: MemberStatus
 }
 
+/**
+ * A φ accrual failure detector, which suspects a member with a late heartbeat before its session
+ * expires. A suspicion can be wrong, and the next heartbeat clears it. Create one with {@link
+ * failureDetector}.
+ */
 export class FailureDetector implements AsyncDisposable {
   readonly path: string
   readonly #zk: BytesClient
@@ -72,26 +82,27 @@ export class FailureDetector implements AsyncDisposable {
     void this.#follow()
   }
 
-  /** Resolves when the members are known. */
+  /** Resolves when the members have been loaded. */
   async ready(options: CallOptions = {}): Promise<void> {
     await this.#cache.ready(options)
   }
 
-  /** The members that are there, by id. */
+  /** The status of each current member, by id. */
   get members(): ReadonlyMap<string, MemberStatus> {
     return this.#feed.value
   }
 
-  /** How suspicious the silence of a member is at this moment; undefined for one that is not there. */
+  /** Returns a member's current suspicion level φ, or undefined for an unknown member. */
   phi(id: string): number | undefined {
     return this.#membersById.get(id)?.arrivals.phi(this.#clock.nowMs())
   }
 
-  /** The members as they are, and again whenever one comes, goes, is suspected or is heard again. */
+  /** Yields the current members, and again whenever one joins, leaves or changes status. */
   changes(): AsyncGenerator<ReadonlyMap<string, MemberStatus>, undefined, undefined> {
     return this.#feed.values()
   }
 
+  /** Stops watching the group. */
   async close(): Promise<void> {
     this.#stop()
     this.#feed.end()

@@ -7,25 +7,32 @@ import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/
 import { childNamed } from '../foundation/container.ts'
 import { type PersistentNode, persistentNode } from '../node/persistent-node.ts'
 
+/** Options of {@link heartbeat}. */
 export interface HeartbeatOptions {
-  /** The member's name, which nobody else may have. */
+  /** The member's id, unique within the group. */
   readonly id: string
-  /** How often it is written, in ms. Default 1000. */
+  /** The time between heartbeats, in ms. Default 1000. */
   readonly intervalMs?: number
 }
 
-/** Begins to give signs of life in the group at `path`. */
+/**
+ * Joins the group at `path` and starts sending heartbeats for failure detectors to watch.
+ * @throws RangeError if `intervalMs` is not greater than 0
+ */
 export function heartbeat(
   zk: AnyZooKeeper,
   path: string,
   { id, intervalMs = 1_000 }: HeartbeatOptions,
 ): Heartbeat {
   if (!(intervalMs > 0))
-    throw new RangeError(`a heartbeat comes every ${intervalMs} ms, and more than 0 are needed`)
+    throw new RangeError(
+      `Invalid heartbeat interval of ${intervalMs} ms. Use a number greater than 0.`,
+    )
   const node = persistentNode(zk, childNamed(path, id), '0')
   return new Heartbeat(bytesClient(zk), node, intervalMs)
 }
 
+/** An ephemeral node that this process rewrites periodically. Create one with {@link heartbeat}. */
 export class Heartbeat implements AsyncDisposable {
   readonly #client: BytesClient
   readonly #node: PersistentNode<string>
@@ -42,12 +49,12 @@ export class Heartbeat implements AsyncDisposable {
     void node.ended.then(() => this.#stop())
   }
 
-  /** Resolves when the others can see this member. */
+  /** Resolves when this member's node exists. */
   ready(options: CallOptions = {}): Promise<void> {
     return this.#node.ready(options)
   }
 
-  /** Leaves the group. */
+  /** Stops the heartbeats and leaves the group. */
   async close(): Promise<void> {
     this.#stop()
     await this.#node.close()

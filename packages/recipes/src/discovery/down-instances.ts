@@ -4,10 +4,14 @@
  */
 import type { Clock } from '@quorate/client/core'
 
+/** When a provider skips an instance that has caused errors. */
 export interface DownPolicy {
-  /** So many errors within {@link forMs} leave an instance out. Default 2. */
+  /** The number of errors within {@link forMs} after which the instance is skipped. Default 2. */
   readonly errorsMax?: number
-  /** How long errors count, and instances are left out, in ms. Default 30 000. */
+  /**
+   * The time from an instance's first error until its error count is reset and it is used again, in
+   * ms. Default 30,000.
+   */
   readonly forMs?: number
 }
 

@@ -19,8 +19,12 @@ import {
 } from './service-instance.ts'
 import { type ProviderOptions, ServiceProvider } from './service-provider.ts'
 
+/** Options of {@link serviceDiscovery}. */
 export interface DiscoveryOptions<P> {
-  /** What payloads are checked by. Default: any JSON. */
+  /**
+   * The schema that validates payloads: any object with a `parse` method. Default: any JSON value
+   * is accepted.
+   */
   readonly payload?: Schema<P>
   /**
    * The fully qualified name of the Java class that Curator consumers read the payload as, such as
@@ -30,16 +34,21 @@ export interface DiscoveryOptions<P> {
   readonly payloadClass?: string
 }
 
-/** What there is to say of an instance when it is registered; the rest has defaults. */
+/** An instance to register. Only `name` is required; `id` defaults to a random UUID. */
 export type NewInstance<P> = Partial<Omit<ServiceInstance<P>, 'uriSpec' | 'serviceType'>> &
   Pick<ServiceInstance<P>, 'name'> & {
-    /** `{scheme}://{address}:{port}` or its parts. */
+    /** A URI template such as `{scheme}://{address}:{port}`, or its parsed form. */
     readonly uriSpec?: string | UriSpec | null
   }
 
 const anyJson: Schema<unknown> = { parse: (value) => value }
 
-/** @param basePath the node above all services */
+/**
+ * Registers and finds service instances. Compatible with Curator's x-discovery; set `payloadClass`
+ * if Curator consumers read the payloads.
+ * @param basePath the parent node of all services
+ * @throws TypeError for an invalid `payloadClass`
+ */
 export function serviceDiscovery<P = unknown>(
   zk: AnyZooKeeper,
   basePath: string,
@@ -51,6 +60,7 @@ export function serviceDiscovery<P = unknown>(
   return new ServiceDiscovery(client, basePath, codec)
 }
 
+/** A service registry under one base path. Create one with {@link serviceDiscovery}. */
 export class ServiceDiscovery<P> {
   readonly basePath: string
   readonly #zk: BytesClient
@@ -63,9 +73,11 @@ export class ServiceDiscovery<P> {
   }
 
   /**
-   * Registers an instance until it is closed, over lost sessions too if the client renews them. Resolves when others can
-   * find it. With a deadline or a signal that ends the wait it is not registered, or unregistered again.
-   * @throws ZooKeeperError InvalidValue for a payload that does not fit; TypeError for a `uriSpec` whose braces do not match
+   * Registers an instance and resolves when its node exists. It stays registered until the
+   * registration is closed or the session ends; with `onExpired: 'renew'` it is registered again in
+   * the new session. If the deadline or signal ends the wait, the registration is withdrawn.
+   * @throws ZooKeeperError InvalidValue if the schema rejects the payload
+   * @throws TypeError if `uriSpec` has unbalanced braces
    */
   async register(instance: NewInstance<P>, options: CallOptions = {}): Promise<Registration<P>> {
     const complete = this.#complete(instance)
@@ -84,7 +96,10 @@ export class ServiceDiscovery<P> {
     return new Registration(complete, node)
   }
 
-  /** The names of all services that have, or had until a moment ago, an instance. */
+  /**
+   * Lists the service names. A service may still be listed for a while after its last instance is
+   * gone.
+   */
   async services(options: CallOptions = {}): Promise<readonly string[]> {
     try {
       return await this.#zk.children(this.basePath, options)
@@ -94,7 +109,7 @@ export class ServiceDiscovery<P> {
     }
   }
 
-  /** Follows the instances of a service, and hands them out. */
+  /** Returns a provider that watches the instances of a service and selects among them. */
   provider(name: string, options: ProviderOptions<P> = {}): ServiceProvider<P> {
     const path = childPath(this.basePath, name)
     const instances = cache(this.#zk, path, { scope: 'children', codec: this.#codec })
@@ -123,7 +138,7 @@ function saidOf<T extends object>(fields: T): T {
   return Object.fromEntries(said) as T
 }
 
-/** An instance of this process. */
+/** An instance registered by this process. */
 export class Registration<P> implements AsyncDisposable {
   readonly #node: PersistentNode<ServiceInstance<P>>
   #instance: ServiceInstance<P>
@@ -133,16 +148,22 @@ export class Registration<P> implements AsyncDisposable {
     this.#node = node
   }
 
+  /** The instance as last registered or updated. */
   get instance(): ServiceInstance<P> {
     return this.#instance
   }
 
-  /** Whether others can find it, by all that is known. */
-  get isThere(): boolean {
-    return this.#node.isThere
+  /** Whether the instance's node exists, as far as this process knows. */
+  get isRegistered(): boolean {
+    return this.#node.exists
   }
 
-  /** Says something else of the instance, that it is not enabled for example. */
+  /** @deprecated Use {@link isRegistered}. */
+  get isThere(): boolean {
+    return this.isRegistered
+  }
+
+  /** Changes fields of the instance. For example, `{ enabled: false }` takes it out of service. */
   async update(
     change: Partial<
       Pick<ServiceInstance<P>, 'payload' | 'enabled' | 'address' | 'port' | 'sslPort'>

@@ -1,34 +1,39 @@
 /** An instance of a service, in the JSON of Curator's x-discovery: one node each, `<base>/<service>/<id>`. */
 import { type Schema, type ValueCodec, valueCodecOf, type World } from '@quorate/client/core'
 
-/** DYNAMIC goes with its session, STATIC and PERMANENT stay. */
+/**
+ * Curator's instance types. Dynamic instances end with their session; STATIC and PERMANENT ones
+ * persist. `register` creates DYNAMIC instances.
+ */
 export type ServiceType = 'DYNAMIC' | 'STATIC' | 'PERMANENT' | 'DYNAMIC_SEQUENTIAL'
 
-/** A part of an address: text as it is, or a variable such as `scheme`, `address`, `port`. */
+/** A part of a URI template: literal text, or a variable such as `scheme`, `address` or `port`. */
 export interface UriPart {
   readonly value: string
   readonly variable: boolean
 }
 
+/** A parsed URI template. See {@link parseUriSpec} and {@link uriOf}. */
 export interface UriSpec {
   readonly parts: readonly UriPart[]
 }
 
+/** An instance of a service, with the fields of Curator's ServiceInstance. */
 export interface ServiceInstance<P> {
-  /** Of the service. */
+  /** The name of the service. */
   readonly name: string
-  /** Of this instance, unique within the service. */
+  /** The id of this instance, unique within the service. */
   readonly id: string
   readonly address: string | null
   readonly port: number | null
   readonly sslPort: number | null
-  /** What the application has to say of it. */
+  /** Application data about the instance. */
   readonly payload: P
-  /** Milliseconds since 1970; 0 where nobody said. */
+  /** The registration time in ms since the Unix epoch, or 0 if none was given. */
   readonly registrationTimeUTC: number
   readonly serviceType: ServiceType
   readonly uriSpec: UriSpec | null
-  /** An instance that is not enabled is there and gets no work. */
+  /** A disabled instance stays registered, but providers do not select it. */
   readonly enabled: boolean
 }
 
@@ -66,11 +71,12 @@ export function instanceCodec<P>(
 }
 
 function parseInstance<P>(value: unknown, payload: Schema<P>): ServiceInstance<P> {
-  if (typeof value !== 'object' || value === null) throw new TypeError('the node holds no instance')
+  if (typeof value !== 'object' || value === null)
+    throw new TypeError('A service instance must be a JSON object.')
   const fields = value as Readonly<Record<string, unknown>>
   const serviceType = textOf({ serviceType: 'DYNAMIC', ...fields }, 'serviceType')
   if (!serviceTypes.has(serviceType))
-    throw new TypeError(`the instance is of an unknown type: ${serviceType}`)
+    throw new TypeError(`The service instance has an unknown serviceType: ${serviceType}.`)
   return {
     name: textOf(fields, 'name'),
     id: textOf(fields, 'id'),
@@ -88,21 +94,23 @@ function parseInstance<P>(value: unknown, payload: Schema<P>): ServiceInstance<P
 
 function textOf(fields: Readonly<Record<string, unknown>>, name: string): string {
   const value = fields[name]
-  if (typeof value !== 'string') throw new TypeError(`the instance has no ${name}`)
+  if (typeof value !== 'string')
+    throw new TypeError(`The ${name} of a service instance must be a string.`)
   return value
 }
 
 function numberOf(fields: Readonly<Record<string, unknown>>, name: string): number | null {
   const value = fields[name] ?? null
   if (value !== null && typeof value !== 'number')
-    throw new TypeError(`the instance's ${name} is no number`)
+    throw new TypeError(`The ${name} of a service instance must be a number.`)
   return value
 }
 
 function uriSpecOf(value: unknown): UriSpec | null {
   if (value === undefined || value === null) return null
   const { parts } = value as { readonly parts?: unknown }
-  if (!Array.isArray(parts)) throw new TypeError("the instance's uriSpec has no parts")
+  if (!Array.isArray(parts))
+    throw new TypeError('The uriSpec of a service instance must have a parts array.')
   return {
     parts: parts.map((part: Readonly<Record<string, unknown>>) => ({
       value: textOf(part, 'value'),
@@ -111,13 +119,16 @@ function uriSpecOf(value: unknown): UriSpec | null {
   }
 }
 
-/** `{scheme}://{address}:{port}/` as Curator writes it. @throws TypeError for braces that do not match */
+/**
+ * Parses a URI template in Curator's syntax, such as `{scheme}://{address}:{port}/`.
+ * @throws TypeError for unbalanced braces
+ */
 export function parseUriSpec(text: string): UriSpec {
   const parts: UriPart[] = []
   for (const [piece] of text.matchAll(/\{[^{}]*\}|[^{}]+|[{}]/g)) {
     if (piece === '{' || piece === '}')
       throw new TypeError(
-        `"${text}" has a brace without its other one. Write {[} and {]} for a brace itself.`,
+        `The URI template "${text}" has an unbalanced brace. Write {[} and {]} for literal braces.`,
       )
     const variable = piece.startsWith('{')
     parts.push({ value: variable ? piece.slice(1, -1).trim() : piece, variable })
@@ -125,7 +136,10 @@ export function parseUriSpec(text: string): UriSpec {
   return { parts }
 }
 
-/** The address that the instance's uriSpec makes; '' without one. Variables that nobody knows are left out. */
+/**
+ * Builds the instance's URI from its `uriSpec`, or returns '' if it has none. Unknown variables are
+ * replaced with ''.
+ */
 export function uriOf(instance: ServiceInstance<unknown>): string {
   const variables: Readonly<Record<string, string | number | null>> = {
     scheme: instance.sslPort === null ? 'http' : 'https',

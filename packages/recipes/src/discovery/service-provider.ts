@@ -12,19 +12,24 @@ import { DownInstances, type DownPolicy } from './down-instances.ts'
 import type { ServiceInstance } from './service-instance.ts'
 import { type Strategy, type StrategyChoice, strategyOf } from './strategy.ts'
 
+/** Options of a {@link ServiceProvider}. */
 export interface ProviderOptions<P> {
-  /** Default 'roundRobin'. */
+  /** How the next instance is selected. Default 'roundRobin'. */
   readonly strategy?: StrategyChoice<P>
-  /** When instances that make errors are left out. */
+  /** When instances that cause errors are skipped. */
   readonly down?: DownPolicy
-  /** Which instances to use at all. */
+  /** Restricts the selection to instances for which this returns true. */
   readonly filter?: (instance: ServiceInstance<P>) => boolean
 }
 
+/**
+ * Selects instances of one service from a watched local copy. While the client is disconnected, it
+ * uses the instances it last saw. Create one with `ServiceDiscovery.provider`.
+ */
 export class ServiceProvider<P>
   implements AsyncIterable<readonly ServiceInstance<P>[]>, AsyncDisposable
 {
-  /** Of the service. */
+  /** The name of the service. */
   readonly name: string
   readonly #cache: Cache<ServiceInstance<P>>
   readonly #strategy: Strategy<P>
@@ -45,17 +50,23 @@ export class ServiceProvider<P>
     this.#filter = options.filter ?? (() => true)
   }
 
-  /** Resolves when the instances are known, though there may be none. */
+  /** Resolves when the instances have been loaded. There may be none. */
   async ready(options: CallOptions = {}): Promise<void> {
     await this.#cache.ready(options)
   }
 
-  /** All instances that are registered, ordered by id. What is no instance is left out. */
+  /**
+   * All registered instances, ordered by id. Nodes that do not contain a valid instance are
+   * omitted.
+   */
   get instances(): readonly ServiceInstance<P>[] {
     return Array.from(this.#cache.nodes(), ({ value }) => value).toSorted(byId)
   }
 
-  /** The next instance to use. @throws RecipeError NoInstance when there is none that may be used */
+  /**
+   * Selects an instance.
+   * @throws RecipeError NoInstance if none is available
+   */
   next(): ServiceInstance<P> {
     const candidates = this.instances
       .filter((instance) => instance.enabled && this.#filter(instance))
@@ -64,12 +75,15 @@ export class ServiceProvider<P>
     if (candidates.length === 0)
       throw new RecipeError('NoInstance', {
         path: this.#cache.path,
-        message: `of the ${this.instances.length} instances of ${this.name} none may be used: they are not enabled, filtered out, or made errors.`,
+        message: `No instance of ${this.name} is available (${this.instances.length} registered). Await ready() first, and check whether instances are disabled, filtered out or skipped after errors.`,
       })
     return this.#strategy(candidates)
   }
 
-  /** Does a job with the next instance. If it fails, that is noted as an error of the instance. */
+  /**
+   * Runs `job` with the next instance. If `job` throws, the error counts against that instance and
+   * is rethrown.
+   */
   async using<T>(job: (instance: ServiceInstance<P>) => Promise<T> | T): Promise<T> {
     const instance = this.next()
     this.#count(instance.id, 1)
@@ -83,11 +97,14 @@ export class ServiceProvider<P>
     }
   }
 
+  /** Counts an error against an instance. See the `down` option. */
   noteError({ id }: ServiceInstance<P>): void {
     this.#down.note(id)
   }
 
-  /** The instances as they are, and again whenever that has changed; a slow reader gets the last state. */
+  /**
+   * Yields the current instances, and again after each change. A slow reader gets the latest state.
+   */
   async *[Symbol.asyncIterator](): AsyncGenerator<
     readonly ServiceInstance<P>[],
     undefined,
@@ -100,6 +117,7 @@ export class ServiceProvider<P>
     return undefined
   }
 
+  /** Stops watching the service. */
   async close(): Promise<void> {
     await this.#cache.close()
   }

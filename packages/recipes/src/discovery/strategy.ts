@@ -2,20 +2,23 @@
 import type { Random } from '@quorate/client/core'
 import type { ServiceInstance } from './service-instance.ts'
 
-/** One instance, with how many jobs it has from here at the moment. */
+/** An available instance and the number of this provider's `using` jobs that are running on it. */
 export interface Candidate<P> {
   readonly instance: ServiceInstance<P>
   readonly inFlightCount: number
 }
 
-/** `candidates` are at least one, ordered by id. */
+/** Selects an instance. `candidates` is never empty and is ordered by id. */
 export type Strategy<P> = (candidates: readonly Candidate<P>[]) => ServiceInstance<P>
 
 /**
- * - `roundRobin`: one after the other.
- * - `random`: any.
- * - `leastUsed`: the one with the fewest jobs from here, and among those one after the other.
- * - `sticky`: the same as long as it may be used, and then any.
+ * A built-in strategy or a custom function.
+ *
+ * - `roundRobin`: each instance in order of id.
+ * - `random`: a random instance.
+ * - `leastUsed`: the instance with the fewest running `using` jobs of this provider, with round
+ *   robin for ties.
+ * - `sticky`: the same instance while it is available, then a random one.
  */
 export type StrategyChoice<P> = 'roundRobin' | 'random' | 'leastUsed' | 'sticky' | Strategy<P>
 

@@ -4,7 +4,10 @@
  */
 import type { AbortSignalLike } from '@quorate/client/core'
 
-/** AbortSignal where the platform's types know it; otherwise the part of it that is used here. */
+/**
+ * `AbortSignal` if the platform's types declare it, otherwise the subset of it that the recipes
+ * use.
+ */
 export type Signal = typeof globalThis extends {
   AbortSignal: { prototype: infer S extends AbortSignalLike }
 }

@@ -4,7 +4,7 @@
  */
 import type { ZooKeeper } from '@quorate/client/core'
 
-/** A client with any codec. */
+/** A `ZooKeeper` client with any codec. */
 export type AnyZooKeeper = Pick<ZooKeeper, 'chroot'>
 
 export type BytesClient = ZooKeeper<'bytes'>

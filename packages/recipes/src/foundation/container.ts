@@ -66,7 +66,7 @@ export function nameOf(path: string): string {
 export function childNamed(parent: string, name: string): string {
   const path = childPath(parent, name)
   if (!name.includes('/')) return path
-  const message = `"${name}" cannot name a child of ${parent}, as it holds a slash. Put something else in its place.`
+  const message = `Invalid name "${name}" for a child of ${parent}. Use a name without a slash.`
   throw new ZooKeeperError('BadArguments', { path, message })
 }
 

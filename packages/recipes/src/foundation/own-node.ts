@@ -20,7 +20,13 @@ import { RecipeError } from './recipe-error.ts'
 import { removeNode } from './removal.ts'
 import { sessionOf } from './session-identity.ts'
 
-/** How soon `lost` is told without a server to ask: see invariant 2. `session` waits until the session is surely over. */
+/**
+ * When a disconnected holder treats its lock as lost.
+ *
+ * - `lease`: once the session timeout has passed since the client sent the last request that a
+ *   server answered. Another client may hold the lock from then on.
+ * - `session`: once the client considers its session expired.
+ */
 export type LossPolicy = 'lease' | 'session'
 
 export class OwnNode {
@@ -43,17 +49,17 @@ export class OwnNode {
     this.#owner = owner
     this.#releases.push(
       onDeleted(zk, path, {
-        deleted: () => this.#lose('it was deleted'),
+        deleted: () => this.#lose('the node was deleted'),
         failed: (error) => {
-          const why = isSessionOver(error) ? 'its session is over' : 'it could not be watched'
+          const why = isSessionOver(error) ? 'the session has ended' : 'the node cannot be watched'
           this.#lose(why, error)
         },
       }),
       zk.on('state', ({ state, cause }) => {
-        if (state === 'expired') this.#lose('its session has expired', cause)
-        else if (state === 'closed') this.#lose('its session was closed', cause)
+        if (state === 'expired') this.#lose('the session has expired', cause)
+        else if (state === 'closed') this.#lose('the session was closed', cause)
         else if (state === 'connected' && sessionOf(zk) !== owner)
-          this.#lose('its session has expired')
+          this.#lose('the session has expired')
       }),
     )
   }
@@ -126,7 +132,7 @@ export class OwnNode {
   #checkLease(): void {
     if (this.#alarm === undefined || this.zk.world.clock.nowMs() < this.#leaseEndMs()) return
     this.#lose(
-      `no server has answered anything of the last ${this.zk.timeout} ms, the timeout of its session`,
+      `no server has answered a request sent within the session timeout of ${this.zk.timeout} ms`,
     )
   }
 
@@ -137,7 +143,7 @@ export class OwnNode {
   #lose(why: string, cause?: unknown): void {
     if (this.isRemoved || this.lost.aborted) return
     this.#stop()
-    const message = `${this.path} is no longer held: ${why}. Stop what it protects, and acquire it again.`
+    const message = `${this.path} is no longer held: ${why}. Stop the work that it protects and acquire it again.`
     this.#lost.abort(new RecipeError('LockLost', { path: this.path, message, cause }))
   }
 
@@ -149,5 +155,8 @@ export class OwnNode {
 }
 
 export function releasedError(path: string): RecipeError {
-  return new RecipeError('Released', { path, message: `${path} was released. Acquire it again.` })
+  return new RecipeError('Released', {
+    path,
+    message: `${path} was released. Acquire it again before using it.`,
+  })
 }

@@ -1,32 +1,41 @@
 /** What goes wrong in a recipe beyond what a server or the client says. Match on `code`. */
 
+/** The stable code of a {@link RecipeError}. */
 export type RecipeErrorCode =
-  /** A cache has more nodes than it may hold. */
+  /** A cache exceeded `nodesMax`. */
   | 'CacheTooLarge'
-  /** Others changed the node again and again, and the attempts are used up. Nothing was changed. */
+  /** An update lost to concurrent writers in each of `attemptsMax` attempts. It changed nothing. */
   | 'Contended'
-  /** An item of a queue does not fit the codec. It has been taken; the error has its bytes. */
+  /** The codec cannot decode a queue item. The error carries the item's bytes. */
   | 'InvalidItem'
-  /** An item of a queue is gone, and nobody can say whether it was taken here. The error has its bytes. */
+  /**
+   * The connection was lost during a `take`, and either this consumer or another one took the item.
+   * The error carries its bytes.
+   */
   | 'ItemInDoubt'
-  /** A lock, a lease or a leadership is no longer held, or nobody knows: stop what it protects. */
+  /** A lock, lease or leadership is lost or may be lost. Stop the work that it protects. */
   | 'LockLost'
-  /** A service has no instance that may be used now. */
+  /** A service has no available instance. */
   | 'NoInstance'
-  /** A configuration has no valid value, and no default. */
+  /** A configuration has neither a valid value nor a default. */
   | 'NoValue'
-  /** A version of a configuration is not kept, or not any more. */
+  /** The requested version is not in the configuration's history. */
   | 'NoVersion'
-  /** It was used after it was given back by `release()`. */
+  /** A lock was used after `release()`, or a barrier was left without being entered. */
   | 'Released'
 
+/** The details of a {@link RecipeError}. */
 export interface RecipeErrorOptions {
-  /** The node that it is about. */
+  /** The node that the error concerns. */
   readonly path: string
   readonly message: string
   readonly cause?: unknown
 }
 
+/**
+ * An error specific to a recipe. Match on `code`; the message may change. Server and connection
+ * errors are `ZooKeeperError`s.
+ */
 export class RecipeError extends Error {
   override readonly name = 'RecipeError'
   readonly code: RecipeErrorCode

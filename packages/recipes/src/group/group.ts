@@ -10,12 +10,13 @@ import { childNamed, nameOf } from '../foundation/container.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { type PersistentNode, persistentNode } from '../node/persistent-node.ts'
 
+/** Options of {@link group} and {@link groupMember}. */
 export interface GroupOptions<C extends CodecChoice> {
-  /** Of what members say. Default 'utf8'. */
+  /** The codec of the members' values. Default 'utf8'. */
   readonly codec?: C
 }
 
-/** Watches a group without being in it. */
+/** Watches a group's members without joining it. */
 export function group<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
   path: string,
@@ -24,7 +25,10 @@ export function group<C extends CodecChoice = 'utf8'>(
   return new Group(cache(zk, path, { scope: 'children', codec: codec ?? ('utf8' as C) }))
 }
 
-/** Joins a group as `id`, which nobody else may have. */
+/**
+ * Joins a group as `id` and watches its members. If another session uses the same id, this member
+ * waits until that node is deleted. Compatible with Curator's GroupMember.
+ */
 export function groupMember<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
   path: string,
@@ -35,7 +39,7 @@ export function groupMember<C extends CodecChoice = 'utf8'>(
   return new GroupMember(id, node, cache(zk, path, { scope: 'children', codec: choice }))
 }
 
-/** The members of a group as they are seen from here. */
+/** A local, watched view of a group's members. Create one with {@link group}. */
 export class Group<V> implements AsyncIterable<ReadonlyMap<string, V>>, AsyncDisposable {
   readonly path: string
   readonly #cache: Cache<V>
@@ -45,12 +49,12 @@ export class Group<V> implements AsyncIterable<ReadonlyMap<string, V>>, AsyncDis
     this.#cache = members
   }
 
-  /** Resolves when the members are known. */
+  /** Resolves when the members have been loaded. */
   async ready(options: CallOptions = {}): Promise<void> {
     await this.#cache.ready(options)
   }
 
-  /** What each member says, by its id. */
+  /** The value of each member, by id. */
   get members(): ReadonlyMap<string, V> {
     const members = new Map<string, V>()
     for (const { path, value } of this.#cache.nodes())
@@ -58,18 +62,22 @@ export class Group<V> implements AsyncIterable<ReadonlyMap<string, V>>, AsyncDis
     return members
   }
 
-  /** The members of this moment, as the ensemble has them. */
+  /**
+   * Waits until the view includes everything committed before this call, and returns the members.
+   */
   async sync(options: CallOptions = {}): Promise<ReadonlyMap<string, V>> {
     await this.#cache.sync(options)
     return this.members
   }
 
-  /** Each member that comes, goes, or says something else. */
+  /** Yields an event when a member joins, leaves or changes its value. */
   changes(): CacheChanges<V> {
     return this.#cache.changes()
   }
 
-  /** The members as they are, and again whenever that has changed; a slow reader gets the last state. */
+  /**
+   * Yields the current members, and again after each change. A slow reader gets the latest state.
+   */
   async *[Symbol.asyncIterator](): AsyncGenerator<ReadonlyMap<string, V>, undefined, undefined> {
     await this.ready()
     await using changes = this.changes()
@@ -78,6 +86,7 @@ export class Group<V> implements AsyncIterable<ReadonlyMap<string, V>>, AsyncDis
     return undefined
   }
 
+  /** Stops watching the group. */
   async close(): Promise<void> {
     await this.#cache.close()
   }
@@ -87,6 +96,7 @@ export class Group<V> implements AsyncIterable<ReadonlyMap<string, V>>, AsyncDis
   }
 }
 
+/** A group that this process has joined. Create one with {@link groupMember}. */
 export class GroupMember<V> extends Group<V> {
   readonly id: string
   readonly #node: PersistentNode<V>
@@ -97,22 +107,27 @@ export class GroupMember<V> extends Group<V> {
     this.#node = node
   }
 
-  /** Whether the others see this member, by all that is known. */
-  get isIn(): boolean {
-    return this.#node.isThere
+  /** Whether this member's node exists, as far as this process knows. */
+  get isMember(): boolean {
+    return this.#node.exists
   }
 
-  /** Resolves when this member is in, and knows the others. */
+  /** @deprecated Use {@link isMember}. */
+  get isIn(): boolean {
+    return this.isMember
+  }
+
+  /** Resolves when this member has joined and the members have been loaded. */
   override async ready(options: CallOptions = {}): Promise<void> {
     await Promise.all([this.#node.ready(options), super.ready(options)])
   }
 
-  /** Says something else. */
+  /** Changes this member's value. */
   set(value: V, options: CallOptions = {}): Promise<void> {
     return this.#node.set(value, options)
   }
 
-  /** Leaves the group. */
+  /** Leaves the group and stops watching it. */
   override async close(): Promise<void> {
     try {
       await this.#node.close()

@@ -12,18 +12,26 @@ import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { type PersistentNode, persistentNode } from '../node/persistent-node.ts'
 
+/** Options of {@link party}. */
 export interface PartyOptions {
-  /** Keep identifiers in the names of nodes, which must then be names. Default false. */
+  /**
+   * Stores identifiers in node names, as kazoo's ShallowParty does. They must then be valid in a
+   * node name. Default false.
+   */
   readonly shallow?: boolean
 }
 
-/** Watches a party; {@link Party.join} makes one a member of it. */
+/** Watches a party. Call {@link Party.join} to become a member. */
 export function party(zk: AnyZooKeeper, path: string, options: PartyOptions = {}): Party {
   return new Party(zk, path, options.shallow ?? false)
 }
 
 const partyMark = '__party__'
 
+/**
+ * A group in which several members may have the same identifier. Compatible with kazoo's Party and
+ * ShallowParty. Create one with {@link party}.
+ */
 export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable {
   readonly path: string
   readonly #zk: AnyZooKeeper
@@ -38,12 +46,12 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
     this.#cache = cache(zk, path, { scope: 'children' })
   }
 
-  /** Resolves when the members are known. */
+  /** Resolves when the members have been loaded. */
   ready(options: CallOptions = {}): Promise<void> {
     return this.#cache.ready(options)
   }
 
-  /** The identifiers, in no particular order; one for each member. */
+  /** One identifier per member, in no particular order. */
   get members(): readonly string[] {
     const members: string[] = []
     for (const { path, value } of this.#cache.nodes()) {
@@ -53,13 +61,15 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
     return members
   }
 
-  /** The members of this moment, as the ensemble has them. */
+  /**
+   * Waits until the view includes everything committed before this call, and returns the members.
+   */
   async sync(options: CallOptions = {}): Promise<readonly string[]> {
     await this.#cache.sync(options)
     return this.members
   }
 
-  /** Joins the party until the member is closed. Resolves when the others can see it. */
+  /** Adds a member and resolves when its node exists. Close the returned node to leave. */
   async join(identifier: string, options: CallOptions = {}): Promise<PersistentNode<string>> {
     const uuid = randomUuid(bytesClient(this.#zk).world.random).replaceAll('-', '')
     const name = this.#isShallow ? `${uuid}-${identifier}` : uuid + partyMark
@@ -76,7 +86,7 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
     return node
   }
 
-  /** The members as they are, and again whenever that has changed. */
+  /** Yields the current members, and again after each change. */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly string[], undefined, undefined> {
     await this.ready()
     await using changes = this.#cache.changes()
@@ -85,7 +95,7 @@ export class Party implements AsyncIterable<readonly string[]>, AsyncDisposable 
     return undefined
   }
 
-  /** Leaves the party, for all that joined here. */
+  /** Removes all members that joined through this object and stops watching. */
   async close(): Promise<void> {
     try {
       await Promise.all([...this.#nodes].map((node) => node.close()))

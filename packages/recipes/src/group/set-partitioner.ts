@@ -17,38 +17,50 @@ import type { HeldLock } from '../lock/held-lock.ts'
 import { Mutex } from '../lock/mutex.ts'
 import { type Party, party } from './party.ts'
 
+/** Options of {@link setPartitioner}. */
 export interface PartitionerOptions {
-  /** What is divided: names, the same for all members. */
+  /** The names of the items to divide. All members must pass the same set. */
   readonly items: readonly string[]
-  /** This member, unique among them. Default: a random UUID. */
+  /** This member's unique identifier. Default: a random UUID. */
   readonly identifier?: string
-  /** How long the members must have been the same before the set is divided, in ms. Default 1000 (kazoo: 30 000). */
+  /**
+   * How long the membership must be stable before the items are divided, in ms. Default 1000
+   * (kazoo: 30,000).
+   */
   readonly settleMs?: number
-  /** Which items are whose. Default: the sorted items are dealt to the sorted members one by one, as kazoo does. */
+  /**
+   * Assigns items to members. Default: the sorted items go to the sorted members in round-robin
+   * order, as in kazoo.
+   */
   readonly divide?: Divide
 }
 
+/** Returns the items that belong to the member `identifier`. `members` and `items` are sorted. */
 export type Divide = (
   identifier: string,
   members: readonly string[],
   items: readonly string[],
 ) => readonly string[]
 
-/** What a member has to itself for the time being. */
+/** The items that a member currently owns exclusively. */
 export interface Share {
   readonly items: readonly string[]
-  /** Aborted when the set has to be divided anew, or a lock was lost: stop, and ask for the next share. */
+  /**
+   * Aborted when the membership changes or a lock is lost. Stop working on the items and request
+   * the next share.
+   */
   readonly ended: Signal
 }
 
 /**
- * Joins those who share the items. The loop's body is where the items of a share are one's own:
+ * Divides a set of items among the members of a group, and again whenever the membership changes.
+ * Compatible with kazoo's SetPartitioner. A member owns the items of a share during the loop body:
  *
  *     for await (const { items, ended } of setPartitioner(zk, '/shards', { items: ['a', 'b', 'c'] }))
  *       await workOn(items, ended)
  *
- * Who leaves the loop leaves the others, too, and its items are theirs: `break`, `return` and errors close the partitioner.
- * To pause in between, call {@link SetPartitioner.next} instead.
+ * Leaving the loop by `break`, `return` or an error closes the partitioner, and its items go to the
+ * other members. To control its lifetime yourself, call {@link SetPartitioner.next} instead.
  */
 export function setPartitioner(
   zk: AnyZooKeeper,
@@ -61,6 +73,7 @@ export function setPartitioner(
 const settleMsDefault = 1000
 const retryAfterMs = 100
 
+/** One member of a group that divides a set of items. Create one with {@link setPartitioner}. */
 export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
   readonly path: string
   readonly identifier: string
@@ -90,15 +103,16 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     void this.#follow()
   }
 
-  /** The members that are seen here. */
+  /** The sorted identifiers of the members that this process currently sees. */
   get members(): readonly string[] {
     return this.#members
   }
 
   /**
-   * Ends the share before, if there was one, and waits for the next: until the members have settled and all items of the
-   * share are locked here.
-   * @throws ZooKeeperError when its options or the session end the wait; Error when the partitioner is closed
+   * Releases the previous share, then waits until the membership is stable and all items of the
+   * next share are locked.
+   * @throws ZooKeeperError if the deadline, the signal or the end of the session stops the wait
+   * @throws Error if the partitioner is closed
    */
   async next(options: CallOptions = {}): Promise<Share> {
     const { clock } = this.#zk.world
@@ -115,7 +129,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     }
   }
 
-  /** One share after the other, until the partitioner is closed, which the end of the loop does as well. */
+  /** Yields successive shares until the partitioner is closed. Leaving the loop closes it. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Share, undefined, undefined> {
     try {
       while (!this.#closing.signal.aborted) yield await this.next()
@@ -128,9 +142,9 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     return undefined
   }
 
-  /** Gives up the share and leaves. */
+  /** Releases the current share and leaves the group. */
   async close(): Promise<void> {
-    this.#closing.abort(new Error('the partitioner was closed'))
+    this.#closing.abort(new Error('The partitioner was closed.'))
     this.#share?.abort(this.#closing.signal.reason)
     try {
       await this.#release()
@@ -150,7 +164,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
         if (sorted.join('/') === this.#members.join('/')) continue
         this.#members = sorted
         this.#changedAtMs = this.#zk.world.clock.nowMs()
-        this.#share?.abort(new Error('the members have changed'))
+        this.#share?.abort(new Error('The members have changed. Request the next share.'))
         this.#condition.check()
       }
       // The client was closed: nobody comes or goes any more.

@@ -29,24 +29,34 @@ import { sessionOf } from '../foundation/session-identity.ts'
 import { HeldLock } from '../lock/held-lock.ts'
 import { type Contender, contendersOf, type Place, reachFront } from '../lock/line.ts'
 
+/** Options of a {@link LeaderLatch}. */
 export interface LeaderLatchOptions {
-  /** Who takes part, for others to read. */
+  /** Identifies this participant in `participants()` and `leader()`. */
   readonly id?: string
-  /** When a leader that is cut off is told so; see `LockOptions`. */
+  /** When a disconnected leader treats its leadership as lost. Default 'lease'. */
   readonly lossPolicy?: LossPolicy
 }
 
+/** Whether a latch is the leader, with its leadership if it is. */
 export type LatchState<C extends ClientCodec> =
   | { readonly isLeader: false; readonly leadership?: undefined }
   | {
       readonly isLeader: true
-      /** Token, guarded writer, and the signal of its loss. Who releases it goes to the end of the line. */
+      /**
+       * The fencing token, guarded writer and loss signal. Releasing it moves the latch to the end
+       * of the queue.
+       */
       readonly leadership: HeldLock<C>
     }
 
 const latchName = 'latch-'
 const following = { isLeader: false } as const
 
+/**
+ * Elects one leader among the participants, in the order in which they joined. A leader stays in
+ * office until it resigns, closes the latch or loses its session. A latch that loses the leadership
+ * rejoins the election automatically. Compatible with Curator's LeaderLatch.
+ */
 export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposable {
   readonly path: string
   readonly #zk: ZooKeeper<C>
@@ -68,7 +78,10 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     this.#election = new Condition(this.#client.world.clock, path)
   }
 
-  /** Begins to take part. Resolves when the latch stands in the line. @throws ZooKeeperError what ended it before that */
+  /**
+   * Joins the election. Resolves when the latch's node exists, whether or not it is the leader.
+   * @throws ZooKeeperError if the latch fails before that
+   */
   async start(): Promise<void> {
     if (this.#running === undefined) {
       const standing = Promise.withResolvers<void>()
@@ -79,25 +92,32 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     await this.#standing
   }
 
-  /** By all that is known here. Right after a stall of this process, too. */
+  /**
+   * Whether this latch is the leader, as far as this process knows. It checks the clock, so it
+   * detects a long process pause at once.
+   */
   get isLeader(): boolean {
     return this.leadership !== undefined
   }
 
-  /** Undefined for one that is not the leader. */
+  /** The current leadership, or undefined if this latch is not the leader. */
   get leadership(): HeldLock<C> | undefined {
     const { leadership } = this.#states.value
     return leadership?.isHeld ? leadership : undefined
   }
 
-  /** The present state, and each that follows; who reads slowly misses some, but not the latest. Ends with the latch. */
+  /**
+   * Yields the current state and each later one until the latch ends. A slow reader skips states
+   * but always gets the latest.
+   */
   states(): AsyncGenerator<LatchState<C>, undefined, undefined> {
     return this.#states.values()
   }
 
   /**
-   * Waits to be the leader.
-   * @throws ZooKeeperError OperationTimeout or Aborted, or what ended the latch (Closed)
+   * Waits until this latch is the leader. Call `start()` first.
+   * @throws ZooKeeperError OperationTimeout, Aborted, Closed if the latch was closed, or the error
+   *   that ended the latch
    */
   async untilLeader(options: CallOptions = {}): Promise<HeldLock<C>> {
     using limit = this.#limit('untilLeader', options)
@@ -109,18 +129,18 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     }
   }
 
-  /** Everybody in the line: the leader in front. */
+  /** Lists the participants in queue order, leader first. */
   async participants(options: CallOptions = {}): Promise<readonly Contender[]> {
     using limit = this.#limit('participants', options)
     return await contendersOf(this.#client, this.path, [latchName], limit)
   }
 
-  /** The one in front, by the server's account. */
+  /** Reads the current leader from the server. Returns undefined if there are no participants. */
   async leader(options: CallOptions = {}): Promise<Contender | undefined> {
     return (await this.participants(options))[0]
   }
 
-  /** Leaves. Resolves when the latch's node is gone, or will go with the session. */
+  /** Leaves the election. Resolves when the latch's node is deleted or its session has ended. */
   async close(): Promise<void> {
     this.#closing.abort()
     await this.#running?.catch(() => {})
@@ -201,7 +221,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   }
 
   #closedError(): ZooKeeperError {
-    const message = `the latch on ${this.path} was closed.`
+    const message = `The leader latch on ${this.path} is closed. Create a new latch to rejoin the election.`
     return new ZooKeeperError('Closed', { op: 'untilLeader', path: this.path, message })
   }
 

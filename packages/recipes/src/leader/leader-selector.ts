@@ -15,6 +15,11 @@ import type { LockOptions } from '../lock/lock.ts'
 import { Mutex } from '../lock/mutex.ts'
 import { type Leadership, runAsLeader } from './run-as-leader.ts'
 
+/**
+ * Runs a task repeatedly, in one process at a time. After each run the selector moves to the end of
+ * the queue, like Curator's LeaderSelector with `autoRequeue`. A task that throws ends the
+ * selector, unless the error only reports the loss of its leadership.
+ */
 export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisposable {
   readonly path: string
   readonly #zk: ZooKeeper<C>
@@ -38,28 +43,37 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
     this.#options = options
   }
 
-  /** Begins to take part. @returns a promise that is settled when the selector has ended: rejected, if not by `close` */
+  /**
+   * Joins the election.
+   * @returns a promise that resolves after `close()`, or rejects with the error that ended the
+   *   selector
+   */
   start(): Promise<void> {
     this.#ended ??= this.#run()
     return this.#ended
   }
 
-  /** Whether the task is being carried out here. */
+  /** Whether this selector is running the task. */
   get hasLeadership(): boolean {
     return this.#leadership !== undefined
   }
 
-  /** Tells the task that runs here, if one does, to stop. The selector goes to the end of the line. */
+  /**
+   * Aborts the signal of the running task, if any. When the task ends, the selector moves to the
+   * end of the queue.
+   */
   interrupt(reason?: unknown): void {
     this.#leadership?.stop.abort(reason)
   }
 
-  /** Everybody who takes part: the leader in front. */
+  /** Lists the participants in queue order, leader first. */
   participants(options: CallOptions = {}): Promise<readonly Contender[]> {
     return new Mutex(this.#zk, this.path, this.#options).contenders(options)
   }
 
-  /** Tells the task to stop, and waits until it has and the leadership is given back. */
+  /**
+   * Aborts the task's signal, then waits until the task has ended and the leadership is released.
+   */
   async close(): Promise<void> {
     this.#closing.abort()
     await this.#ended?.catch(() => {})

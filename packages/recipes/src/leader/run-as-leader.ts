@@ -10,27 +10,37 @@ import type { HeldLock } from '../lock/held-lock.ts'
 import type { LockOptions } from '../lock/lock.ts'
 import { Mutex } from '../lock/mutex.ts'
 
-/** What a leader has to know and to use. */
+/** The argument of a leader task. */
 export interface Leadership<C extends ClientCodec> {
-  /** Aborted when the leadership is lost (RecipeError LockLost), and when it is to end: stop the task then. */
+  /**
+   * Aborted when the task must stop: the leadership was lost (RecipeError LockLost) or the task was
+   * cancelled.
+   */
   readonly signal: Signal
-  /** Whether it is held by all that is known here. Right after a stall of this process, too, before the signal is told. */
+  /**
+   * Whether the leadership is held, as far as this process knows. It detects a long process pause
+   * before `signal` is aborted.
+   */
   readonly isHeld: boolean
-  /** The fencing token: greater than that of every earlier leader. */
+  /** The fencing token, which is greater than that of every earlier leader. */
   readonly token: Zxid
-  /** Writes to ZooKeeper that are refused once the leadership is lost. */
+  /** Writes to ZooKeeper that the servers reject once the leadership is lost. */
   readonly guarded: GuardedWriter<C>
-  /** The node that it is held by. */
+  /** The path of the ephemeral node that represents this leader. */
   readonly path: string
 }
 
-/** `deadlineMs` bounds the wait for the leadership; `signal` ends that wait, or the task. */
+/**
+ * `deadlineMs` limits the wait for leadership. `signal` cancels that wait, or aborts the running
+ * task's signal.
+ */
 export type LeaderOptions = LockOptions & CallOptions
 
 /**
- * Waits to be the leader and carries the task out. The leadership ends with the task.
- * @returns what the task returns; a task that was told by its signal to stop may return as well
- * @throws what the task throws; ZooKeeperError OperationTimeout, Aborted, or what the servers say, before it begins
+ * Waits for leadership, runs `task`, and releases the leadership when the task ends.
+ * @returns the task's result, even if its signal was aborted
+ * @throws the task's error, or ZooKeeperError OperationTimeout, Aborted or a server error before
+ *   the task starts
  */
 export async function runAsLeader<C extends ClientCodec, R>(
   zk: ZooKeeper<C>,

@@ -21,14 +21,14 @@ import {
 } from '@quorate/client/core'
 import { RecipeError } from '../foundation/recipe-error.ts'
 
-/** A node that has to exist for a write to be made. */
+/** A node that must exist for a guarded write to succeed. */
 export interface Guard {
   readonly path: string
-  /** @throws RecipeError LockLost or Released, if that is known here */
+  /** @throws RecipeError LockLost or Released if this process knows that the lock is not held */
   check(): void
 }
 
-/** A transaction whose first operation is the check of the lock. */
+/** A transaction whose first operation checks that the lock's node exists. */
 export type GuardedTransaction<
   C extends ClientCodec,
   Results extends readonly unknown[] = [],
@@ -37,12 +37,19 @@ export type GuardedTransaction<
 /** What a create cannot do as one operation of a transaction. */
 const unguarded = ['createParents', 'protected', 'keep'] as const
 
-/** Those of a create that a transaction can hold: without `createParents`, `protected` and `keep`. */
+/**
+ * The options of `create` without `createParents`, `protected` and `keep`, which transactions do
+ * not support.
+ */
 export type GuardedCreateOptions = Omit<CreateOptions, (typeof unguarded)[number]>
 
 /**
- * All writes reject with RecipeError LockLost when the lock is lost, and have changed nothing then. A write that a lost
- * connection cut off rejects as any other write does: `applied` says what is known.
+ * Writes that succeed only while a lock is held. Each write is a transaction that first checks that
+ * the lock's node exists.
+ *
+ * If the lock is lost, a write changes nothing and rejects with RecipeError LockLost. If the
+ * connection is lost during a write, it rejects like any other write, and the error's `applied`
+ * gives the known outcome.
  */
 export class GuardedWriter<C extends ClientCodec> {
   readonly #zk: ZooKeeper<C>
@@ -54,10 +61,10 @@ export class GuardedWriter<C extends ClientCodec> {
   }
 
   /**
-   * Creates a node, whose parent has to exist.
-   * @returns the node's path, which the server chooses the end of when the node is sequential
-   * @throws ZooKeeperError BadArguments for `createParents`, `protected` and `keep`, too: create the nodes above before, and
-   *   keep a node with `persistentNode`
+   * Creates a node. Its parent must exist.
+   * @returns the node's path, including the sequence number of a sequential node
+   * @throws ZooKeeperError BadArguments for `createParents`, `protected` or `keep`. Create the
+   *   parents first, and use `persistentNode` instead of `keep`.
    */
   async create<P extends string, K extends ClientCodec = C>(
     path: P,
@@ -70,6 +77,7 @@ export class GuardedWriter<C extends ClientCodec> {
     return created
   }
 
+  /** Sets a node's value and returns its new stat. */
   async set<P extends string, K extends ClientCodec = C>(
     path: P,
     value: ValueAt<K, P>,
@@ -80,6 +88,7 @@ export class GuardedWriter<C extends ClientCodec> {
     return stat
   }
 
+  /** Deletes a node that has no children. */
   async delete(
     path: string,
     options: Omit<DeleteOptions, 'recursive' | 'batchSize'> = {},
@@ -89,8 +98,8 @@ export class GuardedWriter<C extends ClientCodec> {
   }
 
   /**
-   * Several writes, together or not at all: `commit((writes) => writes.set('/a', 'x').delete('/b'))`.
-   * @returns the results of what was added, in order
+   * Commits several writes atomically: `commit((writes) => writes.set('/a', 'x').delete('/b'))`.
+   * @returns the results of the added operations, in order
    */
   async commit<Results extends readonly unknown[]>(
     add: (writes: GuardedTransaction<C>) => GuardedTransaction<C, Results>,
@@ -112,10 +121,10 @@ export class GuardedWriter<C extends ClientCodec> {
   #errorOf(error: unknown): unknown {
     if (!(error instanceof ZooKeeperError)) return error
     if (error.code === 'SessionExpired' && error.applied === 'no')
-      return this.#lostError(this.#guards[0]!, 'its session has expired', error)
+      return this.#lostError(this.#guards[0]!, 'the session has expired', error)
     if (error.index === undefined) return error
     const guard = this.#guards[error.index]
-    if (guard !== undefined) return this.#lostError(guard, 'its node is gone', error)
+    if (guard !== undefined) return this.#lostError(guard, 'the node no longer exists', error)
     // The caller knows of its own operations only.
     const { code, path, op, cause } = error
     const index = error.index - this.#guards.length
@@ -123,7 +132,7 @@ export class GuardedWriter<C extends ClientCodec> {
   }
 
   #lostError({ path }: Guard, why: string, cause: unknown): RecipeError {
-    const message = `${path} is no longer held, so nothing was written: ${why}.`
+    const message = `${path} is no longer held, so nothing was written: ${why}. Acquire the lock again before retrying.`
     return new RecipeError('LockLost', { path, message, cause })
   }
 }
@@ -132,6 +141,6 @@ export class GuardedWriter<C extends ClientCodec> {
 function requireGuardable(path: string, options: CreateOptions): void {
   const name = unguarded.find((one) => options[one])
   if (name === undefined) return
-  const message = `${path} cannot be created so: it is one operation of a transaction, which has no ${name}. Leave it out.`
+  const message = `Cannot create ${path} with the option ${name}: guarded writes are transactions, which do not support it. Remove the option.`
   throw new ZooKeeperError('BadArguments', { path, op: 'create', message })
 }

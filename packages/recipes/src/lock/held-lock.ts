@@ -7,14 +7,16 @@ import { endBlock } from '../foundation/removal.ts'
 import { GuardedWriter } from './guarded-writer.ts'
 import { revocationOf } from './revocation.ts'
 
+/** A granted lock, semaphore lease or leadership. Release it with `release()` or `await using`. */
 export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
   /**
-   * The fencing token: greater than that of every earlier holder of the same lock. Hand it to whatever the lock
-   * protects, which refuses tokens smaller than one it has seen. (Holders at the same time, of a read lock or a
-   * semaphore, have different tokens in no particular order.)
+   * The fencing token, which is greater than that of every earlier holder of the lock. Send it with
+   * each write to the protected resource, which must reject a token lower than the highest it has
+   * seen. Concurrent holders of a read lock or a semaphore have distinct tokens in no guaranteed
+   * order.
    */
   readonly token: Zxid
-  /** Writes to ZooKeeper that are refused once the lock is lost. */
+  /** Writes to ZooKeeper that the servers reject once the lock is lost. */
   readonly guarded: GuardedWriter<C>
   readonly #node: OwnNode
   readonly #giveBack: () => Promise<void>
@@ -22,8 +24,9 @@ export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
   #revocation: Signal | undefined
 
   /**
-   * @param giveBack what releases it; by default the removal of its node
-   * @param token of an earlier node, when this one has taken its place in the line
+   * Use a lock's `acquire` to obtain an instance.
+   * @param giveBack releases the lock; by default it deletes the node
+   * @param token the token of an earlier node whose position this node takes over
    */
   constructor(
     zk: ZooKeeper<C>,
@@ -37,30 +40,38 @@ export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
     this.guarded = new GuardedWriter(zk, [this])
   }
 
-  /** The node that it is held by. */
+  /** The path of the ephemeral node that represents this holder. */
   get path(): string {
     return this.#node.path
   }
 
-  /** Aborted, with a RecipeError LockLost, when the lock is lost; not when it is released. */
+  /**
+   * Aborted with RecipeError LockLost when the lock is lost. Releasing the lock does not abort it.
+   */
   get lost(): Signal {
     return this.#node.lost
   }
 
-  /** Whether it is held by all that is known here: neither lost nor released. Right after a stall of the process, too. */
+  /**
+   * Whether the lock is neither lost nor released, as far as this process knows. It checks the
+   * clock, so it detects a long process pause before `lost` is aborted.
+   */
   get isHeld(): boolean {
     return this.#release === undefined && this.#node.isHeld
   }
 
-  /** @throws RecipeError LockLost or Released, if it is not held by all that is known here */
+  /**
+   * Asserts {@link isHeld}.
+   * @throws RecipeError LockLost or Released if the lock is not held
+   */
   check(): void {
     this.#node.check()
     if (this.#release !== undefined) throw releasedError(this.path)
   }
 
   /**
-   * Gives the lock back. Resolves when its node is gone, or will go with the session, also if the lock was lost. A
-   * release that is cut short by its options goes on all the same.
+   * Releases the lock, even a lost one. Resolves when its node is deleted or its session has ended.
+   * If the signal or deadline ends the wait, the release continues in the background.
    */
   async release(options: CallOptions = {}): Promise<void> {
     const { path } = this
@@ -74,8 +85,9 @@ export class HeldLock<C extends ClientCodec> implements AsyncDisposable {
   }
 
   /**
-   * Aborted when somebody asks for the lock by `requestRevocation`, or by Curator's Revoker. Nothing happens
-   * beyond that: the holder releases the lock if it wants to. Watched from the first call on.
+   * Returns a signal that is aborted when a client calls `requestRevocation`, or Curator's Revoker,
+   * for this lock. The holder decides whether to release it. The first call starts watching the
+   * node.
    */
   revocation(): Signal {
     this.#revocation ??= revocationOf(this.#node)

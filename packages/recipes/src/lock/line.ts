@@ -38,11 +38,11 @@ export interface Place extends ProtectedNode {
   readonly untilMoved?: (inTheWay: string, limit: Limit) => Promise<void>
 }
 
-/** Somebody in a line. */
+/** A client that holds or waits for a lock, lease or leadership. */
 export interface Contender {
-  /** Its node. */
+  /** The path of the client's node. */
   readonly path: string
-  /** Who it is, by its own account; '' if it did not say. */
+  /** The `id` option that the client passed, or '' if it passed none. */
   readonly id: string
 }
 

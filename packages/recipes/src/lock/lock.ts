@@ -3,35 +3,39 @@ import type { CallOptions, ClientCodec } from '@quorate/client/core'
 import type { LossPolicy } from '../foundation/own-node.ts'
 import type { HeldLock } from './held-lock.ts'
 
-/** `deadlineMs` bounds the whole wait; `signal` ends it. A wait that is given up leaves no node behind. */
+/**
+ * `deadlineMs` limits the whole wait, and `signal` cancels it. A cancelled wait removes its node.
+ */
 export type AcquireOptions = CallOptions
 
+/** Options common to all locks. */
 export interface LockOptions {
-  /** Who wants the lock, for others to read: the data of its node. */
+  /** Identifies this client in `contenders()`. Stored as the data of its node. */
   readonly id?: string
   /**
-   * When `lost` is told. `lease` (the default): as soon as another may hold the lock, which is when no server has
-   * answered anything of the session's last timeout. `session`: when the lock is surely lost.
+   * When a disconnected holder's `lost` signal is aborted. Default 'lease': as soon as another
+   * client may hold the lock. With 'session', only when the client considers its session expired.
    */
   readonly lossPolicy?: LossPolicy
   /**
-   * Whose node names are used. `curator` (the default): those of Apache Curator. `kazoo`: those of kazoo. Nodes of either
-   * kind are waited for in any case; whether they wait for ours is for them to decide.
+   * Whether nodes are named as in Apache Curator (the default) or kazoo. The lock waits for nodes
+   * in both layouts, but each of those libraries recognizes only its own by default.
    */
   readonly layout?: LockLayout
 }
 
+/** The library whose node names a lock uses. */
 export type LockLayout = 'curator' | 'kazoo'
 
-/** Something that at most one holder, or a bounded number of holders, has at a time. */
+/** A lock with one holder, or a limited number of holders, at a time. */
 export interface Lock<C extends ClientCodec> {
   readonly path: string
   /**
-   * Waits until the lock is held.
-   * @throws ZooKeeperError OperationTimeout, Aborted, or what the servers say
+   * Waits until the lock is granted.
+   * @throws ZooKeeperError OperationTimeout, Aborted, or a server error
    */
   acquire(options?: AcquireOptions): Promise<HeldLock<C>>
-  /** Takes the lock if that can be done without waiting for another holder. */
+  /** Acquires the lock if it is available, and returns undefined otherwise. */
   tryAcquire(options?: AcquireOptions): Promise<HeldLock<C> | undefined>
 }
 

@@ -22,23 +22,28 @@ import { isLockLost } from '../foundation/recipe-error.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { GuardedWriter } from './guarded-writer.ts'
 import type { HeldLock } from './held-lock.ts'
-import { LineLock } from './line-lock.ts'
+import { QueuedLock } from './queued-lock.ts'
 import type { AcquireOptions, Lock, LockOptions } from './lock.ts'
 import { Mutex } from './mutex.ts'
 import { Semaphore } from './semaphore.ts'
 
+/**
+ * Acquires several locks, all or none. It takes them in path order, so two multi-locks cannot
+ * deadlock each other.
+ */
 export class MultiLock<C extends ClientCodec = 'utf8'> {
   readonly #zk: ZooKeeper<C>
   /** In the order of their paths, one for each. */
   readonly #locks: readonly Lock<C>[]
 
   /**
-   * @param locks paths of mutexes, or locks of any kind that were made with this `zk`. Of those with the same path one is
-   *   taken: the write lock rather than the read lock, and one lease of a semaphore
-   * @throws RangeError for no locks
+   * @param locks paths of mutexes, or locks of any kind created with the same `zk`. A repeated path
+   *   is locked once: a write lock takes precedence over a read lock, and a semaphore gives one
+   *   lease.
+   * @throws RangeError if `locks` is empty
    */
   constructor(zk: ZooKeeper<C>, locks: readonly (string | Lock<C>)[], options: LockOptions = {}) {
-    if (locks.length === 0) throw new RangeError('a multi-lock needs one lock at least')
+    if (locks.length === 0) throw new RangeError('A multi-lock needs at least one lock.')
     this.#zk = zk
     const named = locks.map((lock) =>
       typeof lock === 'string' ? new Mutex(zk, lock, options) : lock,
@@ -47,9 +52,9 @@ export class MultiLock<C extends ClientCodec = 'utf8'> {
   }
 
   /**
-   * Waits until all are held. What was acquired is released again when one of them cannot be, and when one is lost
-   * meanwhile: then it begins anew.
-   * @throws ZooKeeperError OperationTimeout, Aborted, or what the servers say
+   * Waits until all locks are held. If one cannot be acquired, the others are released. If one is
+   * lost while waiting for the next, the others are released and acquisition starts again.
+   * @throws ZooKeeperError OperationTimeout, Aborted, or a server error
    */
   async acquire(options: AcquireOptions = {}): Promise<HeldLocks<C>> {
     using limit = this.#limit('acquire', options)
@@ -59,13 +64,13 @@ export class MultiLock<C extends ClientCodec = 'utf8'> {
     }
   }
 
-  /** Takes the locks if that can be done without waiting for another holder. */
+  /** Acquires the locks if all are available. Otherwise returns undefined and holds none. */
   async tryAcquire(options: AcquireOptions = {}): Promise<HeldLocks<C> | undefined> {
     using limit = this.#limit('tryAcquire', options)
     return await this.#takeAll('tryAcquire', limit)
   }
 
-  /** Holds the locks while `job` runs, and releases them whatever becomes of the job. */
+  /** Acquires the locks, runs `job`, and releases them even if `job` throws. */
   async run<R>(job: (held: HeldLocks<C>) => Promise<R> | R, options?: AcquireOptions): Promise<R> {
     await using held = await this.acquire(options)
     return await job(held)
@@ -103,11 +108,11 @@ export class MultiLock<C extends ClientCodec = 'utf8'> {
   }
 }
 
-/** Locks that are held together. As soon as one of them is lost, the others do not count any more. */
+/** The locks granted by a {@link MultiLock}. Losing one of them counts as losing all. */
 export class HeldLocks<C extends ClientCodec> implements AsyncDisposable {
-  /** The locks, in the order of their paths, one for each path. */
+  /** The locks in path order, one per path. */
   readonly locks: readonly HeldLock<C>[]
-  /** Writes to ZooKeeper that are refused once one of the locks is lost. */
+  /** Writes to ZooKeeper that the servers reject once any of the locks is lost. */
   readonly guarded: GuardedWriter<C>
   readonly #lost: AbortSource = abortSource()
 
@@ -117,25 +122,30 @@ export class HeldLocks<C extends ClientCodec> implements AsyncDisposable {
     for (const { lost } of locks) onAbort(lost, () => this.#lost.abort(lost.reason))
   }
 
-  /** The fencing tokens, each for its own lock, in the order of {@link locks}. */
+  /** The fencing token of each lock, in the order of {@link locks}. */
   get tokens(): readonly Zxid[] {
     return this.locks.map(({ token }) => token)
   }
 
-  /** Aborted, with a RecipeError LockLost, when one of the locks is lost. */
+  /** Aborted with RecipeError LockLost when any of the locks is lost. */
   get lost(): Signal {
     return this.#lost.signal
   }
 
+  /** Whether all locks are held, as far as this process knows. */
   get isHeld(): boolean {
     return this.locks.every((lock) => lock.isHeld)
   }
 
-  /** @throws RecipeError LockLost or Released, if they are not all held by all that is known here */
+  /**
+   * Asserts {@link isHeld}.
+   * @throws RecipeError LockLost or Released if any of the locks is not held
+   */
   check(): void {
     for (const lock of this.locks) lock.check()
   }
 
+  /** Releases all locks, even if releasing one of them fails. */
   async release(options: CallOptions = {}): Promise<void> {
     await releaseAll(this.locks, options)
   }
@@ -158,7 +168,7 @@ function onePerPath<C extends ClientCodec>(locks: readonly Lock<C>[]): readonly 
     // A semaphore and a mutex with the same path know nothing of each other.
     const place = lock instanceof Semaphore ? childPath(lock.path, 'leases') : lock.path
     const other = lockByPlace.get(place)
-    if (other === undefined || (other instanceof LineLock && other.isShared))
+    if (other === undefined || (other instanceof QueuedLock && other.isShared))
       lockByPlace.set(place, lock)
   }
   return [...lockByPlace.values()]

@@ -1,4 +1,4 @@
-/** A lock that is held by whoever stands at the front of a line. */
+/** The lock that `Mutex` and both halves of `ReadWriteLock` are built on. */
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Limit } from '../foundation/limit.ts'
@@ -8,7 +8,8 @@ import { type Contender, contendersOf, type Place, reachFront, takeFront } from 
 import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
 import { type LockKind, lockKinds } from './lock-names.ts'
 
-export class LineLock<C extends ClientCodec> implements Lock<C> {
+/** A lock that is granted in request order. Create one with `Mutex` or `ReadWriteLock`. */
+export class QueuedLock<C extends ClientCodec> implements Lock<C> {
   readonly path: string
   readonly #zk: ZooKeeper<C>
   readonly #client: BytesClient
@@ -21,7 +22,7 @@ export class LineLock<C extends ClientCodec> implements Lock<C> {
     this.#options = options
   }
 
-  /** Whether several may hold it at a time, as readers do. */
+  /** Whether several clients may hold the lock at once, as with a read lock. */
   get isShared(): boolean {
     const { name, waitsFor } = this.#options
     return !waitsFor(name)
@@ -36,18 +37,18 @@ export class LineLock<C extends ClientCodec> implements Lock<C> {
     return node === undefined ? undefined : new HeldLock(this.#zk, node)
   }
 
-  /** Holds the lock while `job` runs, and releases it whatever becomes of the job. */
+  /** Acquires the lock, runs `job`, and releases the lock even if `job` throws. */
   run<R>(job: (held: HeldLock<C>) => Promise<R> | R, options?: AcquireOptions): Promise<R> {
     return runWith(this, job, options)
   }
 
-  /** Everybody in the line: the holder, or the holders, in front. */
+  /** Lists the holders and waiters in queue order. */
   async contenders(options: CallOptions = {}): Promise<readonly Contender[]> {
     using limit = this.#limit('contenders', options)
     return await contendersOf(this.#client, this.path, lockKinds, limit)
   }
 
-  /** As {@link acquire}, without a handle. */
+  /** For use by other recipes: like {@link acquire}, but returns the lock's node. */
   async reach(options: AcquireOptions): Promise<OwnNode> {
     using limit = this.#limit('acquire', options)
     const node = await reachFront(this.#client, this.#place(), limit)
@@ -55,7 +56,7 @@ export class LineLock<C extends ClientCodec> implements Lock<C> {
     return node
   }
 
-  /** As {@link tryAcquire}, without a handle. */
+  /** For use by other recipes: like {@link tryAcquire}, but returns the lock's node. */
   async tryReach(options: AcquireOptions): Promise<OwnNode | undefined> {
     using limit = this.#limit('tryAcquire', options)
     const node = await takeFront(this.#client, this.#place(), limit)
@@ -73,3 +74,8 @@ export class LineLock<C extends ClientCodec> implements Lock<C> {
     return { parent: this.path, name, prefixOf, value, kinds: lockKinds, waitsFor }
   }
 }
+
+/** @deprecated Use {@link QueuedLock}. */
+export const LineLock: typeof QueuedLock = QueuedLock
+/** @deprecated Use {@link QueuedLock}. */
+export type LineLock<C extends ClientCodec> = QueuedLock<C>

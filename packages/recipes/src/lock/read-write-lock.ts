@@ -13,16 +13,21 @@ import { Limit } from '../foundation/limit.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { HeldLock } from './held-lock.ts'
-import { LineLock } from './line-lock.ts'
+import { QueuedLock } from './queued-lock.ts'
 import { reading, writing } from './lock-names.ts'
 import type { LockOptions } from './lock.ts'
 
+/**
+ * A lock for many readers or one writer. A reader waits for earlier writers, and a writer waits for
+ * all earlier requests, so neither starves. Compatible with Curator's InterProcessReadWriteLock, or
+ * with kazoo's ReadLock and WriteLock under `layout: 'kazoo'`.
+ */
 export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
   readonly path: string
-  /** The lock that its holders share. */
-  readonly read: LineLock<C>
-  /** The lock that its holder has alone. */
-  readonly write: LineLock<C>
+  /** The shared lock. */
+  readonly read: QueuedLock<C>
+  /** The exclusive lock. */
+  readonly write: QueuedLock<C>
   readonly #zk: ZooKeeper<C>
   readonly #client: BytesClient
   readonly #options: LockOptions
@@ -32,15 +37,15 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
     this.#zk = zk
     this.#client = bytesClient(zk)
     this.#options = options
-    this.read = new LineLock(zk, path, { ...options, ...reading(options.layout) })
-    this.write = new LineLock(zk, path, { ...options, ...writing(options.layout) })
+    this.read = new QueuedLock(zk, path, { ...options, ...reading(options.layout) })
+    this.write = new QueuedLock(zk, path, { ...options, ...writing(options.layout) })
   }
 
   /**
-   * Turns the write lock into a read lock, so that no other writer comes in between. The way back does not exist: two
-   * readers who both want it would wait for each other.
-   * @param held the write lock, which is released, and whose token goes on
-   * @throws RecipeError LockLost, if it was lost before
+   * Converts a write lock into a read lock without letting another writer in. There is no upgrade,
+   * because two readers that both upgraded would deadlock.
+   * @param held the write lock. It is released, and the read lock keeps its token.
+   * @throws RecipeError LockLost or Released if the write lock is no longer held
    */
   async downgrade(held: HeldLock<C>, options: CallOptions = {}): Promise<HeldLock<C>> {
     const { id, layout, lossPolicy } = this.#options
@@ -63,7 +68,7 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
     try {
       // The write lock is still there behind the read lock: so nobody was in between.
       if ((await this.#client.exists(path, limit.call)) === null) {
-        const message = `${path} was lost before it became a read lock. Acquire it again.`
+        const message = `The write lock ${path} was lost before it could be downgraded. Acquire it again.`
         throw new RecipeError('LockLost', { path, message })
       }
       await held.release(limit.call)

@@ -12,7 +12,7 @@ import { bytesClient } from '../foundation/bytes-client.ts'
 import { Limit } from '../foundation/limit.ts'
 import type { OwnNode } from '../foundation/own-node.ts'
 import { HeldLock } from './held-lock.ts'
-import { LineLock } from './line-lock.ts'
+import { QueuedLock } from './queued-lock.ts'
 import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
 import { exclusive } from './lock-names.ts'
 
@@ -26,16 +26,20 @@ interface Attempt {
   sharerCount: number
 }
 
+/**
+ * A mutex that its holder may acquire again. The holder is this object: all code that shares the
+ * object shares the lock. The lock is released when every acquisition has been released.
+ */
 export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   readonly path: string
   readonly #zk: ZooKeeper<C>
-  readonly #line: LineLock<C>
+  readonly #line: QueuedLock<C>
   #attempt: Attempt | undefined
 
   constructor(zk: ZooKeeper<C>, path: string, options: LockOptions = {}) {
     this.path = path
     this.#zk = zk
-    this.#line = new LineLock(zk, path, { ...options, ...exclusive(options.layout) })
+    this.#line = new QueuedLock(zk, path, { ...options, ...exclusive(options.layout) })
   }
 
   async acquire(options: AcquireOptions = {}): Promise<HeldLock<C>> {
@@ -48,7 +52,10 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
     }
   }
 
-  /** Undefined, too, while another waits for the lock by this object. */
+  /**
+   * Acquires the lock if it is available or this object holds it. Returns undefined otherwise,
+   * including while another call on this object waits.
+   */
   async tryAcquire(options: AcquireOptions = {}): Promise<HeldLock<C> | undefined> {
     using limit = this.#limit('tryAcquire', options)
     const current = this.#current()
@@ -58,7 +65,7 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
     return await this.#share(attempt, limit)
   }
 
-  /** Holds the lock while `job` runs, and releases it whatever becomes of the job. */
+  /** Acquires the lock, runs `job`, and releases that acquisition even if `job` throws. */
   run<R>(job: (held: HeldLock<C>) => Promise<R> | R, options?: AcquireOptions): Promise<R> {
     return runWith(this, job, options)
   }

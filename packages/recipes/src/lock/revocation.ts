@@ -13,9 +13,10 @@ import { pauseBeforeRetry } from '../foundation/retry-pause.ts'
 const revokeMessage = '__REVOKE__'
 
 /**
- * Asks whoever holds the lock by this node, or waits for it, to release it.
- * @param lockPath the node, as `contenders()` tells it
- * @returns whether the node was there
+ * Asks a holder to release its lock by aborting its `revocation()` signal. The holder decides
+ * whether to comply.
+ * @param lockPath the path of a holder's or waiter's node, as returned by `contenders()`
+ * @returns whether the node existed
  */
 export async function requestRevocation(
   zk: AnyZooKeeper,
@@ -47,7 +48,7 @@ async function look(node: OwnNode, source: AbortSource): Promise<void> {
     const data = await zk.get(path, { watch: () => void look(node, source) })
     const text = data === null ? '' : platform.utf8Decode(data, 0, data.length)
     if (text === revokeMessage)
-      source.abort(new Error(`somebody asks for the lock that is held by ${path}`))
+      source.abort(new Error(`Another client has requested the release of the lock ${path}.`))
   } catch (error) {
     // What cannot be read cannot be asked for: a node that is gone is lost, and told so by its own signal.
     if (!isPassing(error)) return

@@ -20,23 +20,30 @@ import { type Contender, contendersOf, reachFront } from './line.ts'
 import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
 import { exclusive, lockKinds } from './lock-names.ts'
 
-/** kazoo's semaphore has another layout, which cannot be shared with it. */
+/**
+ * The options of a lock without `layout`. A semaphore cannot be shared with kazoo, which uses a
+ * different layout.
+ */
 export type SemaphoreOptions = Omit<LockOptions, 'layout'>
 
+/**
+ * Grants a limited number of leases in request order. The limit is not stored on the servers, so
+ * all clients must pass the same `leaseCount`. Compatible with Curator's InterProcessSemaphoreV2.
+ */
 export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
   readonly path: string
-  /** How many leases there are. */
+  /** The maximum number of leases held at once. */
   readonly leaseCount: number
   readonly #zk: ZooKeeper<C>
   readonly #client: BytesClient
   readonly #options: SemaphoreOptions
   readonly #leases: string
 
-  /** @throws RangeError for a number of leases that is not a positive integer */
+  /** @throws RangeError if `leaseCount` is not a positive integer */
   constructor(zk: ZooKeeper<C>, path: string, leaseCount: number, options: SemaphoreOptions = {}) {
     if (!Number.isInteger(leaseCount) || leaseCount < 1)
       throw new RangeError(
-        `a semaphore has ${leaseCount} leases, and a whole number from 1 on is needed`,
+        `Invalid lease count ${leaseCount} for a semaphore. Use a positive integer.`,
       )
     this.path = path
     this.leaseCount = leaseCount
@@ -55,7 +62,10 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
     }
   }
 
-  /** Undefined, too, while somebody waits for a lease. Others who take a free one at the same time are waited for. */
+  /**
+   * Takes a lease if one is free and no client is waiting, and returns undefined otherwise. It
+   * waits only for clients that are taking a free lease at the same moment.
+   */
   async tryAcquire(options: AcquireOptions = {}): Promise<HeldLock<C> | undefined> {
     using limit = this.#limit('tryAcquire', options)
     const turn = await this.#tryTurn(limit)
@@ -63,12 +73,12 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
     return await this.#takeLease(turn, limit, { waits: false })
   }
 
-  /** Holds a lease while `job` runs, and gives it back whatever becomes of the job. */
+  /** Acquires a lease, runs `job`, and releases the lease even if `job` throws. */
   run<R>(job: (held: HeldLock<C>) => Promise<R> | R, options?: AcquireOptions): Promise<R> {
     return runWith(this, job, options)
   }
 
-  /** Everybody who has a lease; the last one may be waiting for it. */
+  /** Lists the lease holders. The last entry may still be waiting for its lease. */
   async leaseholders(options: CallOptions = {}): Promise<readonly Contender[]> {
     using limit = this.#limit('leaseholders', options)
     return await contendersOf(this.#client, this.#leases, [leaseName], limit)

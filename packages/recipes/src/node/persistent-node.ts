@@ -28,16 +28,18 @@ import { codeOf, isTemporary, mayHaveBeenApplied } from '../foundation/outcome.t
 import { endBlock, removeNode, removeNodeIf } from '../foundation/removal.ts'
 import { sessionOf } from '../foundation/session-identity.ts'
 
+/** Options of {@link persistentNode}. */
 export interface PersistentNodeOptions<C extends CodecChoice> {
-  /** Of the value. Default 'utf8'. */
+  /** The codec of the value. Default 'utf8'. */
   readonly codec?: C
-  /** Default: everybody may do everything. */
+  /** The node's ACL. Default: all permissions for all clients. */
   readonly acl?: readonly Acl[]
 }
 
 /**
- * Creates the node, and its parents as containers, and keeps it until it is closed.
- * @throws ZooKeeperError InvalidValue
+ * Creates an ephemeral node and maintains it until it is closed. Missing parents are created as
+ * containers.
+ * @throws ZooKeeperError InvalidValue if the codec rejects the value
  */
 export function persistentNode<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
@@ -74,6 +76,10 @@ interface Wanted {
 /** Stands for what a node holds after a write of which nobody can say whether it was made. */
 const unknownValue: Wanted = { bytes: null }
 
+/**
+ * An ephemeral node that is recreated after it is deleted or the session is renewed, like Curator's
+ * PersistentNode. Create one with {@link persistentNode}.
+ */
 export class PersistentNode<V> implements AsyncDisposable {
   readonly path: string
   readonly #zk: BytesClient
@@ -104,24 +110,37 @@ export class PersistentNode<V> implements AsyncDisposable {
     this.#keeping = this.#keep()
   }
 
-  /** Whether the node is there by all that is known. */
-  get isThere(): boolean {
+  /** Whether the node exists, as far as this process knows. */
+  get exists(): boolean {
     return this.#held !== undefined
   }
 
-  /** Resolves when the node is not kept any more: it was closed, its last session is over, or it cannot be created. */
+  /** @deprecated Use {@link exists}. */
+  get isThere(): boolean {
+    return this.exists
+  }
+
+  /**
+   * Resolves when the node is no longer maintained: it was closed, the client has ended, or it
+   * cannot be created.
+   */
   get ended(): Promise<void> {
     return this.#keeping
   }
 
-  /** Resolves when the node is there. @throws ZooKeeperError when it cannot be created */
+  /**
+   * Resolves when the node exists. If another client owns a node at this path, it waits until that
+   * node is deleted.
+   * @throws ZooKeeperError if the node cannot be created
+   */
   ready(options: CallOptions = {}): Promise<void> {
-    return this.#condition.until(() => this.isThere, 'ready', options)
+    return this.#condition.until(() => this.exists, 'ready', options)
   }
 
   /**
-   * Resolves when the node holds the value, or one that was set after it.
-   * @throws ZooKeeperError InvalidValue, or why it cannot be written: the node is kept with the value before then
+   * Sets the value. Resolves when the node contains this value or a later one.
+   * @throws ZooKeeperError InvalidValue, or the error that rejected the write. The node then keeps
+   *   its previous value.
    */
   async set(value: V, options: CallOptions = {}): Promise<void> {
     const wanted: Wanted = { bytes: this.#encode(value) }
@@ -139,7 +158,7 @@ export class PersistentNode<V> implements AsyncDisposable {
     }
   }
 
-  /** Resolves when the node is gone, or goes with its session. */
+  /** Deletes the node. Resolves when it is deleted or its session has ended. */
   close(): Promise<void> {
     this.#closed ??= this.#close()
     return this.#closed
@@ -205,7 +224,7 @@ export class PersistentNode<V> implements AsyncDisposable {
         return
       } catch (error) {
         if (limit.isOver) throw error
-        if (this.isThere && wanted !== this.#held && mayHaveBeenApplied(error))
+        if (this.exists && wanted !== this.#held && mayHaveBeenApplied(error))
           this.#held = unknownValue
         if (this.#isEnded || !isRefusal(error) || !this.#goOnWithout(wanted, error)) throw error
       }

@@ -21,15 +21,19 @@ import { endBlock } from '../foundation/removal.ts'
 import { isInNextSession } from '../foundation/session-identity.ts'
 import { PersistentNode, type PersistentNodeOptions } from './persistent-node.ts'
 
+/** Options of {@link persistentTtlNode}. */
 export interface PersistentTtlNodeOptions<C extends CodecChoice> extends PersistentNodeOptions<C> {
-  /** How long the node stays, in ms, when nobody keeps it. */
+  /** How long the node survives after its last refresh, in ms. */
   readonly ttlMs: number
 }
 
 /** Curator's name for the child. */
 const touchedName = 'touch'
 
-/** Needs servers with TTL nodes switched on: ours have, Apache's need `extendedTypesEnabled`. */
+/**
+ * Creates a node that survives the loss of the session, and expires `ttlMs` after this process last
+ * refreshed it. The servers must support TTL nodes; Apache ZooKeeper needs `extendedTypesEnabled`.
+ */
 export function persistentTtlNode<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
   path: string,
@@ -47,6 +51,10 @@ export function persistentTtlNode<C extends CodecChoice = 'utf8'>(
   return new PersistentTtlNode(client, node, options.ttlMs)
 }
 
+/**
+ * A container node with a TTL child that this process refreshes, like Curator's PersistentTtlNode.
+ * Create one with {@link persistentTtlNode}.
+ */
 export class PersistentTtlNode<V> implements AsyncDisposable {
   readonly path: string
   readonly #zk: BytesClient
@@ -67,21 +75,27 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
     void node.ended.then(() => this.#closing.abort())
   }
 
-  get isThere(): boolean {
-    return this.#node.isThere
+  /** Whether the node exists, as far as this process knows. */
+  get exists(): boolean {
+    return this.#node.exists
   }
 
-  /** Resolves when the node is there. */
+  /** @deprecated Use {@link exists}. */
+  get isThere(): boolean {
+    return this.exists
+  }
+
+  /** Resolves when the node exists. */
   ready(options: CallOptions = {}): Promise<void> {
     return this.#node.ready(options)
   }
 
-  /** Resolves when the node holds the value. */
+  /** Sets the value. Resolves when the node contains this value or a later one. */
   set(value: V, options: CallOptions = {}): Promise<void> {
     return this.#node.set(value, options)
   }
 
-  /** Resolves when the node is gone. */
+  /** Stops refreshing the node and deletes it. */
   async close(): Promise<void> {
     this.#closing.abort()
     await this.#touching

@@ -32,6 +32,10 @@ import { orderByPriority, priorityName } from './priority.ts'
 import { decodeItem, itemCodec, type PutOptions, putItem, type QueueOptions } from './queue.ts'
 import { WaitingNames } from './waiting-names.ts'
 
+/**
+ * Returns a priority queue whose items stay in it, locked, until they are consumed. Compatible with
+ * kazoo's LockingQueue.
+ */
 export function lockingQueue<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
   path: string,
@@ -41,6 +45,10 @@ export function lockingQueue<C extends CodecChoice = 'utf8'>(
   return new LockingQueue(client, path, itemCodec(client, options))
 }
 
+/**
+ * A queue that delivers an item again if its consumer fails before `consume()`. Make jobs
+ * idempotent. Create one with {@link lockingQueue}.
+ */
 export class LockingQueue<V> {
   readonly path: string
   readonly #zk: BytesClient
@@ -66,7 +74,11 @@ export class LockingQueue<V> {
     })
   }
 
-  /** @throws ZooKeeperError InvalidValue; and any with `applied: 'unknown'` when nobody can say: put again it may be there twice */
+  /**
+   * Adds an item.
+   * @throws ZooKeeperError InvalidValue if the codec rejects the value, BadArguments for an invalid
+   *   priority, or an error with `applied: 'unknown'`, after which a retry may add a duplicate
+   */
   async put(value: V, { priority, ...options }: PutOptions = {}): Promise<void> {
     const bytes = encodeValue(this.#codec, this.path, value)
     using limit = new Limit(this.#zk.world.clock, options, { op: 'put', path: this.path })
@@ -78,7 +90,10 @@ export class LockingQueue<V> {
     )
   }
 
-  /** Waits for an item and locks it. What does not fit the codec is told when its value is asked for. */
+  /**
+   * Waits for an item and locks it. A decoding error is thrown only when the item's `value` is
+   * read.
+   */
   async take(options: CallOptions = {}): Promise<TakenItem<V>> {
     using limit = this.#limit(options)
     for (;;) {
@@ -88,13 +103,13 @@ export class LockingQueue<V> {
     }
   }
 
-  /** Locks an item if there is one to be had; undefined if not. */
+  /** Locks the next item, or returns undefined if none is available. */
   async tryTake(options: CallOptions = {}): Promise<TakenItem<V> | undefined> {
     using limit = this.#limit(options)
     return await this.#next(limit)
   }
 
-  /** How many items there are, those that are worked on included. */
+  /** Returns the number of items, including locked ones. */
   async count(options: CallOptions = {}): Promise<number> {
     return (await this.#zk.exists(this.#entries, options))?.numChildren ?? 0
   }
@@ -221,9 +236,12 @@ class ItemLock {
   }
 }
 
-/** An item that is locked here: consume it when the job is done, or release it for others. */
+/**
+ * An item locked by this consumer. Call `consume()` when the job is done, or `release()` to return
+ * it to the queue.
+ */
 export class TakenItem<V> implements AsyncDisposable {
-  /** The item's node. */
+  /** The path of the item's node. */
   readonly path: string
   readonly #lock: ItemLock
   readonly #bytes: Uint8Array | null
@@ -245,37 +263,40 @@ export class TakenItem<V> implements AsyncDisposable {
     this.#done = done
   }
 
-  /** @throws QueueItemError InvalidItem when the item does not fit the codec */
+  /**
+   * The decoded item.
+   * @throws QueueItemError InvalidItem if the codec cannot decode it
+   */
   get value(): V {
     return decodeItem(this.#codec, { path: this.path, bytes: this.#bytes })
   }
 
-  /** Greater than that of whoever had the item before: a fencing token for what the job changes. */
+  /** A fencing token, which is greater than that of every earlier holder of this item. */
   get token(): number {
     return this.#lock.node.czxid
   }
 
-  /** Whether the item is locked here, by all that is known. */
+  /** Whether this consumer holds the item's lock, as far as this process knows. */
   get isHeld(): boolean {
     return this.#consuming === undefined && this.#lock.node.isHeld
   }
 
-  /** Aborted, with a RecipeError LockLost, when somebody else may have the item. */
+  /** Aborted with RecipeError LockLost when another consumer may hold the item. */
   get lost(): Signal {
     return this.#lock.node.lost
   }
 
   /**
-   * Takes the item out of the queue, for good. One that could not be taken out is given back.
-   * @throws RecipeError LockLost when the lock was lost first: somebody else has the item, or will have it, unless the message says
-   *   that it may have been consumed
+   * Deletes the item from the queue. If that fails, the item is released.
+   * @throws RecipeError LockLost if the lock was lost first. The item goes to another consumer,
+   *   unless the message says that it may have been consumed.
    */
   consume(): Promise<void> {
     this.#consuming ??= this.#consume()
     return this.#consuming
   }
 
-  /** Gives the item back, unless it was consumed. */
+  /** Returns the item to the queue, unless it was consumed. */
   async release(): Promise<void> {
     if (this.#consuming === undefined) await this.#free()
     else await this.#consuming.catch(() => this.#free())
@@ -326,9 +347,9 @@ export class TakenItem<V> implements AsyncDisposable {
 
   #lostError(isInDoubt: boolean, cause?: unknown): RecipeError {
     const outcome = isInDoubt
-      ? 'and the answer to its consumption was lost. It was consumed, or somebody else has it or will have it.'
-      : 'so it was not consumed. Somebody else has it, or will have it.'
-    const message = `the item ${this.path} is no longer held here, ${outcome}`
+      ? 'and the reply to consume() was lost. The item may have been consumed; otherwise another consumer will receive it.'
+      : 'so it was not consumed. Another consumer will receive it.'
+    const message = `The item ${this.path} is no longer locked by this consumer, ${outcome}`
     return new RecipeError('LockLost', { path: this.path, message, cause })
   }
 }

@@ -9,7 +9,7 @@ const priorityMost = 999
 /** @throws ZooKeeperError BadArguments */
 export function priorityName(path: string, priority: number = priorityDefault): string {
   if (!Number.isInteger(priority) || priority < 0 || priority > priorityMost) {
-    const message = `the priority is ${priority}, and 0 to ${priorityMost} are allowed.`
+    const message = `Invalid priority ${priority}. Use an integer from 0 to ${priorityMost}.`
     throw new ZooKeeperError('BadArguments', { path, op: 'put', message })
   }
   return `entry-${String(priority).padStart(3, '0')}-`

@@ -1,8 +1,11 @@
 /** What goes wrong with one item of a queue, with the item, so that it is not lost with its error. */
 import { RecipeError, type RecipeErrorOptions } from '../foundation/recipe-error.ts'
 
+/**
+ * An error about one queue item. It carries the item's bytes so that the caller can recover them.
+ */
 export class QueueItemError extends RecipeError {
-  /** What the item held. */
+  /** The item's undecoded data. */
   readonly bytes: Uint8Array | null
 
   constructor(

@@ -32,17 +32,19 @@ import { orderByPriority, priorityName } from './priority.ts'
 import { QueueItemError } from './queue-error.ts'
 import { type Order, WaitingNames } from './waiting-names.ts'
 
+/** Options common to all queues. */
 export interface QueueOptions<C extends CodecChoice> {
-  /** Of the items. Default 'utf8'. */
+  /** The codec of the items. Default 'utf8'. */
   readonly codec?: C
 }
 
+/** Options for adding an item to a priority queue or a locking queue. */
 export interface PutOptions extends CallOptions {
-  /** 0 to 999; the smallest is taken first. Default 100. */
+  /** An integer from 0 to 999. Lower numbers are taken first. Default 100. */
   readonly priority?: number
 }
 
-/** Items are taken in the order in which they were put. */
+/** Returns a first-in, first-out queue. Compatible with Curator's SimpleDistributedQueue. */
 export function queue<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
   path: string,
@@ -57,7 +59,10 @@ export function queue<C extends CodecChoice = 'utf8'>(
   })
 }
 
-/** Items with a smaller priority are taken first, and those of one priority in the order in which they were put. */
+/**
+ * Returns a queue ordered by priority, lowest number first, and then by age. Compatible with
+ * kazoo's Queue.
+ */
 export function priorityQueue<C extends CodecChoice = 'utf8'>(
   zk: AnyZooKeeper,
   path: string,
@@ -98,6 +103,10 @@ type Claim =
   | { readonly path: string; readonly bytes: Uint8Array | null }
   | { readonly error: unknown }
 
+/**
+ * A queue that deletes each item when a consumer takes it. If that consumer then crashes, the item
+ * is lost; `lockingQueue` avoids this. Create one with {@link queue} or {@link priorityQueue}.
+ */
 export class Queue<V, P extends CallOptions = CallOptions> {
   readonly path: string
   readonly #zk: BytesClient
@@ -114,9 +123,9 @@ export class Queue<V, P extends CallOptions = CallOptions> {
   }
 
   /**
-   * Puts an item at its place.
-   * @throws ZooKeeperError InvalidValue; and any with `applied: 'unknown'` when the connection was lost and nobody can say:
-   *   put it again and it may be there twice
+   * Adds an item.
+   * @throws ZooKeeperError InvalidValue if the codec rejects the value, BadArguments for an invalid
+   *   priority, or an error with `applied: 'unknown'`, after which a retry may add a duplicate
    */
   async put(value: V, options: P = {} as P): Promise<void> {
     const { path } = this
@@ -126,9 +135,9 @@ export class Queue<V, P extends CallOptions = CallOptions> {
   }
 
   /**
-   * Waits for an item and takes it.
-   * @throws QueueItemError ItemInDoubt when an item is gone and nobody can say whether it was taken here; InvalidItem for
-   *   one that does not fit the codec. Both have it.
+   * Waits for an item, removes it from the queue and returns it.
+   * @throws QueueItemError ItemInDoubt if the connection was lost and another consumer may have
+   *   taken the item, or InvalidItem if the codec cannot decode it. Both carry the item's bytes.
    */
   async take(options: CallOptions = {}): Promise<V> {
     using limit = this.#limit(options)
@@ -139,14 +148,17 @@ export class Queue<V, P extends CallOptions = CallOptions> {
     }
   }
 
-  /** Takes an item if there is one; undefined if not. @throws as {@link take} */
+  /**
+   * Takes the next item, or returns undefined if the queue is empty.
+   * @throws QueueItemError as {@link take} does
+   */
   async tryTake(options: CallOptions = {}): Promise<V | undefined> {
     using limit = this.#limit(options)
     const claim = await this.#next(limit)
     return claim === undefined ? undefined : this.#value(claim)
   }
 
-  /** How many items wait. */
+  /** Returns the number of items in the queue. */
   async count(options: CallOptions = {}): Promise<number> {
     return (await this.#zk.exists(this.path, options))?.numChildren ?? 0
   }
@@ -250,12 +262,12 @@ export function decodeItem<V>(
   try {
     return codec.decode(bytes)
   } catch (cause) {
-    const message = `the item ${path} does not fit the codec. It has been taken; its bytes are in the error.`
+    const message = `Cannot decode the queue item ${path}. Check the queue's codec. The item has been taken, and its data is in this error's bytes property.`
     throw new QueueItemError('InvalidItem', { path, bytes, message, cause })
   }
 }
 
 function inDoubt(path: string, bytes: Uint8Array | null, cause?: unknown): QueueItemError {
-  const message = `the item ${path} is gone, or going, and the answer to our deletion was lost: it was taken here, or by another consumer.`
+  const message = `The reply to deleting the queue item ${path} was lost, so this consumer or another one may have taken it. The item's data is in this error's bytes property.`
   return new QueueItemError('ItemInDoubt', { path, bytes, message, cause })
 }

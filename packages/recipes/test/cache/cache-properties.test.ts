@@ -129,7 +129,7 @@ test(
             if (tree.isExact) looks.push({ zxid: tree.zxid, content: content(tree) })
         })()
         for (const what of steps) {
-          if (what.type === 'cut') server.cutConnections(reader)
+          if (what.type === 'cut') server.dropConnections(reader)
           else if (what.type === 'breathe') await turns(5)
           else if (what.type === 'sync') await tree.sync()
           else await work.apply(what)

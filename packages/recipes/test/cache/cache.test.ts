@@ -392,7 +392,7 @@ describe('a cache whose connection is lost', () => {
     const tree = opened(cache(cut, root))
     await tree.ready()
     const changes = tree.changes()
-    server.cutConnections(cut)
+    server.dropConnections(cut)
     await zk.set(`${root}/changed`, '2')
     await zk.delete(`${root}/removed`)
     await zk.delete(`${root}/replaced`)

@@ -147,7 +147,7 @@ describe('an atomic number', () => {
       const cut = await server.client()
       const one = atomicInteger(cut, path)
       const outcomes = { done: 0, unknown: 0 }
-      const cutting = setInterval(() => server.cutConnections(cut), 20)
+      const cutting = setInterval(() => server.dropConnections(cut), 20)
       while (outcomes.done + outcomes.unknown < 100) {
         try {
           await one.increment()

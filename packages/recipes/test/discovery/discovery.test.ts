@@ -102,7 +102,7 @@ describe('a registered instance', () => {
     )
     await registered.update({ enabled: false })
     for await (const [instance] of provider) if (!(instance?.enabled ?? true)) break
-    assert.throws(() => provider.next(), { code: 'NoInstance', message: /of the 1 instances/ })
+    assert.throws(() => provider.next(), { code: 'NoInstance', message: /\(1 registered\)/ })
     await registered.close()
     await untilKnown(provider as ServiceProvider<unknown>, 0)
   })
@@ -207,7 +207,7 @@ describe('a provider', () => {
 
   it('goes on with what it saw last while its connection is lost', limits, async () => {
     await using provider = await provided(2, 'roundRobin')
-    server.cutConnections(other)
+    server.dropConnections(other)
     assert.equal(ids(provider, 2), 'ab')
     assert.equal((await other.exists('/'))?.version, 0)
   })

@@ -39,7 +39,9 @@ function intercepting(client: ZooKeeper, intercept: Interceptor): ZooKeeper {
 /** Numbers nodes as Apache ZooKeeper does: the counter overflows among creates in flight, and then falls back to its limit. */
 function apacheNumbering(first = sequenceMax - 2): Interceptor {
   const counters = new Map<string, { next: number; inFlightCount: number }>()
-  return async (_, args, call) => {
+  return async (name, args, call) => {
+    // Apache ZooKeeper does not list children in order of creation.
+    if (name === 'children') return ((await call(...args)) as string[]).toReversed()
     const [prefix, value, options] = args as [string, unknown, CreateOptions | undefined]
     if (!options?.sequential) return await call(...args)
     const parent = prefix.slice(0, prefix.lastIndexOf('/'))

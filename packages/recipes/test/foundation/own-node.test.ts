@@ -30,7 +30,7 @@ describe('an own node', () => {
     await other.delete(node.path)
     await lost
     assert.equal(node.lost.reason.code, 'LockLost')
-    assert.match(node.lost.reason.message, /it was deleted/)
+    assert.match(node.lost.reason.message, /the node was deleted/)
     assert.equal(node.isHeld, false)
     assert.throws(() => node.check(), { code: 'LockLost', path: node.path })
     await zk.close()
@@ -40,7 +40,7 @@ describe('an own node', () => {
     const { zk, node, lost } = await own()
     await server.expire(zk)
     await lost
-    assert.match(node.lost.reason.message, /its session (has expired|is over)|it was deleted/)
+    assert.match(node.lost.reason.message, /the session has (expired|ended)|the node was deleted/)
     await node.remove()
   })
 
@@ -63,7 +63,7 @@ describe('an own node', () => {
   it('survives a connection that is cut', async () => {
     const { zk, node } = await own()
     node.hold()
-    server.cutConnections(zk)
+    server.dropConnections(zk)
     assert.notEqual(await zk.exists(node.path), null)
     assert.ok(node.isHeld)
     await node.remove()
@@ -104,7 +104,7 @@ describe('an own node', () => {
     world.fallSilent()
     await lost
     const silentMs = nodeWorld.clock.nowMs() - confirmedAtMs
-    assert.match(node.lost.reason.message, /no server has answered anything of the last 600 ms/)
+    assert.match(node.lost.reason.message, /within the session timeout of 600 ms/)
     assert.ok(silentMs >= 600 && silentMs < 800, `${silentMs} ms`)
   })
 })

@@ -26,7 +26,7 @@ describe('a group', () => {
     assert.deepEqual(Object.fromEntries(await b.sync()), { a: { load: 1 }, b: { load: 2 } })
     await b.set({ load: 3 })
     assert.deepEqual((await a.sync()).get('b'), { load: 3 })
-    assert.ok(a.isIn)
+    assert.ok(a.isMember)
     await b.close()
     assert.deepEqual([...(await a.sync()).keys()], ['a'])
     await a.close()

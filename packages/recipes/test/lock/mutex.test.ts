@@ -46,7 +46,7 @@ describe('Mutex', { timeout: 60_000 }, () => {
     }
     const cut = async (): Promise<void> => {
       for (let i = 0; !over.signal.aborted; i++) {
-        server.cutConnections(clients[i % clients.length])
+        server.dropConnections(clients[i % clients.length])
         await clients[i % clients.length].exists('/')
       }
     }

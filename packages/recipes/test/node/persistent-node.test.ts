@@ -137,7 +137,7 @@ describe('a persistent node', () => {
       await memory.advance(5_000)
       assert.equal(before, null)
       assert.equal(await stranger.get('/n'), 'theirs')
-      assert.equal(node.isThere, false)
+      assert.equal(node.exists, false)
     },
   )
 
@@ -148,7 +148,7 @@ describe('a persistent node', () => {
     await using node = persistentNode(renewed, path, 'small')
     await node.ready()
     await assert.rejects(node.set(tooLarge), { code: 'RequestTooLarge' })
-    assert.equal(node.isThere, true)
+    assert.equal(node.exists, true)
     assert.equal(await reader.get(path), 'small')
     await memory.expire(renewed)
     await memory.advance(1_000)

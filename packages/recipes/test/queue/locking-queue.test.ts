@@ -62,7 +62,7 @@ describe('an item whose lock was lost', () => {
     const jobs = lockingQueue(unsureClient(zk, 'SessionExpired'), '/jobs')
     await lockingQueue(zk, '/jobs').put('a')
     const item = await jobs.take()
-    await assert.rejects(item.consume(), { code: 'LockLost', message: /It was consumed, or/ })
+    await assert.rejects(item.consume(), { code: 'LockLost', message: /may have been consumed/ })
     assert.equal(await lockingQueue(zk, '/jobs').count(), 0)
   })
 })

@@ -93,7 +93,7 @@ describe('a queue', () => {
     const all = Array.from({ length: 60 }, (_, i) => `${i}`)
     for (const item of all) await items.put(item)
     const consumer = queue(cut, path)
-    const cutting = setInterval(() => server.cutConnections(cut), 15)
+    const cutting = setInterval(() => server.dropConnections(cut), 15)
     const taken: string[] = []
     while (taken.length < all.length)
       try {
@@ -198,7 +198,7 @@ describe('a locking queue', () => {
     const all = Array.from({ length: 40 }, (_, i) => `${i}`)
     for (const item of all) await items.put(item)
     const consumer = lockingQueue(cut, path)
-    const cutting = setInterval(() => server.cutConnections(cut), 15)
+    const cutting = setInterval(() => server.dropConnections(cut), 15)
     const consumed: string[] = []
     while (consumed.length < all.length) {
       const item = await consumer.take({ deadlineMs: 5_000 })

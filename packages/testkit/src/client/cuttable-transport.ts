@@ -101,7 +101,7 @@ class CuttableLink implements Link {
 
   cut(): void {
     this.#link?.close()
-    this.#end(new Error('the test cut the connection'))
+    this.#end(new Error('The test dropped the connection.'))
   }
 
   silence(): void {

@@ -15,7 +15,7 @@ import {
   writeInt32,
 } from '@quorate/protocol'
 
-/** Who has a session: a client, or what makes a session usable by another client. */
+/** A session to expire: a client, or the id and password of its session. */
 export type Expirable =
   | { readonly sessionId: SessionId | undefined }
   | { readonly id: SessionId; readonly password: Uint8Array }
@@ -25,7 +25,7 @@ export function sessionIdOf(owner: Expirable): SessionId {
   const id = 'id' in owner ? owner.id : owner.sessionId
   if (id !== undefined) return id
   throw new Error(
-    'the client has no session that could expire: it has not connected yet; let it make a call first',
+    'Cannot expire the session: the client has not connected yet. Make a call with the client first.',
   )
 }
 
@@ -46,7 +46,7 @@ export async function endSession(
   }
   const names = servers.map(({ host, port }) => `${host}:${port}`).join(', ')
   throw new Error(
-    `the session 0x${id.toString(16)} could not be ended: none of ${names} answered within ${deadlineMs} ms; a majority of the members must run and reach each other`,
+    `Cannot expire the session 0x${id.toString(16)}: no reply from ${names} within ${deadlineMs} ms. The server, or a majority of the ensemble, must be running and connected.`,
   )
 }
 

@@ -8,13 +8,14 @@ import {
 } from '@quorate/client/core'
 import { TestWorld } from './test-world.ts'
 
-/** A client of any codec. */
+/** A `ZooKeeper` client with any codec. */
 export type AnyZooKeeper = Pick<ZooKeeper, 'sessionId' | 'close'>
 
+/** How `isolate` disconnects a client. */
 export interface IsolateOptions {
   /**
-   * Nothing comes through, and nobody is told, as when a cable is pulled; what was sent arrives when it is put back. Default: the
-   * connection breaks.
+   * Keeps the connection open but holds back all traffic until `heal()`, so the client must detect
+   * the failure by timeout. Default false: the connection is closed.
    */
   readonly isSilent?: boolean
 }
@@ -99,7 +100,7 @@ export class TestClients {
   checkOpen(): void {
     if (this.#areClosed)
       throw new Error(
-        'the server or ensemble was closed, and neither starts nor has clients any more; stop() is for one that comes back',
+        'The server or ensemble was closed, so it cannot start or create clients. Use stop() instead of close() if you need to start it again.',
       )
   }
 
@@ -123,7 +124,7 @@ export class TestClients {
     const world = this.#worldByClient.get(client)
     if (world !== undefined) return world
     throw new Error(
-      'nothing can be done to this client: it is closed, or was not made by client() of the server or ensemble that is asked',
+      'Cannot inject a fault into this client. Pass an open client that was created by client() of the same server or ensemble.',
     )
   }
 

@@ -12,7 +12,7 @@ import type { Proposal } from '@quorate/consensus'
 import { epochOf, type Zxid } from '@quorate/protocol'
 import { textOf } from './text-transaction.ts'
 
-/** An engine has not kept what it owes. */
+/** Thrown by a compliance case when the engine violates the consensus interface. */
 export class ComplianceViolation extends Error {
   override readonly name = 'ComplianceViolation'
 }
@@ -50,14 +50,14 @@ export class Agreement {
       const other = this.#leaderByEpoch.get(epoch)
       if (other !== undefined)
         throw new ComplianceViolation(
-          `server ${serverId} leads the epoch ${epoch}, which server ${other} has led`,
+          `server ${serverId} leads epoch ${epoch}, which server ${other} has already led`,
         )
     }
     this.#leaderByEpoch.set(epoch, serverId)
     this.#epochMax = Math.max(this.#epochMax, epoch)
     if (history.length < this.order.length)
       throw new ComplianceViolation(
-        `server ${serverId} leads the epoch ${epoch} with ${history.length} of ${this.order.length} transactions that were delivered`,
+        `server ${serverId} leads epoch ${epoch} with only ${history.length} of ${this.order.length} delivered transactions`,
       )
     history.forEach((proposal, place) => this.has(serverId, place, transactionOf(proposal)))
   }
@@ -65,7 +65,7 @@ export class Agreement {
   learningStarted(serverId: number, history: readonly Proposal[]): void {
     if (history.length > this.order.length)
       throw new ComplianceViolation(
-        `server ${serverId} starts to learn with ${history.length} transactions; ${this.order.length} were delivered`,
+        `server ${serverId} starts following with ${history.length} transactions, but ${this.order.length} were delivered`,
       )
     history.forEach((proposal, place) => this.has(serverId, place, transactionOf(proposal)))
   }
@@ -76,7 +76,7 @@ export class Agreement {
     if (fixed === undefined) return this.#fix(serverId, place, transaction)
     if (fixed.zxid !== transaction.zxid || fixed.text !== transaction.text)
       throw new ComplianceViolation(
-        `server ${serverId} has ${show(transaction)} at place ${place}, where ${show(fixed)} was delivered`,
+        `server ${serverId} has ${show(transaction)} at position ${place}, where ${show(fixed)} was delivered`,
       )
   }
 
@@ -84,17 +84,17 @@ export class Agreement {
     const last = this.order.at(-1)
     if (place !== this.order.length)
       throw new ComplianceViolation(
-        `server ${serverId} has ${show(transaction)} at place ${place}; the next one is ${this.order.length}`,
+        `server ${serverId} has ${show(transaction)} at position ${place}, but the next position is ${this.order.length}`,
       )
     if (last !== undefined && transaction.zxid <= last.zxid)
       throw new ComplianceViolation(
-        `server ${serverId} has ${show(transaction)} behind ${show(last)}`,
+        `server ${serverId} has ${show(transaction)} after ${show(last)}`,
       )
     const { voters, isDurable } = this.#parts
     const durableAt = voters.filter((voter) => isDurable(voter, transaction.zxid))
     if (2 * durableAt.length <= voters.length)
       throw new ComplianceViolation(
-        `server ${serverId} delivers ${show(transaction)}, which is on the disks of [${durableAt.join()}] of [${voters.join()}]`,
+        `server ${serverId} delivers ${show(transaction)}, which is on the disks of only [${durableAt.join()}] among the voters [${voters.join()}]`,
       )
     this.order.push(transaction)
   }

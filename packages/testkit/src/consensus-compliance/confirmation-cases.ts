@@ -9,14 +9,14 @@ const askIntervalMs = 5
 
 export const confirmationCases: readonly CaseDefinition[] = [
   {
-    name: 'a server alone is confirmed, behind what it submitted before',
+    name: 'a standalone server is confirmed after what it submitted before',
     serverCount: 1,
     run(engine) {
       confirmInOrder(new ObservedEnsemble(engine, { voters: [1] }))
     },
   },
   {
-    name: 'a leader is confirmed, behind what it submitted before',
+    name: 'a leader is confirmed after what it submitted before',
     serverCount: 3,
     run(engine) {
       confirmInOrder(new ObservedEnsemble(engine, { voters: [1, 2, 3] }))
@@ -30,11 +30,11 @@ export const confirmationCases: readonly CaseDefinition[] = [
       ensemble.startAll()
       ensemble.run(1_000)
       ensemble.leader.confirm()
-      ensemble.runUntil('it is confirmed', () => ensemble.leader.confirmations === 1)
+      ensemble.runUntil('the leadership is confirmed', () => ensemble.leader.confirmations === 1)
     },
   },
   {
-    name: 'a leader is confirmed with one voter missing, also one that goes meanwhile',
+    name: 'a leader is confirmed with one voter missing, even one that fails during the request',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -43,13 +43,13 @@ export const confirmationCases: readonly CaseDefinition[] = [
       leader.confirm()
       ensemble.step()
       ensemble.crash(learners[0]!)
-      ensemble.runUntil('it is confirmed', () => leader.confirmations === 1)
+      ensemble.runUntil('the leadership is confirmed', () => leader.confirmations === 1)
       leader.confirm()
-      ensemble.runUntil('it is confirmed', () => leader.confirmations === 2)
+      ensemble.runUntil('the leadership is confirmed', () => leader.confirmations === 2)
     },
   },
   {
-    name: 'a leader that is cut off is never confirmed',
+    name: 'a partitioned leader is never confirmed',
     serverCount: 3,
     run(engine) {
       cutOffWhileAsking(engine)
@@ -87,7 +87,7 @@ function confirmInOrder(ensemble: ObservedEnsemble): void {
     })
     if (round % 2 === 0) ensemble.step()
   }
-  ensemble.runUntil('all questions are answered', () => leader.confirmations === 10)
+  ensemble.runUntil('all confirmation requests are answered', () => leader.confirmations === 10)
 }
 
 function cutOffWhileAsking(engine: EngineUnderTest): void {
@@ -105,5 +105,5 @@ function askUntilItGivesUp(ensemble: ObservedEnsemble, leader: ObservedServer): 
     leader.confirm()
     ensemble.run(askIntervalMs)
   }
-  assert.fail('it leads on without a quorum')
+  assert.fail('the leader did not step down without a quorum')
 }

@@ -12,25 +12,34 @@ import { orderCases } from './order-cases.ts'
 import { randomCases } from './random-cases.ts'
 import { termCases } from './term-cases.ts'
 
+/** One requirement for a consensus engine. Register it as a test with any runner. */
 export interface ComplianceCase {
   readonly name: string
-  /** @throws an Error that says what the engine did */
+  /**
+   * Runs the case.
+   * @throws Error that describes the violation if the engine does not comply
+   */
   readonly run: () => void
 }
 
+/** The compliance cases for one engine. */
 export interface ComplianceSuite {
   readonly cases: readonly ComplianceCase[]
-  /** What this engine can't be held to, and why. */
+  /** The cases that do not apply to this engine, each with the reason. */
   readonly notApplicable: readonly { readonly name: string; readonly reason: string }[]
 }
 
 export interface ComplianceOptions {
-  /** Random runs, one per seed. */
+  /** The range of seeds for the randomized cases, with one run per seed. Default 1 to 20. */
   readonly seeds?: { readonly first: number; readonly last: number }
 }
 
 const defaultSeeds = { first: 1, last: 20 }
 
+/**
+ * Returns the cases that check an engine against the consensus interface. Every case also checks
+ * total order, durability, and that each epoch has one leader.
+ */
 export function consensusCompliance(
   engine: EngineUnderTest,
   { seeds = defaultSeeds }: ComplianceOptions = {},
@@ -53,7 +62,7 @@ export function consensusCompliance(
       .filter((definition) => !applies(definition))
       .map(({ name, serverCount }) => ({
         name,
-        reason: `it takes ${serverCount} servers; ${engine.name} runs ${engine.serverCountMax} at most`,
+        reason: `it needs ${serverCount} servers, and ${engine.name} supports at most ${engine.serverCountMax}`,
       })),
   }
 }

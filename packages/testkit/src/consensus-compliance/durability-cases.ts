@@ -5,7 +5,7 @@ import { ObservedEnsemble } from './observed-ensemble.ts'
 
 export const durabilityCases: readonly CaseDefinition[] = [
   {
-    name: 'a server alone delivers nothing before its disk has it',
+    name: 'a standalone server delivers nothing before its disk has it',
     serverCount: 1,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1] })
@@ -35,7 +35,7 @@ export const durabilityCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'one slow disk does not keep a quorum from delivering, be it the leader’s',
+    name: 'one slow disk does not keep a quorum from delivering, even the leader’s',
     serverCount: 3,
     run(engine) {
       for (const place of [0, 1, 2]) {
@@ -53,14 +53,14 @@ export const durabilityCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'what was delivered is there after everybody has lost power',
+    name: 'what was delivered survives a power loss on all servers',
     serverCount: 1,
     run(engine) {
       losePower(new ObservedEnsemble(engine, { voters: [1] }))
     },
   },
   {
-    name: 'what was delivered is there after everybody has lost power, in an ensemble',
+    name: 'what was delivered survives a power loss on all servers, in an ensemble',
     serverCount: 3,
     run(engine) {
       losePower(new ObservedEnsemble(engine, { voters: [1, 2, 3] }))
@@ -74,7 +74,7 @@ export const durabilityCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'the memory of a proposal may be used again, whatever a learner lacks then',
+    name: 'the memory of a proposal may be used again, however far a learner lags',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })

@@ -8,42 +8,68 @@
 import type { ConsensusHost, Proposal } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 
-/** The suite's end of one server. The adapter calls it as the engine calls its host, and carries out `requestTurnEnd` itself. */
+/**
+ * The suite's side of one server. The adapter forwards the engine's host calls to it, and
+ * implements `requestTurnEnd` itself.
+ */
 export type EngineHost = Omit<ConsensusHost, 'requestTurnEnd'>
 
+/** The ensemble that a case asks the adapter to create. */
 export interface EnsemblePlan {
   readonly voters: readonly number[]
   readonly observers: readonly number[]
-  /** In [0, 1): for delays of messages and disks. */
+  /**
+   * Returns a number in [0, 1). Use it for all randomness, such as message and disk delays, so that
+   * runs are repeatable.
+   */
   readonly random: () => number
   readonly hostOf: (serverId: number) => EngineHost
 }
 
+/**
+ * Servers that run the engine in virtual time. They make progress only in `step()` and in calls
+ * from the suite.
+ */
 export interface EngineEnsemble {
   readonly nowMs: number
-  /** Starts a server that is not up, with what its disk has. */
+  /** Starts a stopped server from the data on its disk. */
   start(serverId: number): void
-  /** Stops a server that is up at once; what it had not synced is lost. Its host hears no more. */
+  /**
+   * Stops a running server at once. Data not yet fsynced is lost, and its host receives no more
+   * calls.
+   */
   crash(serverId: number): void
-  /** Breaks all connections between the two, and lets no new one be made. */
+  /** Closes all connections between two servers and prevents new ones. */
   cut(a: number, b: number): void
+  /** Lets two servers connect again. */
   heal(a: number, b: number): void
-  /** From here on the disk of the server completes nothing, until it is released. */
+  /** Stalls all operations on the server's disk until `releaseDisk`. */
   holdDisk(serverId: number): void
+  /** Resumes a stalled disk. */
   releaseDisk(serverId: number): void
-  /** Runs the next event; false when there is none. */
+  /** Runs the next event. Returns false if there is none. */
   step(): boolean
-  /** All that the server has applied, in order: recovered, taken over from a leader, or delivered. Its own copies. */
+  /**
+   * Returns copies of all transactions that the server has applied, in order: recovered, received
+   * from a leader, or delivered.
+   */
   history(serverId: number): readonly Proposal[]
-  /** Whether a crash now would leave the transaction on the server's disk. */
+  /** Whether the transaction would survive a crash of the server now. */
   isDurable(serverId: number, zxid: Zxid): boolean
 }
 
+/** The adapter between a consensus engine and the compliance suite. */
 export interface EngineUnderTest {
   readonly name: string
-  /** The largest ensemble that it can run: 1 for an engine without peers. Cases that need more do not apply. */
+  /**
+   * The largest supported ensemble, or 1 for a standalone engine. Cases that need more servers do
+   * not apply.
+   */
   readonly serverCountMax: number
-  /** Virtual time within which an ensemble whose faults are over serves again, and a leader without a quorum gives up. */
+  /**
+   * The virtual time within which an ensemble must recover after faults end, and a leader without a
+   * quorum must step down.
+   */
   readonly patienceMs: number
   createEnsemble(plan: EnsemblePlan): EngineEnsemble
 }

@@ -6,7 +6,7 @@ import { ObservedEnsemble } from './observed-ensemble.ts'
 
 export const learnerCases: readonly CaseDefinition[] = [
   {
-    name: 'an observer delivers the same, and does not count',
+    name: 'an observer delivers the same transactions and does not vote',
     serverCount: 4,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3], observers: [4] })
@@ -25,7 +25,7 @@ export const learnerCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'a learner that was away catches up, from near and from far',
+    name: 'a learner catches up after a short and a long absence',
     serverCount: 4,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3], observers: [4] })
@@ -101,7 +101,7 @@ export const learnerCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'a sync is answered behind everything that the leader had delivered',
+    name: 'a sync is answered after everything that the leader had delivered',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -119,7 +119,7 @@ export const learnerCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'a learner is told whether a session is alive, as the leader says',
+    name: 'a learner gets the leader’s answer on whether a session is alive',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -135,14 +135,17 @@ export const learnerCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'the leader hears of the sessions that a learner has heard of',
+    name: 'the leader learns which sessions are active on a learner',
     serverCount: 4,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3], observers: [4] })
       ensemble.startAll()
       const { leader, learners } = ensemble
       for (const learner of learners) learner.touches.push(touchOf(learner.id))
-      ensemble.runUntil('it has heard of all', () => leader.touched.length >= learners.length)
+      ensemble.runUntil(
+        'the leader knows all active sessions',
+        () => leader.touched.length >= learners.length,
+      )
       assert.deepEqual(new Set(leader.touched), new Set(learners.map(({ id }) => touchOf(id))))
     },
   },

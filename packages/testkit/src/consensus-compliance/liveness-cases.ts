@@ -5,7 +5,7 @@ import { ObservedEnsemble } from './observed-ensemble.ts'
 
 export const livenessCases: readonly CaseDefinition[] = [
   {
-    name: 'one server of three serves nobody',
+    name: 'one server of three serves no clients',
     serverCount: 3,
     run(engine) {
       for (const id of [1, 2, 3]) {
@@ -30,12 +30,16 @@ export const livenessCases: readonly CaseDefinition[] = [
         const { epochMax } = ensemble.agreement
         ensemble.startAll()
         ensemble.runUntilLevel()
-        assert.equal(ensemble.agreement.epochMax, epochMax, 'nobody is deposed for it')
+        assert.equal(
+          ensemble.agreement.epochMax,
+          epochMax,
+          'a joining server must not depose the leader',
+        )
       }
     },
   },
   {
-    name: 'the larger part of a divided ensemble serves, and all of it when it is one again',
+    name: 'the majority side of a partition serves, and all servers do after it heals',
     serverCount: 5,
     run(engine) {
       for (let seed = 1; seed <= 5; seed++) {
@@ -47,7 +51,7 @@ export const livenessCases: readonly CaseDefinition[] = [
         const larger = learners.slice(1)
         for (const a of smaller) for (const b of larger) ensemble.cut(a, b)
         const lost = leader.submit()
-        ensemble.runUntil('another one leads', () => ensemble.agreement.epochMax > epochMax)
+        ensemble.runUntil('another server leads', () => ensemble.agreement.epochMax > epochMax)
         ensemble.runUntilServing(larger)
         ensemble.runUntilDelivered(ensemble.leader.submit(), larger)
         assert.ok(!ensemble.agreement.order.some(({ text }) => text === lost))

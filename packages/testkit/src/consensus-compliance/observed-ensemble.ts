@@ -53,7 +53,7 @@ export class ObservedEnsemble {
   get leader(): ObservedServer {
     const leading = this.servers.filter((it) => it.isLeading)
     const [first] = leading.toSorted((a, b) => b.leading.epoch - a.leading.epoch)
-    if (first === undefined) throw new Error('nobody leads')
+    if (first === undefined) throw new Error('no server is the leader')
     return first
   }
 
@@ -124,7 +124,7 @@ export class ObservedEnsemble {
     const endMs = this.#ensemble.nowMs + limitMs
     while (!isSo()) {
       if (this.#ensemble.nowMs >= endMs || !this.step())
-        throw new ComplianceViolation(`within ${limitMs} ms it is not so that ${what}`)
+        throw new ComplianceViolation(`timed out after ${limitMs} ms waiting until ${what}`)
     }
   }
 

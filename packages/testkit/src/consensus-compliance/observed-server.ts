@@ -4,7 +4,7 @@
  *
  * 1. The host of a term that is over hears nothing.
  * 2. A confirmed leader had no successor when it was asked, and has delivered all that anybody had by then.
- * 3. A sync is answered behind everything that the leader had delivered when it answered; answers come in order.
+ * 3. A sync is answered after everything that the leader had delivered when it answered; answers come in order.
  * 4. Forwarded requests come in the order in which they were sent, each once.
  */
 import type {
@@ -71,13 +71,13 @@ export class ObservedServer implements EngineHost {
   }
 
   get leading(): LeaderTerm {
-    if (this.term?.role !== 'leading') throw new Error(`server ${this.id} does not lead`)
+    if (this.term?.role !== 'leading') throw new Error(`server ${this.id} is not the leader`)
     return this.term
   }
 
   get learning(): LearnerTerm {
     if (this.term === undefined || this.term.role === 'leading')
-      throw new Error(`server ${this.id} does not learn`)
+      throw new Error(`server ${this.id} is not a follower or observer`)
     return this.term
   }
 
@@ -116,14 +116,16 @@ export class ObservedServer implements EngineHost {
     this.leading.confirmLeadership(() =>
       this.#watched(() => {
         if (term !== this.term)
-          throw new ComplianceViolation(`server ${this.id} is confirmed after the end of its term`)
+          throw new ComplianceViolation(
+            `the leadership of server ${this.id} was confirmed after its term ended`,
+          )
         if (epochMax > epoch)
           throw new ComplianceViolation(
-            `server ${this.id} is confirmed in the epoch ${epoch}, asked when ${epochMax} had begun`,
+            `the leadership of server ${this.id} was confirmed in epoch ${epoch}, although epoch ${epochMax} began before the request`,
           )
         if (this.place < placeMin)
           throw new ComplianceViolation(
-            `server ${this.id} is confirmed with ${this.place} deliveries; ${placeMin} came before the question`,
+            `the leadership of server ${this.id} was confirmed after ${this.place} deliveries, but ${placeMin} preceded the request`,
           )
         this.confirmations++
         confirmed()
@@ -208,7 +210,9 @@ export class ObservedServer implements EngineHost {
   #started(term: Term): void {
     this.#watched(() => {
       if (this.term !== undefined)
-        throw new ComplianceViolation(`server ${this.id} begins a term within another one`)
+        throw new ComplianceViolation(
+          `server ${this.id} begins a term before its previous term has ended`,
+        )
     })
     this.term = term
   }
@@ -219,7 +223,7 @@ export class ObservedServer implements EngineHost {
       const next = this.#undelivered.shift()
       if (next?.zxid !== transaction.zxid || next.text !== transaction.text)
         throw new ComplianceViolation(
-          `server ${this.id} delivers ${show(transaction)}, and has submitted ${next === undefined ? 'nothing else' : show(next)}`,
+          `server ${this.id} delivers ${show(transaction)}, but its next submission is ${next === undefined ? 'missing' : show(next)}`,
         )
     }
     this.#parts.agreement.has(this.id, this.place, transaction)
@@ -232,7 +236,7 @@ export class ObservedServer implements EngineHost {
     this.forwardedBy.set(learner, cxids)
     if (request.cxid <= (cxids.at(-1) ?? 0))
       throw new ComplianceViolation(
-        `the request ${request.cxid} of server ${learner.serverId} comes behind ${cxids.at(-1)}`,
+        `request ${request.cxid} of server ${learner.serverId} arrived after request ${cxids.at(-1)}`,
       )
     cxids.push(request.cxid)
     this.onForwarded(learner, request)
@@ -250,11 +254,11 @@ export class ObservedServer implements EngineHost {
     const place = this.#parts.syncsAnsweredAt.get(syncKey(epoch, this.id, cxid ?? 0))
     if (place === undefined)
       throw new ComplianceViolation(
-        `server ${this.id} is answered a sync that the leader did not answer`,
+        `server ${this.id} received a sync reply that the leader did not send`,
       )
     if (this.place < place)
       throw new ComplianceViolation(
-        `a sync of server ${this.id} is answered behind ${this.place} deliveries; the leader had made ${place}`,
+        `server ${this.id} received a sync reply after ${this.place} deliveries, but the leader had made ${place}`,
       )
   }
 
@@ -274,7 +278,7 @@ export class ObservedServer implements EngineHost {
     this.#watched(() => {
       if (term !== this.term)
         throw new ComplianceViolation(
-          `server ${this.id} is told something of its term in the epoch ${term.epoch}, which is over`,
+          `server ${this.id} received an event for its term in epoch ${term.epoch}, which has ended`,
         )
       run()
     })

@@ -6,7 +6,7 @@ import { ObservedEnsemble } from './observed-ensemble.ts'
 
 export const orderCases: readonly CaseDefinition[] = [
   {
-    name: 'a server alone delivers what it submits, in that order and once',
+    name: 'a standalone server delivers what it submits, in that order and once',
     serverCount: 1,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1] })
@@ -68,21 +68,21 @@ export const orderCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'what is submitted while something is delivered is delivered behind it',
+    name: 'what is submitted while something is delivered is delivered after it',
     serverCount: 1,
     run(engine) {
       submitWhileDelivering(new ObservedEnsemble(engine, { voters: [1] }))
     },
   },
   {
-    name: 'what is submitted while something is delivered is delivered behind it, by an ensemble',
+    name: 'what is submitted while something is delivered is delivered after it, by an ensemble',
     serverCount: 3,
     run(engine) {
       submitWhileDelivering(new ObservedEnsemble(engine, { voters: [1, 2, 3] }))
     },
   },
   {
-    name: 'a later leader submits in a higher epoch, behind all that was delivered',
+    name: 'a later leader submits in a higher epoch, after all that was delivered',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -102,7 +102,7 @@ export const orderCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'of what a leader submitted and did not deliver, a beginning stays and the rest is gone',
+    name: 'only a prefix of a leader’s undelivered submissions survives',
     serverCount: 3,
     run(engine) {
       for (let steps = 0; steps < 40; steps++) crashBehindSubmissions(engine, steps)

@@ -14,7 +14,7 @@ export function randomCases(seeds: {
   const range = `seeds ${seeds.first} to ${seeds.last}`
   const sizes = [1, 3, 5]
   return sizes.map((voterCount) => ({
-    name: `a random run of ${voterCount === 1 ? 'a server alone' : `${voterCount} voters with observers`} keeps all laws and ends well (${range})`,
+    name: `a random run of ${voterCount === 1 ? 'a standalone server' : `${voterCount} voters with observers`} keeps all invariants and recovers (${range})`,
     serverCount: voterCount === 1 ? 1 : voterCount + 1,
     run(engine: EngineUnderTest) {
       for (let seed = seeds.first; seed <= seeds.last; seed++) {

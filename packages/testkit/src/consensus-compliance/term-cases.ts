@@ -22,7 +22,7 @@ export const termCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'no epoch is led twice, also when everybody starts anew again and again',
+    name: 'no epoch is led twice, even when all servers restart repeatedly',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -40,7 +40,7 @@ export const termCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'a leader starts with all that was delivered, whoever of the others is missing',
+    name: 'a leader starts with all that was delivered, whichever other server is missing',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -61,7 +61,7 @@ export const termCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'a leader that is cut off delivers nothing, and gives up',
+    name: 'a partitioned leader delivers nothing and steps down',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -69,12 +69,12 @@ export const termCases: readonly CaseDefinition[] = [
       const { leader } = ensemble
       ensemble.isolate(leader)
       const text = leader.submit()
-      ensemble.runUntil('it gives up', () => leader.term === undefined)
+      ensemble.runUntil('the server ends its term', () => leader.term === undefined)
       assert.ok(!ensemble.agreement.order.some((it) => it.text === text))
     },
   },
   {
-    name: 'what is asked of a leader’s term that is over has no effect',
+    name: 'calls on a leader’s ended term have no effect',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -84,18 +84,18 @@ export const termCases: readonly CaseDefinition[] = [
       deposed.submit()
       deposed.confirm()
       ensemble.isolate(deposed)
-      ensemble.runUntil('it gives up', () => deposed.term === undefined)
+      ensemble.runUntil('the server ends its term', () => deposed.term === undefined)
       const submitLate = (): void => {
         const zxid = old.nextZxid()
         old.submit({ zxid, bytes: textTransaction(zxid, 'late') })
       }
       submitLate()
-      old.confirmLeadership(() => assert.fail('it is confirmed after its end'))
+      old.confirmLeadership(() => assert.fail('the leadership was confirmed after its term ended'))
       old.turnEnded()
       ensemble.healAll()
       ensemble.runUntilServing(ensemble.servers)
       submitLate()
-      old.confirmLeadership(() => assert.fail('it is confirmed after its end'))
+      old.confirmLeadership(() => assert.fail('the leadership was confirmed after its term ended'))
       old.turnEnded()
       ensemble.runUntilDelivered(ensemble.leader.submit())
       ensemble.run(1_000)
@@ -104,7 +104,7 @@ export const termCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'what is asked of a learner’s term that is over has no effect',
+    name: 'calls on a learner’s ended term have no effect',
     serverCount: 3,
     run(engine) {
       const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3] })
@@ -112,7 +112,7 @@ export const termCases: readonly CaseDefinition[] = [
       const learner = ensemble.learners[0]!
       const old = learner.learning
       ensemble.isolate(learner)
-      ensemble.runUntil('it gives up', () => learner.term === undefined)
+      ensemble.runUntil('the server ends its term', () => learner.term === undefined)
       ensemble.healAll()
       ensemble.runUntilServing(ensemble.servers)
       ensemble.runUntilLevel()
@@ -133,7 +133,7 @@ export const termCases: readonly CaseDefinition[] = [
     },
   },
   {
-    name: 'a term that is over hears nothing more, whatever was under way',
+    name: 'an ended term receives no more events, whatever was in flight',
     serverCount: 3,
     run(engine) {
       for (let steps = 0; steps < 30; steps++) {
@@ -148,7 +148,7 @@ export const termCases: readonly CaseDefinition[] = [
         }
         for (let step = 0; step < steps; step++) ensemble.step()
         for (const learner of learners) ensemble.cut(leader, learner)
-        ensemble.runUntil('the leader gives up', () => leader.term === undefined)
+        ensemble.runUntil('the leader steps down', () => leader.term === undefined)
         ensemble.healAll()
         ensemble.runUntilServing(ensemble.servers)
         ensemble.runUntilDelivered(ensemble.leader.submit())

@@ -5,7 +5,7 @@ export class DiskFaults {
   /** The system's code of what writes and syncs fail with; undefined: they don't. */
   failure: string | undefined
 
-  mend(): void {
+  repair(): void {
     this.slowMs = 0
     this.failure = undefined
   }

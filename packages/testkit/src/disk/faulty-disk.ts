@@ -59,7 +59,7 @@ export class FaultyDisk implements Disk {
   }
 
   openForWrite(path: string, options: WriteOptions): DiskFile {
-    if (this.#life.isOver) throw new DiskError('EIO', 'the test killed the server')
+    if (this.#life.isOver) throw new DiskError('EIO', 'The test killed the server.')
     this.#throwFailure()
     return this.#wrapped(this.#disk.openForWrite(path, options))
   }
@@ -155,5 +155,5 @@ class FaultyFile implements DiskFile {
 /** A full disk takes everything but longer files. */
 function errorOf({ failure }: DiskFaults, step: 'growth' | 'change'): Error | undefined {
   if (failure === undefined || (failure === 'ENOSPC' && step === 'change')) return undefined
-  return new DiskError(failure, 'the test made the disk fail')
+  return new DiskError(failure, 'The test injected a disk failure.')
 }

@@ -59,8 +59,8 @@ export class MemoryMachine implements Machine {
   }
 
   /** The disk is well and fast again, for what waits for it as well. */
-  mend(): void {
-    this.faults.mend()
+  repair(): void {
+    this.faults.repair()
     this.#life.hurry()
   }
 

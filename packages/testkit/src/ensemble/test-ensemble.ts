@@ -15,12 +15,13 @@ import { isPortTaken, silence } from '../server/hosted-server.ts'
 import { loopback, type Settings } from '../server/server-settings.ts'
 import { TestMember } from './test-member.ts'
 
+/** Options of {@link startEnsemble}. */
 export interface StartEnsembleOptions {
-  /** Members without a vote, behind the others. Default 0. */
+  /** The number of non-voting members, in addition to the voters. Default 0. */
   readonly observers?: number
-  /** Lines of zoo.cfg of every member. */
+  /** `zoo.cfg` settings for every member. */
   readonly settings?: Settings
-  /** What a member has to say. Default: nobody hears it. */
+  /** Returns the log sink for the member with this id. Default: logs are discarded. */
   readonly log?: (id: number) => LogSink
 }
 
@@ -30,14 +31,16 @@ const settleMs = 30_000
 const lookIntervalMs = 1
 
 /**
- * Starts a ZooKeeper ensemble in this process. All members serve when this resolves.
+ * Starts an ensemble in this process, with its data in memory. Resolves when all members serve
+ * clients.
  *
  *     await using ensemble = await startEnsemble(3)
  *     const zk = await ensemble.client()
  *     await (await ensemble.leader()).kill()
  *
- * @param size members that vote; three survive the loss of one
- * @throws ConfigError for settings that no server takes
+ * @param size the number of voters. Three voters tolerate the loss of one.
+ * @throws ConfigError for an unknown or invalid setting
+ * @throws RangeError for fewer than 2 voters or more than 50 members
  */
 export async function startEnsemble(
   size = 3,
@@ -46,8 +49,9 @@ export async function startEnsemble(
   return await TestEnsemble.start(size, options)
 }
 
+/** An ensemble that runs in the test process. Create one with {@link startEnsemble}. */
 export class TestEnsemble implements AsyncDisposable {
-  /** The voters, in the order of their ids, and then the observers. */
+  /** The voters in order of id, followed by the observers. */
   readonly members: readonly TestMember[]
   readonly #network: PeerNetwork
   readonly #clients: TestClients
@@ -96,32 +100,40 @@ export class TestEnsemble implements AsyncDisposable {
     )
   }
 
-  /** All members: `127.0.0.1:40001,127.0.0.1:40004,127.0.0.1:40007`. */
+  /** The addresses of all members, such as `127.0.0.1:40001,127.0.0.1:40004,127.0.0.1:40007`. */
   get connectString(): string {
     return this.members.map(({ connectString }) => connectString).join(',')
   }
 
-  /** A connected client of the ensemble, which is closed with it if not before. Takes the options of `new ZooKeeper`. */
+  /**
+   * Returns a connected client, which is closed with the ensemble. Takes the options of `new
+   * ZooKeeper`.
+   */
   client<C extends CodecChoice = 'utf8'>(options: ZooKeeperOptions<C> = {}): Promise<ZooKeeper<C>> {
     return this.#clients.connect(this.connectString, options)
   }
 
-  /** The member that leads, as soon as one does whom a majority follows. */
+  /**
+   * Waits until a leader has a quorum, and returns it.
+   * @throws Error after 30 seconds
+   */
   leader(): Promise<TestMember> {
     return this.#until(() => this.members.find((member) => this.#leadsMajority(member)))
   }
 
   /**
-   * Resolves when every member that runs serves, if it can reach a majority, and serves nobody if it can't.
-   * @throws Error after 30 s
+   * Waits until every running member that can reach a quorum serves clients, and the others have
+   * left the quorum. Silenced members are ignored.
+   * @throws Error after 30 seconds
    */
   async settled(): Promise<void> {
     await this.#until(() => this.#running.every((member) => this.#isSettled(member)) || undefined)
   }
 
   /**
-   * Parts the network between members: each group reaches only itself, and members of no group are a group together. Clients still
-   * reach everybody. Resolves when the members have noticed.
+   * Partitions the network so that members reach only their own group. Members that are not listed
+   * form one more group. Clients still reach all members. Resolves when the ensemble has {@link
+   * settled}.
    *
    *     await ensemble.partition([leader])
    */
@@ -131,9 +143,10 @@ export class TestEnsemble implements AsyncDisposable {
   }
 
   /**
-   * From now on these members, and no others, hear nobody, and nobody hears them, as if they stood still or their cables were pulled: all
-   * connections stay, those of clients that `client()` made too, and what was sent arrives when `heal` ends it. Resolves when the
-   * others have a leader, if they are a majority.
+   * Holds back all traffic to and from these members without closing any connection, as if they
+   * were paused. This includes clients created by `client()`. The held traffic is delivered after
+   * `heal()`. Each call replaces the set of silenced members. Resolves when the other members have
+   * a leader, if they form a quorum.
    */
   async silence(...members: readonly TestMember[]): Promise<void> {
     this.#network.silence(members.map(({ id }) => id))
@@ -141,7 +154,10 @@ export class TestEnsemble implements AsyncDisposable {
     await this.settled()
   }
 
-  /** All members reach each other again, and all clients them. Resolves when they serve. */
+  /**
+   * Ends all partitions, silences and client isolations. Resolves when the ensemble has {@link
+   * settled}.
+   */
   async heal(): Promise<void> {
     this.#network.heal()
     this.#clients.heal()
@@ -149,9 +165,9 @@ export class TestEnsemble implements AsyncDisposable {
   }
 
   /**
-   * Ends a session as if it had timed out: its ephemeral nodes are gone when this resolves, and its owner hears of it as soon as it
-   * is connected again.
-   * @param session a client that has one, also one that this kit did not make
+   * Expires a session. Its ephemeral nodes are deleted when this resolves, and its client learns of
+   * the expiry when it reconnects.
+   * @param session any client with a session, including one that the test kit did not create
    */
   async expire(session: Expirable): Promise<void> {
     const id = sessionIdOf(session)
@@ -163,35 +179,46 @@ export class TestEnsemble implements AsyncDisposable {
       await endSession(nodeWorld.transport, [{ host: loopback, port: giver.port }], id)
   }
 
-  /** Breaks the connections of one client that `client()` made, or of all of them; they may connect again at once. */
-  cutConnections(client?: AnyZooKeeper): void {
+  /**
+   * Drops the connection of one client created by `client()`, or of all such clients. They can
+   * reconnect at once.
+   */
+  dropConnections(client?: AnyZooKeeper): void {
     this.#clients.cut(client)
   }
 
+  /** @deprecated Use {@link dropConnections}. */
+  cutConnections(client?: AnyZooKeeper): void {
+    this.dropConnections(client)
+  }
+
   /**
-   * From now on a client that `client()` made reaches no member. Its connection breaks at once, or falls silent without a word, as
-   * over a cable that was pulled: then it is the client's affair to notice.
+   * Disconnects a client created by `client()` from all members until `heal()`. With `isSilent`,
+   * the connection stays open but carries no traffic.
    */
   isolate(client: AnyZooKeeper, options: IsolateOptions = {}): void {
     this.#clients.isolate(client, options)
   }
 
   /**
-   * The client stands still, as a process does that is stopped, or collects garbage for long: it sends nothing, hears nothing, and no
-   * time limit of its own comes up, while everybody else goes on. What is asked of it waits.
+   * Pauses a client, as a long garbage collection would. It sends no pings, receives nothing and
+   * runs no timers, and its calls wait until `resumeClient`.
    */
   pauseClient(client: AnyZooKeeper): void {
     this.#clients.pause(client)
   }
 
-  /** It goes on, in time as it is by then, with all that has come meanwhile. */
+  /**
+   * Resumes a paused client, which then handles the input and timers that became due during the
+   * pause.
+   */
   resumeClient(client: AnyZooKeeper): void {
     this.#clients.resume(client)
   }
 
-  /** Closes the clients, then all members. */
+  /** Closes the clients, then stops all members permanently. */
   async close(): Promise<void> {
-    for (const member of this.members) member.mendDisk()
+    for (const member of this.members) member.repairDisk()
     this.#network.heal()
     await this.#clients.closeAll()
     await Promise.all(this.members.map((member) => member.stop()))
@@ -239,11 +266,11 @@ export class TestEnsemble implements AsyncDisposable {
 
   #unsettled(): Error {
     const found = this.members.map(({ id, isRunning, mode }) => {
-      const state = isRunning ? (mode ?? 'looks for a leader') : 'does not run'
-      return `server ${id} ${state}`
+      const state = isRunning ? (mode ?? 'looking for a leader') : 'stopped'
+      return `server ${id}: ${state}`
     })
     return new Error(
-      `the ensemble did not settle within ${settleMs} ms: ${found.join(', ')}; a majority of the voters must run and reach each other`,
+      `The ensemble did not settle within ${settleMs} ms (${found.join(', ')}). A majority of the voters must be running and connected.`,
     )
   }
 }
@@ -251,7 +278,7 @@ export class TestEnsemble implements AsyncDisposable {
 function checkSize(size: number, { observers = 0 }: StartEnsembleOptions): void {
   if (isCount(size - 2) && isCount(observers) && size + observers <= 50) return
   throw new RangeError(
-    `an ensemble of ${size} members and ${observers} observers cannot be started; from 2 members on, and 50 in all at the most; startServer() starts one alone`,
+    `Cannot start an ensemble of ${size} voters and ${observers} observers. Use at least 2 voters and at most 50 members, or startServer() for a standalone server.`,
   )
 }
 

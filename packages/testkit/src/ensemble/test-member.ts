@@ -29,15 +29,16 @@ export interface TestMemberParts {
   readonly log: LogSink
 }
 
+/** One server of a `TestEnsemble`. */
 export class TestMember extends HostedServer {
-  /** Its number in the server lines: 1 and up. */
+  /** The server id, starting at 1. */
   readonly id: number
   readonly isObserver: boolean
   readonly #term: TermLog
   readonly #disk: ConfigurationDisk
   #seen: { readonly config: Uint8Array | undefined; readonly membership: Membership } | undefined
 
-  /** One that does not run yet. */
+  /** Creates a stopped member. Use `startEnsemble` instead. */
   constructor(parts: TestMemberParts) {
     const { id, network, clients, port } = parts
     const machine = new MemoryMachine({ connect: (to, how) => network.connect(id, to, how) })
@@ -56,7 +57,7 @@ export class TestMember extends HostedServer {
     this.#disk = machine.configurationDisk
   }
 
-  /** In force, as far as it has heard. */
+  /** The active configuration of the ensemble, as known to this member. */
   get membership(): Membership {
     // It is read again and again while somebody waits, and zoo.cfg is replaced when it changes.
     const config = this.#disk.read(configFile)
@@ -65,7 +66,10 @@ export class TestMember extends HostedServer {
     return this.#seen.membership
   }
 
-  /** The id of the member that leads it, which may be itself; undefined while it serves nobody. */
+  /**
+   * The id of this member's leader, which may be its own id. Undefined while it is not part of a
+   * quorum.
+   */
   get leaderId(): number | undefined {
     return this.mode === undefined || this.mode === 'read-only' ? undefined : this.#term.leaderId
   }

@@ -10,10 +10,11 @@ import { TestServer } from '../server/test-server.ts'
 import { PipedServer } from './piped-server.ts'
 import { VirtualClock } from './virtual-clock.ts'
 
+/** Options of {@link startInMemoryServer}. */
 export interface StartInMemoryServerOptions {
-  /** Lines of zoo.cfg; those of the client port mean nothing here. */
+  /** `zoo.cfg` settings. Those for the client port have no effect. */
   readonly settings?: Settings
-  /** What the server has to say. Default: nobody hears it. */
+  /** Receives the server's log. Default: logs are discarded. */
   readonly log?: LogSink
 }
 
@@ -21,15 +22,16 @@ export interface StartInMemoryServerOptions {
 const closingStepMs = 100
 
 /**
- * Starts a ZooKeeper server that only the clients it hands out can reach, without a socket, and on a clock of its own: nothing expires,
- * pings or tries again until the test lets time pass, or closes it.
+ * Starts a server that uses no sockets and runs on a virtual clock. Only clients created by
+ * `client()` can reach it. Session expiry, pings and retries happen only when the test advances the
+ * clock or closes the server.
  *
  *     await using server = await startInMemoryServer()
  *     const zk = await server.client({ timeout: 10_000 })
  *     server.isolate(zk)
  *     await server.advance(10_000)
  *
- * @throws ConfigError for settings that no server takes
+ * @throws ConfigError for an unknown or invalid setting
  */
 export async function startInMemoryServer(
   options: StartInMemoryServerOptions = {},
@@ -39,41 +41,51 @@ export async function startInMemoryServer(
   return server
 }
 
+/**
+ * A standalone server on a virtual clock, without sockets. Create one with {@link
+ * startInMemoryServer}.
+ */
 export class InMemoryServer extends TestServer {
   readonly #host: PipeHost
 
-  /** One that does not run yet. */
+  /** Creates a stopped server. Use {@link startInMemoryServer} instead. */
   constructor(options: StartInMemoryServerOptions) {
     const host = new PipeHost(options)
     super(host.world, host.parts)
     this.#host = host
   }
 
-  /** Milliseconds that have passed since the start. */
+  /** The virtual time since the server was created, in ms. */
   get nowMs(): number {
     return this.#host.clock.nowMs()
   }
 
   /**
-   * Lets time pass, for the server and its clients. All that is due by then has happened when this resolves, in the order of its time:
-   * sessions have expired, clients have pinged, and tried to connect again.
-   * @throws RangeError: time goes forward
+   * Advances the clock of the server and its clients. Resolves after all timers that became due
+   * have run in order, including session expiry, pings and reconnection attempts.
+   * @throws RangeError if the duration is negative or not finite
    */
   advance(durationMs: number): Promise<void> {
     return this.#host.clock.advance(durationMs)
   }
 
-  /** The server stands still, as a process that is stopped does: it answers nobody, and time does nothing to it. */
+  /**
+   * Pauses the server like a stopped process. It answers no requests and runs no timers until
+   * `resume()`.
+   */
   pause(): void {
     this.#host.server?.pause()
   }
 
-  /** It goes on with all that has come meanwhile. */
+  /** Resumes a paused server, which then handles the input that arrived during the pause. */
   resume(): void {
     this.#host.server?.resume()
   }
 
-  /** Lets the server go on if it is paused, and closes the clients, then the server. Time passes until they are: a client may wait for it. */
+  /**
+   * Resumes the server if it is paused, closes the clients, and stops the server permanently.
+   * Advances the clock as far as closing requires.
+   */
   override async close(): Promise<void> {
     this.resume()
     const closing = super.close().then(() => true)
@@ -122,7 +134,7 @@ class PipeHost {
       dial: (_address, listener) => {
         const { server } = this
         if (server?.mode !== undefined) return server.dial(listener)
-        this.clock.afterTurn(() => listener.closed(new Error('the server does not run')))
+        this.clock.afterTurn(() => listener.closed(new Error('The server is not running.')))
         return { send() {}, close() {} }
       },
     }

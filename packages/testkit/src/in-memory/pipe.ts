@@ -52,7 +52,7 @@ export class Pipe implements ClientLink {
 
   /** By either end: what was written before still arrives. */
   close(): void {
-    this.#clock.afterTurn(() => this.break(new Error('the server closed the connection')))
+    this.#clock.afterTurn(() => this.break(new Error('The server closed the connection.')))
   }
 
   /** The client's end is closed. */

@@ -69,7 +69,7 @@ export class PipedServer implements RunningServer, ReplicaDriver {
         log.write({
           level: 'error',
           code: 'DIGEST_MISMATCH',
-          message: `the tree's digest after zxid 0x${zxid.toString(16)} is not that of the transaction`,
+          message: `The tree's digest after zxid 0x${zxid.toString(16)} differs from the digest in the transaction.`,
         }),
       softQuotaExceeded() {},
     })
@@ -226,13 +226,13 @@ export class PipedServer implements RunningServer, ReplicaDriver {
   }
 
   #breakPipes(): void {
-    for (const pipe of this.#pipes) pipe.break(new Error('the server closed the connection'))
+    for (const pipe of this.#pipes) pipe.break(new Error('The server closed the connection.'))
   }
 
   #fail(cause: Error): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    const message = `the log cannot be written: ${cause.message}; nothing more is acknowledged, and the server stops`
+    const message = `Cannot write the transaction log (${cause.message}). The server acknowledges no more writes and stops.`
     const error = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, message, { cause })
     this.#isStopped = true
     this.#stopTicking()

@@ -60,7 +60,9 @@ export class VirtualClock implements Clock {
   advance(durationMs: number): Promise<void> {
     if (!(durationMs >= 0 && durationMs < Infinity))
       return Promise.reject(
-        new RangeError(`the clock cannot be moved by ${durationMs} ms; it goes forward, and stops`),
+        new RangeError(
+          `Cannot advance the clock by ${durationMs} ms. Use a finite duration of 0 or more.`,
+        ),
       )
     const moved = this.#moving.then(() => this.#moveTo(this.#nowMs + durationMs))
     this.#moving = moved.catch(() => {})

@@ -89,5 +89,5 @@ export class PeerNetwork {
 
 /** Who still dials hears it by the error alone. */
 function part(socket: Socket): Socket {
-  return socket.destroy(new Error('the test parted the two'))
+  return socket.destroy(new Error('The test partitioned the two servers.'))
 }

@@ -32,6 +32,7 @@ export interface HostedServerParts {
 const bindRetryMs = 20
 const bindAttemptsMax = 100
 
+/** A server in the test process that keeps its address and data across restarts. */
 export class HostedServer {
   readonly #parts: HostedServerParts
   #server: RunningServer | undefined
@@ -45,7 +46,7 @@ export class HostedServer {
     this.#address = { host: loopback, port: parts.port }
   }
 
-  /** Where clients connect: `127.0.0.1:40001`. */
+  /** The address for clients, such as `127.0.0.1:40001`. */
   get connectString(): string {
     const { host, port } = this.address
     return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
@@ -57,32 +58,40 @@ export class HostedServer {
     return this.#address
   }
 
+  /** The client port. */
   get port(): number {
     return this.address.port
   }
 
+  /** Whether the server has been started and has not stopped or failed since. */
   get isRunning(): boolean {
     return this.#server !== undefined
   }
 
-  /** What it serves clients as; undefined while it does not. */
+  /** The server's role, or undefined while it does not serve clients. */
   get mode(): ServerMode | undefined {
     return this.#server?.mode
   }
 
-  /** A connected client of this server, which is closed with it if not before. Takes the options of `new ZooKeeper`. */
+  /**
+   * Returns a client connected to this server. It is closed with the server or its ensemble. Takes
+   * the options of `new ZooKeeper`.
+   */
   client<C extends CodecChoice = 'utf8'>(options: ZooKeeperOptions<C> = {}): Promise<ZooKeeper<C>> {
     return this.#parts.clients.connect(this.connectString, options)
   }
 
-  /** Stops it in order, if it runs: what is under way is finished. Its clients stay, and look for it. */
+  /**
+   * Stops the server gracefully, finishing the requests in flight. Its clients stay open and try to
+   * reconnect.
+   */
   stop(): Promise<void> {
     return this.#inTurn(() => this.#stop())
   }
 
   /**
-   * Ends it as a power failure does: its connections break, what was not synced to its disk is lost, and nothing that was under way
-   * is answered.
+   * Stops the server as a power failure would. Connections break, data not yet fsynced is lost, and
+   * requests in flight get no reply.
    */
   kill(): Promise<void> {
     return this.#inTurn(async () => {
@@ -94,14 +103,17 @@ export class HostedServer {
   }
 
   /**
-   * Starts it, if it does not run: at its address, and from what its disk has kept.
-   * @throws ServerError; Error when it was closed
+   * Starts a stopped server with the same address and data. Does nothing if it is running.
+   * @throws ServerError if it cannot start
+   * @throws Error if it was closed
    */
   start(): Promise<void> {
     return this.#inTurn(() => this.#start())
   }
 
-  /** Starts it again at its address and from its disk; stops it first if it runs. */
+  /**
+   * Stops the server gracefully if it is running, then starts it with the same address and data.
+   */
   restart(): Promise<void> {
     return this.#inTurn(async () => {
       await this.#stop()
@@ -109,23 +121,29 @@ export class HostedServer {
     })
   }
 
-  /** From now on every sync of the disk takes this long, and with it every write. 0: as fast as it can. */
+  /** Makes every fsync, and therefore every write, take `syncMs` ms. Pass 0 to remove the delay. */
   slowDisk(syncMs: number): void {
     this.#parts.machine.faults.slowMs = syncMs
   }
 
   /**
-   * From now on writes and syncs of the disk fail. The server stops by the next write, as it can't keep what it is told. But with a
-   * full disk (ENOSPC) it goes on: alone it serves reads and refuses writes, as a member of an ensemble it observes.
-   * @param code what the system says
+   * Makes disk writes and fsyncs fail, so the server stops at its next write. With ENOSPC (a full
+   * disk) it keeps running: a standalone server serves reads and rejects writes, and an ensemble
+   * member continues as an observer.
+   * @param code the system error to simulate
    */
   failDisk(code: 'EIO' | 'ENOSPC' | 'EROFS' = 'EIO'): void {
     this.#parts.machine.faults.failure = code
   }
 
-  /** Ends what {@link slowDisk} and {@link failDisk} began. */
+  /** Removes the faults injected by {@link slowDisk} and {@link failDisk}. */
+  repairDisk(): void {
+    this.#parts.machine.repair()
+  }
+
+  /** @deprecated Use {@link repairDisk}. */
   mendDisk(): void {
-    this.#parts.machine.mend()
+    this.repairDisk()
   }
 
   async #stop(): Promise<void> {

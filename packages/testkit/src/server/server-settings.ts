@@ -10,7 +10,7 @@ import {
   type ServerConfig,
 } from '@quorate/server'
 
-/** Lines of zoo.cfg by their keys, in addition to those of the kit or in their place. */
+/** `zoo.cfg` settings by key. They add to or override the test kit's defaults. */
 export type Settings = Readonly<Record<string, string | number>>
 
 export const loopback = '127.0.0.1'
@@ -28,6 +28,11 @@ const defaults: Settings = {
   preAllocSize: 0,
   '4lw.commands.whitelist': '*',
 }
+
+const ignoredSettingCodes: ReadonlySet<string> = new Set([
+  'CONFIG_KEY_UNKNOWN',
+  'CONFIG_VALUE_IGNORED',
+])
 
 /** A busy machine may hold a test up for seconds, and no member is to lose another for it. */
 const memberDefaults: Settings = {
@@ -71,11 +76,14 @@ export function memberConfig(disk: ConfigurationDisk): ServerConfig {
   return configOf({ file: { path: configFile, text: readFile(configFile)! }, readFile })
 }
 
-/** A server only notes in its log that it does not know a key. Nobody reads that of a test, which would test something else then. */
+/**
+ * A server only warns about a setting that it ignores. A test would miss the warning, so the test
+ * kit throws instead.
+ */
 function configOf(sources: ConfigSources): ServerConfig {
   const { config, notices } = resolveConfig(sources)
-  const unknown = notices.find(({ code }) => code === 'CONFIG_KEY_UNKNOWN')
-  if (unknown !== undefined) throw new ConfigError('CONFIG_VALUE_INVALID', unknown.message)
+  const ignored = notices.find(({ code }) => ignoredSettingCodes.has(code))
+  if (ignored !== undefined) throw new ConfigError('CONFIG_VALUE_INVALID', ignored.message)
   return config
 }
 

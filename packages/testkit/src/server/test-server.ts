@@ -12,23 +12,26 @@ import { MemoryMachine } from '../disk/memory-machine.ts'
 import { HostedServer, type HostedServerParts, silence } from './hosted-server.ts'
 import { type Settings, serverConfig } from './server-settings.ts'
 
+/** Options of {@link startServer}. */
 export interface StartServerOptions {
-  /** Lines of zoo.cfg: `{ jute.maxbuffer: 4096 }`. */
+  /** `zoo.cfg` settings, such as `{ 'jute.maxbuffer': 4096 }`. */
   readonly settings?: Settings
-  /** Default 0: any free one of 127.0.0.1. */
+  /** The client port on 127.0.0.1. Default 0: any free port. */
   readonly port?: number
-  /** What the server has to say. Default: nobody hears it. */
+  /** Receives the server's log. Default: logs are discarded. */
   readonly log?: LogSink
 }
 
 /**
- * Starts a ZooKeeper server in this process. It serves when this resolves.
+ * Starts a standalone server in this process, with its data in memory. Resolves when it serves
+ * clients.
  *
  *     await using server = await startServer()
  *     const zk = await server.client()
  *     await zk.create('/greeting', 'hello')
  *
- * @throws ConfigError for settings that no server takes, ServerError when the port is not to be had
+ * @throws ConfigError for an unknown or invalid setting
+ * @throws ServerError if the port is unavailable
  */
 export async function startServer(options: StartServerOptions = {}): Promise<TestServer> {
   const { settings = {}, port = 0, log = silence } = options
@@ -43,11 +46,12 @@ export async function startServer(options: StartServerOptions = {}): Promise<Tes
   return server
 }
 
+/** A standalone server that runs in the test process. Create one with {@link startServer}. */
 export class TestServer extends HostedServer implements AsyncDisposable {
   readonly #world: World
   readonly #clients: TestClients
 
-  /** One that does not run yet. */
+  /** Creates a stopped server. Use {@link startServer} instead. */
   constructor(world: World, parts: HostedServerParts) {
     super(parts)
     this.#world = world
@@ -55,48 +59,59 @@ export class TestServer extends HostedServer implements AsyncDisposable {
   }
 
   /**
-   * Ends a session as if it had timed out: its ephemeral nodes are gone when this resolves, and its owner hears of it as soon as it
-   * is connected again.
-   * @param session a client that has one, also one that this kit did not make
+   * Expires a session. Its ephemeral nodes are deleted when this resolves, and its client learns of
+   * the expiry when it reconnects.
+   * @param session any client with a session, including one that the test kit did not create
    */
   async expire(session: Expirable): Promise<void> {
     await endSession(this.#world.transport, [this.address], sessionIdOf(session))
   }
 
-  /** Breaks the connections of one client that `client()` made, or of all of them; they may connect again at once. */
-  cutConnections(client?: AnyZooKeeper): void {
+  /**
+   * Drops the connection of one client created by `client()`, or of all such clients. They can
+   * reconnect at once.
+   */
+  dropConnections(client?: AnyZooKeeper): void {
     this.#clients.cut(client)
   }
 
+  /** @deprecated Use {@link dropConnections}. */
+  cutConnections(client?: AnyZooKeeper): void {
+    this.dropConnections(client)
+  }
+
   /**
-   * From now on a client that `client()` made reaches no server. Its connection breaks at once, or falls silent without a word, as
-   * over a cable that was pulled: then it is the client's affair to notice.
+   * Disconnects a client created by `client()` until `heal()`. With `isSilent`, the connection
+   * stays open but carries no traffic.
    */
   isolate(client: AnyZooKeeper, options: IsolateOptions = {}): void {
     this.#clients.isolate(client, options)
   }
 
   /**
-   * The client stands still, as a process does that is stopped, or collects garbage for long: it sends nothing, hears nothing, and no
-   * time limit of its own comes up, while everybody else goes on. What is asked of it waits.
+   * Pauses a client, as a long garbage collection would. It sends no pings, receives nothing and
+   * runs no timers, and its calls wait until `resumeClient`.
    */
   pauseClient(client: AnyZooKeeper): void {
     this.#clients.pause(client)
   }
 
-  /** It goes on, in time as it is by then, with all that has come meanwhile. */
+  /**
+   * Resumes a paused client, which then handles the input and timers that became due during the
+   * pause.
+   */
   resumeClient(client: AnyZooKeeper): void {
     this.#clients.resume(client)
   }
 
-  /** Clients that were isolated reach the server again. */
+  /** Lets isolated clients reach the server again. */
   heal(): void {
     this.#clients.heal()
   }
 
-  /** Closes the clients, then the server. */
+  /** Closes the clients, then stops the server permanently. */
   async close(): Promise<void> {
-    this.mendDisk()
+    this.repairDisk()
     await this.#clients.closeAll()
     await this.stop()
   }

@@ -11,5 +11,5 @@ test('what takes peers does not apply to an engine without them, and the suite s
   assert.ok(cases.length >= 8)
   assert.ok(notApplicable.length > 20)
   for (const { reason } of notApplicable)
-    assert.match(reason, /^it takes [2-6] servers; StandaloneEngine runs 1 at most$/)
+    assert.match(reason, /^it needs [2-6] servers, and StandaloneEngine supports at most 1$/)
 })

@@ -183,7 +183,7 @@ const wrongDeliveries: readonly WrongEngine[] = [
       name: 'an engine that loses its last transaction in a crash',
       history: (complete) => new ForgetfulHistory(complete),
     }),
-    fails: ['what was delivered is there after everybody has lost power, in an ensemble'],
+    fails: ['what was delivered survives a power loss on all servers, in an ensemble'],
   },
   {
     engine: standaloneEngine({
@@ -223,7 +223,7 @@ const wrongSubmissions: readonly WrongEngine[] = [
         })(right)
       },
     }),
-    fails: ['what is submitted while something is delivered is delivered behind it'],
+    fails: ['what is submitted while something is delivered is delivered after it'],
   },
 ]
 
@@ -233,7 +233,7 @@ const wrongTerms: readonly WrongEngine[] = [
       name: 'an engine that forgets which epochs it has accepted',
       history: (complete) => new EpochLosingHistory(complete),
     }),
-    fails: ['no epoch is led twice, also when everybody starts anew again and again'],
+    fails: ['no epoch is led twice, even when all servers restart repeatedly'],
   },
   {
     engine: zabEngine({
@@ -249,9 +249,9 @@ const wrongTerms: readonly WrongEngine[] = [
       }),
     }),
     fails: [
-      'one server of three serves nobody',
+      'one server of three serves no clients',
       'nothing is delivered while only the leader has it on its disk',
-      'a leader that is cut off delivers nothing, and gives up',
+      'a partitioned leader delivers nothing and steps down',
     ],
   },
   {
@@ -271,13 +271,13 @@ const wrongTerms: readonly WrongEngine[] = [
   zab(
     'an engine that tells of a term that is over',
     { termEnded: (host) => host.deliver({ zxid: 1, bytes: new Uint8Array(1) }) },
-    'a term that is over hears nothing more, whatever was under way',
+    'an ended term receives no more events, whatever was in flight',
   ),
   zab(
     'an engine that confirms at once',
     { leaderTerm: () => ({ confirmLeadership: (confirmed) => confirmed() }) },
-    'a leader is confirmed, behind what it submitted before',
-    'a leader that is cut off is never confirmed',
+    'a leader is confirmed after what it submitted before',
+    'a partitioned leader is never confirmed',
     'a leader that has a successor is not confirmed, though it does not know',
   ),
   zab(
@@ -321,17 +321,17 @@ const wrongForwarding: readonly WrongEngine[] = [
   zab(
     'an engine that answers syncs itself',
     { learnerTerm: (_term, host) => ({ sync: () => host().syncAnswered() }) },
-    'a sync is answered behind everything that the leader had delivered',
+    'a sync is answered after everything that the leader had delivered',
   ),
   zab(
     'an engine that takes every session for alive',
     { learnerHost: (host) => ({ revalidated: (session) => host.revalidated(session, true) }) },
-    'a learner is told whether a session is alive, as the leader says',
+    'a learner gets the leader’s answer on whether a session is alive',
   ),
   zab(
     'an engine that keeps touches to itself',
     { learnerHost: () => ({ takeTouches: () => {} }) },
-    'the leader hears of the sessions that a learner has heard of',
+    'the leader learns which sessions are active on a learner',
   ),
 ]
 

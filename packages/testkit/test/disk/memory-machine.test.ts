@@ -71,7 +71,7 @@ test('a disk that fails takes nothing', () => {
   assert.equal(write(file, 'lost'), 'EIO')
   assert.throws(() => disk.rename('/data/file', '/data/other'), { code: 'EIO' })
   assert.throws(() => created(disk), { code: 'EIO' })
-  machine.mend()
+  machine.repair()
   assert.equal(write(file, 'kept'), undefined)
 })
 

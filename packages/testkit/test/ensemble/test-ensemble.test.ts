@@ -97,7 +97,7 @@ test(
     await zk.create('/too-much', '')
     await until(() => follower.mode === 'observer')
     assert.equal(follower.mode, 'observer')
-    follower.mendDisk()
+    follower.repairDisk()
     await until(() => follower.mode === 'follower')
     assert.equal(follower.mode, 'follower')
   },
@@ -113,7 +113,7 @@ test(
     for (const member of ensemble.members) member.failDisk('ENOSPC')
     const pending = zk.create('/later', '')
     await until(() => ensemble.members.every(({ mode }) => mode === undefined))
-    for (const member of ensemble.members) member.mendDisk()
+    for (const member of ensemble.members) member.repairDisk()
     await pending
     assert.notEqual(await zk.exists('/kept'), null)
   },

@@ -38,7 +38,7 @@ test('the fake timers of a test runner do not stop it', limits, async ({ mock })
   server.slowDisk(1_000)
   const created = zk.create('/node', '')
   await server.advance(0)
-  server.mendDisk()
+  server.repairDisk()
   await created
   await server.expire(zk)
 })
@@ -122,7 +122,7 @@ test('a killed server comes back with what it acknowledged', limits, async () =>
   const lost = assert.rejects(zk.create('/lost', '', { resend: false }), { applied: 'no' })
   await server.advance(500)
   await server.kill()
-  server.mendDisk()
+  server.repairDisk()
   await server.restart()
   await server.advance(1_000)
   await lost
@@ -164,7 +164,7 @@ test('a server whose disk is full serves reads until there is room', limits, asy
   await refused
   assert.equal(server.mode, 'read-only')
   assert.equal(await zk.get('/kept'), 'yes')
-  server.mendDisk()
+  server.repairDisk()
   await server.advance(5_000)
   await zk.create('/taken', '')
   assert.equal(server.mode, 'standalone')

@@ -25,7 +25,7 @@ test('who dials while the network is parted is told', limits, async (t) => {
   const socket = network.connect(2, 1, { port, host: '127.0.0.1' })
   const refused = once(socket, 'error', { signal: t.signal })
   network.partition([[1]])
-  assert.match(String(await refused), /parted/)
+  assert.match(String(await refused), /partitioned/)
 })
 
 async function listening(): Promise<{ readonly server: Server; readonly port: number }> {

@@ -45,7 +45,7 @@ test(
     server.slowDisk(60_000)
     const lost = assert.rejects(zk.create('/lost', '', { resend: false }), { applied: 'no' })
     await server.kill()
-    server.mendDisk()
+    server.repairDisk()
     await server.restart()
     await lost
     assert.equal(await zk.exists('/lost'), null)
@@ -62,7 +62,7 @@ test('a server is killed at once, however many writes its slow disk holds', limi
   const behind = assert.rejects(zk.create('/behind', '', { resend: false }), { applied: 'no' })
   await other.exists('/')
   await server.kill()
-  server.mendDisk()
+  server.repairDisk()
   await server.start()
   await Promise.all([held, behind])
 })
@@ -85,7 +85,7 @@ test('every write takes as long as the slow disk, until it is mended', limits, a
   const startedAtMs = performance.now()
   await zk.create('/slow', '')
   assert.ok(performance.now() - startedAtMs >= 99)
-  server.mendDisk()
+  server.repairDisk()
   await zk.create('/fast', '')
 })
 
@@ -99,7 +99,7 @@ test(
     server.failDisk()
     const refused = assert.rejects(zk.create('/refused', '', { resend: false }), { applied: 'no' })
     while (server.mode !== undefined) await setImmediate()
-    server.mendDisk()
+    server.repairDisk()
     await server.restart()
     await refused
     assert.notEqual(await zk.exists('/kept'), null)
@@ -116,7 +116,7 @@ test(
     server.failDisk()
     const refused = assert.rejects(zk.create('/refused', '', { resend: false }), { applied: 'no' })
     while (server.mode !== undefined) await setImmediate()
-    server.mendDisk()
+    server.repairDisk()
     await server.start()
     assert.equal(server.mode, 'standalone')
     await refused
@@ -136,7 +136,7 @@ test('a server alone whose disk is full serves reads until there is room', limit
   const other = await server.client()
   assert.equal(await other.get('/kept'), 'yes')
   await other.close()
-  server.mendDisk()
+  server.repairDisk()
   while (!takesWrites(server)) await setImmediate()
   await zk.create('/taken', '')
   assert.equal(zk.sessionId, sessionId)

@@ -123,7 +123,7 @@ test('a client whose connection is cut keeps its session', limits, async () => {
   const zk = await server.client()
   const before = zk.sessionId
   const lost = stateOf(zk, 'disconnected')
-  server.cutConnections(zk)
+  server.dropConnections(zk)
   await lost
   await zk.create('/still-here', '')
   assert.equal(zk.sessionId, before)
@@ -134,7 +134,7 @@ test('only the connections of the client that is named are cut', limits, async (
   const [one, other] = [await server.client(), await server.client()]
   const states: string[] = []
   other.on('state', ({ state }) => states.push(state))
-  server.cutConnections(one)
+  server.dropConnections(one)
   await other.exists('/')
   assert.deepEqual(states, [])
 })
@@ -142,7 +142,7 @@ test('only the connections of the client that is named are cut', limits, async (
 test('a client that is not of the kit cannot be cut', limits, async () => {
   await using server = await startServer()
   await using stranger = new ZooKeeper(server.connectString)
-  assert.throws(() => server.cutConnections(stranger), /nothing can be done to this client/)
+  assert.throws(() => server.dropConnections(stranger), /Cannot inject a fault into this client/)
 })
 
 function stateOf(zk: AnyZooKeeper & Pick<ZooKeeper, 'on'>, wanted: string): Promise<void> {
