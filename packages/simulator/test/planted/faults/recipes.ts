@@ -8,9 +8,8 @@ const lockFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'recipes/src/lock/line.ts',
-        original: 'sortSequenced(await childrenOf(node.zk, place.parent, limit), place.kinds)',
-        planted:
-          'sortSequenced(await childrenOf(node.zk, place.parent, limit), place.kinds).toSorted((a, b) => (a.name < b.name ? -1 : 1))',
+        original: 'await this.#read(limit)',
+        planted: '(await this.#read(limit)).toSorted((a, b) => (a.name < b.name ? -1 : 1))',
       },
     ],
   },
