@@ -69,9 +69,10 @@ const shareFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'recipes/src/group/set-partitioner.ts',
-        original: "this.#share?.abort(new Error('the members have changed'))",
+        original:
+          "this.#share?.abort(new Error('The members have changed. Request the next share.'))",
         planted:
-          "this.#share?.abort(new Error('the members have changed'))\n        void this.#release()",
+          "this.#share?.abort(new Error('The members have changed. Request the next share.'))\n        void this.#release()",
       },
     ],
   },
