@@ -70,16 +70,19 @@ export class DirectFile implements DiskFile {
   }
 
   read(): never {
-    throw new Error(`${this.#path} is open for appending alone; open it for reading`)
+    throw new Error(`${this.#path} is open only for appending. Open it for reading instead.`)
   }
 
   write(source: Uint8Array, start: number, end: number, position: number, done: Done): void {
     const at = position - this.#tailPosition
     if (at < this.#tailLength)
-      throw new Error(`a write at ${position} would change data of ${this.#path}, which only grows`)
+      throw new Error(
+        `A write at offset ${position} would overwrite data in the append-only file ${this.#path}.`,
+      )
     const bytes = source.subarray(start, end)
     if (!isWrittenAhead(bytes)) {
-      if (this.#isSyncing) throw new Error(`data came for ${this.#path} before its sync was done`)
+      if (this.#isSyncing)
+        throw new Error(`Data was written to ${this.#path} while its fsync was in flight.`)
       this.#makeRoom(at + bytes.length)
       this.#tail.fill(0, this.#tailLength, at).set(bytes, at)
       this.#tailLength = at + bytes.length

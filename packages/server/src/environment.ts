@@ -10,8 +10,7 @@ const javaArchitectures: Readonly<Record<string, string>> = {
 }
 
 /**
- * Compatibility: `envi` has the lines of Apache ZooKeeper that are not about Java, and says with `node.` what the process
- * runs on instead.
+ * Compatibility: `envi` prints `node.*` lines in place of ZooKeeper's lines about Java.
  */
 export function environmentLines(version: string): readonly (readonly [string, string])[] {
   return [

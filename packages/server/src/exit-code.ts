@@ -1,10 +1,10 @@
-/** What the process exits with. The numbers are Apache's, which service managers and operators' scripts know. */
+/** Process exit codes. They match Apache ZooKeeper's, so existing service definitions and scripts keep working. */
 export const ExitCode = {
   finished: 0,
   unexpectedError: 1,
-  /** A bad command line or configuration. */
+  /** The command line or the configuration is invalid. */
   invalidInvocation: 2,
-  /** A data directory that cannot be used: missing, not readable, damaged, or in use by another server. */
+  /** A data directory is missing, unreadable, corrupt, or in use by another server. */
   dataDirectory: 3,
   /** The log or a snapshot could not be written. */
   diskFailure: 10,

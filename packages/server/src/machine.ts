@@ -1,6 +1,6 @@
 /**
- * What a server uses of the machine that a host may want to give it otherwise: disks, locks on what they hold, and connections to
- * other servers. {@link thisMachine} is the real one; who hosts servers for tests hands in another.
+ * The resources that a host program can replace: disks, directory locks, and connections to other servers. {@link thisMachine} is
+ * the real machine; the test kit passes one that is in memory.
  */
 import { statfs } from 'node:fs/promises'
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
@@ -18,7 +18,7 @@ import { canWrite } from './storage/space-probe.ts'
 
 export interface Machine {
   /**
-   * Keeps others off the data directory and the log directory.
+   * Locks the data directory and the log directory.
    * @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE
    */
   lock(directories: Parameters<typeof lockDirectories>[0]): Releasable

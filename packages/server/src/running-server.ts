@@ -1,4 +1,4 @@
-/** A server that runs, alone or as a member of an ensemble. */
+/** A running server, either standalone or an ensemble member. */
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import type { ServerError } from './server-error.ts'
 
@@ -6,12 +6,12 @@ export interface RunningServer {
   /** The address and port that the client port is bound to. */
   readonly address: string
   readonly port: number
-  /** Resolves when the server has to stop by itself; it does so then. */
+  /** Resolves with the error if the server stops because of a failure. */
   readonly failure: Promise<ServerError>
-  /** What it serves clients as; undefined while it serves nobody. */
+  /** The role in which it serves clients; undefined while it serves none. */
   readonly mode: ServerMode | undefined
-  /** Accepts no more, finishes what is under way, and closes everything. */
+  /** Stops accepting connections, finishes the requests in flight, and closes all sockets and files. */
   stop(): Promise<void>
-  /** Breaks all connections at once, whatever they still have to send, and then closes everything: of a kill, what peers see. */
+  /** Drops all connections at once, discarding unsent output, and then stops. To peers this looks like a killed process. */
   halt(): Promise<void>
 }

@@ -1,20 +1,20 @@
 import type { ExitCode } from './exit-code.ts'
 
 export type ServerErrorCode =
-  /** Another server holds the data directory. */
+  /** Another server has locked the data directory or the log directory. Stop it, or choose another directory. */
   | 'DATA_DIRECTORY_IN_USE'
-  /** The data directory cannot be made, read or written. */
+  /** The data directory or the log directory cannot be created, read or written. */
   | 'DATA_DIRECTORY_UNUSABLE'
-  /** What is on the disk cannot be recovered from. */
+  /** The snapshots and transaction logs cannot be loaded. The message names the file and the remedy. */
   | 'RECOVERY_FAILED'
   /** The client port cannot be bound. */
   | 'CLIENT_PORT_UNAVAILABLE'
-  /** An address for elections or for learners cannot be bound. */
+  /** The election port or the quorum port cannot be bound. */
   | 'PEER_PORT_UNAVAILABLE'
-  /** The log could not be written or synced. */
+  /** A write or fsync of the transaction log failed. The server stops, unless the cause is a full disk. */
   | 'LOG_WRITE_FAILED'
 
-/** The server cannot start or go on. `code` is stable; `exitCode` is what the process should end with. */
+/** The server cannot start or continue. `code` is stable, and `exitCode` is the code that the process should exit with. */
 export class ServerError extends Error {
   override readonly name = 'ServerError'
   readonly code: ServerErrorCode

@@ -15,6 +15,7 @@ import type { ClientPort } from './client-port/client-port.ts'
 import type { SocketLink } from './client-port/socket-link.ts'
 import type { ServerConfig } from './config/server-config.ts'
 import type { DigestHistory } from './digest-history.ts'
+import { MemberMeters } from './ensemble/member-meters.ts'
 import { descriptorCounts, environmentLines } from './environment.ts'
 import type {
   ConfigurationView,
@@ -38,6 +39,12 @@ export interface InspectedReplica {
   readonly mode: ServerMode
   /** Of a member of an ensemble. */
   readonly ensemble?: EnsembleView
+  /** An ensemble member's elections and synchronisations. */
+  readonly meters?: MemberMeters
+  /** Transactions committed as the leader of an ensemble. */
+  readonly leaderCommitCount?: number
+  /** When an ensemble member's current term began, on the monotonic clock. */
+  readonly termStartedAtMs?: number | undefined
   view(): ServerView
   /** Asked for only while it serves, like the next. */
   sessionsView(): SessionsView
@@ -156,7 +163,9 @@ export class ServerInspection implements InspectedServer {
 
   *metrics(): Iterable<readonly [string, string]> {
     const { port, meters, replica } = this.#sources
-    yield ['uptime', String(monotonicMs() - meters.startedAtMs)]
+    // ZooKeeper's uptime restarts with each term.
+    yield ['uptime', String(monotonicMs() - (replica.termStartedAtMs ?? meters.startedAtMs))]
+    yield ['process_uptime', String(Math.round(process.uptime() * 1_000))]
     const descriptors = descriptorCounts()
     if (descriptors !== undefined) {
       yield ['open_file_descriptor_count', String(descriptors.open)]
@@ -167,13 +176,30 @@ export class ServerInspection implements InspectedServer {
     yield ['sessionless_connections_expired', String(port.sessionlessExpiredCount)]
     // There is no TLS yet, so none is under way.
     yield ['outstanding_tls_handshake', '0']
-    yield ['snap_count', String(meters.snapshotTime.count)]
+    yield* memberLines(replica.meters ?? new MemberMeters(monotonicMs))
     yield ['digest_mismatches_count', String(meters.digestMismatchCount)]
-    for (const [name, value] of Object.entries(replica.counters())) yield [name, String(value)]
+    // ZooKeeper counts commits on a leader only, whereas the replica counts each transaction that it applies.
+    const { commit_count: appliedCount = 0, ...others } = replica.counters()
+    const counters = {
+      commit_count: replica.leaderCommitCount ?? 0,
+      applied_txn_count: appliedCount,
+      ...others,
+    }
+    for (const [name, value] of Object.entries(counters)) yield [name, String(value)]
     yield* summaryLines('fsynctime', meters.syncTime)
     yield* summaryLines('snapshottime', meters.snapshotTime)
     yield ['startup_load_time', String(meters.recoveryMs)]
   }
+}
+
+/** ZooKeeper prints these on a standalone server too, as zeros. */
+function* memberLines(meters: MemberMeters): Iterable<readonly [string, string]> {
+  yield ['snap_count', String(meters.snapCount)]
+  yield ['diff_count', String(meters.diffCount)]
+  yield ['looking_count', String(meters.lookingCount)]
+  yield* summaryLines('election_time', meters.electionTime)
+  yield* summaryLines('unavailable_time', meters.unavailableTime)
+  yield* summaryLines('leader_unavailable_time', meters.leaderUnavailableTime)
 }
 
 function* summaryLines(name: string, summary: Summary): Iterable<readonly [string, string]> {

@@ -25,21 +25,21 @@ export class ServerReports {
   }
 
   stalled(lateMs: number): void {
-    const message = `the process stood still for ${Math.round(lateMs)} ms; what was sent to it meanwhile is handled before anything expires`
+    const message = `The process stalled for ${Math.round(lateMs)} ms. Input received during the stall is processed before any session expires.`
     this.#log.write({ level: 'warn', code: 'PROCESS_STALLED', message })
   }
 
   synced(durationMs: number): void {
     this.#meters.syncTime.record(durationMs)
     if (durationMs < this.#fsyncWarningMs) return
-    const message = `a sync of the log took ${Math.round(durationMs)} ms; writes wait for it; give the log a device of its own (dataLogDir)`
+    const message = `An fsync of the transaction log took ${Math.round(durationMs)} ms, which delays writes. Put the log on a dedicated device (dataLogDir).`
     this.#log.write({ level: 'warn', code: 'FSYNC_SLOW', message })
   }
 
   directRefused(path: string): void {
     if (this.#wasDirectRefused) return
     this.#wasDirectRefused = true
-    const message = `direct writes to ${path} were refused, so the log goes through the page cache, which is as durable; with quorate.directLog=false they are not tried`
+    const message = `The file system does not support direct writes to ${path}. The log uses the page cache instead, which is equally durable. Set quorate.directLog=false to skip the attempt.`
     this.#log.write({ level: 'info', code: 'LOG_NOT_DIRECT', message })
   }
 
@@ -51,19 +51,19 @@ export class ServerReports {
     this.#log.write({
       level: 'info',
       code: 'RECOVERED',
-      message: `recovered ${dataDir}`,
+      message: `Loaded the data in ${dataDir}.`,
       fields: { ...figures, lastZxid, durationMs: this.#meters.recoveryMs },
     })
   }
 
   digestMismatched({ zxid, expected, found }: Told<'digestMismatched'>): void {
     this.#meters.digestMismatchCount++
-    const message = `after zxid 0x${zxid.toString(16)} the tree's digest is ${found}, but ${expected} stands in the transaction: this server or the one that wrote it has gone wrong; compare with a backup, or with the other servers (hash)`
+    const message = `Digest mismatch after zxid 0x${zxid.toString(16)}: the data tree has ${found}, but the transaction records ${expected}. The data of this server, or of the server that wrote the transaction, is corrupt. Compare it with a backup, or with the other servers (four-letter word hash).`
     this.#log.write({ level: 'error', code: 'DIGEST_MISMATCH', message })
   }
 
   softQuotaExceeded({ path, limits, use }: Told<'softQuotaExceeded'>): void {
-    const message = `the subtree ${path} has ${use}, above its soft quota of ${limits}; nothing is refused`
+    const message = `The subtree ${path} has ${use}, which exceeds its soft quota of ${limits}. Writes are still accepted.`
     this.#log.write({ level: 'warn', code: 'SOFT_QUOTA_EXCEEDED', message })
   }
 }

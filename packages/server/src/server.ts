@@ -33,7 +33,7 @@ import { Ticker } from './ticker.ts'
 export interface ServerOptions {
   readonly config: ServerConfig
   readonly log: LogSink
-  /** Default: this one. */
+  /** Default: the real machine. */
   readonly machine?: Machine
   /** Whether the caller has already locked the directories. Default false. */
   readonly isLocked?: boolean
@@ -54,7 +54,7 @@ interface Ground {
 }
 
 export class Server implements RunningServer {
-  /** Resolves when the server has to stop by itself; it does so then. */
+  /** Resolves with the error if the server stops because of a failure. */
   readonly failure: Promise<ServerError>
   readonly #config: ServerConfig
   readonly #log: LogSink
@@ -70,8 +70,8 @@ export class Server implements RunningServer {
   #reportFailure: (error: ServerError) => void = () => {}
 
   /**
-   * Starts to serve.
-   * @throws ServerError; nothing is left running or locked then
+   * Loads the data and opens the client port.
+   * @throws ServerError; nothing is left running or locked
    */
   static async start(options: ServerOptions): Promise<Server> {
     const { machine = thisMachine, isLocked = false, isDiskless = false } = options
@@ -186,7 +186,7 @@ export class Server implements RunningServer {
     void this.stop()
   }
 
-  /** Accepts no more, finishes what is under way, and closes everything. */
+  /** See {@link RunningServer.stop}. */
   async stop(): Promise<void> {
     this.#stopping ??= this.#takeApart()
     await this.#stopping

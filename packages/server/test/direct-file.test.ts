@@ -162,9 +162,9 @@ describe('a direct log file on Linux', { skip: process.platform !== 'linux' }, (
   it('refuses what would change its data, or a buffer that the device reads', async () => {
     using log = new Log('threaded')
     const synced = log.append(Uint8Array.of(1, 2))
-    assert.throws(() => log.file.write(Uint8Array.of(3), 0, 1, 2, rethrow), /before its sync/)
+    assert.throws(() => log.file.write(Uint8Array.of(3), 0, 1, 2, rethrow), /while its fsync/)
     await synced
-    assert.throws(() => log.file.write(Uint8Array.of(0), 0, 1, 1, rethrow), /only grows/)
+    assert.throws(() => log.file.write(Uint8Array.of(0), 0, 1, 1, rethrow), /append-only/)
     log.assertWhole()
   })
 })

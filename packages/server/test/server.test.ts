@@ -17,6 +17,7 @@ import { gzipSync } from 'node:zlib'
 import { MemoryDisk } from '@quorate/log'
 import { OpCode } from '@quorate/protocol'
 import { resolveConfig } from '../src/config/server-config.ts'
+import { fourLetterWords } from '../src/four-letter-words/word.ts'
 import { type Machine, thisMachine } from '../src/machine.ts'
 import { Server } from '../src/server.ts'
 import { LineLog } from './line-log.ts'
@@ -57,6 +58,25 @@ describe('Server', () => {
     await assert.rejects(RawClient.open(port), /the server closed the connection/)
     assert.match((await log.until('CONNECT_REFUSED')).message, /connection_throttle_tokens/)
     assert.match(await ask(port, 'mntr'), /zk_connection_rejected\t1\n/)
+  })
+
+  it('prints no configured secret in any four-letter word', async () => {
+    const secrets = [
+      'ssl.keyStore.password=hunter2',
+      'DigestAuthenticationProvider.superDigest=super:hunter2hunter2hunter2hunter=',
+    ]
+    const { port } = await start('secrets', secrets.join('\n'))
+    await open(port)
+    for (const word of fourLetterWords.filter((each) => each !== 'stmk'))
+      assert.doesNotMatch(await ask(port, word), /hunter2/, word)
+  })
+
+  it('does not count its snapshot files as zk_snap_count', async () => {
+    const { port, log } = await start('snap-count', 'snapCount=4\n')
+    const { client } = await open(port)
+    for (let i = 0; i < 5; i++) await client.create(`/n${i}`, '')
+    await log.until('SNAPSHOT_WRITTEN')
+    assert.match(await ask(port, 'mntr'), /zk_snap_count\t0\n.*zk_cnt_snapshottime\t[1-9]/s)
   })
 
   it('opens sessions, writes, reads, and answers words about it', async () => {

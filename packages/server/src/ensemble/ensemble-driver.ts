@@ -39,6 +39,7 @@ import type { LogSink } from '../server-log.ts'
 import { atTurnEnd } from '../turn-end.ts'
 import { EarlyLearners } from './early-learners.ts'
 import { atPort } from './own-ports.ts'
+import { MemberMeters } from './member-meters.ts'
 import { MemberTimers } from './member-timers.ts'
 
 export interface EnsembleDriverOptions {
@@ -63,6 +64,8 @@ export interface EnsembleDriverOptions {
   readonly answerWord: ClientPortHandler<ClientConnection>['answer']
   /** Told when the member serves clients in a role. */
   readonly termStarted: (role: Role, epoch: number, leaderId: number) => void
+  /** A connection to another server could not be made. */
+  readonly dialFailed: (serverId: number, reason: string) => void
   readonly createMember: (driver: MemberDriver) => EnsembleMember
   /** The member can't go on. Told once. */
   readonly failed: (error: Error) => void
@@ -73,13 +76,18 @@ export class EnsembleDriver
 {
   readonly member: EnsembleMember
   readonly termObserver: TermObserver = this
+  readonly meters: MemberMeters = new MemberMeters(monotonicMs)
   /** How peers' connections reach the member. */
   readonly enter: Enter = (event) => this.#enter(event)
   readonly #options: EnsembleDriverOptions
   readonly #early = new EarlyLearners()
   readonly #timers = new MemberTimers()
   #termStartedAtMs = 0
+  #isRecovered = false
   #isOver = false
+  /** The member's count of applied transactions when it began to lead; undefined while it does not lead. */
+  #commitCountAtLead: number | undefined
+  #earlierLeaderCommitCount = 0
   /** Who waits for the member's end. */
   #ended: () => void = () => {}
   /** Of the call that the member is in; undefined while it has not asked. */
@@ -104,6 +112,25 @@ export class EnsembleDriver
   get admitsClients(): boolean {
     if (this.#isOver) return false
     return this.#options.leaderServes || this.member.state !== 'leading'
+  }
+
+  /** Transactions that this member committed as a leader, in all its terms. */
+  get leaderCommitCount(): number {
+    const count = this.#commitCount
+    return this.#earlierLeaderCommitCount + count - (this.#commitCountAtLead ?? count)
+  }
+
+  get #commitCount(): number {
+    return this.member.counters()['commit_count'] ?? 0
+  }
+
+  /** Recovers and begins the first election. If the disk fails, `failed` is called instead of `done`. */
+  start(done: () => void): void {
+    this.member.start(() => {
+      this.#isRecovered = true
+      this.meters.observe(this.member.state)
+      done()
+    })
   }
 
   /** Leaves the ensemble; resolves when what was logged is durable, or when the disk has failed at that. */
@@ -183,6 +210,8 @@ export class EnsembleDriver
   report(report: ReplicaReport): void
   report(level: 'info' | 'warn', code: string, message: string): void
   report(report: ReplicaReport | 'info' | 'warn', code = '', message = ''): void {
+    if (typeof report === 'object' && report.code === 'LEARNER_SYNC')
+      this.meters.learnerSynchronised(report.fields?.['kind'])
     this.#options.log.write(typeof report === 'object' ? report : { level: report, code, message })
   }
 
@@ -202,10 +231,16 @@ export class EnsembleDriver
 
   termStarted(role: Role, epoch: number, leaderId: number): void {
     this.#termStartedAtMs = monotonicMs()
+    this.meters.termStarted(this.member.state)
+    if (this.member.state === 'leading') this.#commitCountAtLead = this.#commitCount
     this.#options.termStarted(role, epoch, leaderId)
   }
 
-  termEnded(): void {}
+  termEnded(): void {
+    this.meters.termEnded()
+    this.#earlierLeaderCommitCount = this.leaderCommitCount
+    this.#commitCountAtLead = undefined
+  }
 
   // What happens.
 
@@ -251,6 +286,7 @@ export class EnsembleDriver
     this.#begin()
     event()
     this.#isEntered = false
+    if (this.#isRecovered) this.meters.observe(this.member.state)
     if (!this.#early.isEmpty) this.#settleEarlyLearners()
   }
 
@@ -269,7 +305,14 @@ export class EnsembleDriver
   #dial(serverId: number, addresses: readonly HostPort[], listener: DialListener): Dialling {
     const { sockets, machine, connectTimeoutMs: timeoutMs } = this.#options
     const connect = (options: NetConnectOpts): Socket => machine.connect(serverId, options)
-    return new PeerDial({ addresses, connect, timeoutMs, sockets, enter: this.enter }, listener)
+    const observed: DialListener = {
+      opened: (link) => listener.opened(link),
+      failed: (reason) => {
+        this.#options.dialFailed(serverId, reason)
+        listener.failed(reason)
+      },
+    }
+    return new PeerDial({ addresses, connect, timeoutMs, sockets, enter: this.enter }, observed)
   }
 
   /** In both memberships: the other one may be in force everywhere else, and nobody there looks for a server that has not heard of it. */

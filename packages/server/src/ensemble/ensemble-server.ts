@@ -37,6 +37,7 @@ import { InspectedMember } from './inspected-member.ts'
 import { ObservedHistory } from './observed-history.ts'
 import { OwnPorts } from './own-ports.ts'
 import { ProposalSizes } from './proposal-sizes.ts'
+import { QuorumAlarm } from './quorum-alarm.ts'
 
 export interface EnsembleServerOptions {
   readonly config: ServerConfig
@@ -77,6 +78,7 @@ export class EnsembleServer {
   readonly #driver: EnsembleDriver
   readonly #clientPort: ClientPort<ClientConnection>
   readonly #ports: OwnPorts
+  readonly #alarm: QuorumAlarm
   #ticker: Ticker | undefined
   #stopping: Promise<void> | undefined
   #hasFailed = false
@@ -132,21 +134,33 @@ export class EnsembleServer {
       log: this.#log,
       meters: this.#meters,
     })
+    this.#alarm = new QuorumAlarm({
+      serverId: ensemble.serverId,
+      memberships: this.#memberships,
+      log: this.#log,
+      lastHeardAtMs: (serverId) => this.#driver.member.lastHeardAtMs(serverId),
+    })
     this.#driver = this.#newDriver()
     this.#clientPort = new ClientPort(clientPortOptionsOf(config), this.#driver)
-    this.#ports = new OwnPorts({
+    this.#ports = this.#newPorts()
+  }
+
+  #newPorts(): OwnPorts {
+    return new OwnPorts({
       election: this.#peerPort('election', (link) => this.#driver.member.electionConnected(link)),
       quorum: this.#peerPort('quorum', (link) => this.#driver.learnerConnected(link)),
       observerMaster: this.#peerPort('observer master', (link) =>
         this.#driver.member.observerConnected(link),
       ),
-      observerMasterPort: ensemble.observerMasterPort,
+      observerMasterPort: this.#ensemble.observerMasterPort,
+      observerMasterUnavailable: ({ message }) =>
+        this.#log.write({ level: 'warn', code: 'OBSERVER_MASTER_PORT_UNAVAILABLE', message }),
       client: this.#clientPort,
       moved: ({ address, port }) =>
         this.#log.write({
           level: 'info',
           code: 'PORTS_MOVED',
-          message: `the ports are where the membership says now; clients connect to ${address}:${port}`,
+          message: `The ports now match the active configuration. Clients connect to ${address}:${port}.`,
         }),
       moveFailed: ({ message }) =>
         this.#log.write({ level: 'error', code: 'PORT_MOVE_FAILED', message }),
@@ -195,6 +209,7 @@ export class EnsembleServer {
       abortSnapshot: () => this.#snapshots.abort(),
       answerWord: (word, argument) => answerWord(word, argument, this.#inspection, fourLetterWords),
       termStarted: (role, epoch, leaderId) => this.#reportTerm(role, epoch, leaderId),
+      dialFailed: (serverId, reason) => this.#alarm.dialFailed(serverId, reason, monotonicMs()),
       createMember: (driver) => new EnsembleMember(this.#memberOptions(), driver),
       failed: (error) => this.#fail(error),
     })
@@ -273,7 +288,8 @@ export class EnsembleServer {
     return new PeerPort({
       name,
       listensOnAllIps,
-      bindAttemptsMax: electionPortBindRetry,
+      // The server starts without the observer master port, so it does not wait for it.
+      bindAttemptsMax: name === 'observer master' ? 1 : electionPortBindRetry,
       lateBindIntervalMs,
       ownNameIntervalMs,
       sockets: this.#sockets,
@@ -283,7 +299,7 @@ export class EnsembleServer {
         this.#log.write({
           level: 'warn',
           code: 'PEER_ACCEPT_FAILED',
-          message: `a connection to the ${name} port could not be accepted: ${reason}; the limit of open files (ulimit -n) may be reached`,
+          message: `Cannot accept a connection on the ${name} port: ${reason}. Check the limit on open files (ulimit -n).`,
         }),
       addressUnavailable: ({ message }) =>
         this.#log.write({ level: 'error', code: 'PEER_ADDRESS_UNAVAILABLE', message }),
@@ -291,7 +307,7 @@ export class EnsembleServer {
         this.#log.write({
           level: 'info',
           code: 'PEER_ADDRESS_OPENED',
-          message: `the ${name} port ${where} is open now`,
+          message: `The ${name} port ${where} is now open.`,
         }),
     })
   }
@@ -301,7 +317,7 @@ export class EnsembleServer {
     const startedAtMs = performance.now()
     await new Promise<void>((resolve, reject) => {
       void this.failure.then(reject)
-      this.#driver.member.start(resolve)
+      this.#driver.start(resolve)
     })
     // It may have led already, and be over.
     if (this.#hasFailed) return
@@ -315,6 +331,7 @@ export class EnsembleServer {
       intervalMs: Math.max(1, Math.floor(this.#config.tickTimeMs / 2)),
       ticked: () => {
         this.#driver.ticked()
+        this.#alarm.ticked(monotonicMs(), this.#driver.meters.outage)
         this.#clientPort.sweep(performance.now())
       },
       stalled: (lateMs) => this.#reports.stalled(lateMs),
@@ -333,7 +350,7 @@ export class EnsembleServer {
     this.#log.write({
       level: 'info',
       code: 'TERM_STARTED',
-      message: `server ${serverId} is ${role}${whom} in epoch ${epoch}`,
+      message: `Server ${serverId} is ${role}${whom} in epoch ${epoch}.`,
       fields: { role, epoch, leaderId },
     })
   }

@@ -9,6 +9,7 @@ import type {
 } from '../four-letter-words/inspected-server.ts'
 import type { InspectedReplica } from '../server-inspection.ts'
 import type { EnsembleDriver } from './ensemble-driver.ts'
+import type { MemberMeters } from './member-meters.ts'
 import type { ProposalSizes } from './proposal-sizes.ts'
 
 export interface InspectedMemberSources {
@@ -46,6 +47,19 @@ export class InspectedMember implements InspectedReplica {
 
   get mode(): ServerMode {
     return modes[this.#sources.driver.member.state]
+  }
+
+  get meters(): MemberMeters {
+    return this.#sources.driver.meters
+  }
+
+  get leaderCommitCount(): number {
+    return this.#sources.driver.leaderCommitCount
+  }
+
+  get termStartedAtMs(): number | undefined {
+    const { driver } = this.#sources
+    return driver.member.state === 'read-only' ? undefined : driver.termStartedAtMs
   }
 
   get ensemble(): EnsembleView {

@@ -14,6 +14,8 @@ export interface OwnPortsParts {
   readonly observerMaster: PeerPort
   /** Of the observer master; 0: it is never open. */
   readonly observerMasterPort: number
+  /** The observer master port is occupied, by another voter on this host for example. It is opened when it becomes free. */
+  readonly observerMasterUnavailable?: (error: Error) => void
   readonly client: ClientPort<ClientConnection>
   /** Where clients connect now. */
   readonly moved: (bound: BoundAddress) => void
@@ -88,14 +90,24 @@ export class OwnPorts {
     }
   }
 
-  /** One at a time: the last one counts. */
+  /**
+   * Moves run one at a time, and the last one counts.
+   *
+   * Compatibility: if a reconfiguration assigns a client port that is occupied, the server logs `PORT_MOVE_FAILED` and keeps serving
+   * on its old port. ZooKeeper closes the old port too, and accepts no new clients until the next reconfiguration or restart.
+   */
   async #moveClientsAfter(before: Promise<void>, own: Member): Promise<void> {
     // What became of it was told.
     await before.catch(() => {})
     const address = clientAddressOf(own)
     if (this.#isClosed || address === undefined || address === this.#clientAddress) return
     const { host, port } = own.clientAddress!
-    this.#bound = await this.#parts.client.move({ address: host, port })
+    try {
+      this.#bound = await this.#parts.client.move({ address: host, port })
+    } catch (cause) {
+      const kept = `The server keeps its old client port ${this.#bound.port} until it is restarted or reconfigured.`
+      throw new Error(`${(cause as Error).message.replace(/\.$/, '')}. ${kept}`, { cause })
+    }
     this.#clientAddress = address
   }
 
@@ -112,7 +124,11 @@ export class OwnPorts {
     const { observerMaster, observerMasterPort } = this.#parts
     if (observerMasterPort === 0) return
     const addresses = own?.isVoter === true ? own.quorumAddresses : []
-    await observerMaster.listen(atPort(addresses, observerMasterPort))
+    try {
+      await observerMaster.listen(atPort(addresses, observerMasterPort))
+    } catch (error) {
+      this.#parts.observerMasterUnavailable?.(error as Error)
+    }
   }
 }
 

@@ -66,8 +66,8 @@ function* ephemerals(sessions: SessionsView): IterableIterator<string> {
 }
 
 /**
- * Compatibility: a connection is listed with the time its session expires at, or that it must have asked for a session
- * by, or on a learner its timeout after it was answered last; Apache ZooKeeper keeps a second queue for connections, with coarser times.
+ * Compatibility: `dump` lists a connection under its session's expiry time, its handshake deadline, or, on a learner, its last
+ * response plus the session timeout. ZooKeeper keeps a separate expiry queue for connections, with coarser times.
  */
 function connectionSets(server: InspectedServer, sessions: SessionsView): LinesByExpiryMs {
   const expiryById = new Map<bigint, number>()

@@ -4,8 +4,8 @@ const lengthMax = 64 * 1_048_576
 /**
  * The lines of an answer that lists all there are of something.
  *
- * Compatibility: lists of watches and ephemeral nodes end after 64 MiB, with a line that says so. Apache has no bound, and clients with a
- * thousand watches on long paths make such an answer longer than a string can be.
+ * Compatibility: four-letter words truncate lists of watches and ephemeral nodes at 64 MiB, with a line that says so. ZooKeeper has
+ * no limit.
  */
 export function listText(lines: Iterable<string>): string {
   let text = ''

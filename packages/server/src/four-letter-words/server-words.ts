@@ -100,8 +100,8 @@ function lines(entries: Iterable<readonly [string, string | number]>): string {
 }
 
 /**
- * Compatibility: `mntr` prints only what this server measures; Apache ZooKeeper's some 500 lines are mostly about stages
- * of a request pipeline that does not exist here. Lines that are there have Apache's names and meaning.
+ * Compatibility: `mntr` prints a subset of ZooKeeper's roughly 500 metrics, most of which describe stages of a request pipeline
+ * that Quorate does not have. A metric with a ZooKeeper name has ZooKeeper's meaning.
  */
 export function mntr(server: InspectedServer): string {
   let text = ''

@@ -1,10 +1,9 @@
 /**
  * Rewrites zoo.cfg when the membership moves into a file of its own.
  *
- * Compatibility: comments, blank lines and the order of the lines of zoo.cfg stay when a reconfiguration rewrites it, and so does
- * clientPortListenBacklog; Apache ZooKeeper writes its keys without comments in the order of a hash table, and loses that one. A
- * clientPort that went into the membership comes back when a later membership does not have it: without it the server would have
- * none after a restart.
+ * Compatibility: when a reconfiguration rewrites zoo.cfg, Quorate keeps its comments, blank lines, line order and
+ * clientPortListenBacklog, all of which ZooKeeper loses. Quorate also restores a clientPort that was moved into the dynamic
+ * configuration if a later one omits it, so the server still has a client port after a restart.
  */
 import type { HostPort } from '@quorate/consensus'
 import { parseZooCfg } from '../config/zoo-cfg.ts'

@@ -49,7 +49,7 @@ export class PeerDial implements Dialling {
     this.#sockets = sockets
     this.#deadline = setTimeout(() => this.#fail(`no answer within ${timeoutMs} ms`), timeoutMs)
     for (const address of addresses) this.#try(address)
-    if (addresses.length === 0) setImmediate(() => this.#fail('no address of it is known'))
+    if (addresses.length === 0) setImmediate(() => this.#fail('its address is unknown'))
   }
 
   cancel(): void {

@@ -100,7 +100,7 @@ export class PeerPort {
       }
       server.close()
       this.#serverByAddress.set(name, moved)
-      this.#options.addressOpened(`${name}, which is ${address}`)
+      this.#options.addressOpened(`${name} (${address})`)
     }
     this.#followOwnNamesLater()
   }
@@ -230,12 +230,16 @@ async function pause(
 }
 
 function unavailable(name: string, where: string, error: BindFailure): ServerError {
-  const advice =
-    error.code === 'EADDRINUSE'
-      ? 'another process uses it; stop that one, or give this server another port in its server line'
-      : 'the server line of this server has to name an address of this machine; or set quorumListenOnAllIPs=true'
-  const message = `the ${name} port ${where} cannot be opened: ${error.message}; ${advice}`
+  const message = `Cannot open the ${name} port ${where}: ${error.message}. ${remedyFor(name, error)}`
   return new ServerError('PEER_PORT_UNAVAILABLE', ExitCode.unexpectedError, message, {
     cause: error,
   })
+}
+
+function remedyFor(name: string, { code }: BindFailure): string {
+  if (code !== 'EADDRINUSE')
+    return "Use an address of this machine in this server's server.N line, or set quorumListenOnAllIPs=true."
+  return name === 'observer master'
+    ? 'Another process uses it, possibly another voter on this host. This server serves no observers there until the port is free.'
+    : "Another process uses it. Stop that process, or choose another port in this server's server.N line."
 }

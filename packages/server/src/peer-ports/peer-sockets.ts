@@ -21,8 +21,8 @@ export class PeerSockets {
   /** A connected socket becomes a link. */
   adopt(socket: Socket, enter: Enter): PeerSocketLink {
     socket.setNoDelay(true)
-    // Compatibility: always, where Apache has tcpKeepAlive=false by default. An election connection is silent for days, and one whose
-    // peer has lost its power, or a firewall its memory, would never be noticed (ZOOKEEPER-2938, 3912).
+    // Compatibility: connections between servers always use TCP keepalive; ZooKeeper's default is tcpKeepAlive=false. An election
+    // connection can be idle for days, so a dead peer or a dropped firewall entry would go unnoticed (ZOOKEEPER-2938, 3912).
     socket.setKeepAlive(true, this.#options.keepAliveDelayMs)
     const link = new PeerSocketLink(socket, enter)
     this.#open.add(link)

@@ -123,7 +123,7 @@ describe('EnsembleServer', () => {
     await assert.rejects(EnsembleServer.start(options), {
       code: 'RECOVERY_FAILED',
       exitCode: 3,
-      message: /zoo\.cfg was there when the configuration was read, and is gone; put it back$/,
+      message: /zoo\.cfg was removed after the configuration was read\. Restore the file\.$/,
     })
   })
 

@@ -89,6 +89,8 @@ describe('OwnPorts', () => {
     await take(taken)
     ports.follow(memberAt(quorum2, election2, taken))
     assert.match((await moveFailed).message, /client port/)
+    assert.match((await moveFailed).message, new RegExp(`keeps its old client port ${client}`))
+    assert.ok(await isOpened(client))
     assert.ok(await isOpened(election2))
     assert.ok(await isOpened(quorum2))
   })

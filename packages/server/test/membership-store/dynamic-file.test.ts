@@ -93,11 +93,11 @@ describe('the dynamic configuration file', () => {
   it('has no version and no other key within', () => {
     assert.throws(() => parse('server.1=h:1:2\nversion=5'), {
       code: 'CONFIG_MEMBERSHIP_INVALID',
-      message: /^\/c\/zoo\.cfg\.dynamic\.5 line 2: found version=5; .*remove the line$/,
+      message: /^\/c\/zoo\.cfg\.dynamic\.5 line 2: version=5 is not allowed.*Remove the line\.$/,
     })
     assert.throws(() => parse('server.1=h:1:2\ntickTime=5'), {
       code: 'CONFIG_MEMBERSHIP_INVALID',
-      message: /line 2: found the key tickTime; /,
+      message: /line 2: the key tickTime is not allowed/,
     })
   })
 

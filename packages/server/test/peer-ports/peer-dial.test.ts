@@ -126,7 +126,7 @@ describe('PeerDial', () => {
   })
 
   it('fails without an address, and when a name does not exist', async () => {
-    assert.equal(await dial([]), 'no address of it is known')
+    assert.equal(await dial([]), 'its address is unknown')
     assert.match(
       await dial([{ host: 'no-such-host.invalid', port: 1 }]),
       /no-such-host\.invalid:1: /,

@@ -157,7 +157,7 @@ describe('PeerPort', () => {
     assert.ok(await isOpen(there))
     const { code, message } = await unavailable
     assert.equal(code, 'PEER_PORT_UNAVAILABLE')
-    assert.match(message, /^the election port 203\.0\.113\.1:/)
+    assert.match(message, /^Cannot open the election port 203\.0\.113\.1:/)
   })
 
   it('listens at an address that was not to be had as soon as it is', async () => {
@@ -170,7 +170,7 @@ describe('PeerPort', () => {
     const holder = createServer((socket) => socket.destroy())
     await new Promise<void>((resolve) => holder.listen(taken, resolve))
     await port.listen([there, taken])
-    assert.match((await unavailable).message, /^the election port 127\.0\.0\.2:.*EADDRINUSE/)
+    assert.match((await unavailable).message, /^Cannot open the election port 127\.0\.0\.2:.*EADDRINUSE/)
     await new Promise((resolve) => holder.close(resolve))
     assert.equal(await opened, `127.0.0.2:${number}`)
     assert.ok(await isOpen(taken))
@@ -183,7 +183,7 @@ describe('PeerPort', () => {
     const holder = createServer((socket) => socket.destroy())
     await new Promise<void>((resolve) => holder.listen(taken, resolve))
     const listening = port.listen([taken])
-    assert.match((await unavailable).message, /^the election port 127\.0\.0\.1:.*EADDRINUSE/)
+    assert.match((await unavailable).message, /^Cannot open the election port 127\.0\.0\.1:.*EADDRINUSE/)
     await new Promise((resolve) => holder.close(resolve))
     await listening
     assert.equal(await opened, `127.0.0.1:${taken.port}`)
@@ -200,7 +200,7 @@ describe('PeerPort', () => {
     const { port, opened } = peerPort(false, new MovedNames({ keepAliveDelayMs: 10_000 }))
     const number = await freePort()
     await port.listen([{ host: 'localhost', port: number }])
-    assert.equal(await opened, `localhost:${number}, which is 127.0.0.2`)
+    assert.equal(await opened, `localhost:${number} (127.0.0.2)`)
     assert.ok(await isOpen({ host: '127.0.0.2', port: number }))
     assert.equal(await isOpen({ host: 'localhost', port: number }), false)
   })

@@ -1,0 +1,221 @@
+/** Real servers on directories that have lost files, or that the configuration misses. */
+import assert from 'node:assert/strict'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, beforeEach, describe, it } from 'node:test'
+import fc from 'fast-check'
+import { resolveConfig } from '../../src/config/server-config.ts'
+import { startServer } from '../../src/start-server.ts'
+import { readLogMarker } from '../../src/storage/log-marker.ts'
+import { missingDataWarnings } from '../../src/storage/missing-data.ts'
+import { TestEnsemble } from '../ensemble/test-ensemble.ts'
+import { LineLog } from '../line-log.ts'
+import { RawClient } from '../raw-client.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'quorate-missing-'))
+after(() => rmSync(root, { recursive: true }))
+
+let home = ''
+let dataDir = ''
+let dataLogDir = ''
+beforeEach(() => {
+  home = mkdtempSync(join(root, 'case-'))
+  dataDir = join(home, 'data')
+  dataLogDir = join(home, 'txlog')
+})
+
+const storageCodes = new Set(['LOG_FILES_MISSING', 'DATA_FILES_MISSING', 'DATA_FOUND_ELSEWHERE'])
+
+function warningsIn(log: LineLog): readonly string[] {
+  return log.lines.map(({ code }) => code).filter((code) => storageCodes.has(code))
+}
+
+/** Runs a standalone server until `work` is done. @returns the codes of its warnings about missing data */
+async function run(
+  settings: Readonly<Record<string, string>>,
+  work: (port: number, log: LineLog) => Promise<void> = async () => {},
+): Promise<readonly string[]> {
+  const lines = Object.entries({ clientPort: '0', clientPortAddress: '127.0.0.1', ...settings })
+  const text = lines.map(([key, value]) => `${key}=${value}`).join('\n')
+  const { config } = resolveConfig({ file: { path: 'zoo.cfg', text } })
+  const log = new LineLog()
+  const server = await startServer({ config, log })
+  try {
+    await work(server.port, log)
+  } finally {
+    await server.stop()
+  }
+  return warningsIn(log)
+}
+
+async function write(port: number, count = 1): Promise<void> {
+  const { client } = await RawClient.open(port)
+  for (let i = 0; i < count; i++) await client.create(`/n${i}`, 'value')
+  client.end()
+}
+
+const writeOnce = (port: number): Promise<void> => write(port)
+
+async function writeUntilSnapshot(port: number, log: LineLog): Promise<void> {
+  await write(port, 12)
+  await log.until('SNAPSHOT_WRITTEN')
+}
+
+function remove(directory: string, prefix: string): void {
+  const folder = join(directory, 'version-2')
+  for (const name of readdirSync(folder)) if (name.startsWith(prefix)) rmSync(join(folder, name))
+}
+
+describe('a standalone server', () => {
+  it('does not warn at its first start, nor at a restart with or without writes', async () => {
+    for (const work of [undefined, undefined, writeOnce, undefined])
+      assert.deepEqual(await run({ dataDir, dataLogDir }, work), [])
+  })
+
+  it('warns at every start while the log volume is missing, although it has only snapshot.0', async () => {
+    await run({ dataDir, dataLogDir }, writeOnce)
+    rmSync(dataLogDir, { recursive: true })
+    assert.deepEqual(await run({ dataDir, dataLogDir }), ['LOG_FILES_MISSING'])
+    assert.deepEqual(await run({ dataDir, dataLogDir }, writeOnce), ['LOG_FILES_MISSING'])
+    assert.deepEqual(await run({ dataDir, dataLogDir }), [])
+  })
+
+  it('warns about a missing log volume in data that has no marker', async () => {
+    await run({ dataDir, dataLogDir }, writeOnce)
+    rmSync(dataLogDir, { recursive: true })
+    rmSync(join(dataDir, 'quorate.lastlog'))
+    assert.deepEqual(await run({ dataDir, dataLogDir }), ['LOG_FILES_MISSING'])
+  })
+
+  it('warns when dataLogDir was removed from the configuration, and names the old directory', async () => {
+    await run({ dataDir, dataLogDir }, writeOnce)
+    const [warning] = missingDataWarnings({ dataDir, dataLogDir: dataDir })
+    assert.equal(warning.code, 'LOG_FILES_MISSING')
+    assert.ok(warning.message.includes(`${dataLogDir}/version-2/log.1`))
+  })
+
+  it('warns when only the newest log file is missing', async () => {
+    await run({ dataDir }, writeOnce)
+    await run({ dataDir }, writeOnce)
+    remove(dataDir, 'log.3')
+    assert.deepEqual(await run({ dataDir }), ['LOG_FILES_MISSING'])
+  })
+
+  it('does not warn when the log has moved together with dataLogDir', async () => {
+    await run({ dataDir, dataLogDir }, writeOnce)
+    cpSync(dataLogDir, join(home, 'moved'), { recursive: true })
+    assert.deepEqual(await run({ dataDir, dataLogDir: join(home, 'moved') }), [])
+  })
+
+  it('serves a restored snapshot, with a warning', async () => {
+    await run({ dataDir, dataLogDir, snapCount: '10' }, writeUntilSnapshot)
+    const restored = join(home, 'restored')
+    cpSync(join(dataDir, 'version-2'), join(restored, 'version-2'), { recursive: true })
+    const warnings = await run({ dataDir: restored }, async (port) => {
+      const { client } = await RawClient.open(port)
+      assert.equal(await client.get('/n0'), 'value')
+      client.end()
+    })
+    assert.deepEqual(warnings, ['LOG_FILES_MISSING'])
+  })
+
+  it('refuses swapped directories, a new dataLogDir, and logs without a snapshot', async () => {
+    const refused = { code: 'RECOVERY_FAILED' }
+    await run({ dataDir, dataLogDir }, writeOnce)
+    await assert.rejects(run({ dataDir: dataLogDir, dataLogDir: dataDir }), refused)
+    await assert.rejects(run({ dataDir: dataLogDir, dataLogDir: join(home, 'new') }), refused)
+    await assert.rejects(run({ dataDir: join(home, 'empty'), dataLogDir }), refused)
+  })
+
+  it('warns when dataDir is one level too deep or too shallow', async () => {
+    await run({ dataDir }, writeOnce)
+    for (const wrong of [join(dataDir, 'version-2'), join(dataDir, 'below'), home]) {
+      const [warning] = missingDataWarnings({ dataDir: wrong, dataLogDir: wrong })
+      assert.equal(warning.code, 'DATA_FOUND_ELSEWHERE')
+      assert.ok(warning.message.endsWith(`set dataDir=${dataDir}.`), warning.message)
+    }
+  })
+
+  it('warns once when all of its files are gone', async () => {
+    await run({ dataDir }, writeOnce)
+    rmSync(join(dataDir, 'version-2'), { recursive: true })
+    assert.deepEqual(await run({ dataDir }), ['DATA_FILES_MISSING'])
+    assert.deepEqual(await run({ dataDir }), [])
+  })
+
+  it('keeps a relative dataDir when the working directory changes', async (context) => {
+    const before = process.cwd()
+    context.after(() => process.chdir(before))
+    process.chdir(home)
+    await run({ dataDir: 'data', dataLogDir: './txlog', snapCount: '10' }, async (port, log) => {
+      process.chdir(root)
+      await Promise.race([writeUntilSnapshot(port, log), log.until('LOG_WRITE_FAILED')])
+    })
+    assert.ok(existsSync(join(dataLogDir, 'version-2/log.1')))
+    assert.ok(readdirSync(join(dataDir, 'version-2')).length > 1)
+    assert.ok(!existsSync(join(dataDir, 'quorate.lock')))
+  })
+})
+
+describe('an ensemble member', () => {
+  it('warns when its log or all its data is gone, rejoins, and then stops warning', async (context) => {
+    const roles = ['participant', 'participant', 'observer']
+    const ensemble = await TestEnsemble.create(home, roles)
+    context.after(() => ensemble.stopAll())
+    const restart = async (damage: () => void): Promise<readonly string[]> => {
+      await ensemble.stop(3)
+      damage()
+      await ensemble.start(3)
+      await ensemble.leader()
+      return warningsIn(ensemble.log(3))
+    }
+    await ensemble.startAll()
+    await ensemble.leader()
+    await write(ensemble.port(3))
+    assert.deepEqual(await restart(() => {}), [])
+    assert.deepEqual(await restart(() => remove(join(home, 'server3'), 'log.')), [
+      'LOG_FILES_MISSING',
+    ])
+    assert.deepEqual(await restart(() => ensemble.wipe(3)), ['DATA_FILES_MISSING'])
+    assert.deepEqual(await restart(() => {}), [])
+  })
+
+  it('warns about epoch files without any data', () => {
+    mkdirSync(join(dataDir, 'version-2'), { recursive: true })
+    writeFileSync(join(dataDir, 'version-2/currentEpoch'), '7')
+    const [warning] = missingDataWarnings({ dataDir, dataLogDir: dataDir })
+    assert.equal(warning.code, 'DATA_FILES_MISSING')
+  })
+})
+
+describe('the log marker', () => {
+  it('is written and read in the format of version 1', async () => {
+    await run({ dataDir, dataLogDir }, writeOnce)
+    const fixture = readFileSync(new URL('quorate.lastlog.v1', import.meta.url), 'utf8')
+    const path = join(dataDir, 'quorate.lastlog')
+    assert.equal(readFileSync(path, 'utf8').replace(dataLogDir, '/var/lib/txlog'), fixture)
+    writeFileSync(path, fixture)
+    assert.deepEqual(readLogMarker(dataDir), { dataLogDir: '/var/lib/txlog', newestLogZxid: 1 })
+  })
+
+  it('counts as absent when it is damaged or of another version', () => {
+    const later = '{"version":2,"dataLogDir":"/","newestLog":"log.1"}'
+    fc.assert(
+      fc.property(fc.oneof(fc.json(), fc.string(), fc.constant(later)), (text) => {
+        writeFileSync(join(home, 'quorate.lastlog'), text)
+        assert.equal(readLogMarker(home), undefined)
+      }),
+      { seed: 1 },
+    )
+  })
+})
