@@ -1,15 +1,17 @@
 import { type Codec, int, nullableVector, record, string } from './codec.ts'
 
-/** Permission bits. */
+/** The permission bits of an ACL entry. Combine them with `|`. */
 export const Perms = { read: 1, write: 2, create: 4, delete: 8, admin: 16, all: 31 } as const
 
+/** An identity, such as `world:anyone`, `ip:10.0.0.0/8` or `digest:user:hash`. */
 export interface Id {
   readonly scheme: string
   readonly id: string
 }
 
+/** One entry of an access control list: it grants permissions to an identity. */
 export interface Acl {
-  /** Bits of {@link Perms}; others are stored as they come. */
+  /** Bits of {@link Perms}. The server stores unknown bits unchanged. */
   readonly perms: number
   readonly id: Id
 }
@@ -19,11 +21,11 @@ export const acl: Codec<Acl> = record({ perms: int, id: idRecord })
 /** Null and empty lists are both seen on the wire; a server refuses either with InvalidACL. */
 export const aclList: Codec<readonly Acl[] | null> = nullableVector(acl)
 
-/** Everybody may do everything. */
+/** Grants all permissions to every client. */
 export const openAcl: readonly Acl[] = [{ perms: Perms.all, id: { scheme: 'world', id: 'anyone' } }]
-/** Everybody may read. */
+/** Grants read permission to every client. */
 export const readAcl: readonly Acl[] = [
   { perms: Perms.read, id: { scheme: 'world', id: 'anyone' } },
 ]
-/** Whoever creates the node, by the identities of its connection. */
+/** Grants all permissions to the authenticated identities of the client that sets this ACL. */
 export const creatorAcl: readonly Acl[] = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]

@@ -224,9 +224,11 @@ export interface ErrorResponse {
 }
 export const errorResponse: Codec<ErrorResponse> = record({ err: int })
 
-/** One identity of the connection, by whoAmI. */
+/** One identity of a connection, as whoAmI returns it. */
 export interface ClientInfo {
+  /** The authentication scheme, such as `ip` or `digest`. */
   readonly authScheme: string
+  /** The user name, or the client's address for the scheme `ip`. */
   readonly user: string
 }
 const clientInfo: Codec<ClientInfo> = record({ authScheme: string, user: string })

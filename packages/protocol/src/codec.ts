@@ -103,7 +103,6 @@ export function decode<T>(codec: Codec<T>, bytes: Uint8Array): T {
 function readRequiredString(reader: JuteReader): string {
   const at = reader.position
   const value = reader.readString()
-  if (value === null)
-    throw new JuteError('JUTE_NULL', `the string at byte ${at} is null, and it may not be`)
+  if (value === null) throw new JuteError('JUTE_NULL', `the string at byte ${at} must not be null`)
   return value
 }

@@ -2,8 +2,8 @@ import { base64Encode } from './base64.ts'
 import { type Platform, purePlatform } from './platform.ts'
 
 /**
- * The id of the digest scheme for "user:password": user + ":" + base64(SHA-1("user:password")). The user is the text
- * before the first ':'; text without one is its own user, as in Apache's provider.
+ * Returns the ACL id of the digest scheme for `user:password`: the user, a colon and the Base64 SHA-1 hash of the whole text. The user
+ * is the text before the first colon, or the whole text if it has no colon.
  */
 export function digestId(userAndPassword: string, platform: Platform = purePlatform): string {
   const user = userAndPassword.split(':', 1)[0]!

@@ -77,7 +77,7 @@ export class ElectionFrameSplitter {
     if (payloadLength < 1 || payloadLength > electionFrameLengthMax) {
       this.#refusal = {
         code: 'ELECTION_FRAME_LENGTH',
-        message: `a message on the election port has the length ${payloadLength}; 1 to ${electionFrameLengthMax} is allowed`,
+        message: `invalid election message length ${payloadLength}; expected 1 to ${electionFrameLengthMax}`,
       }
       return 4
     }

@@ -70,7 +70,7 @@ export class ElectionHelloReader {
     if (versionOf(bytes) === undefined) {
       this.#outcome = refusal(
         'HELLO_VERSION',
-        `an initial message begins with the long ${readInt32(bytes, 0)}·2^32 + ${readUint32(bytes, 4)}; a server id, −65536 or −65535 is expected`,
+        `the election handshake starts with the unknown version ${readInt32(bytes, 0)}·2^32 + ${readUint32(bytes, 4)}; expected a server id, −65536 or −65535`,
       )
       return length
     }
@@ -79,7 +79,7 @@ export class ElectionHelloReader {
     if (addressesLength < 1 || addressesLength > addressesLengthMax) {
       this.#outcome = refusal(
         'HELLO_LENGTH',
-        `the addresses in an initial message have the length ${addressesLength}; 1 to ${addressesLengthMax} is allowed`,
+        `invalid address length ${addressesLength} in the election handshake; expected 1 to ${addressesLengthMax}`,
       )
       return length
     }
@@ -103,7 +103,7 @@ function decode({ bytes, length }: GatherBuffer): ElectionHello | ElectionRefusa
   if (!hasNoId && (high >= 0x20_0000 || high < -0x20_0000)) {
     return refusal(
       'HELLO_SERVER_ID',
-      `an initial message has the server id ${high}·2^32 + ${low}; between −2^53 and 2^53 − 1 is supported`,
+      `server id ${high}·2^32 + ${low} in the election handshake is out of range; expected −2^53 to 2^53 − 1`,
     )
   }
   const serverId = hasNoId ? undefined : high * 0x1_0000_0000 + low
@@ -114,7 +114,7 @@ function decode({ bytes, length }: GatherBuffer): ElectionHello | ElectionRefusa
     if (address === undefined) {
       return refusal(
         'HELLO_ADDRESS',
-        `an initial message of server ${serverId} holds the address "${text}"; host:port is expected`,
+        `invalid address ${JSON.stringify(text)} in the election handshake of server ${serverId}; expected host:port`,
       )
     }
     // Nobody can be called back at an address that stands for all of its machine's.

@@ -1,21 +1,21 @@
-/** Why bytes on an election port are not what they should be. It is a value: whatever a peer sends, its reader must go on living. */
+/** Why input on an election port was rejected. It is a value, not an exception, so that no peer can crash the reader. */
 
 export type ElectionRefusalCode =
-  /** Less than the oldest notification. */
+  /** The notification is shorter than its oldest format. */
   | 'NOTIFICATION_SHORT'
-  /** The sender's state is none that is known. */
+  /** The sender's state is unknown. */
   | 'NOTIFICATION_STATE'
-  /** The configuration is longer than the message, or of negative length. */
+  /** The configuration is longer than the message, or its length is negative. */
   | 'NOTIFICATION_CONFIG_LENGTH'
-  /** A number is no safe integer, or an epoch is 2^21 or more. */
+  /** A number is not a safe integer, or an epoch is 2^21 or more. */
   | 'NOTIFICATION_LONG_RANGE'
-  /** The length of a message is not within 1 to 524,288. */
+  /** The length of a message is outside the range 1 to 524,288. */
   | 'ELECTION_FRAME_LENGTH'
-  /** The protocol version in an initial message is unknown. */
+  /** The protocol version in the handshake is unknown. */
   | 'HELLO_VERSION'
-  /** The server id is no safe integer. */
+  /** The server id is not a safe integer. */
   | 'HELLO_SERVER_ID'
-  /** The length of the addresses is not within 1 to 2048. */
+  /** The length of the addresses is outside the range 1 to 2048. */
   | 'HELLO_LENGTH'
   /** An address is not of the form host:port. */
   | 'HELLO_ADDRESS'

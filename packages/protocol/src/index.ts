@@ -1,4 +1,4 @@
-/** The public face of the protocol room. */
+/** The public API of @quorate/protocol. */
 export * from './acl.ts'
 export * from './base64.ts'
 export * from './byte-arena.ts'

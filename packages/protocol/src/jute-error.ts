@@ -1,16 +1,16 @@
 export type JuteErrorCode =
-  /** The record ends before the field does. */
+  /** The record ends in the middle of a field. */
   | 'JUTE_TRUNCATED'
   /** A string or buffer length is negative (but not −1) or above the limit. */
   | 'JUTE_LENGTH'
-  /** A 64-bit number that must be a safe integer is not (for a zxid: an epoch of 2^21 or more). */
+  /** A 64-bit number is outside the range of safe integers. For a zxid, the epoch is 2^21 or more. */
   | 'JUTE_LONG_RANGE'
-  /** A field that may not be null is null. */
+  /** A required field is null. */
   | 'JUTE_NULL'
-  /** A discriminator (a txn type, the op of a multi) is none that is known. */
+  /** The type of a transaction, or of an operation in a multi, is unknown. */
   | 'JUTE_UNKNOWN_TYPE'
 
-/** Bytes that are not the record they should be. The message names the field's offset, what was found and what is allowed. */
+/** A record cannot be decoded. The message gives the offset of the field, its value and the expected values. */
 export class JuteError extends Error {
   override readonly name = 'JuteError'
   readonly code: JuteErrorCode

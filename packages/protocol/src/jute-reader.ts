@@ -69,7 +69,7 @@ export class JuteReader {
     if (high >= 0x20_0000 || high < -0x20_0000) {
       throw new JuteError(
         'JUTE_LONG_RANGE',
-        `the long at byte ${at} has the upper half ${high}; between −2^21 and 2^21 − 1 is allowed (a larger epoch is refused)`,
+        `the long at byte ${at} is out of range: its upper 32 bits (the epoch, in a zxid) are ${high}; expected −2^21 to 2^21 − 1`,
       )
     }
     return high * 0x1_0000_0000 + readUint32(this.bytes, at + 4)
@@ -100,7 +100,7 @@ export class JuteReader {
     if (length < 0 || length > this.#lengthMax) {
       throw new JuteError(
         'JUTE_LENGTH',
-        `the length at byte ${at} is ${length}; −1 (null) or 0 to ${this.#lengthMax} is allowed`,
+        `the length at byte ${at} is ${length}; expected −1 (null) or 0 to ${this.#lengthMax}`,
       )
     }
     this.#take(length)
@@ -127,7 +127,7 @@ export class JuteReader {
     if (count < -1)
       throw new JuteError(
         'JUTE_LENGTH',
-        `the vector count at byte ${at} is ${count}; −1 (null) or more is allowed`,
+        `the vector count at byte ${at} is ${count}; expected −1 (null) or more`,
       )
     return count
   }
@@ -137,7 +137,7 @@ export class JuteReader {
     if (length > this.end - at) {
       throw new JuteError(
         'JUTE_TRUNCATED',
-        `a field of ${length} bytes is expected at byte ${at}, and the record ends at ${this.end}`,
+        `the record is truncated: it ends at byte ${this.end}, but a field of ${length} bytes starts at byte ${at}`,
       )
     }
     this.position = at + length

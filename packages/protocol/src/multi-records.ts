@@ -98,7 +98,7 @@ function sequence<T extends { readonly type: number }>(
     if (codec === undefined)
       throw new JuteError(
         'JUTE_UNKNOWN_TYPE',
-        `a multi holds the type ${type}; ${[...codecs.keys()].join(', ')} are allowed`,
+        `invalid operation type ${type} in a multi; expected one of ${[...codecs.keys()].join(', ')}`,
       )
     return codec
   }

@@ -64,14 +64,14 @@ export function decodeNotification(
   if (length < lengthOldest || (hasPeerEpoch && length < lengthWithoutConfig)) {
     return refusal(
       'NOTIFICATION_SHORT',
-      `a notification has ${length} bytes; ${lengthOldest}, or ${lengthWithoutConfig} and more, are expected`,
+      `a notification has ${length} bytes; expected ${lengthOldest}, or at least ${lengthWithoutConfig}`,
     )
   }
   const state = readInt32(bytes, start)
   if (state < PeerState.looking || state > PeerState.observing) {
     return refusal(
       'NOTIFICATION_STATE',
-      `a notification tells of the state ${state}; 0 to 3 are known`,
+      `unknown server state ${state} in a notification; expected 0 to 3`,
     )
   }
   const version = length > lengthWithoutConfig ? readInt32(bytes, start + 36) : 0
@@ -79,7 +79,7 @@ export function decodeNotification(
   if (configLength < 0) {
     return refusal(
       'NOTIFICATION_CONFIG_LENGTH',
-      `the configuration in a notification of ${length} bytes is not within it`,
+      `invalid configuration length in a notification of ${length} bytes`,
     )
   }
   const zxid = readVoteLong(bytes, start + 12)
@@ -94,7 +94,7 @@ export function decodeNotification(
   if (!isInRange(vote)) {
     return refusal(
       'NOTIFICATION_LONG_RANGE',
-      `a number in a notification is no safe integer, or its epoch is above ${epochMax}, the highest that is supported`,
+      `a number in a notification is not a safe integer, or its epoch exceeds the supported maximum of ${epochMax}`,
     )
   }
   const configAt = start + 44

@@ -176,6 +176,6 @@ export class QuorumPacketSplitter {
 function refusedLength(what: string, found: number, max: number): JuteError {
   return new JuteError(
     'JUTE_LENGTH',
-    `${what} has the length ${found}; −1 (null) or 0 to ${max} is allowed`,
+    `${what} has the invalid length ${found}; expected −1 (null) or 0 to ${max}`,
   )
 }

@@ -1,21 +1,27 @@
 import { type Codec, int, long, longBits, record, zxid } from './codec.ts'
 import type { Zxid } from './zxid.ts'
 
-/** A znode's metadata as a client sees it; 68 bytes on the wire. Times are ms since 1970. */
+/** The metadata of a node, as clients see it. */
 export interface Stat {
+  /** The transaction that created the node. */
   readonly czxid: Zxid
+  /** The transaction that last set the node's data. */
   readonly mzxid: Zxid
+  /** When the node was created, in ms since 1970. */
   readonly ctime: number
+  /** When the node's data was last set, in ms since 1970. */
   readonly mtime: number
-  /** Changes of the data. */
+  /** The number of changes to the data. */
   readonly version: number
-  /** Changes of the children: creates and deletes. Derived from the stored create counter. */
+  /** The number of times that a child was created or deleted. */
   readonly cversion: number
-  /** Changes of the ACL. */
+  /** The number of changes to the ACL. */
   readonly aversion: number
-  /** The session of an ephemeral node, else 0 (for containers and TTL nodes too). */
+  /** The session that owns an ephemeral node. It is 0 for all other nodes, including containers and TTL nodes. */
   readonly ephemeralOwner: bigint
+  /** The length of the data in bytes. */
   readonly dataLength: number
+  /** The number of direct children. */
   readonly numChildren: number
   /** The transaction that last created or deleted a child. */
   readonly pzxid: Zxid

@@ -232,7 +232,7 @@ function bodyCodec(type: number): Codec<never> {
   if (codec === undefined)
     throw new JuteError(
       'JUTE_UNKNOWN_TYPE',
-      `a transaction has the type ${type}; ${[...bodyCodecs.keys()].join(', ')} are known`,
+      `unknown transaction type ${type}; expected one of ${[...bodyCodecs.keys()].join(', ')}`,
     )
   return codec
 }

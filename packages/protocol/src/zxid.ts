@@ -7,9 +7,10 @@
  */
 import { readInt32, writeInt32 } from './bytes.ts'
 
+/** A transaction id: the leader's epoch times 2^32, plus a counter. A later transaction has a higher zxid. */
 export type Zxid = number
 
-/** A session id as an unsigned 64-bit key. */
+/** The id of a session, an unsigned 64-bit integer. */
 export type SessionId = bigint & { readonly __brand: 'SessionId' }
 
 export function makeZxid(epoch: number, counter: number): Zxid {
@@ -96,7 +97,7 @@ export function sessionPassword(id: SessionId): Uint8Array {
 
 /**
  * Where a server starts to count its session ids: its id in the top byte, 40 bits of milliseconds, 16 zero bits.
- * @param serverId 0–255 (254 at most with extended types); standalone servers use 1
+ * @param serverId 0 to 254; ids that start with 255 can be mistaken for TTL nodes. Standalone servers use 1
  * @param milliseconds any growing origin, wall clock included
  */
 export function firstSessionId(serverId: number, milliseconds: number): SessionId {

@@ -52,10 +52,10 @@ export class ConnectHandler {
     const { start, end } = frame
     const request = decodeConnectRequest(bytes, start, end)
     if (request === undefined)
-      return { type: 'close', reason: 'the first frame is no ConnectRequest' }
+      return { type: 'close', reason: 'The first frame is not a valid ConnectRequest' }
     if (!this.#options.admitSession(request.sessionId === 0n ? 'create' : 'reattach')) {
       const reason =
-        'more clients ask for sessions than connection_throttle_tokens lets through; they try again by themselves'
+        'Session requests exceed the rate set by connection_throttle_tokens; the client will retry'
       return { type: 'close', reason }
     }
     connection.hasReadOnlyByte = request.readOnly !== undefined
@@ -63,14 +63,14 @@ export class ConnectHandler {
       connection.capabilities =
         request.capabilities & (isReadOnly ? readOnlyCapabilities : ownCapabilities)
     if (isReadOnly && request.readOnly !== true) {
-      const reason = 'the server is read-only now, and the client wants one that is not'
+      const reason = 'The server is read-only, and the client does not accept a read-only server'
       return { type: 'close', reason }
     }
     const lastZxid = Math.max(this.#tree.lastZxid, epochZxid)
     if (request.lastZxidSeen > lastZxid) {
       return {
         type: 'close',
-        reason: `the client has seen the zxid 0x${request.lastZxidSeen.toString(16)}, and this server's last is 0x${lastZxid.toString(16)}: it must try another server`,
+        reason: `The client has seen zxid 0x${request.lastZxidSeen.toString(16)}, but this server is at 0x${lastZxid.toString(16)}; the client must try another server`,
       }
     }
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = this.#options

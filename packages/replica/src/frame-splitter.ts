@@ -49,7 +49,7 @@ export class FrameSplitter {
     while (isWanted && end - at >= 4) {
       const length = readInt32(bytes, at)
       if (length <= 0 || length > this.#lengthMax) {
-        return `a frame says that it has ${length} bytes; 1 to ${this.#lengthMax} are allowed (jute.maxbuffer)`
+        return `Invalid frame length ${length}; expected 1 to ${this.#lengthMax} bytes (jute.maxbuffer)`
       }
       if (end - at - 4 < length) break
       at += 4 + length

@@ -1,4 +1,4 @@
-/** The public face of the replica room. */
+/** The public API of @quorate/replica. */
 export { ClientConnection } from './client-connection.ts'
 export * from './driver-port.ts'
 export * from './inspection.ts'

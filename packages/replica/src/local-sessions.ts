@@ -65,7 +65,7 @@ export class LocalSessions implements SessionExpiryHost {
     this.#host.report({
       level: 'info',
       code: 'SESSION_EXPIRED',
-      message: `the local session ${formatSessionId(session.id)} was not heard of for its ${session.timeoutMs} ms and expires`,
+      message: `Local session ${formatSessionId(session.id)} expired: no heartbeat arrived within its timeout of ${session.timeoutMs} ms.`,
       fields: { sessionId: formatSessionId(session.id), timeoutMs: session.timeoutMs },
     })
     this.#host.sessionExpired()

@@ -256,7 +256,7 @@ export class ReadHandler {
       if (type !== OpCode.getData && type !== OpCode.getChildren) {
         throw new JuteError(
           'JUTE_UNKNOWN_TYPE',
-          `A multiRead contains an operation of type ${type}. Only getData and getChildren are allowed.`,
+          `invalid operation type ${type} in a multiRead; expected getData or getChildren`,
         )
       }
       const pathStart = requiredPath(reader)
@@ -362,7 +362,7 @@ export class ReadHandler {
 /** Steps over the path and returns where it starts; it ends at the reader's position. */
 function requiredPath(reader: JuteReader): number {
   const length = reader.skipBuffer()
-  if (length < 0) throw new JuteError('JUTE_NULL', 'The path of a request is null.')
+  if (length < 0) throw new JuteError('JUTE_NULL', 'the path of a request is null')
   return reader.position - length
 }
 

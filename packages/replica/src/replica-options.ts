@@ -1,24 +1,24 @@
-/** The settings of a replica, as numbers and switches; where they come from (zoo.cfg, flags) is the driver's affair. */
+/** The settings of a replica. The driver derives them from its configuration. */
 import { juteMaxBufferDefault, type Platform, purePlatform } from '@quorate/protocol'
 
-/** What a ConnectRequest asks for: a new session, or to go on with one. */
+/** What a ConnectRequest asks for: a new session, or to resume one. */
 export type SessionAttempt = 'create' | 'reattach'
 
 export interface ReplicaOptions {
-  /** The top byte of session ids: myid, or 1 for a standalone server. */
+  /** The value of myid, or 1 for a standalone server. Session ids start with it. */
   readonly serverId: number
   readonly tickTimeMs: number
   readonly minSessionTimeoutMs: number
   readonly maxSessionTimeoutMs: number
   /** Longest frame from a client, in bytes. */
   readonly juteMaxBuffer: number
-  /** Writes under way from which on connections that have some are no longer read. */
+  /** Above this many requests in flight, the server stops reading from connections that have any. */
   readonly globalOutstandingLimit: number
-  /** Bytes of requests under way, and of answers that wait for their turn, from which on the same holds. */
+  /** The same limit in bytes, for requests in flight and replies that wait for earlier ones. */
   readonly outstandingBytesMax: number
-  /** Requests under way (writes, and what waits behind them) at which who has some is no longer read; 0: no such limit. */
+  /** Like globalOutstandingLimit, but checked after every request. 0 disables it. */
   readonly requestThrottleMaxRequests: number
-  /** A request that waited longer than this is refused with ThrottledOp and not carried out; 0: none is. */
+  /** A request that waited longer than this is refused with ThrottledOp and not executed. 0 disables it. */
   readonly throttledOpWaitMs: number
   /** Whether a client may have a session now; if not, its connection is closed without an answer. */
   readonly admitSession: (attempt: SessionAttempt) => boolean
@@ -33,7 +33,7 @@ export interface ReplicaOptions {
   readonly localSessionsEnabled: boolean
   /** Whether a local session that creates an ephemeral node becomes a global one first; if not, the create is refused. */
   readonly localSessionsUpgradingEnabled: boolean
-  /** Auth schemes of which a connection must have one before any other request; empty: none is asked for. */
+  /** A connection must authenticate with one of these schemes before any other request. If empty, it need not. */
   readonly enforceAuthSchemes: readonly string[]
   readonly digestEnabled: boolean
   /** Transactions after which a snapshot is taken (randomised between half and all of it). */
@@ -44,7 +44,7 @@ export interface ReplicaOptions {
   readonly containerMaxPerMinute: number
   /** 0: containers that were never used stay. */
   readonly containerMaxNeverUsedIntervalMs: number
-  /** Reply bytes a peer may leave unread before its requests are no longer read. */
+  /** Bytes a client may leave unread before the server stops reading its requests. */
   readonly queuedReplyBytesMax: number
   /** Bytes a client may leave unread before it is disconnected. Replies to reads that exceed queuedReplyBytesMax do not count. */
   readonly queuedBytesMax: number

@@ -78,7 +78,7 @@ export class RequestRouter {
       this.#host.drop(
         connection,
         'FRAME_TOO_SHORT',
-        `a frame has ${end - start} bytes; a request header has 8`,
+        `A frame of ${end - start} bytes is shorter than the 8-byte request header`,
       )
       return
     }
@@ -335,7 +335,7 @@ export class RequestRouter {
       this.#host.drop(
         connection,
         'AUTH_FAILED',
-        'the scheme of an auth packet is unknown here, or its data is not accepted',
+        'Authentication failed: the scheme is unknown or the credentials were rejected',
       )
     }
     const { receivedAtMs } = connection
@@ -363,18 +363,14 @@ export class RequestRouter {
     this.#host.drop(
       connection,
       'AUTH_REQUIRED',
-      `a request came before authentication by ${this.#options.enforceAuthSchemes.join(' or ')}`,
+      `The client sent a request before authenticating with ${this.#options.enforceAuthSchemes.join(' or ')}`,
     )
     return true
   }
 
   #refuseUnknown(connection: ClientConnection, xid: number, type: number): void {
     connection.reply(xid, Xid.notification, ErrorCode.Unimplemented)
-    this.#host.drop(
-      connection,
-      'UNKNOWN_OP',
-      `a request has the type ${type}, which this server does not know`,
-    )
+    this.#host.drop(connection, 'UNKNOWN_OP', `Unknown request type ${type}`)
   }
 }
 

@@ -56,9 +56,9 @@ function checkLists(reader: JuteReader, listCount: number): void {
   reader.readLong()
   for (let list = 0; list < listCount; list++) {
     const count = reader.readCount()
-    if (count < 0) throw new JuteError('JUTE_NULL', 'A list of watches is null.')
+    if (count < 0) throw new JuteError('JUTE_NULL', 'a list of watches is null')
     for (let i = 0; i < count; i++) {
-      if (reader.skipBuffer() < 0) throw new JuteError('JUTE_NULL', 'The path of a watch is null.')
+      if (reader.skipBuffer() < 0) throw new JuteError('JUTE_NULL', 'the path of a watch is null')
     }
   }
 }

@@ -124,7 +124,7 @@ export class AclTable {
     if (id === openAclId) return
     const entry = this.#entry(id)
     if (entry.references === 0)
-      throw new Error(`ACL ${id} is released more often than it is referred to`)
+      throw new Error(`ACL ${id} was released more often than it was referenced`)
     entry.references--
     if (entry.references > 0) return
     this.#unreferenced.add(entry)
@@ -137,8 +137,7 @@ export class AclTable {
   }
 
   releaseHold(): void {
-    if (this.#holdCount === 0)
-      throw new Error('a hold of the ACL table is released that was not taken')
+    if (this.#holdCount === 0) throw new Error('the ACL table was released without being held')
     this.#holdCount--
     this.#trim()
   }

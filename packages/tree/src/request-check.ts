@@ -46,7 +46,7 @@ export class RequestCheck {
         ? this.#multiOpProblem(type, reader)
         : `an operation of type ${type}`
       if (problem !== undefined)
-        throw new JuteError('JUTE_UNKNOWN_TYPE', `A multi cannot contain ${problem}.`)
+        throw new JuteError('JUTE_UNKNOWN_TYPE', `a multi cannot contain ${problem}`)
     }
   }
 

@@ -61,7 +61,7 @@ export class StoreLoader implements TreeLoader {
     if (!state.acls.has(aclId) && !state.acls.loadLost(aclId)) {
       throw new TreeError(
         'TREE_CORRUPT',
-        `the node ${text(bytes, pathStart, pathEnd)} refers to the ACL ${aclId}, which no snapshot's table can have`,
+        `the node ${text(bytes, pathStart, pathEnd)} refers to the invalid ACL id ${aclId}`,
       )
     }
     const ownerHigh = readInt32(bytes, statAt + 44)
@@ -102,7 +102,7 @@ export class StoreLoader implements TreeLoader {
 
   finish(zxid: Zxid, writtenUntil: Zxid = Infinity): void {
     if (this.#state.nodes.count === 0)
-      throw new TreeError('TREE_CORRUPT', 'the snapshot holds no node, not even the root')
+      throw new TreeError('TREE_CORRUPT', 'the snapshot contains no nodes')
     this.#complete()
     this.#ttlLikeSessions.markEphemerals()
     this.#state.lastZxid = zxid
@@ -127,10 +127,10 @@ export class StoreLoader implements TreeLoader {
     if (parent === absent)
       throw new TreeError(
         'TREE_CORRUPT',
-        `the node ${text(bytes, start, end)} comes before its parent or lacks one`,
+        `the node ${text(bytes, start, end)} appears before its parent, or its parent is missing`,
       )
     if (start === end || nodes.find(bytes, start, end) !== absent)
-      throw new TreeError('TREE_CORRUPT', `the node ${text(bytes, start, end)} comes twice`)
+      throw new TreeError('TREE_CORRUPT', `the node ${text(bytes, start, end)} appears twice`)
     return parent
   }
 }

@@ -1,10 +1,10 @@
 export type TreeErrorCode =
-  /** A snapshot lacks a node's parent or ACL, or holds a node twice: it cannot be the image of a tree. Restore another snapshot. */
+  /** The snapshot is corrupt: a node's parent or ACL is missing, or a node appears twice. Restore another snapshot. */
   | 'TREE_CORRUPT'
-  /** A transaction does not follow the last one applied. The server's log and state disagree: restore it from a peer or a backup. */
+  /** A transaction is not newer than the last one applied, so the log and the state disagree. Restore the server from a peer or a backup. */
   | 'TREE_ZXID_ORDER'
 
-/** The tree cannot be what it should. A server that sees one stops: a wrong replica is worse than a missing one. */
+/** The tree's data is inconsistent. The server stops rather than serve wrong data. */
 export class TreeError extends Error {
   override readonly name = 'TreeError'
   readonly code: TreeErrorCode

@@ -204,7 +204,7 @@ export class Tree {
     if (zxid <= this.#state.lastZxid) {
       throw new TreeError(
         'TREE_ZXID_ORDER',
-        `the transaction ${zxid.toString(16)} follows ${this.#state.lastZxid.toString(16)}; a later one is expected`,
+        `transaction 0x${zxid.toString(16)} is out of order: 0x${this.#state.lastZxid.toString(16)} has already been applied`,
       )
     }
     const moment = { sessionHigh, sessionLow, cxid, zxid, timeMs }

@@ -86,10 +86,7 @@ export class TxnOp {
         this.#readPaths(reader)
         break
       default:
-        throw new JuteError(
-          'JUTE_UNKNOWN_TYPE',
-          `a transaction holds an operation of type ${type}, which no server writes`,
-        )
+        throw new JuteError('JUTE_UNKNOWN_TYPE', `unknown operation type ${type} in a transaction`)
     }
   }
 

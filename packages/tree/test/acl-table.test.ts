@@ -135,7 +135,7 @@ describe('AclTable', () => {
     assert.equal(table.has(id), true)
     table.releaseHold()
     assert.equal(table.has(id), false)
-    assert.throws(() => table.releaseHold(), /not taken/)
+    assert.throws(() => table.releaseHold(), /without being held/)
   })
 
   it('refuses to be released more often than it is referred to', () => {

@@ -447,6 +447,11 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
     owner: object,
     reader: JuteReader,
   ): void {
+    // Any other error could be passed to the session's new owner; see LearnerAuthority.
+    if (session?.owner !== undefined && session.owner !== owner && !session.isClosing) {
+      this.#pipeline.submitError(write, ErrorCode.SessionMoved)
+      return
+    }
     const request = reconfigRequest.decode(reader)
     if (!this.#options.reconfigEnabled) {
       this.#pipeline.submitError(write, ErrorCode.ReconfigDisabled)

@@ -22,7 +22,7 @@ export class ReadOnlyAuthority extends WritelessAuthority {
   reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void {
     if (this.locals.reattach(connection, id, timeoutMs)) return
     if (this.tree.timeoutMsBySession.has(id)) {
-      const reason = 'the server is read-only now and may not take over a session of the ensemble'
+      const reason = 'The server is read-only and cannot resume a global session'
       this.host.drop(connection, 'CONNECT_REFUSED', reason)
     } else this.host.refuse(connection, id)
   }

@@ -83,7 +83,7 @@ export abstract class WritelessAuthority implements Authority {
   ): void
 
   deliver(): void {
-    throw new Error('a server that can write nothing was handed a transaction')
+    throw new Error('A transaction was delivered to a server that cannot write.')
   }
 
   ticked(): void {

@@ -7,6 +7,7 @@ import {
   decode,
   ErrorCode,
   OpCode,
+  reconfigRequest,
   sessionPassword,
 } from '@quorate/protocol'
 import { create, createDefaults, noRecord, type TestClient } from '../replica-fixture.ts'
@@ -106,6 +107,23 @@ test('a late write of the previous owner after the fence gives no answer to the 
   far.isHeard = true
   world.settle()
   assert.deepEqual([createdPaths(next), next.isClosed], [[], true])
+})
+
+test('a late reconfig of the previous owner does not lend its error to the new owner', () => {
+  const world = new TestEnsemble()
+  const [, near, far] = world.servers
+  const previous = far.connectedClient()
+  far.isHeard = false
+  sendCreate(previous, '/old')
+  const change = { joiningServers: null, leavingServers: '3', newMembers: null, curConfigId: -1 }
+  previous.send(OpCode.reconfig, reconfigRequest, change)
+  const next = takeOver(near, previous)
+  create(next, '/new-1')
+  near.isHeard = false
+  sendCreate(next, '/new-2')
+  far.isHeard = true
+  world.settle()
+  assert.deepEqual(createdPaths(next), [])
 })
 
 test('a reconnect costs one transaction, and only if the client writes', () => {

@@ -152,14 +152,14 @@ export class ClientPort<C> implements LinkOwner<C> {
   }
 
   #reportAccept(reason: string): void {
-    const message = `a connection could not be accepted: ${reason}; the limit of open files (ulimit -n) may be reached`
+    const message = `Cannot accept a client connection: ${reason}. Check the limit of open files (ulimit -n).`
     this.#handler.report('warn', 'CLIENT_ACCEPT_FAILED', message)
   }
 
   #accept(socket: ClientSocket): void {
     if (!isForClients(socket.descriptor)) {
       this.rejectedCount++
-      this.#reportAccept('the last file descriptors are kept for files and other servers')
+      this.#reportAccept('the remaining file descriptors are reserved for data files and peers')
       return socket.destroy()
     }
     const { peer } = socket
@@ -178,9 +178,9 @@ export class ClientPort<C> implements LinkOwner<C> {
 
   #reject(address: string, limit: 'maxClientCnxns' | 'maxCnxns'): void {
     this.rejectedCount++
-    const of = limit === 'maxCnxns' ? 'in all' : `from ${address}`
+    const of = limit === 'maxCnxns' ? 'in total' : `from ${address}`
     const value = limit === 'maxCnxns' ? this.#options.maxTotal : this.#options.maxByAddress
-    const message = `a connection from ${address} was refused: there are ${value} connections ${of} already (${limit}); raise ${limit} if they are wanted`
+    const message = `Refused a connection from ${address}: the limit of ${value} connections ${of} is reached. Raise ${limit} to allow more.`
     this.#handler.report('warn', 'CLIENT_CONNECTIONS_EXCEEDED', message)
   }
 
@@ -300,9 +300,9 @@ function unavailable(
   const where = `${address ?? '*'}:${port}`
   const advice =
     error.code === 'EADDRINUSE'
-      ? 'another process uses it; stop that one or choose another clientPort'
-      : 'choose an address of this machine (clientPortAddress) and a port that this user may open (clientPort)'
-  const message = `the client port ${where} cannot be opened: ${error.message}; ${advice}`
+      ? 'Another process is using the port. Stop it or choose another clientPort.'
+      : 'Set clientPortAddress to an address of this machine, and clientPort to a port that this user may open.'
+  const message = `Cannot open the client port ${where} (${error.message}). ${advice}`
   return new ServerError('CLIENT_PORT_UNAVAILABLE', ExitCode.unexpectedError, message, {
     cause: error,
   })

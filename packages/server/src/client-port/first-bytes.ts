@@ -18,14 +18,14 @@ const http: Greeting = {
   kind: 'stranger',
   code: 'CLIENT_SPOKE_HTTP',
   advice:
-    'an HTTP request came to the client port, which speaks the ZooKeeper protocol; connect with a ZooKeeper client, or send the four bytes srvr for a health check',
+    'Received an HTTP request on the client port, which uses the ZooKeeper protocol. Connect with a ZooKeeper client, or send the four-letter word srvr for a health check.',
 }
 
 const tls: Greeting = {
   kind: 'stranger',
   code: 'CLIENT_SPOKE_TLS',
   advice:
-    'a TLS handshake came to the client port, which is plain text; turn TLS off in the client (zookeeper.client.secure=false), since this version has no TLS port',
+    'Received a TLS handshake on the plaintext client port. This version has no TLS port. Disable TLS in the client (zookeeper.client.secure=false).',
 }
 
 const httpMethods = new Set(

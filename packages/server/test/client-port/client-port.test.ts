@@ -402,7 +402,7 @@ describe('ClientPort', () => {
     await assert.rejects(open({ port: number }), {
       code: 'CLIENT_PORT_UNAVAILABLE',
       exitCode: 1,
-      message: /another process uses it/,
+      message: /Another process is using the port/,
     })
   })
 
