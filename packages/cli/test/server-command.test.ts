@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -76,10 +76,13 @@ describe('quorate server', () => {
   })
 
   it('ends when it is stopped though nobody reads its log any more', async () => {
-    const file = join(root, 'unread.cfg')
+    const file = join(root, `${'unread'.repeat(40)}.cfg`)
     // Each makes a line of the log, and all together more than the system takes.
-    const lines = Array.from({ length: 900 }, (_, i) => `metricsProvider.${i}=${'x'.repeat(900)}`)
-    writeFileSync(file, ['dataDir=unread', 'clientPort=0', ...lines].join('\n'))
+    const lines = Array.from({ length: 900 }, (_, i) => `metricsProvider.${i}${'x'.repeat(100)}=x`)
+    writeFileSync(
+      file,
+      ['dataDir=unread', 'clientPort=0', 'clientPortAddress=127.0.0.1', ...lines].join('\n'),
+    )
     const { child } = launch([file])
     await once(child.stdout, 'data')
     child.stdout.pause()
@@ -115,15 +118,20 @@ describe('quorate server', () => {
     mkdirSync(join(root, 'waiting'))
     writeFileSync(join(root, 'waiting', 'myid'), '1')
     const file = join(root, 'waiting.cfg')
-    // An address for documentation: no machine has it.
-    const servers = [1, 2, 3].map((id) => `server.${id}=203.0.113.${id}:2888:3888;127.0.0.1:0`)
+    const { taken, port } = await takePort()
+    taken.unref()
+    const quorumPort = await freePort()
+    const servers = [1, 2, 3].map(
+      (id) => `server.${id}=127.0.0.1:${quorumPort}:${port};127.0.0.1:0`,
+    )
     const keys = ['dataDir=waiting', 'initLimit=5', 'syncLimit=5', 'electionPortBindRetry=0']
     writeFileSync(file, [...keys, ...servers].join('\n'))
     const { child, exited, lines } = launch([file])
     const { msg } = await lineOf(lines, 'PEER_ADDRESS_UNAVAILABLE')
-    assert.match(msg, /^the election port 203\.0\.113\.1:3888 cannot be opened/)
+    assert.match(msg, new RegExp(`election port 127.0.0.1:${port}`))
     child.kill('SIGTERM')
     assert.deepEqual(await exited, { code: 0, errors: '' })
+    taken.close()
   })
 
   it('does not say that it serves while it looks for a leader', async () => {
@@ -133,15 +141,12 @@ describe('quorate server', () => {
     const [quorumPort, electionPort] = [await freePort(), await freePort()]
     const own = `server.1=127.0.0.1:${quorumPort}:${electionPort};127.0.0.1:0`
     const keys = ['dataDir=lonely', 'initLimit=5', 'syncLimit=5', own]
-    // Addresses for documentation: nobody is there.
-    const others = [2, 3].map((id) => `server.${id}=203.0.113.${id}:2888:3888`)
+    const ports = [await freePort(), await freePort(), await freePort(), await freePort()]
+    const others = [2, 3].map((id) => `server.${id}=127.0.0.1:${ports.pop()}:${ports.pop()}`)
     writeFileSync(file, [...keys, ...others].join('\n'))
     const { lines } = launch([file])
     const { msg } = await lineOf(lines, 'SERVER_SERVING')
-    assert.match(
-      msg,
-      /^clients are served as soon as there is a leader, on 127\.0\.0\.1:\d+, data in/,
-    )
+    assert.match(msg, /^Listening for clients on 127\.0\.0\.1:\d+ .* once a leader is elected\.$/)
   })
 
   it('writes its log in order, and last why it ended', async () => {
@@ -186,7 +191,7 @@ describe('quorate server', () => {
     assert.equal(line.level, 60)
     const { code, errors } = await second.exited
     assert.equal(code, 3)
-    assert.match(errors, /is in use by the process \d+; stop that server.*DATA_DIRECTORY_IN_USE/)
+    assert.match(errors, /is in use by process \d+.*DATA_DIRECTORY_IN_USE/)
   })
 
   it('exits with 2 for a configuration or a command line that makes no sense', async () => {
@@ -198,17 +203,53 @@ describe('quorate server', () => {
       'dataDir=x\nclientPort=1\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n',
     )
     for (const [args, message] of [
-      [[file], /bad\.cfg line 2: found clientPort=maybe; allowed is .*\(CONFIG_VALUE_INVALID\)/],
+      [[file], /bad\.cfg line 2: clientPort=maybe is not valid.*\(CONFIG_VALUE_INVALID\)/],
       [[ensemble], /initLimit is not set.*\(CONFIG_KEY_MISSING\)/],
       [[join(root, 'missing.cfg')], /cannot be read: ENOENT.*\(CONFIG_UNREADABLE\)/],
-      [['--set', 'x'], /expected --set NAME=VALUE \(COMMAND_LINE_INVALID\)/],
+      [['--set', 'x'], /--set expects NAME=VALUE.*\(COMMAND_LINE_INVALID\)/],
       [['--port', '1'], /COMMAND_LINE_INVALID/],
-      [['a', 'b'], /found 2 configuration files/],
+      [['a', 'b'], /at most one configuration file, but got 2/],
     ] as const) {
       const { code, errors } = await launch(args).exited
       assert.equal(code, 2, errors)
       assert.match(errors, message)
     }
+  })
+
+  it('shows the warnings that explain why it refuses a configuration', async () => {
+    const file = join(root, 'misspelt.cfg')
+    writeFileSync(file, 'datadir=x\nclientPort=0\n')
+    const { code, errors } = await launch(['--check', file]).exited
+    assert.equal(code, 2)
+    assert.match(
+      errors,
+      /^warning: .*Did you mean dataDir\?.*\nquorate server: .*CONFIG_KEY_MISSING/,
+    )
+  })
+
+  it('prints settings, origins and warnings for --check, and changes nothing', async () => {
+    const directory = mkdtempSync(join(root, 'check-'))
+    const file = join(directory, 'zoo.cfg')
+    const { taken, port } = await takePort()
+    const keys = `dataDir=${directory}/data\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`
+    writeFileSync(file, `${keys}preAllocSize=64M\nssl.keyStore.password=walnut\n`)
+    writeFileSync(join(directory, 'java.env'), 'JVMFLAGS=-Djute.maxbuffer=0x400000\n')
+    const { exited, lines } = launch(['--check', file, '--set', 'tickTime=700'])
+    const report = (await Array.fromAsync(lines)).join('\n')
+    taken.close()
+    assert.deepEqual(await exited, { code: 0, errors: '' })
+    for (const row of [
+      /^ {2}clientPort=\d+ +\S+zoo\.cfg line 2$/m,
+      /^ {2}tickTime=700 +--set$/m,
+      /^ {2}jute\.maxbuffer=4194304 +JVMFLAGS in \S+java\.env line 1$/m,
+      /^ {2}maxSessionTimeout=14000 +default$/m,
+      /^Settings without effect\n {2}ssl\.keyStore\.password=<hidden> /m,
+      /^warning: .*preAllocSize=64M is not valid.*\(CONFIG_VALUE_IGNORED\)$/m,
+      /valid for a standalone server, with 2 warnings\.$/,
+    ]) {
+      assert.match(report, row)
+    }
+    assert.deepEqual(readdirSync(directory).toSorted(), ['java.env', 'zoo.cfg'])
   })
 
   it('says how it is used', async () => {

@@ -2,7 +2,9 @@
 import { isIP, isIPv6, SocketAddress } from 'node:net'
 import type { Member } from '@quorate/consensus'
 import { ConfigError, describeSource } from './config-problem.ts'
-import type { RawSetting, Settings } from './settings.ts'
+import type { FoundMembership } from './membership.ts'
+import type { RawSetting } from './raw-setting.ts'
+import type { Settings } from './settings.ts'
 
 /** What `clientPort` and `clientPortAddress` say. */
 export interface StaticClientAddress {
@@ -20,7 +22,7 @@ export interface ClientAddress {
 
 /** @throws ConfigError CONFIG_CONTRADICTION for an address without a port, whatever the server's line says */
 export function staticClientAddressOf(settings: Settings): StaticClientAddress | undefined {
-  const address = settings.optional('clientPortAddress') as string | undefined
+  const address = writtenAddressOf(settings)
   // Java takes an IPv6 address with and without brackets.
   const host = address?.replace(/^\[(.*)\]$/, '$1')
   const port = settings.optional('clientPort') as number | undefined
@@ -30,28 +32,45 @@ export function staticClientAddressOf(settings: Settings): StaticClientAddress |
   if (lone === undefined || setting !== undefined) return undefined
   throw new ConfigError(
     'CONFIG_CONTRADICTION',
-    `${describeSource(lone.source)}: clientPortAddress is set but clientPort is not set; add a line such as clientPort=2181`,
+    `${describeSource(lone.source)}: clientPortAddress is set but clientPort is not set. Add a line such as clientPort=2181.`,
   )
 }
 
+function writtenAddressOf(settings: Settings): string | undefined {
+  const [setting] = settings.raw('clientPortAddress')
+  if (setting === undefined) return undefined
+  if (setting.channel === 'flag')
+    return settings.optional('clientPortAddress') as string | undefined
+  const address = settings.bare(setting)
+  settings.settle('clientPortAddress', address || '127.0.0.1')
+  if (address !== '') return address
+  settings.warn(
+    'CONFIG_VALUE_IGNORED',
+    `${describeSource(setting.source)}: clientPortAddress has an empty value. Using 127.0.0.1, as Apache ZooKeeper does. To listen on all addresses, remove the line.`,
+  )
+  return '127.0.0.1'
+}
+
 /**
- * The line's address counts when there is one.
- * @throws ConfigError CONFIG_CONTRADICTION when the two are not the same
+ * The address in the server line is used if there is one.
+ * @throws ConfigError CONFIG_CONTRADICTION if an ensemble member has two different addresses
  */
 export function clientAddressOf(
+  settings: Settings,
   fixed: StaticClientAddress | undefined,
-  member: Member | undefined,
-  origin: string,
+  { member, found }: { readonly member: Member | undefined; readonly found: FoundMembership },
 ): ClientAddress {
   const own = member?.clientAddress
   if (own === undefined) return { clientAddress: fixed?.host, clientPort: fixed?.port }
-  if (fixed !== undefined && !areSame(fixed, own)) {
-    throw new ConfigError(
-      'CONFIG_CONTRADICTION',
-      `${describeSource(fixed.setting.source)}: clients are to connect to ${fixed.host ?? '*'}:${fixed.port}, but the line server.${member!.id} in ${origin} says ${own.host}:${own.port}; remove clientPort and clientPortAddress, or make them say the same`,
-    )
+  if (fixed === undefined || areSame(fixed, own)) {
+    return { clientAddress: isAnyAddress(own.host) ? undefined : own.host, clientPort: own.port }
   }
-  return { clientAddress: isAnyAddress(own.host) ? undefined : own.host, clientPort: own.port }
+  const conflict = `${describeSource(fixed.setting.source)}: the client address is ${fixed.host ?? '*'}:${fixed.port}, but server.${member!.id} in ${found.origin} says ${own.host}:${own.port}.`
+  const advice = 'Remove clientPort and clientPortAddress, or make them match.'
+  if (found.isEnsemble) throw new ConfigError('CONFIG_CONTRADICTION', `${conflict} ${advice}`)
+  // A standalone Apache server without myid never looks at its server line.
+  settings.warn('CONFIG_SOURCES_DISAGREE', `${conflict} Using the first. ${advice}`)
+  return { clientAddress: fixed.host, clientPort: fixed.port }
 }
 
 function areSame(

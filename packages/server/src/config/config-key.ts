@@ -106,10 +106,9 @@ export function choice(...choices: readonly string[]): ValueKind {
 
 /** Reasons that many rows share. */
 export const inertReason = {
-  threads: 'requests are handled on one event loop; there are no such threads to size',
-  tls: 'this version has no TLS',
-  sasl: 'this version has no SASL authentication',
-  admin: 'this version has no admin HTTP server',
-  java: 'it chooses or tunes a Java class',
-  later: 'not yet acted upon',
+  threads: 'Quorate handles requests on one event loop and has no such threads',
+  tls: 'Quorate does not support TLS',
+  sasl: 'Quorate does not support SASL authentication',
+  admin: 'Quorate has no admin HTTP server',
+  java: 'the key selects or tunes a Java class',
 } as const

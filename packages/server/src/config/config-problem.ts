@@ -1,55 +1,63 @@
-/** What is wrong with a configuration, as someone who must repair it needs to read it. */
+/** Errors and warnings about a configuration. */
+import { withoutSecrets } from './secrets.ts'
 
 /** Where a value came from. */
 export interface ValueSource {
-  /** A file's path, `JVMFLAGS`, `--set`, or another flag. */
+  /** A file's path, an environment variable, `--set`, or another flag. */
   readonly origin: string
   /** The line in the file, from 1. */
   readonly line: number | undefined
 }
 
 export type ConfigErrorCode =
-  /** The file cannot be read or is not a properties file. */
+  /** A configuration file cannot be read or is not a valid properties file. */
   | 'CONFIG_UNREADABLE'
-  /** A value is not of the allowed form. */
+  /** A value is invalid, and no default can safely replace it. */
   | 'CONFIG_VALUE_INVALID'
-  /** A key that the server cannot do without is missing. */
+  /** A required key is not set. */
   | 'CONFIG_KEY_MISSING'
-  /** Two values contradict each other. */
+  /** Two settings contradict each other. */
   | 'CONFIG_CONTRADICTION'
-  /** The configuration asks for something this version cannot do and must not ignore. */
+  /** The configuration requires a feature that Quorate lacks, and starting without it would be unsafe. */
   | 'CONFIG_UNSUPPORTED'
-  /** The server lines, groups and weights make no ensemble. */
+  /** The `server`, `group` and `weight` lines do not form a valid ensemble. */
   | 'CONFIG_MEMBERSHIP_INVALID'
-  /** A member of an ensemble has no file myid in its data directory. */
+  /** An ensemble member has no `myid` file in its data directory. */
   | 'MYID_MISSING'
-  /** The file myid has no number in its first line. */
+  /** The `myid` file does not contain a server id. */
   | 'MYID_INVALID'
-  /** The number in the file myid is not that of a server line. */
+  /** No `server.N` line has the id that is in the `myid` file. */
   | 'MYID_NOT_A_MEMBER'
 
-/** The server cannot start with this configuration. `code` is stable. */
+/** The server cannot start with this configuration. `code` is stable. The message has one line per problem. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
   readonly code: ConfigErrorCode
+  /** What was noticed before the error. A misspelt key, for example, explains a missing one. */
+  notices: readonly ConfigNotice[] = []
 
   constructor(code: ConfigErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message, options)
+    super(message.split('\n').map(printable).join('\n'), options)
     this.code = code
   }
 }
 
-/** Something that does not keep the server from starting. */
+/** A finding that does not prevent the start. */
 export interface ConfigNotice {
   readonly level: 'info' | 'warn'
-  /**
-   * Stable: CONFIG_KEY_UNKNOWN, CONFIG_KEY_INERT, CONFIG_KEY_REPEATED, CONFIG_VALUE_RAISED, CONFIG_PROPERTY_IGNORED, CONFIG_SERVER_LINE_IGNORED,
-   * CONFIG_VOTER_COUNT, CONFIG_PEER_TYPE_OVERRIDDEN, CONFIG_SERVER_ID_LARGE.
-   */
+  /** Stable. docs/reference/log-events.md lists the codes, which all start with `CONFIG_`. */
   readonly code: string
   readonly message: string
 }
 
 export function describeSource(source: ValueSource): string {
   return source.line === undefined ? source.origin : `${source.origin} line ${source.line}`
+}
+
+/** Hides secrets, and shows control characters and invisible characters as the escapes of a properties file. */
+export function printable(text: string): string {
+  return withoutSecrets(text).replaceAll(
+    /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\u00a0]/gu,
+    (char) => `\\u${char.codePointAt(0)!.toString(16).padStart(4, '0')}`,
+  )
 }

@@ -11,20 +11,31 @@ export type ParsedValue =
 export function parseValue(key: ConfigKey, raw: string): ParsedValue {
   const value = valueOf(key.kind, raw)
   if (value !== undefined) return { value }
+  const example = exampleOf(key)
   return {
-    problem: `allowed is ${describeKind(key.kind)}; write for example ${key.name}=${exampleOf(key)}`,
+    problem: `Expected ${describeKind(key.kind)}${example === undefined ? '' : `, for example ${key.name}=${example}`}.`,
   }
 }
 
 function valueOf(kind: ValueKind, raw: string): ConfigValue | undefined {
   switch (kind.type) {
     case 'integer':
-      // In hex, too, as Java reads system properties: jute.maxbuffer is often given so.
-      return within(kind, /^([+-]?\d{1,15}|0x[\da-f]{1,12})$/i.test(raw) ? Number(raw) : Number.NaN)
+      // jute.maxbuffer is often written in hexadecimal.
+      return within(
+        kind,
+        /^([+-]?\d{1,15}|(0x|#)[\da-f]{1,12})$/i.test(raw)
+          ? Number(raw.replace('#', '0x'))
+          : Number.NaN,
+      )
     case 'decimal':
-      return within(kind, /^[+-]?\d*\.?\d+$/.test(raw) ? Number(raw) : Number.NaN)
+      return within(
+        kind,
+        /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?[df]?$/i.test(raw)
+          ? Number.parseFloat(raw)
+          : Number.NaN,
+      )
     case 'switch':
-      return switches[raw.toLowerCase()]
+      return switches.get(raw.toLowerCase())
     case 'choice':
       return kind.choices.find((choice) => choice.toLowerCase() === raw.toLowerCase())
     case 'interval':
@@ -36,12 +47,7 @@ function valueOf(kind: ValueKind, raw: string): ConfigValue | undefined {
   }
 }
 
-const switches: Readonly<Record<string, boolean>> = {
-  true: true,
-  yes: true,
-  false: false,
-  no: false,
-}
+const switches = new Map(Object.entries({ true: true, yes: true, false: false, no: false }))
 
 function within(
   range: { readonly min: number; readonly max: number },
@@ -58,9 +64,9 @@ const unitsMs: Readonly<Record<string, number>> = {
   d: 86_400_000,
 }
 
-/** Apache's parser allows a negative purge interval and takes it for "never". */
+/** As in Apache ZooKeeper, a negative purge interval means "never". */
 function intervalOf(raw: string, bareUnitMs: number): number | undefined {
-  const match = /^(-?\d{1,9})(ms|s|m|h|d)?$/.exec(raw)
+  const match = /^([+-]?\d{1,10})(ms|s|m|h|d)?$/.exec(raw)
   if (match === null) return undefined
   const unitMs = match[2] === undefined ? bareUnitMs : unitsMs[match[2]]!
   return Math.max(0, Number(match[1]) * unitMs)
@@ -70,22 +76,23 @@ function intervalOf(raw: string, bareUnitMs: number): number | undefined {
 export function describeKind(kind: ValueKind): string {
   switch (kind.type) {
     case 'integer':
-      return `a whole number from ${kind.min} to ${kind.max}${kind.unit === '' ? '' : ` (${kind.unit})`}`
+      return `an integer from ${kind.min} to ${kind.max}${kind.unit === '' ? '' : ` (${kind.unit})`}`
     case 'decimal':
       return `a number from ${kind.min} to ${kind.max}`
     case 'switch':
-      return 'true or false (or yes or no)'
+      return 'true or false'
     case 'choice':
+      if (kind.choices.length === 1) return kind.choices[0]!
       return `one of ${kind.choices.map((choice) => (choice === '' ? '(empty)' : choice)).join(', ')}`
     case 'interval':
-      return 'a whole number, optionally with ms, s, m, h or d behind it'
+      return 'an integer, optionally followed by ms, s, m, h or d'
     default:
       return kind.form
   }
 }
 
-function exampleOf(key: ConfigKey): string {
-  if (key.default !== undefined) return key.default
+function exampleOf(key: ConfigKey): string | undefined {
+  if (key.default !== undefined) return key.default === '' ? undefined : key.default
   switch (key.kind.type) {
     case 'integer':
       return key.name.endsWith('Port') ? '2181' : String(Math.max(key.kind.min, 0))
@@ -98,6 +105,6 @@ function exampleOf(key: ConfigKey): string {
     case 'interval':
       return '1h'
     default:
-      return `<${key.kind.form}>`
+      return undefined
   }
 }

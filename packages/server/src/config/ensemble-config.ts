@@ -1,11 +1,15 @@
 /** What a server needs to know to be a member of an ensemble. */
+import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type Member, zabDefaults, type ZabOptions } from '@quorate/consensus'
 import type { MembershipFiles } from '../membership-store/membership-files.ts'
-import { ConfigError, describeSource } from './config-problem.ts'
-import type { FoundMembership, ReadFile } from './membership.ts'
+import { ConfigError } from './config-problem.ts'
+import { hasDatabase } from './directories.ts'
+import type { FoundMembership } from './membership.ts'
 import { parseMyId } from './my-id.ts'
+import { describeSetting } from './raw-setting.ts'
 import type { Settings } from './settings.ts'
+import type { ReadFile } from './sources/config-text.ts'
 
 export interface EnsembleConfig {
   /** From the file `myid` in the data directory. */
@@ -100,6 +104,7 @@ export function ensembleOf(
   const member = found.membership.memberById.get(serverId)
   if (member === undefined) throw notAMember(serverId, myIdPath, found)
   noticeServer(settings, member)
+  checkMayVote(settings, dataDir)
   const { reconfigEnabled } = options.zab
   if (reconfigEnabled) checkCanBeRewritten(settings, configFile)
   return {
@@ -124,15 +129,18 @@ const limits = [
 function missingLimit(name: string, fileName: string, example: number): ConfigError {
   return new ConfigError(
     'CONFIG_KEY_MISSING',
-    `${fileName}: ${name} is not set, which a member of an ensemble needs; add a line such as ${name}=${example}`,
+    `${fileName}: ${name} is not set, but an ensemble member needs it. Add a line such as ${name}=${example}.`,
   )
 }
 
 function commitLogCountOf(settings: Settings): number {
   const count = settings.integer('commitLogCount')
   if (count >= commitLogCountMin) return count
-  const message = `commitLogCount=${count} counts as ${commitLogCountMin}: fewer would send snapshots to servers that were gone for a moment`
-  settings.notices.push({ level: 'warn', code: 'CONFIG_VALUE_RAISED', message })
+  settings.settle('commitLogCount', commitLogCountMin)
+  settings.warn(
+    'CONFIG_VALUE_RAISED',
+    `commitLogCount=${count} is raised to the minimum of ${commitLogCountMin}, as in Apache ZooKeeper.`,
+  )
   return commitLogCountMin
 }
 
@@ -140,25 +148,58 @@ function notAMember(serverId: number, myIdPath: string, { membership, origin }: 
   const ids = [...membership.memberById.keys()].join(', ')
   return new ConfigError(
     'MYID_NOT_A_MEMBER',
-    `${myIdPath} says that this is server ${serverId}, which is not in the list of servers in ${origin}: they are ${ids}; correct myid, or add a line server.${serverId}=…`,
+    `${myIdPath} contains the id ${serverId}, but ${origin} lists only the servers ${ids}. Correct myid, or add a server.${serverId} line.`,
   )
 }
 
 function noticeServer(settings: Settings, { id, isVoter }: Member): void {
-  // Session ids have one byte for it, in Apache ZooKeeper too.
+  // A session id has one byte for the server id, as in Apache ZooKeeper.
   if (id > 255) {
-    const message = `this server's id is ${id}; ids above 255 share the numbers of their sessions with others, so use one from 0 to 255`
-    settings.notices.push({ level: 'warn', code: 'CONFIG_SERVER_ID_LARGE', message })
+    settings.warn(
+      'CONFIG_SERVER_ID_LARGE',
+      `Server id ${id} is above 255, so its session ids can collide with those of another server. Use an id from 1 to 254.`,
+    )
+  }
+  if (id % 256 === 255) {
+    settings.warn(
+      'CONFIG_SERVER_ID_RESERVED',
+      `Server id ${id} is reserved: session ids that start with 0xff look like TTL nodes. This server issues session ids that start with 0x7f instead. Apache ZooKeeper refuses ids above 254 when extendedTypesEnabled is set. Use an id from 1 to 254.`,
+    )
   }
   const type = isVoter ? 'participant' : 'observer'
   const setting = settings.raw('peerType').at(-1)
-  // An observer's zoo.cfg need not say so twice.
-  if (setting === undefined || settings.optional('peerType') === type) return
-  const message = `${describeSource(setting.source)}: found peerType=${setting.value}, but the line server.${id} says ${type}; the line counts`
-  settings.notices.push({ level: 'warn', code: 'CONFIG_PEER_TYPE_OVERRIDDEN', message })
+  const isOverridden = setting !== undefined && settings.optional('peerType') !== type
+  settings.settle('peerType', type)
+  if (!isOverridden) return
+  settings.warn(
+    'CONFIG_PEER_TYPE_OVERRIDDEN',
+    `${describeSetting(setting)} is ignored, because the line server.${id} makes this server ${isVoter ? 'a' : 'an'} ${type}.`,
+  )
 }
 
-/** After a reconfiguration zoo.cfg names another file with other servers, which a command line would contradict. */
+/**
+ * With db.autocreate=false, an Apache member without data does not vote until it has synchronised, unless the operator has created
+ * the file `initialize`. Quorate has no such state, so it refuses to start in exactly that case.
+ */
+function checkMayVote(settings: Settings, dataDir: string): void {
+  if (settings.switch('db.autocreate')) return
+  const marker = join(dataDir, 'initialize')
+  const setting = settings.raw('db.autocreate')[0]!
+  if (existsSync(marker)) {
+    settings.warn(
+      'CONFIG_SAFETY_LOWERED',
+      `${marker} allows this member to vote without data, despite db.autocreate=false. Quorate does not delete the file; delete it after this start.`,
+    )
+    return
+  }
+  if (hasDatabase(dataDir) || setting.apacheIgnores !== undefined) return
+  throw new ConfigError(
+    'CONFIG_UNSUPPORTED',
+    `${describeSetting(setting)} forbids a member without data to vote, and ${dataDir} has no data. Restore the data. If the ensemble is new, or a quorum of the other members is running, create the file ${marker}, start the server, and then delete the file.`,
+  )
+}
+
+/** A reconfiguration rewrites zoo.cfg, and server lines on the command line would contradict the result. */
 function checkCanBeRewritten(settings: Settings, configFile: string | undefined): void {
   const isFromFile = ['server.*', 'group.*', 'weight.*', 'dynamicConfigFile'].every((name) =>
     settings.raw(name).every(({ source }) => source.line !== undefined),
@@ -166,6 +207,6 @@ function checkCanBeRewritten(settings: Settings, configFile: string | undefined)
   if (configFile !== undefined && isFromFile) return
   throw new ConfigError(
     'CONFIG_CONTRADICTION',
-    'reconfigEnabled=true needs the server lines in a zoo.cfg, where changes are kept, and not on the command line; write such a file, or remove reconfigEnabled=true',
+    'reconfigEnabled=true needs the server lines in a zoo.cfg, which the server rewrites after each reconfiguration. Move them from the command line to that file, or remove reconfigEnabled=true.',
   )
 }

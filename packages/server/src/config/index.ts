@@ -12,4 +12,5 @@ export {
   resolveConfig,
   type ServerConfig,
 } from './server-config.ts'
+export type { EffectiveSetting } from './settings.ts'
 export { type ConfigFile, decodeConfigText, readConfigFile } from './sources/config-text.ts'

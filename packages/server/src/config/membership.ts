@@ -6,10 +6,9 @@ import type { Member, Membership } from '@quorate/consensus'
 import { parseDynamicFile } from '../membership-store/dynamic-file.ts'
 import { membershipOfLines } from '../membership-store/membership-lines.ts'
 import { ConfigError, describeSource } from './config-problem.ts'
+import { existingReading, pathReadings } from './path-readings.ts'
 import type { Settings } from './settings.ts'
-
-/** @returns the content of a file, or undefined when there is none */
-export type ReadFile = (path: string) => string | undefined
+import type { ReadFile } from './sources/config-text.ts'
 
 export interface FoundMembership {
   readonly membership: Membership
@@ -22,16 +21,23 @@ export interface FoundMembership {
 /** @throws ConfigError */
 export function findMembership(
   settings: Settings,
-  { fileName, readFile }: { readonly fileName: string; readonly readFile: ReadFile },
+  {
+    fileName,
+    bytes,
+    readFile,
+  }: { readonly fileName: string; readonly bytes: Uint8Array; readonly readFile: ReadFile },
 ): FoundMembership {
-  const lines = ['server.*', 'group.*', 'weight.*'].flatMap((name) => settings.raw(name))
+  const lines = ['server.*', 'group.*', 'weight.*']
+    .flatMap((name) => settings.raw(name))
+    .map((setting) => ({ ...setting, value: settings.bare(setting) }))
   const isMultiAddressEnabled = settings.switch('multiAddress.enabled')
-  const dynamicFile = settings.optional('dynamicConfigFile') as string | undefined
+  const dynamicFile = dynamicFileOf(settings, bytes)
+  settings.throwProblems()
   const [line] = lines
   if (dynamicFile !== undefined && line !== undefined) {
     throw new ConfigError(
       'CONFIG_CONTRADICTION',
-      `${describeSource(line.source)}: found ${line.name} and dynamicConfigFile=${dynamicFile}; the servers stand in one place: move the line to that file, or remove dynamicConfigFile`,
+      `${describeSource(line.source)}: ${line.name} cannot be combined with dynamicConfigFile. Move the line to ${dynamicFile}, or remove dynamicConfigFile.`,
     )
   }
   const origin = dynamicFile ?? fileName
@@ -43,13 +49,13 @@ export function findMembership(
           text: contentOf(dynamicFile, readFile),
           isMultiAddressEnabled,
         })
-  // Compatibility: a file that dynamicConfigFile names and that has no server in it is refused. An Apache server whose zoo.cfg has a
-  // clientPort starts alone then, on the data of its ensemble, and takes writes beside the others.
+  // Compatibility: a dynamic configuration file without servers is refused. Apache ZooKeeper starts standalone on the data of its
+  // ensemble, and accepts writes that the other members never see.
   if (dynamicFile !== undefined && membership.memberById.size === 0) {
     throw invalid(
       origin,
-      'there is no server in it',
-      'write the lines server.N=… there, or remove dynamicConfigFile for a server alone',
+      'the file lists no servers',
+      'Add the server.N lines, or remove dynamicConfigFile to run a standalone server',
     )
   }
   const isEnsemble = decideEnsemble(settings, membership, origin)
@@ -61,12 +67,26 @@ export function standaloneMember({ isEnsemble, membership }: FoundMembership): M
   return isEnsemble ? undefined : [...membership.memberById.values()][0]
 }
 
+function dynamicFileOf(settings: Settings, bytes: Uint8Array): string | undefined {
+  const written = settings.optional('dynamicConfigFile') as string | undefined
+  const [setting] = settings.raw('dynamicConfigFile')
+  if (written === undefined || setting?.channel !== 'file') return written
+  const { path, explanation } = existingReading(pathReadings(setting.name, written, bytes))
+  if (path === written) return path
+  settings.settle('dynamicConfigFile', path)
+  settings.warn(
+    'CONFIG_PATH_AMBIGUOUS',
+    `${describeSource(setting.source)}: dynamicConfigFile is taken to be ${path} (the path ${explanation}). Write the path in ASCII, without quotes or comments.`,
+  )
+  return path
+}
+
 function contentOf(path: string, readFile: ReadFile): string {
   const text = readFile(path)
   if (text !== undefined) return text
   throw new ConfigError(
     'CONFIG_UNREADABLE',
-    `the file ${path}, which dynamicConfigFile names, does not exist; put it back, or write the server lines in zoo.cfg and remove dynamicConfigFile`,
+    `dynamicConfigFile names ${path}, which does not exist. Restore the file, or put the server lines in zoo.cfg and remove dynamicConfigFile.`,
   )
 }
 
@@ -77,15 +97,15 @@ function decideEnsemble(settings: Settings, membership: Membership, origin: stri
   if (voterCount === 0 && !standaloneEnabled) {
     throw invalid(
       origin,
-      'there is no participant and standaloneEnabled is false',
-      'add a line server.N=host:peerPort:electionPort, or remove standaloneEnabled=false',
+      'standaloneEnabled is false, but no participant is listed',
+      'Add a line server.N=host:peerPort:electionPort, or remove standaloneEnabled=false',
     )
   }
   if (standaloneEnabled && voterCount <= 1 && observerCount > 0) {
     throw invalid(
       origin,
-      `there are ${observerCount} observers and ${voterCount} participants, whom nobody can observe`,
-      'add participants, or set standaloneEnabled=false for an ensemble of one participant',
+      `observers need an ensemble, but ${voterCount === 0 ? 'no' : 'only one'} participant is listed`,
+      'Add participants, or set standaloneEnabled=false for an ensemble of one participant',
     )
   }
   if (standaloneEnabled && voterCount <= 1) return false
@@ -97,15 +117,14 @@ function noticeVoterCount(settings: Settings, count: number): void {
   if (count > 2 && count % 2 === 1) return
   const problem =
     count <= 2
-      ? 'the failure of one stops the service; three are the least that survive one'
-      : 'it survives no more failures than one less would; an odd number is better'
-  settings.notices.push({
-    level: 'warn',
-    code: 'CONFIG_VOTER_COUNT',
-    message: `the ensemble has ${count} participant${count === 1 ? '' : 's'}: ${problem}`,
-  })
+      ? 'and cannot tolerate a failure. Use at least three.'
+      : `and tolerates no more failures than one of ${count - 1}. Use an odd number.`
+  settings.warn(
+    'CONFIG_VOTER_COUNT',
+    `The ensemble has ${count} participant${count === 1 ? '' : 's'} ${problem}`,
+  )
 }
 
 function invalid(origin: string, found: string, advice: string): ConfigError {
-  return new ConfigError('CONFIG_MEMBERSHIP_INVALID', `${origin}: ${found}; ${advice}`)
+  return new ConfigError('CONFIG_MEMBERSHIP_INVALID', `${origin}: ${found}. ${advice}.`)
 }

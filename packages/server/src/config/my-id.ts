@@ -1,23 +1,28 @@
-/** The file `myid` in the data directory: the number of this server among the server lines, in the first line. */
-import { ConfigError } from './config-problem.ts'
+/** The file `myid` in the data directory: the N of this server's `server.N` line. */
+import { ConfigError, printable } from './config-problem.ts'
+import { bareValue } from './value-decoration.ts'
+import { trimLikeJava } from './zoo-cfg.ts'
 
 /**
+ * Reads the first line that is neither blank nor a comment. Spaces, quotes and a byte order mark around the number are ignored.
  * @param path for messages only
- * @param text undefined: there is no such file
+ * @param text undefined if the file does not exist
  * @throws ConfigError MYID_MISSING or MYID_INVALID
  */
 export function parseMyId(path: string, text: string | undefined): number {
+  const advice = `Write the N of this server's server.N line into it, for example: echo 1 > ${path}`
   if (text === undefined) {
-    throw new ConfigError(
-      'MYID_MISSING',
-      `the myid file is missing: a member of an ensemble has its number in ${path}; write it there, for example with: echo 1 > ${path}`,
-    )
+    throw new ConfigError('MYID_MISSING', `The myid file is missing: ${path}. ${advice}`)
   }
-  const line = text.split(/\r\n|\n|\r/, 1)[0]!
-  const id = /^\+?\d{1,16}$/.test(line) ? Number(line) : Number.NaN
+  const line = text
+    .split(/[\r\n]/)
+    .map((one) => bareValue(trimLikeJava(one)).value)
+    .find((one) => one !== '' && !one.startsWith('#'))
+  const id = /^\+?\d{1,16}$/.test(line ?? '') ? Number(line) : Number.NaN
   if (Number.isSafeInteger(id)) return id
-  throw new ConfigError(
-    'MYID_INVALID',
-    `${path}: found "${line.slice(0, 40)}" in the first line; expected is the number of this server's line server.N, and nothing else, for example 1`,
-  )
+  const found =
+    line === undefined
+      ? 'is empty'
+      : `contains "${printable(line.slice(0, 40))}", which is not a server id`
+  throw new ConfigError('MYID_INVALID', `${path} ${found}. ${advice}`)
 }

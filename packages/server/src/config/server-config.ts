@@ -1,18 +1,21 @@
 /** The configuration of one server, resolved and checked. Nothing behind this file reads text any more. */
-import { readFileSync } from 'node:fs'
 import type { ConnectionThrottleOptions } from '../client-port/connection-throttle.ts'
-import { isSameDirectory } from '../same-directory.ts'
 import { clientAddressOf, staticClientAddressOf } from './client-address.ts'
-import { ConfigError, type ConfigNotice } from './config-problem.ts'
+import { ConfigError, type ConfigNotice, printable } from './config-problem.ts'
+import { directoriesOf } from './directories.ts'
 import { type EnsembleConfig, ensembleOf, ensembleOptionsOf } from './ensemble-config.ts'
-import { parseJvmFlags } from './jvm-flags.ts'
+import { findMembership, type FoundMembership, standaloneMember } from './membership.ts'
+import { securityOf } from './security-config.ts'
+import { type EffectiveSetting, Settings } from './settings.ts'
 import {
-  findMembership,
-  type FoundMembership,
-  type ReadFile,
-  standaloneMember,
-} from './membership.ts'
-import { Settings } from './settings.ts'
+  noticeDisagreements,
+  noticeIfInferred,
+  noticeInertKeys,
+  noticeInferredSettings,
+} from './source-notices.ts'
+import { type ConfigFile, type ReadFile, readTextFile } from './sources/config-text.ts'
+import { type Environment, findJavaOptions } from './sources/java-options.ts'
+import { whitelistOf } from './whitelist.ts'
 import { parseZooCfg } from './zoo-cfg.ts'
 
 export interface ServerConfig {
@@ -60,6 +63,8 @@ export interface ServerConfig {
   readonly juteMaxBuffer: number
   readonly globalOutstandingLimit: number
   readonly outstandingBytesMax: number
+  /** `quorate.longWatchPathBytes`. If absent, the key's default applies. */
+  readonly longWatchPathBytesMax?: number
   /** 0: no such limit. */
   readonly requestThrottleMaxRequests: number
   /** 0: no request is refused for having waited. */
@@ -82,11 +87,15 @@ export interface ServerConfig {
   readonly ensemble: EnsembleConfig | undefined
 }
 
-/** What a configuration is resolved from. Reading zoo.cfg and the environment is the caller's affair. */
+/** What a configuration is resolved from. */
 export interface ConfigSources {
-  /** Undefined: the embedded default. */
-  readonly file: { readonly path: string; readonly text: string } | undefined
+  /** From `readConfigFile`. Undefined: the built-in default. */
+  readonly file: ConfigFile | undefined
+  /** Usually `process.env`. If given, its option variables and the environment files beside zoo.cfg are read. */
+  readonly environment?: Environment
+  /** Replaces JVMFLAGS of `environment`. */
   readonly jvmFlags?: string
+  /** Replaces SERVER_JVMFLAGS of `environment`. */
   readonly serverJvmFlags?: string
   /** From the command line: a key, its value and the flag it came with. */
   readonly flags?: readonly {
@@ -94,36 +103,91 @@ export interface ConfigSources {
     readonly value: string
     readonly origin: string
   }[]
-  /** The dynamic configuration file and myid; left out: from disk. */
+  /** Reads myid, the dynamic configuration file, environment files and option files. Default: from disk. */
   readonly readFile?: ReadFile
 }
 
 export interface ResolvedConfig {
   readonly config: ServerConfig
   readonly notices: readonly ConfigNotice[]
+  /** Each value that the server runs with, and each one that is set without effect. */
+  readonly settings: readonly EffectiveSetting[]
 }
 
 /** What a server without any zoo.cfg runs with: only this machine can reach it. */
 export const embeddedZooCfg =
   'tickTime=2000\nclientPort=2181\nclientPortAddress=127.0.0.1\ndataDir=data\n'
 
-/** @throws ConfigError */
+/**
+ * Reads files and lists directories, but changes nothing.
+ * @throws ConfigError
+ */
 export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const settings = new Settings()
-  settings.addProperties(parseJvmFlags(sources.serverJvmFlags ?? '', 'SERVER_JVMFLAGS'))
-  settings.addProperties(parseJvmFlags(sources.jvmFlags ?? '', 'JVMFLAGS'))
-  const file = sources.file ?? { path: 'embedded default', text: embeddedZooCfg }
-  settings.addFile(parseZooCfg(file.text, file.path), file.path)
-  for (const { name, value, origin } of sources.flags ?? []) settings.addFlag(name, value, origin)
+  try {
+    const file = sources.file ?? { path: 'built-in default', text: embeddedZooCfg }
+    const reading = {
+      configFile: sources.file?.path,
+      fileName: file.path,
+      bytes: file.bytes ?? Buffer.from(file.text),
+      readFile: sources.readFile ?? readTextFile,
+    }
+    gather(settings, sources, { ...reading, text: file.text })
+    const { config, found } = configOf(settings, reading)
+    return {
+      config,
+      notices: settings.notices,
+      settings: [
+        ...settings.effective(found.isEnsemble),
+        ...membershipRows(settings, config, found),
+      ],
+    }
+  } catch (error) {
+    if (error instanceof ConfigError) error.notices = settings.notices
+    throw error
+  }
+}
 
-  const readFile = sources.readFile ?? readTextFile
-  const found = findMembership(settings, { fileName: file.path, readFile })
+interface Reading {
+  readonly configFile: string | undefined
+  readonly fileName: string
+  readonly bytes: Uint8Array
+  readonly readFile: ReadFile
+}
+
+function gather(
+  settings: Settings,
+  sources: ConfigSources,
+  reading: Reading & { readonly text: string },
+): void {
+  const { configFile, fileName, bytes, text, readFile } = reading
+  const environment = {
+    ...sources.environment,
+    JVMFLAGS: sources.jvmFlags ?? sources.environment?.['JVMFLAGS'],
+    SERVER_JVMFLAGS: sources.serverJvmFlags ?? sources.environment?.['SERVER_JVMFLAGS'],
+  }
+  const options = findJavaOptions(environment, sources.environment && configFile, readFile)
+  for (const notice of options.notices) settings.notice(notice)
+  settings.addProperties(options.properties)
+  settings.addFile(parseZooCfg(text, fileName), {
+    path: fileName,
+    isBuiltIn: configFile === undefined,
+    hasByteOrderMark: bytes[0] === 0xef && bytes[1] === 0xbb,
+  })
+  for (const { name, value, origin } of sources.flags ?? []) settings.addFlag(name, value, origin)
+  noticeInferredSettings(settings)
+  noticeDisagreements(settings)
+}
+
+function configOf(settings: Settings, reading: Reading) {
+  const { configFile, fileName } = reading
+  const found = findMembership(settings, reading)
   noticeStandalone(settings, found)
-  settings.noticeInertKeys(found.isEnsemble)
+  noticeInertKeys(settings, found.isEnsemble)
   const staticAddress = staticClientAddressOf(settings)
-  const config = {
-    configFile: sources.file?.path,
-    ...directoriesOf(settings),
+  const common = {
+    configFile,
+    ...directoriesOf(settings, reading.bytes),
     ...connectionsOf(settings),
     ...sessionTimesOf(settings),
     ...storageOf(settings),
@@ -134,67 +198,57 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   }
   const options = found.isEnsemble ? ensembleOptionsOf(settings) : undefined
   settings.throwProblems()
-  const { dataDir } = config
-  if (dataDir === '') throw missing('dataDir', file.path, 'dataDir=/var/lib/quorate')
-  checkSessionTimes(config)
-  const places = { configFile: sources.file?.path, fileName: file.path, dataDir }
-  const ensemble = options && ensembleOf(settings, options, { ...places, found, readFile })
+  const { dataDir } = common
+  if (dataDir === '') throw missing('dataDir', fileName, 'dataDir=/var/lib/quorate')
+  checkSessionTimes(common)
+  const ensemble = options && ensembleOf(settings, options, { ...reading, dataDir, found })
   const member =
     ensemble === undefined
       ? standaloneMember(found)
       : found.membership.memberById.get(ensemble.serverId)
-  const { clientAddress, clientPort } = clientAddressOf(staticAddress, member, found.origin)
-  if (clientPort === undefined) throw missing('clientPort', file.path, 'clientPort=2181')
-  return {
-    config: { ...config, clientAddress, clientPort, ensemble },
-    notices: settings.notices,
+  const { clientAddress, clientPort } = clientAddressOf(settings, staticAddress, { member, found })
+  if (clientPort === undefined) {
+    const isSecure =
+      settings.raw('secureClientPort').length > 0 || member?.secureClientAddress !== undefined
+    const example = `clientPort=2181${isSecure ? ' (Quorate does not support TLS, so that port is unencrypted)' : ''}`
+    throw missing('clientPort', fileName, example)
   }
+  settings.settle('clientPort', clientPort)
+  settings.settle('clientPortAddress', clientAddress ?? '0.0.0.0')
+  const config: ServerConfig = { ...common, clientAddress, clientPort, ensemble }
+  return { config, found }
+}
+
+/** The values that come from myid and from the dynamic configuration file. */
+function membershipRows(
+  settings: Settings,
+  { ensemble, dataDir }: ServerConfig,
+  found: FoundMembership,
+): readonly EffectiveSetting[] {
+  const isDynamic = settings.raw('dynamicConfigFile').length > 0
+  const lines = isDynamic ? found.membership.text.split('\n') : []
+  const rows = lines.map((line) => [...line.split('=', 2), found.origin])
+  if (ensemble !== undefined) rows.push(['myid', String(ensemble.serverId), `${dataDir}/myid`])
+  return rows.map((row) => {
+    const [name = '', value = '', origin] = row.map(printable)
+    return { name, value, origin, isInEffect: true }
+  })
 }
 
 function noticeStandalone(settings: Settings, found: FoundMembership): void {
   const member = standaloneMember(found)
   if (member === undefined) return
-  settings.notices.push({
-    level: 'warn',
-    code: 'CONFIG_SERVER_LINE_IGNORED',
-    message: `there is one server line (server.${member.id}): the server runs standalone and does not use its peer ports`,
-  })
-}
-
-function readTextFile(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT') return undefined
-    throw new ConfigError('CONFIG_UNREADABLE', `${path} cannot be read: ${message}`, {
-      cause: error,
-    })
-  }
+  settings.warn(
+    'CONFIG_SERVER_LINE_IGNORED',
+    `server.${member.id} is the only server line, so the server runs standalone and does not open its peer ports. For an ensemble of one, set standaloneEnabled=false.`,
+  )
 }
 
 function missing(key: string, file: string, example: string): ConfigError {
   return new ConfigError(
     'CONFIG_KEY_MISSING',
-    `${file}: ${key} is not set; add a line such as ${example}`,
+    `${file}: ${key} is not set. Add a line such as ${example}.`,
   )
-}
-
-function directoriesOf(settings: Settings) {
-  const dataDir = directoryOf(settings, 'dataDir') ?? ''
-  const dataLogDir = directoryOf(settings, 'dataLogDir') ?? dataDir
-  return {
-    dataDir,
-    // Of one directory with two names the files in it would look as if they lay in the wrong one.
-    dataLogDir: isSameDirectory(dataDir, dataLogDir) ? dataDir : dataLogDir,
-    createsDataDir: settings.switch('datadir.autocreate'),
-  }
-}
-
-/** With single slashes and none at its end, as in Java: one directory for both purposes is known by its name. */
-function directoryOf(settings: Settings, name: 'dataDir' | 'dataLogDir'): string | undefined {
-  const path = settings.optional(name) as string | undefined
-  return path?.replaceAll(/\/+/g, '/').replace(/(.)\/$/, '$1')
 }
 
 function connectionsOf(settings: Settings) {
@@ -211,11 +265,11 @@ function sessionTimesOf(settings: Settings) {
   const tickTimeMs = settings.integer('tickTime')
   const min = settings.integer('minSessionTimeout')
   const max = settings.integer('maxSessionTimeout')
-  return {
-    tickTimeMs,
-    minSessionTimeoutMs: min === -1 ? tickTimeMs * 2 : min,
-    maxSessionTimeoutMs: max === -1 ? tickTimeMs * 20 : max,
-  }
+  const minSessionTimeoutMs = min === -1 ? tickTimeMs * 2 : min
+  const maxSessionTimeoutMs = max === -1 ? tickTimeMs * 20 : max
+  settings.settle('minSessionTimeout', minSessionTimeoutMs)
+  settings.settle('maxSessionTimeout', maxSessionTimeoutMs)
+  return { tickTimeMs, minSessionTimeoutMs, maxSessionTimeoutMs }
 }
 
 function checkSessionTimes(
@@ -225,7 +279,7 @@ function checkSessionTimes(
   if (minSessionTimeoutMs <= maxSessionTimeoutMs) return
   throw new ConfigError(
     'CONFIG_CONTRADICTION',
-    `minSessionTimeout is ${minSessionTimeoutMs} ms and maxSessionTimeout ${maxSessionTimeoutMs} ms; the first may not be larger (without them they are ${2 * tickTimeMs} and ${20 * tickTimeMs}, from tickTime)`,
+    `minSessionTimeout (${minSessionTimeoutMs} ms) is greater than maxSessionTimeout (${maxSessionTimeoutMs} ms). Change one of them. With this tickTime, their defaults are ${2 * tickTimeMs} ms and ${20 * tickTimeMs} ms.`,
   )
 }
 
@@ -233,15 +287,21 @@ function storageOf(settings: Settings) {
   const compression = settings.text('snapshot.compression.method') as '' | 'gz' | 'snappy'
   const retained = settings.integer('autopurge.snapRetainCount')
   if (retained < 3) {
-    const message = `autopurge.snapRetainCount=${retained} counts as 3: fewer snapshots leave no way back from a damaged one`
-    settings.notices.push({ level: 'warn', code: 'CONFIG_VALUE_RAISED', message })
+    settings.settle('autopurge.snapRetainCount', 3)
+    settings.warn(
+      'CONFIG_VALUE_RAISED',
+      `autopurge.snapRetainCount=${retained} is raised to the minimum of 3, so that recovery can fall back to an older snapshot.`,
+    )
   }
+  const forceSync = !settings.givesUp('forceSync', 'no')
+  if (!forceSync)
+    noticeIfInferred(settings, 'forceSync', 'a power failure can lose acknowledged writes')
   return {
     snapCount: settings.integer('snapCount'),
     snapSizeLimitBytes: settings.integer('snapSizeLimitInKb') * 1_024,
     preAllocBytes: settings.integer('preAllocSize') * 1_024,
     txnLogSizeLimitBytes: Math.max(0, settings.integer('txnLogSizeLimitInKb')) * 1_024,
-    forceSync: !settings.givesUp('forceSync', 'no'),
+    forceSync,
     isLogDirect: settings.switch('quorate.directLog'),
     fsyncWarningMs: settings.integer('fsync.warningthresholdms'),
     purgeIntervalMs: settings.integer('autopurge.purgeInterval'),
@@ -258,12 +318,12 @@ function requestsOf(settings: Settings) {
   return {
     juteMaxBuffer: settings.integer('jute.maxbuffer'),
     globalOutstandingLimit: settings.integer('globalOutstandingLimit'),
+    longWatchPathBytesMax: settings.integer('quorate.longWatchPathBytes'),
     outstandingBytesMax: settings.integer('quorate.globalOutstandingBytes'),
     requestThrottleMaxRequests: settings.integer('request_throttle_max_requests'),
     throttledOpWaitMs: settings.integer('throttled_op_wait_time'),
     connectionThrottle: connectionThrottleOf(settings),
     enforceQuota: settings.switch('enforceQuota'),
-    skipAcl: settings.givesUp('skipACL', 'yes'),
     reconfigEnabled: settings.switch('reconfigEnabled'),
     extendedTypesEnabled: settings.switch('extendedTypesEnabled'),
     containerCheckIntervalMs: settings.integer('znode.container.checkIntervalMs'),
@@ -288,39 +348,4 @@ function connectionThrottleOf(settings: Settings): ConnectionThrottleOptions {
         }
       : undefined,
   }
-}
-
-function securityOf(settings: Settings) {
-  // There is only one: with another one nobody's password would fit the ACLs any more.
-  settings.text('DigestAuthenticationProvider.digestAlg')
-  const isEnforced = settings.switch('enforce.auth.enabled')
-  const schemes = commaList(settings.optional('enforce.auth.schemes') as string | undefined)
-  if (isEnforced && schemes.length === 0) {
-    throw new ConfigError(
-      'CONFIG_CONTRADICTION',
-      'enforce.auth.enabled=true needs enforce.auth.schemes; write for example enforce.auth.schemes=digest',
-    )
-  }
-  return {
-    isDigestAuthEnabled: settings.switch('DigestAuthenticationProvider.enabled'),
-    superDigest: settings.optional('DigestAuthenticationProvider.superDigest') as
-      | string
-      | undefined,
-    enforceAuthSchemes: isEnforced ? schemes : [],
-  }
-}
-
-/** As Apache reads it: spaces around a word do not count, case does, and srvr is always allowed. */
-function whitelistOf(settings: Settings): ReadonlySet<string> | 'all' {
-  const words = commaList(settings.text('4lw.commands.whitelist'))
-  if (words.includes('*')) return 'all'
-  if (settings.switch('readonlymode.enabled')) words.push('isro')
-  return new Set([...words, 'srvr'])
-}
-
-function commaList(text: string | undefined): string[] {
-  return (text ?? '')
-    .split(',')
-    .map((word) => word.trim())
-    .filter((word) => word !== '')
 }

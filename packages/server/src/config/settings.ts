@@ -1,100 +1,158 @@
 /**
  * Gathers the values of all keys from their sources. Later sources win:
  *
- * 1. system properties in SERVER_JVMFLAGS, then in JVMFLAGS (the order in which Apache's start script lines them up);
- * 2. zoo.cfg, which in Apache ZooKeeper overwrites system properties too;
+ * 1. system properties, in the order of sources/java-options.ts;
+ * 2. zoo.cfg, which overwrites system properties in Apache ZooKeeper too;
  * 3. the command line.
  */
+import { whyApacheIgnoresLine } from './apache-reading.ts'
 import type { ConfigKey } from './config-key.ts'
-import { findKey, findKeyOfProperty, nearestKey } from './config-keys.ts'
-import {
-  ConfigError,
-  type ConfigNotice,
-  describeSource,
-  type ValueSource,
-} from './config-problem.ts'
+import { configKeys, findKey, findKeyOfProperty } from './config-keys.ts'
+import { ConfigError, type ConfigNotice, describeSource, printable } from './config-problem.ts'
 import { type ConfigValue, parseValue } from './config-value.ts'
-import type { SystemProperty } from './jvm-flags.ts'
+import { decorationNotice, interpret } from './interpretation.ts'
+import { describeSetting, type RawSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
+import { containsSecret, hidden, isSecretName } from './secrets.ts'
+import type { FoundProperty } from './sources/java-options.ts'
+import { unknownFlagProblem, unknownLineMessage, unknownPropertyMessage } from './unknown-names.ts'
+import { bareValue } from './value-decoration.ts'
 import type { CfgEntry } from './zoo-cfg.ts'
 
-export interface RawSetting {
-  /** As it was spelled, which for a family of keys (`ssl.*`) is more than the key's name. */
+/** One row of `quorate server --check`. */
+export interface EffectiveSetting {
   readonly name: string
+  /** Printable, with secrets hidden. */
   readonly value: string
-  readonly source: ValueSource
+  /** A file and line, a variable or a flag; undefined for a default. */
+  readonly origin: string | undefined
+  /** False for a key that is set but has no effect on this server. */
+  readonly isInEffect: boolean
 }
 
 export class Settings {
   readonly notices: ConfigNotice[] = []
+  /** Every assignment, in ascending order of precedence. */
   readonly #settingsByKey = new Map<ConfigKey, RawSetting[]>()
-  /** A key may be read more than once. */
+  /** The values that the server runs with, as text. */
+  readonly #usedByKey = new Map<ConfigKey, string>()
   readonly #problems = new Set<string>()
+  readonly #messages = new Set<string>()
 
-  addProperties(properties: readonly SystemProperty[]): void {
-    for (const { name, value, origin } of properties) {
-      const key = findKeyOfProperty(name)
-      const source = { origin: `${origin} (-D${name})`, line: undefined }
-      if (key !== undefined) this.#put(key, { name: key.name, value, source })
-      else if (name.startsWith('zookeeper.')) this.#noticeProperty(name, origin)
-    }
-  }
-
-  #noticeProperty(name: string, origin: string): void {
-    const rest = name.slice('zookeeper.'.length)
-    const key = findKey(rest)
-    if (key === undefined && /^(log|root|console|tracelog|jmx|client|auth)\b/.test(rest)) return
-    const advice =
-      key === undefined
-        ? 'no such property is known'
-        : `${key.name} has no system property; set it in zoo.cfg or with --set ${key.name}=…`
-    this.#notice('warn', 'CONFIG_PROPERTY_IGNORED', `${origin}: -D${name} is ignored: ${advice}`)
-  }
-
-  addFile(entries: readonly CfgEntry[], fileName: string): void {
-    const linesByName = new Map<string, number>()
-    for (const { key: name, value, line } of entries) {
-      const source = { origin: fileName, line }
-      const key = findKey(name)
+  addProperties(properties: readonly FoundProperty[]): void {
+    for (const { name: property, value, origin, isDirect, apacheIgnores } of properties) {
+      const key = findKeyOfProperty(property)
       if (key === undefined) {
-        this.#noticeUnknown(name, source)
+        const message = unknownPropertyMessage(property, value, origin)
+        if (message !== undefined) this.warn('CONFIG_PROPERTY_IGNORED', message)
         continue
       }
-      const before = linesByName.get(name)
-      if (before !== undefined) {
-        const message = `${describeSource(source)}: ${name} was already set in line ${before}; this later line counts`
-        this.#notice('warn', 'CONFIG_KEY_REPEATED', message)
-      }
-      linesByName.set(name, line)
-      this.#put(key, { name, value, source })
+      const name = key.name.endsWith('.*') ? property.slice('zookeeper.'.length) : key.name
+      const source = { origin, line: undefined }
+      this.#put({
+        key,
+        name,
+        value,
+        source,
+        channel: isDirect ? 'property' : 'inferred',
+        apacheIgnores,
+      })
     }
   }
 
-  /** One value from the command line; a name that does not exist is an error there, since somebody has just typed it. */
+  /** @param hasByteOrderMark whether the file starts with one, which Java reads as part of the first line */
+  addFile(
+    entries: readonly CfgEntry[],
+    file: {
+      readonly path: string
+      readonly isBuiltIn: boolean
+      readonly hasByteOrderMark: boolean
+    },
+  ): void {
+    const channel = file.isBuiltIn ? 'built-in' : 'file'
+    for (const [at, entry] of entries.entries()) {
+      const { key: name, value, line } = entry
+      const source = { origin: file.path, line }
+      const key = findKey(name)
+      if (key === undefined) {
+        const message = unknownLineMessage(entry, entries[at - 1], source)
+        if (message !== undefined) this.warn('CONFIG_KEY_UNKNOWN', message)
+        continue
+      }
+      const before = this.history(key).findLast(
+        (other) => other.channel === 'file' && other.name === name,
+      )
+      const isMarked = file.hasByteOrderMark && line === 1 && isSensitive(key)
+      const apacheIgnores = isMarked
+        ? 'the line starts with a byte order mark'
+        : whyApacheIgnoresLine(key, name)
+      const setting = { key, name, value, source, channel, apacheIgnores } as const
+      if (before !== undefined) {
+        this.warn(
+          'CONFIG_KEY_REPEATED',
+          `${describeSource(source)}: ${shownNameOf(setting)} is already set in line ${before.source.line}. The later line is used.`,
+        )
+      }
+      this.#put(setting)
+    }
+  }
+
+  /** An unknown name on the command line is an error, not a warning: it cannot be left over from Apache ZooKeeper. */
   addFlag(name: string, value: string, origin: string): void {
     const key = findKey(name)
-    if (key !== undefined) this.#put(key, { name, value, source: { origin, line: undefined } })
-    else this.#problems.add(`${origin}: there is no key ${name}${suggestion(name)}`)
+    const source = { origin, line: undefined }
+    if (key === undefined) this.#problems.add(unknownFlagProblem(name, origin))
+    else this.#put({ key, name, value, source, channel: 'flag', apacheIgnores: undefined })
   }
 
-  #put(key: ConfigKey, setting: RawSetting): void {
-    const others = (this.#settingsByKey.get(key) ?? []).filter((other) =>
-      key.name.endsWith('.*') ? other.name !== setting.name : false,
-    )
-    this.#settingsByKey.set(key, [...others, setting])
+  #put(setting: RawSetting): void {
+    const { key, name, value } = setting
+    if (key.acts && key.kind.type === 'text' && !isSecretName(name) && containsSecret(value)) {
+      // The value would become a path or a host name, which the log shows.
+      this.#problems.add(
+        `${describeSource(setting.source)}: another setting is joined to the value of ${key.name}. Add a line break, or remove the backslash at the end of the line.`,
+      )
+      return
+    }
+    // What neither server can use must not hide a valid value from another source.
+    const { notice } = key.acts && setting.apacheIgnores !== undefined ? interpret(setting) : {}
+    if (notice?.code === 'CONFIG_VALUE_IGNORED' && this.history(key).length > 0) {
+      this.warn(notice.code, `${describeSetting(setting)} is not valid and is ignored.`)
+    } else this.#settingsByKey.set(key, [...this.history(key), setting])
   }
 
-  #noticeUnknown(name: string, source: ValueSource): void {
-    const message = `${describeSource(source)}: the key ${name} is not known and has no effect${suggestion(name)}`
-    this.#notice('warn', 'CONFIG_KEY_UNKNOWN', message)
+  /** Adds a notice once, however often its key is read. */
+  notice({ level, code, message }: ConfigNotice): void {
+    if (this.#messages.has(message)) return
+    this.#messages.add(message)
+    this.notices.push({ level, code, message: printable(message) })
   }
 
-  #notice(level: ConfigNotice['level'], code: string, message: string): void {
-    this.notices.push({ level, code, message })
+  warn(code: string, message: string): void {
+    this.notice({ level: 'warn', code, message })
   }
 
-  /** What was set for a key or a family of keys, as text. */
+  /** The keys that are set in any source. */
+  get keys(): readonly ConfigKey[] {
+    return [...this.#settingsByKey.keys()]
+  }
+
+  /** All assignments of a key, including overridden ones, in ascending order of precedence. */
+  history(key: ConfigKey): readonly RawSetting[] {
+    return this.#settingsByKey.get(key) ?? []
+  }
+
+  /** The winning assignment of a key, or of each name in a family of keys. */
   raw(name: string): readonly RawSetting[] {
-    return this.#settingsByKey.get(keyNamed(name)) ?? []
+    const history = this.history(keyNamed(name))
+    if (!name.endsWith('.*')) return history.slice(-1)
+    return [...new Map(history.map((setting) => [setting.name, setting])).values()]
+  }
+
+  /** The text of a value in which quotes and comments can have no meaning, such as a host name. */
+  bare(setting: RawSetting): string {
+    const { value, decoration } = bareValue(setting.value)
+    if (decoration !== undefined) this.notice(decorationNotice(setting, decoration))
+    return value
   }
 
   integer(name: string): number {
@@ -109,94 +167,100 @@ export class Settings {
     return this.#value(name, 'boolean') as boolean
   }
 
-  /**
-   * Whether a switch gives up what guards data. Apache heeds one spelling only, and many configurations have had another for years without
-   * losing anything: it is not to be lost with a change of servers.
-   */
-  givesUp(name: string, word: 'yes' | 'no'): boolean {
-    const setting = this.raw(name).at(-1)
-    if (setting === undefined || this.switch(name) !== (word === 'yes')) return false
-    if (setting.name === name && setting.value === word) return true
-    const found = `${describeSource(setting.source)}: ${setting.name}=${setting.value}`
-    const message = `${found} has no effect, as with Apache ZooKeeper; write ${name}=${word} if that is wanted`
-    this.#notice('warn', 'CONFIG_KEY_INERT', message)
-    return false
-  }
-
   text(name: string): string {
     return this.#value(name, 'string') as string
   }
 
-  /** The value of a key without default, or undefined when it was not set. */
+  /**
+   * Whether a switch gives up durability or access control. Apache ZooKeeper accepts only one spelling for that. Many configurations
+   * have used another one for years without effect, and a migration must not activate it.
+   */
+  givesUp(name: string, word: 'yes' | 'no'): boolean {
+    const [setting] = this.raw(name)
+    const isExact = setting?.name === name && setting.value === word
+    if (setting !== undefined) {
+      const { value, notice, problem } = interpret({ ...setting, apacheIgnores: undefined })
+      if (problem !== undefined) this.#problems.add(problem)
+      else if (isExact) this.optional(name)
+      else if (value === (word === 'yes')) {
+        this.warn(
+          'CONFIG_KEY_INERT',
+          `${describeSetting(setting)} has no effect, as in Apache ZooKeeper. If you intend it, write exactly ${name}=${word}.`,
+        )
+      } else if (notice?.code === 'CONFIG_VALUE_IGNORED') this.notice(notice)
+    }
+    this.settle(name, isExact ? word : keyNamed(name).default!)
+    return isExact
+  }
+
+  /** The value of a key, or undefined if it is not set or not usable. */
   optional(name: string): ConfigValue | undefined {
-    const key = keyNamed(name)
-    const setting = this.#settingsByKey.get(key)?.at(-1)
+    const [setting] = this.raw(name)
     if (setting === undefined) return undefined
-    const parsed = parseValue(key, setting.value)
-    if (parsed.problem === undefined) return parsed.value
-    const found = `${describeSource(setting.source)}: found ${setting.name}=${setting.value}`
-    this.#problems.add(`${found}; ${parsed.problem}`)
-    return undefined
+    const { value, notice, problem } = interpret(setting)
+    if (notice !== undefined) this.notice(notice)
+    if (problem !== undefined) this.#problems.add(problem)
+    const isInterval = setting.key.kind.type === 'interval'
+    this.settle(
+      name,
+      isInterval ? bareValue(setting.value).value : (value ?? setting.key.default ?? ''),
+    )
+    return value
   }
 
   #value(name: string, type: 'number' | 'boolean' | 'string'): ConfigValue {
     const key = keyNamed(name)
     const value = this.optional(name) ?? parseValue(key, key.default ?? '').value
-    // A text key whose default is "" has no value that parses: the empty text is meant.
-    if (typeof value === type) return value!
-    throw new Error(`the key ${name} has no default of type ${type}: read it with optional()`)
-  }
-
-  /**
-   * Tells of keys that were set to something else than their default and do nothing.
-   * @param isEnsemble if not, the keys of ensembles do nothing, and that is all that is to be said of them
-   * @throws ConfigError CONFIG_UNSUPPORTED when one of them must not be ignored
-   */
-  noticeInertKeys(isEnsemble: boolean): void {
-    for (const [key, settings] of this.#settingsByKey) {
-      const isIdle = key.isOfEnsembles && !isEnsemble
-      if (key.acts && !isIdle) continue
-      const reason = isIdle ? standaloneReason : key.reason
-      const whenInert = isIdle ? 'note' : key.whenInert
-      for (const { name, value, source } of settings) {
-        if (isDefault(key, value)) continue
-        const found = `${describeSource(source)}: ${name}=${value}`
-        if (whenInert === 'refuse') {
-          const advice = `remove the line if the server may start without it`
-          throw new ConfigError(
-            'CONFIG_UNSUPPORTED',
-            `${found} cannot be honoured: ${reason}; ${advice}`,
-          )
-        }
-        const level = whenInert === 'note' ? 'info' : 'warn'
-        this.#notice(level, 'CONFIG_KEY_INERT', `${found} has no effect: ${reason}`)
-      }
+    if (typeof value !== type) {
+      throw new Error(`The key ${name} has no default of type ${type}. Read it with optional().`)
     }
+    if (!this.#usedByKey.has(key)) this.settle(name, key.default!)
+    return value!
   }
 
-  /** @throws ConfigError CONFIG_VALUE_INVALID with all values that could not be read, one a line */
+  /** Records the value that the server runs with, where that is derived from what was written. */
+  settle(name: string, value: ConfigValue): void {
+    this.#usedByKey.set(keyNamed(name), String(value))
+  }
+
+  /** The settings in the order of the reference. */
+  effective(isEnsemble: boolean): readonly EffectiveSetting[] {
+    return configKeys.flatMap((key): readonly EffectiveSetting[] => {
+      const used = this.#usedByKey.get(key)
+      const settings = this.raw(key.name)
+      const isInEffect = key.acts && (isEnsemble || !key.isOfEnsembles)
+      if (settings.length === 0) {
+        if (used === undefined || !isInEffect) return []
+        return [{ name: key.name, value: printable(used), origin: undefined, isInEffect }]
+      }
+      return settings.map((setting) => ({
+        name: printable(key.name.endsWith('.*') ? shownNameOf(setting) : key.name),
+        value:
+          used === undefined
+            ? shownValueOf(setting)
+            : isSecretName(key.name)
+              ? hidden
+              : printable(used),
+        origin: printable(describeSource(setting.source)),
+        isInEffect,
+      }))
+    })
+  }
+
+  /** @throws ConfigError CONFIG_VALUE_INVALID with one line for each value that could not be read */
   throwProblems(): void {
     if (this.#problems.size === 0) return
     throw new ConfigError('CONFIG_VALUE_INVALID', [...this.#problems].join('\n'))
   }
 }
 
-const standaloneReason = 'the server runs standalone; the key belongs to ensembles'
-
-/** In whatever way it is written: `no` for `false`. */
-function isDefault(key: ConfigKey, value: string): boolean {
-  return (
-    key.default !== undefined && parseValue(key, value).value === parseValue(key, key.default).value
-  )
-}
-
-function suggestion(name: string): string {
-  const nearest = nearestKey(name)
-  return nearest === undefined ? '' : `; did you mean ${nearest.name}?`
+/** Whether it matters for access or for stored data that Apache ZooKeeper did not see the key. */
+function isSensitive({ area, name }: ConfigKey): boolean {
+  return area === 'security' || ['dataLogDir', 'skipACL', 'forceSync'].includes(name)
 }
 
 function keyNamed(name: string): ConfigKey {
   const key = findKey(name)
-  if (key === undefined) throw new Error(`the table of keys has no ${name}`)
+  if (key === undefined) throw new Error(`The table of keys has no ${name}.`)
   return key
 }

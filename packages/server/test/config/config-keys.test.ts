@@ -62,11 +62,11 @@ describe('parseValue', () => {
   it('says the range and gives an example', () => {
     assert.equal(
       parseValue(findKey('tickTime')!, '0').problem,
-      'allowed is a whole number from 1 to 2147483647 (ms); write for example tickTime=3000',
+      'Expected an integer from 1 to 2147483647 (ms), for example tickTime=3000.',
     )
     assert.equal(
       parseValue(findKey('clientPort')!, '99999').problem,
-      'allowed is a whole number from 0 to 65535; write for example clientPort=2181',
+      'Expected an integer from 0 to 65535, for example clientPort=2181.',
     )
   })
 

@@ -130,7 +130,7 @@ describe('the configuration of an ensemble', () => {
     const bare = `dataDir=/d\nclientPort=2181\n${three}\n`
     assert.throws(() => resolve(bare, {}), {
       code: 'CONFIG_KEY_MISSING',
-      message: /^zoo\.cfg: initLimit is not set, .*initLimit=10$/,
+      message: /^zoo\.cfg: initLimit is not set, .*initLimit=10\.$/,
     })
     assert.throws(() => resolve(`${bare}initLimit=10\n`, {}), {
       code: 'CONFIG_KEY_MISSING',
@@ -141,7 +141,7 @@ describe('the configuration of an ensemble', () => {
   it('reports the values that cannot be read before it misses others', () => {
     assert.throws(() => resolve(`dataDir=/d\nclientPort=1\nsyncLimit=0\nelectionAlg=1\n${three}`), {
       code: 'CONFIG_VALUE_INVALID',
-      message: /found electionAlg=1; allowed is one of 3.*\n.*found syncLimit=0/,
+      message: /electionAlg=1 is not valid\. Expected 3.*\n.*syncLimit=0 is not valid/,
     })
   })
 })
@@ -150,19 +150,33 @@ describe('myid', () => {
   it('is missing', () => {
     assert.throws(() => resolve(`${base}${three}`, {}), {
       code: 'MYID_MISSING',
-      message:
-        /^the myid file is missing: .* \/d\/myid; write it there, for example with: echo 1 > /,
+      message: /^The myid file is missing: \/d\/myid\. .*echo 1 > /,
     })
   })
 
-  it('has a number in its first line, and nothing else there', () => {
-    for (const text of ['2', '2\n', '2\r\nleft over', '+2\n', '02']) {
+  it('has a number, however an editor or a template has written it', () => {
+    for (const text of [
+      '2',
+      '2\n',
+      '2\r\nleft over',
+      '+2\n',
+      '02',
+      '\n2',
+      ' 2',
+      '2 \r\n',
+      '\ufeff2',
+      '"2"',
+      '2 # second',
+      '# id\n2',
+      '2\u001a',
+      '2\u00a0',
+    ]) {
       assert.equal(resolve(`${base}${three}`, { '/d/myid': text }).config.ensemble?.serverId, 2)
     }
-    for (const text of ['', '\n2', ' 2', '2 ', 'two', '-2', '2.0', '0x2', '99999999999999999']) {
+    for (const text of ['', ' \n', '2 3', 'two', '-2', '2.0', '0x2', '99999999999999999']) {
       assert.throws(() => resolve(`${base}${three}`, { '/d/myid': text }), {
         code: 'MYID_INVALID',
-        message: /^\/d\/myid: found ".*" in the first line/,
+        message: /^\/d\/myid (is empty|contains ".*", which is not a server id)/,
       })
     }
   })
@@ -170,12 +184,18 @@ describe('myid', () => {
   it('is one of the server lines', () => {
     assert.throws(() => resolve(`${base}${three}`, { '/d/myid': '4' }), {
       code: 'MYID_NOT_A_MEMBER',
-      message: /this is server 4, .* in zoo\.cfg: they are 1, 2, 3; .*server\.4=/,
+      message: /contains the id 4, but zoo\.cfg lists only the servers 1, 2, 3\. .*server\.4/,
     })
   })
 
   it('is not read by a standalone server', () => {
     assert.equal(resolve(base, { '/d/myid': 'nonsense' }).config.ensemble, undefined)
+  })
+
+  it('255 is accepted, with a warning', () => {
+    const lines = `${three}\nserver.254=h4:1:2\nserver.255=h5:1:2\n`
+    assert.deepEqual(codes(base + lines, { '/d/myid': '254' }), [])
+    assert.deepEqual(codes(base + lines, { '/d/myid': '255' }), ['CONFIG_SERVER_ID_RESERVED'])
   })
 
   it('above 255 is taken, with a warning', () => {
@@ -202,7 +222,8 @@ describe('the number of servers', () => {
     for (const lines of ['', 'server.1=h:1:2:observer\n']) {
       assert.throws(() => resolve(`${base}standaloneEnabled=false\n${lines}`), {
         code: 'CONFIG_MEMBERSHIP_INVALID',
-        message: /^zoo\.cfg: there is no participant and standaloneEnabled is false; add a line /,
+        message:
+          /^zoo\.cfg: standaloneEnabled is false, but no participant is listed\. Add a line /,
       })
     }
   })
@@ -211,7 +232,7 @@ describe('the number of servers', () => {
     for (const lines of ['', 'server.2=h:1:2\n']) {
       assert.throws(() => resolve(`${base}server.1=h:1:2:observer\n${lines}`), {
         code: 'CONFIG_MEMBERSHIP_INVALID',
-        message: /^zoo\.cfg: there are 1 observers and [01] participants/,
+        message: /^zoo\.cfg: observers need an ensemble, but (no|only one) participant/,
       })
     }
     assert.ok(
@@ -248,6 +269,20 @@ describe('server lines', () => {
         'weight.2=0',
         'version=0',
       ].join('\n'),
+    )
+  })
+
+  it('may have quotes and inline comments, with a warning', () => {
+    const lines = 'server.1="h1:2888:3888"\nserver.2=h2:2888:3888 # rack 2\nserver.3=h3:2888:3888'
+    const { config, notices } = resolve(base + lines)
+    const clean = resolve(base + three).config
+    assert.equal(
+      config.ensemble?.membershipFiles.found.text,
+      clean.ensemble?.membershipFiles.found.text,
+    )
+    assert.deepEqual(
+      notices.map(({ code }) => code),
+      ['CONFIG_VALUE_CLEANED', 'CONFIG_VALUE_CLEANED'],
     )
   })
 
@@ -301,7 +336,7 @@ describe('dynamicConfigFile', () => {
     for (const line of ['server.1=h:1:2', 'group.1=1', 'weight.1=1']) {
       assert.throws(() => resolve(`${text}${line}\n`, files), {
         code: 'CONFIG_CONTRADICTION',
-        message: /^zoo\.cfg line 6: found .* move the line to that file/,
+        message: /^zoo\.cfg line 6: .* cannot be combined with dynamicConfigFile/,
       })
     }
   })
@@ -309,7 +344,7 @@ describe('dynamicConfigFile', () => {
   it('has to be there and to be readable', () => {
     assert.throws(() => resolve(text, {}), {
       code: 'CONFIG_UNREADABLE',
-      message: /the file \/c\/zoo\.cfg\.dynamic\.100000007, which dynamicConfigFile names/,
+      message: /dynamicConfigFile names \/c\/zoo\.cfg\.dynamic\.100000007, which does not exist/,
     })
     const broken = { ...files, '/c/zoo.cfg.dynamic.100000007': '\nserver.1=h\n' }
     assert.throws(() => resolve(text, broken), {
@@ -324,7 +359,7 @@ describe('dynamicConfigFile', () => {
         () => resolve(text, { '/d/myid': '1', '/c/zoo.cfg.dynamic.100000007': empty }),
         {
           code: 'CONFIG_MEMBERSHIP_INVALID',
-          message: /dynamic\.100000007: there is no server in it/,
+          message: /dynamic\.100000007: the file lists no servers/,
         },
       )
   })
@@ -374,8 +409,7 @@ describe('where clients connect', () => {
     ]) {
       assert.throws(() => address(lines), {
         code: 'CONFIG_CONTRADICTION',
-        message:
-          /^zoo\.cfg line 7: clients are to connect to .*the line server\.1 in zoo\.cfg says/,
+        message: /^zoo\.cfg line 7: the client address is .*, but server\.1 in zoo\.cfg says/,
       })
     }
   })
@@ -398,19 +432,23 @@ describe('keys of ensembles', () => {
         .map((setting, i) => [setting, [3, 4, 5, 6, 7][i]])
         .map(
           ([setting, line]) =>
-            `info zoo.cfg line ${line}: ${setting} has no effect: the server runs standalone; the key belongs to ensembles`,
+            `info zoo.cfg line ${line}: ${setting} has no effect: the server is standalone, and the key applies to ensembles.`,
         ),
     )
   })
 
   it('that would make an ensemble safer than it is stop it', () => {
-    for (const line of ['sslQuorum=true', 'quorum.auth.enableSasl=true', 'db.autocreate=false']) {
+    for (const line of [
+      'sslQuorum=true',
+      'quorum.auth.serverRequireSasl=true',
+      'db.autocreate=false',
+    ]) {
       assert.throws(() => resolve(`${base}${line}\n${three}`), { code: 'CONFIG_UNSUPPORTED' })
     }
   })
 
   it('that still do nothing say so', () => {
-    const { notices } = resolve(`${base}portUnification=true\noraclePath=/o\n${three}`)
+    const { notices } = resolve(`${base}quorum.auth.enableSasl=true\noraclePath=/o\n${three}`)
     assert.deepEqual(
       notices.map(({ level, code }) => `${level} ${code}`),
       ['warn CONFIG_KEY_INERT', 'warn CONFIG_KEY_INERT'],

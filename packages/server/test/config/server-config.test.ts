@@ -58,7 +58,14 @@ describe('resolveConfig', () => {
     assert.equal(config.juteMaxBuffer, 4_096)
     assert.equal(config.skipAcl, true)
     assert.equal(config.enforceQuota, false)
-    assert.deepEqual(notices, [])
+    assert.deepEqual(
+      notices.map(({ message }) => message),
+      [
+        'JVMFLAGS: jute.maxbuffer=4096 overrides 2048 from SERVER_JVMFLAGS.',
+        'zoo.cfg line 3: snapCount=20 overrides 10 from JVMFLAGS.',
+        '--set: enforceQuota=false overrides true from zoo.cfg line 4.',
+      ],
+    )
   })
 
   it('gives up ACLs and syncs only at the words at which Apache does', () => {
@@ -80,19 +87,11 @@ describe('resolveConfig', () => {
     }
   })
 
-  it('does not start with another hash of passwords than it has', () => {
-    const jvmFlags = '-Dzookeeper.DigestAuthenticationProvider.digestAlg=SHA-256'
-    assert.throws(() => resolve(base, { jvmFlags }), {
-      code: 'CONFIG_VALUE_INVALID',
-      message: /digestAlg=SHA-256; allowed is one of SHA1, SHA-1/,
-    })
-  })
-
   it('reads numbers in hex, as many have jute.maxbuffer', () => {
     const { config } = resolve(`${base}snapCount=0x20\n`, { jvmFlags: '-Djute.maxbuffer=0x9fffff' })
     assert.equal(config.juteMaxBuffer, 0x9f_ffff)
     assert.equal(config.snapCount, 32)
-    assert.throws(() => resolve(`${base}snapCount=0x\n`), { code: 'CONFIG_VALUE_INVALID' })
+    assert.equal(resolve(`${base}snapCount=0x\n`).config.snapCount, 100_000)
   })
 
   it('reads the keys of the throttles', () => {
@@ -130,13 +129,12 @@ describe('resolveConfig', () => {
       {
         level: 'warn',
         code: 'CONFIG_KEY_UNKNOWN',
-        message:
-          'zoo.cfg line 3: the key ticktime is not known and has no effect; did you mean tickTime?',
+        message: 'zoo.cfg line 3: unknown key ticktime is ignored. Did you mean tickTime?',
       },
       {
         level: 'warn',
         code: 'CONFIG_KEY_UNKNOWN',
-        message: 'zoo.cfg line 4: the key foo is not known and has no effect',
+        message: 'zoo.cfg line 4: unknown key foo is ignored.',
       },
     ])
   })
@@ -145,15 +143,17 @@ describe('resolveConfig', () => {
     assert.throws(() => resolve('dataDir=/d\nclientPort=x\ntickTime=-1\n'), {
       code: 'CONFIG_VALUE_INVALID',
       message:
-        'zoo.cfg line 2: found clientPort=x; allowed is a whole number from 0 to 65535; write for example clientPort=2181\n' +
-        'zoo.cfg line 3: found tickTime=-1; allowed is a whole number from 1 to 2147483647 (ms); write for example tickTime=3000',
+        'zoo.cfg line 2: clientPort=x is not valid. Expected an integer from 0 to 65535, for example clientPort=2181.\n' +
+        'zoo.cfg line 3: tickTime=-1 is not valid. Expected an integer from 1 to 2147483647 (ms), for example tickTime=3000.',
     })
   })
 
-  it('names the property that a bad value came from', () => {
-    assert.throws(() => resolve(base, { jvmFlags: '-Dzookeeper.snapCount=many' }), {
-      message: /^JVMFLAGS \(-Dzookeeper\.snapCount\): found snapCount=many; /,
-    })
+  it('names the variable that a bad value came from', () => {
+    const { notices } = resolve(base, { jvmFlags: '-Dzookeeper.snapCount=many' })
+    assert.match(
+      notices[0].message,
+      /^JVMFLAGS: snapCount=many is not valid\. Using the default, 100000\./,
+    )
   })
 
   it('demands a data directory and a client port', () => {
@@ -247,8 +247,8 @@ describe('resolveConfig', () => {
     assert.deepEqual(
       notices.map((notice) => notice.message),
       [
-        'JVMFLAGS: -Dzookeeper.tickTime is ignored: tickTime has no system property; set it in zoo.cfg or with --set tickTime=…',
-        'JVMFLAGS: -Dzookeeper.nonsense is ignored: no such property is known',
+        'JVMFLAGS: -Dzookeeper.tickTime is ignored. tickTime is not a system property; set it in zoo.cfg or with --set.',
+        'JVMFLAGS: -Dzookeeper.nonsense is ignored, because no such property exists.',
       ],
     )
   })
@@ -262,7 +262,7 @@ describe('resolveConfig', () => {
   it('refuses a flag that names no key', () => {
     const flags = [{ name: 'ticktime', value: '1', origin: '--set' }]
     assert.throws(() => resolve(base, { flags }), {
-      message: '--set: there is no key ticktime; did you mean tickTime?',
+      message: '--set: unknown key ticktime. Did you mean tickTime?',
     })
   })
 })

@@ -1,4 +1,4 @@
-/** The keys of ensembles. Those that do nothing are known, so that a zoo.cfg that has them is read without complaint. */
+/** Keys of ensembles. Those without effect are listed too, so that they are not reported as unknown. */
 import {
   type ConfigKey,
   decimal,
@@ -11,22 +11,22 @@ import {
   optionalInteger,
   port,
   text,
-} from './config-key.ts'
+} from '../config-key.ts'
 
 function ofEnsembles(rows: readonly KeyRow[]): readonly KeyRow[] {
   return rows.map((row) => ({ whenInert: 'note', ...row, isOfEnsembles: true }))
 }
 
-const loop = 'all connections are served by one event loop'
+const loop = 'one event loop serves all connections'
 const attempts =
-  'all addresses of a server are dialled at once, and the first that answers is taken'
-const stages = 'requests do not pass through such stages'
-const undelayed = 'small packets are never delayed'
+  'Quorate connects to all addresses of a server at once and uses the first that answers'
+const stages = 'Quorate has no chain of request processors'
+const undelayed = 'TCP_NODELAY is always set'
 const mastersMemory =
-  'observers are served from the transactions that are in memory for learners anyway (commitLogCount)'
-const unlimited = 'there is no limit; what waits for a learner is bounded in bytes'
-const quorumTls = 'this version has no TLS between servers'
-const quorumSasl = 'this version has no SASL between servers'
+  'observers are served from the transactions that commitLogCount keeps in memory'
+const unlimited = 'Quorate limits the bytes queued for each learner instead'
+const quorumTls = 'Quorate does not support TLS between servers'
+const quorumSasl = 'Quorate does not support SASL between servers'
 
 export const quorumKeys: readonly ConfigKey[] = keysOf(
   'quorum',
@@ -36,67 +36,67 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'true',
       property: 'zookeeper.observer.syncEnabled',
-      doc: 'Whether observers keep a log.',
-      inert: 'an observer always keeps one',
+      doc: 'Whether observers write a transaction log.',
+      inert: 'observers always write a transaction log',
     },
     {
       name: 'observerMasterPort',
       kind: port,
       default: '0',
       property: 'none',
-      doc: 'The port on which voters serve observers in the leader’s place, at the hosts of their quorum addresses; observers with this key ask them in turn. 0: observers connect to the leader.',
+      doc: 'Port on which voters serve observers in place of the leader, on the host of their quorum address. An observer with this key tries the voters in turn. 0 means that observers connect to the leader.',
     },
     {
       name: 'quorumListenOnAllIPs',
       kind: onOff,
       default: 'false',
       property: 'none',
-      doc: 'Whether peer ports are bound to all addresses.',
+      doc: 'Whether the quorum and election ports bind to all addresses, not only the one in the server line.',
     },
     {
       name: 'fastleader.minNotificationInterval',
       kind: milliseconds(1),
       default: '200',
-      doc: 'The shortest wait for votes.',
+      doc: 'Initial time to wait for votes before they are requested again.',
     },
     {
       name: 'fastleader.maxNotificationInterval',
       kind: milliseconds(1),
       default: '60000',
-      doc: 'The longest wait for votes.',
+      doc: 'Maximum time to wait for votes before they are requested again.',
     },
     {
       name: 'cnxTimeout',
       kind: milliseconds(1),
       default: '5000',
-      doc: 'How long connecting to a peer for election may take.',
+      doc: 'Timeout for opening an election connection.',
     },
     {
       name: 'quorumCnxnTimeoutMs',
       kind: optionalInteger('ms'),
       default: '-1',
-      doc: 'Silence after which an election connection is closed.',
-      inert: 'silent election connections are kept',
+      doc: 'Idle timeout of election connections.',
+      inert: 'idle election connections stay open',
     },
     {
       name: 'electionPortBindRetry',
       kind: integer(0),
       default: '3',
-      doc: 'Attempts to bind the election port. 0: without end.',
+      doc: 'Number of attempts to bind the election port. 0 means no limit.',
     },
     {
       name: 'tcpKeepAlive',
       kind: onOff,
       default: 'false',
-      doc: 'TCP keep-alive between peers.',
-      inert: 'connections between servers always have it',
+      doc: 'Whether connections between servers use TCP keep-alive.',
+      inert: 'connections between servers always use TCP keep-alive',
     },
     {
       name: 'leader.nodelay',
       kind: onOff,
       default: 'true',
       property: 'leader.nodelay',
-      doc: 'TCP_NODELAY at the leader.',
+      doc: 'Whether the leader sets TCP_NODELAY.',
       inert: undelayed,
     },
     {
@@ -104,7 +104,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'true',
       property: 'follower.nodelay',
-      doc: 'TCP_NODELAY at learners.',
+      doc: 'Whether learners set TCP_NODELAY.',
       inert: undelayed,
     },
     {
@@ -112,123 +112,121 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: decimal(0, 1_000),
       default: '1.5',
       property: 'quorate.silentLeaderLimit',
-      doc: 'Ticks without a sign of a leader of the same kind, which pings twice a tick, until a server looks for another one: 1 at least, and at most `syncLimit`, which 0 stands for.',
+      doc: 'Ticks without a message from a Quorate leader after which a learner starts an election. Such a leader pings twice per tick. The effective value is between 1 and `syncLimit`; 0 means `syncLimit`.',
     },
     {
       name: 'quorate.leaderDiskLag',
       kind: milliseconds(0),
       default: '2000',
       property: 'quorate.leaderDiskLag',
-      doc: "How long a leader's own log may lack what a quorum of others has on its disks; then it hands over to one of them. So it does when it lacks something for a tenth of that or longer again and again, most of the time, ten times that in all. 0: it leads on.",
+      doc: "How long the leader's log may lag behind a quorum of followers before the leader hands over to one of them. It also hands over if lags of at least a tenth of this time fill most of its time and add up to ten times this value. 0 disables the handover.",
     },
     {
       name: 'leader.maxTimeToWaitForEpoch',
       kind: optionalInteger('ms'),
       default: '-1',
-      doc: 'How long a leader waits for its epoch before it gives up when a voter leaves it; −1: up to `initLimit`.',
+      doc: 'How long a new leader waits for its epoch to be accepted after a voter has abandoned it. -1 means up to `initLimit`.',
     },
     {
       name: 'leader.maxConcurrentSnapSyncs',
       kind: integer(1),
       default: '10',
-      doc: 'Learners that get a snapshot at a time.',
+      doc: 'Maximum number of learners that receive a snapshot at once.',
       inert: unlimited,
     },
     {
       name: 'leader.maxConcurrentDiffSyncs',
       kind: integer(1),
       default: '100',
-      doc: 'Learners that get a difference at a time.',
+      doc: 'Maximum number of learners that receive missing transactions at once.',
       inert: unlimited,
     },
     {
       name: 'leader.ackLoggingFrequency',
       kind: integer(1),
       default: '1000',
-      doc: 'Every how many acks a latency is logged.',
-      inert: 'no such latencies are logged',
+      doc: 'Number of acknowledgements between latency samples.',
+      inert: 'acknowledgement latencies are not logged',
     },
     {
       name: 'leader.closeSocketAsync',
       kind: onOff,
       default: 'false',
-      doc: 'Whether the leader closes sockets on another thread.',
+      doc: 'Whether the leader closes sockets on a separate thread.',
       inert: loop,
     },
     {
       name: 'learner.closeSocketAsync',
       kind: onOff,
       default: 'false',
-      doc: 'Whether learners close sockets on another thread.',
+      doc: 'Whether learners close sockets on a separate thread.',
       inert: loop,
     },
     {
       name: 'learner.asyncSending',
       kind: onOff,
       default: 'false',
-      doc: 'Whether learners send on another thread.',
+      doc: 'Whether learners send on a separate thread.',
       inert: loop,
     },
     {
       name: 'leaderConnectDelayDuringRetryMs',
       kind: milliseconds(0),
       default: '100',
-      doc: 'Time between two attempts to reach the leader.',
-      inert: 'the time is 5 ms at first, and 100 ms at most',
+      doc: 'Delay between attempts to connect to the leader.',
+      inert: 'the delay starts at 5 ms and grows to at most 100 ms',
     },
     {
       name: 'forward_learner_requests_to_commit_processor_disabled',
       kind: onOff,
       default: 'false',
-      doc: 'Whether requests of learners skip a stage.',
+      doc: 'Whether requests from learners bypass the commit processor.',
       inert: stages,
     },
     {
       name: 'follower.skipLearnerRequestToNextProcessor',
       kind: onOff,
       default: 'false',
-      doc: 'Whether requests of observers skip a stage.',
+      doc: "Whether requests from observers bypass the follower's next processor.",
       inert: stages,
     },
     {
       name: 'observer.reconnectDelayMs',
       kind: milliseconds(0),
       default: '0',
-      doc: 'The time over which a fleet of observers spreads its connections to the leader, by their ids.',
+      doc: "Period over which observers spread their connections to the leader. Each observer's delay depends on its id.",
     },
     {
       name: 'observer.election.DelayMs',
       kind: milliseconds(0),
       default: '200',
-      doc: 'The time over which a fleet of observers that have lost their leader or master spreads its search for a leader, by their ids.',
+      doc: "Period over which observers spread their search for a leader after a disconnect. Each observer's delay depends on its id.",
     },
     {
       name: 'observerMaster.sizeLimit',
       kind: integer(0),
       default: '33554432',
-      doc: 'Bytes a follower keeps for its observers.',
+      doc: 'Bytes of transactions that a follower keeps for its observers.',
       inert: mastersMemory,
     },
     {
       name: 'multiAddress.enabled',
       kind: onOff,
       default: 'false',
-      doc: 'Whether a server line may have several addresses.',
+      doc: 'Whether a server line may list several addresses.',
     },
     {
       name: 'multiAddress.reachabilityCheckEnabled',
       kind: onOff,
       default: 'true',
-      property: 'none',
-      doc: 'Whether they are tried out first.',
+      doc: 'Whether addresses are probed before use.',
       inert: attempts,
     },
     {
       name: 'multiAddress.reachabilityCheckTimeoutMs',
       kind: milliseconds(1),
       default: '1000',
-      property: 'none',
-      doc: 'How long trying them out may take.',
+      doc: 'Timeout for probing an address.',
       inert: attempts,
     },
     {
@@ -236,7 +234,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: integer(1),
       default: '20',
       property: 'none',
-      doc: 'Threads that connect to peers.',
+      doc: 'Number of threads that connect to peers.',
       inert: inertReason.threads,
     },
     {
@@ -244,16 +242,16 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'false',
       property: 'none',
-      doc: 'SASL between peers.',
+      doc: 'Whether SASL is available between servers.',
       inert: quorumSasl,
-      whenInert: 'refuse',
+      whenInert: 'warn',
     },
     {
       name: 'quorum.auth.serverRequireSasl',
       kind: onOff,
       default: 'false',
       property: 'none',
-      doc: 'Whether servers insist on it.',
+      doc: 'Whether a server requires SASL from connecting peers.',
       inert: quorumSasl,
       whenInert: 'refuse',
     },
@@ -262,7 +260,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'false',
       property: 'none',
-      doc: 'Whether learners insist on it.',
+      doc: 'Whether a learner authenticates with SASL when it connects.',
       inert: quorumSasl,
       whenInert: 'refuse',
     },
@@ -271,7 +269,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: text('a JAAS section'),
       default: 'QuorumLearner',
       property: 'none',
-      doc: 'The section learners log in with.',
+      doc: 'JAAS section that learners use.',
       inert: quorumSasl,
     },
     {
@@ -279,7 +277,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: text('a JAAS section'),
       default: 'QuorumServer',
       property: 'none',
-      doc: 'The section servers log in with.',
+      doc: 'JAAS section that servers use.',
       inert: quorumSasl,
     },
     {
@@ -287,7 +285,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: text('a Kerberos principal'),
       default: 'zkquorum/localhost',
       property: 'none',
-      doc: 'The principal of servers.',
+      doc: 'Kerberos principal of the servers.',
       inert: quorumSasl,
     },
     {
@@ -295,7 +293,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'false',
       property: 'none',
-      doc: 'TLS between peers.',
+      doc: 'Whether connections between servers use TLS.',
       inert: quorumTls,
       whenInert: 'refuse',
     },
@@ -304,7 +302,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'false',
       property: 'none',
-      doc: 'TLS and plain text on one peer port.',
+      doc: 'Whether the peer ports accept both TLS and plain text.',
       inert: quorumTls,
       whenInert: 'warn',
     },
@@ -313,22 +311,22 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       kind: onOff,
       default: 'false',
       property: 'none',
-      doc: 'Whether changed certificates are read again.',
+      doc: 'Whether changed peer certificates are reloaded.',
       inert: quorumTls,
     },
     {
       name: 'messageTracker.BufferSize',
       kind: integer(0),
       default: '10',
-      doc: 'Packets remembered for a lost learner.',
-      inert: 'packets are not remembered',
+      doc: 'Number of recent packets kept for each learner.',
+      inert: 'packets are not tracked',
     },
     {
       name: 'messageTracker.Enabled',
       kind: onOff,
       default: 'false',
-      doc: 'Whether packets are remembered.',
-      inert: 'packets are not remembered',
+      doc: 'Whether recent packets are kept for diagnosis.',
+      inert: 'packets are not tracked',
     },
   ]),
 )

@@ -1,0 +1,71 @@
+/** The output of `quorate server --check`. Producing it opens no port, takes no lock and writes no file. */
+import { resolve } from 'node:path'
+import { printableText } from '@quorate/log'
+import { type EffectiveSetting, missingDataWarnings, type ResolvedConfig } from '@quorate/server'
+
+interface Finding {
+  readonly level: string
+  readonly code: string
+  readonly message: string
+}
+
+/** A longer setting pushes its own origin to the right, but not those of the other rows. */
+const columnWidthMax = 56
+
+export function checkReport({ config, notices, settings }: ResolvedConfig): string {
+  const directories = { dataDir: resolve(config.dataDir), dataLogDir: resolve(config.dataLogDir) }
+  const dataWarnings = missingDataWarnings(directories).map((line) => ({
+    ...line,
+    message: printableText(line.message),
+  }))
+  const findings = [...notices, ...dataWarnings]
+  const count = findings.filter(({ level }) => level !== 'info').length
+  const role =
+    config.ensemble === undefined
+      ? 'a standalone server'
+      : `ensemble member ${config.ensemble.serverId}`
+  const set = settings.filter(({ origin }) => origin !== undefined)
+  return [
+    section(
+      'Settings',
+      set.filter(({ isInEffect }) => isInEffect),
+    ),
+    section(
+      'Defaults',
+      settings.filter(({ origin }) => origin === undefined),
+    ),
+    section(
+      'Settings without effect',
+      set.filter(({ isInEffect }) => !isInEffect),
+    ),
+    findings
+      .filter(({ level }) => level === 'info')
+      .map((note) => findingLine('note', note))
+      .join(''),
+    warningLines(findings),
+    `The configuration is valid for ${role}, with ${count === 0 ? 'no' : count} warning${count === 1 ? '' : 's'}.\n`,
+  ]
+    .filter((part) => part !== '')
+    .join('\n')
+}
+
+export function warningLines(findings: readonly Finding[]): string {
+  return findings
+    .filter(({ level }) => level !== 'info')
+    .map((finding) => findingLine('warning', finding))
+    .join('')
+}
+
+function findingLine(label: string, { code, message }: Finding): string {
+  return `${label}: ${message} (${code})\n`
+}
+
+function section(title: string, settings: readonly EffectiveSetting[]): string {
+  if (settings.length === 0) return ''
+  const rows = settings.map(({ name, value, origin = 'default' }) => ({
+    text: `${name}=${value}`,
+    origin,
+  }))
+  const width = Math.min(columnWidthMax, Math.max(...rows.map(({ text }) => text.length)))
+  return `${title}\n${rows.map(({ text, origin }) => `  ${text.padEnd(width)}  ${origin}\n`).join('')}`
+}

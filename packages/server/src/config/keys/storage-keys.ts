@@ -1,0 +1,167 @@
+/** The keys of the transaction log, of snapshots, and of what is kept of them. */
+import {
+  choice,
+  type ConfigKey,
+  decimal,
+  inertReason,
+  integer,
+  keysOf,
+  milliseconds,
+  onOff,
+  optionalInteger,
+} from '../config-key.ts'
+
+const int32Max = 2_147_483_647
+const hourMs = 3_600_000
+
+export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
+  {
+    name: 'snapCount',
+    kind: integer(2),
+    default: '100000',
+    doc: 'Number of transactions between snapshots. Each interval is randomised between half this value and the full value.',
+  },
+  {
+    name: 'snapSizeLimitInKb',
+    kind: integer(-int32Max, int32Max, 'KiB'),
+    default: '4194304',
+    doc: 'Amount of transaction log between snapshots, randomised like `snapCount`. 0 or less disables this trigger.',
+  },
+  {
+    name: 'preAllocSize',
+    kind: integer(0, 4_194_304, 'KiB'),
+    default: '65536',
+    doc: 'Maximum step by which a log file is extended in advance. Quorate never uses steps above 64 KiB.',
+  },
+  {
+    name: 'txnLogSizeLimitInKb',
+    kind: integer(-1, int32Max, 'KiB'),
+    default: '-1',
+    doc: 'Size at which a new log file starts. -1 starts one only at a snapshot.',
+  },
+  {
+    name: 'forceSync',
+    kind: onOff,
+    default: 'yes',
+    doc: 'Whether a write is flushed to disk before it is acknowledged. Only the exact value `no` disables this, and a power failure can then lose acknowledged writes.',
+  },
+  {
+    name: 'quorate.directLog',
+    kind: onOff,
+    default: 'true',
+    property: 'quorate.directLog',
+    doc: 'Whether the log bypasses the page cache (O_DIRECT with O_DSYNC) on Linux file systems that support it. If false, the log uses fdatasync, which is equally durable and costs more CPU time.',
+  },
+  {
+    name: 'fsync.warningthresholdms',
+    kind: milliseconds(0),
+    default: '1000',
+    doc: 'An fsync of the log that takes longer than this is logged as a warning.',
+  },
+  // Compatibility: old snapshots and logs are purged every hour by default. Apache ZooKeeper keeps them unless
+  // autopurge.purgeInterval is set; the value 0 restores that behaviour.
+  {
+    name: 'autopurge.purgeInterval',
+    kind: { type: 'interval', bareUnitMs: hourMs },
+    default: '1',
+    property: 'none',
+    doc: 'Interval between purges of old snapshots and logs. A number without a unit means hours. 0 disables purging.',
+  },
+  {
+    name: 'autopurge.snapRetainCount',
+    kind: integer(-int32Max),
+    default: '3',
+    property: 'none',
+    doc: 'Number of snapshots that a purge keeps, together with the logs that they need. Values below 3 are raised to 3.',
+  },
+  {
+    name: 'snapshot.compression.method',
+    kind: choice('', 'gz', 'snappy'),
+    default: '',
+    doc: 'Compression of new snapshots. Empty means none. Existing snapshots are read in any of these formats.',
+  },
+  {
+    name: 'snapshot.trust.empty',
+    kind: onOff,
+    default: 'false',
+    doc: 'Whether the server may start from transaction logs when there is no snapshot.',
+  },
+  {
+    name: 'digest.enabled',
+    kind: onOff,
+    default: 'true',
+    doc: 'Whether a digest of the tree is stored in snapshots and transactions and verified during recovery.',
+  },
+  {
+    name: 'closeSessionTxn.enabled',
+    kind: onOff,
+    default: 'true',
+    doc: 'Whether the transaction that closes a session lists its ephemeral nodes.',
+    inert: 'the transaction always lists the ephemeral nodes',
+    whenInert: 'note',
+  },
+  {
+    name: 'serializeLastProcessedZxid.enabled',
+    kind: onOff,
+    default: 'true',
+    doc: 'Whether a snapshot ends with the zxid of its last transaction.',
+  },
+  {
+    name: 'datadir.autocreate',
+    kind: onOff,
+    default: 'true',
+    doc: 'Whether missing data directories are created. If false, the server refuses to start without its `version-2` directories, which guards against an unmounted volume.',
+  },
+  {
+    name: 'db.autocreate',
+    kind: onOff,
+    default: 'true',
+    doc: 'Whether a member may start without data. If false, it refuses to start unless `dataDir` holds data or a file named `initialize`.',
+    isOfEnsembles: true,
+  },
+  {
+    name: 'forceSnapshotSync',
+    kind: onOff,
+    default: 'false',
+    doc: 'Whether the leader always synchronises learners with a full snapshot.',
+    isOfEnsembles: true,
+  },
+  {
+    name: 'commitLogCount',
+    kind: integer(-int32Max),
+    default: '500',
+    doc: 'Number of committed transactions kept in memory to synchronise learners. Values below 500 are raised to 500.',
+    isOfEnsembles: true,
+  },
+  {
+    name: 'snapshotSizeFactor',
+    kind: decimal(-1, 1_000),
+    default: '0.33',
+    doc: 'Maximum amount of log, as a fraction of the snapshot size, that the leader sends to a learner instead of a snapshot.',
+    isOfEnsembles: true,
+  },
+  {
+    name: 'flushDelay',
+    kind: milliseconds(0),
+    default: '0',
+    doc: 'Time that an fsync waits for further writes.',
+    inert: 'writes are batched without a delay',
+    whenInert: 'note',
+  },
+  {
+    name: 'maxWriteQueuePollTime',
+    kind: optionalInteger('ms'),
+    default: '-1',
+    doc: 'Time that the log thread waits for requests.',
+    inert: inertReason.threads,
+    whenInert: 'note',
+  },
+  {
+    name: 'maxBatchSize',
+    kind: integer(0),
+    default: '1000',
+    doc: 'Maximum number of writes per fsync.',
+    inert: 'all pending writes share the next fsync, up to globalOutstandingLimit',
+    whenInert: 'note',
+  },
+])

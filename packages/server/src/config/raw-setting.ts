@@ -1,0 +1,43 @@
+/** One assignment of a key, before its value is interpreted. */
+import type { ConfigKey } from './config-key.ts'
+import { describeSource, printable, type ValueSource } from './config-problem.ts'
+import { hidden, isSecretName, shownName } from './secrets.ts'
+import { withoutComment } from './value-decoration.ts'
+
+export interface RawSetting {
+  readonly key: ConfigKey
+  /** As it was spelled, which for a family of keys (`ssl.*`) is more than the key's name. */
+  readonly name: string
+  readonly value: string
+  readonly source: ValueSource
+  /** `property` is written in JVMFLAGS or SERVER_JVMFLAGS; `inferred` is a property from any other place. */
+  readonly channel: 'built-in' | 'inferred' | 'property' | 'file' | 'flag'
+  /** Why Apache ZooKeeper would not see this assignment, if it would not. */
+  readonly apacheIgnores: string | undefined
+}
+
+const shownLengthMax = 200
+
+/** Returns `zoo.cfg line 3: name=value`. Every message that shows a setting uses this function or the two below. */
+export function describeSetting(setting: RawSetting): string {
+  return `${describeSource(setting.source)}: ${shownNameOf(setting)}=${shownValueOf(setting)}`
+}
+
+export function shownNameOf({ key, name, value }: RawSetting): string {
+  if (!isOpenFamily(key)) return name
+  // Without a value, the name may be a password that lost its "=".
+  return value === '' ? key.name : shownName(name)
+}
+
+export function shownValueOf({ key, name, value }: RawSetting): string {
+  if (isSecretName(name) || isOpenFamily(key)) return hidden
+  const bare = withoutComment(value)
+  // What follows a further "=" belongs to another line that was joined to this one.
+  const own = key.kind.type === 'text' ? bare : bare.replace(/=[^]+/, '=…')
+  return printable(own.slice(0, shownLengthMax)) + (bare === value ? '' : ' #…')
+}
+
+/** Any name in such a family is accepted, so a misspelt password key cannot be told from a harmless key. */
+function isOpenFamily(key: ConfigKey): boolean {
+  return key.name.endsWith('.*') && !key.acts
+}

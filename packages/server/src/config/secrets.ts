@@ -1,0 +1,28 @@
+/** Keeps passwords out of messages, including passwords that a typing mistake has moved into another key or value. */
+
+export const hidden = '<hidden>'
+
+const secretWord = 'passw(?:or)?d|passphrase|secret|superDigest|credentials?'
+const secretName = new RegExp(`${secretWord}|pwd`, 'i')
+/** What follows a secret word in a name is a password that lost its "=". */
+const afterSecretWord = new RegExp(`(${secretWord})(?!(?:Path|File)?$)[^]*`, 'i')
+const secretAssignment = new RegExp(`((?:${secretWord})\\s*[=:]\\s*)(?![<\\s])\\S+`, 'gi')
+
+export function isSecretName(name: string): boolean {
+  return secretName.test(name)
+}
+
+/** A name that is not in the table of keys, as a message may show it. */
+export function shownName(name: string): string {
+  return name.replace(afterSecretWord, '$1…').slice(0, 120)
+}
+
+/** Whether a line with a password has been joined to this value, by a missing line break or a trailing backslash. */
+export function containsSecret(value: string): boolean {
+  return value.search(secretAssignment) !== -1
+}
+
+/** Hides whatever a message assigns to a secret name. This is the last guard: messages are built without secrets. */
+export function withoutSecrets(message: string): string {
+  return message.replace(secretAssignment, `$1${hidden}`)
+}

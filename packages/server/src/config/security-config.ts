@@ -1,0 +1,142 @@
+/** The settings that demand or grant access. Each one either takes effect or is reported. */
+import { getHashes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { ConfigError, describeSource } from './config-problem.ts'
+import { describeSetting } from './raw-setting.ts'
+import type { Settings } from './settings.ts'
+import { noticeIfInferred } from './source-notices.ts'
+import { nearestWord } from './suggestion.ts'
+import { bareValue } from './value-decoration.ts'
+
+export interface SecurityConfig {
+  readonly skipAcl: boolean
+  readonly isDigestAuthEnabled: boolean
+  readonly digestAlgorithm: string
+  readonly superDigest: string | undefined
+  readonly enforceAuthSchemes: readonly string[]
+}
+
+const algorithmKey = 'DigestAuthenticationProvider.digestAlg'
+const superDigestKey = 'DigestAuthenticationProvider.superDigest'
+
+/** @throws ConfigError */
+export function securityOf(settings: Settings): SecurityConfig {
+  const isDigestAuthEnabled = settings.switch('DigestAuthenticationProvider.enabled')
+  const skipAcl = settings.givesUp('skipACL', 'yes')
+  if (skipAcl) noticeIfInferred(settings, 'skipACL', 'no ACL is checked')
+  noticeMissingJaasFile(settings)
+  return {
+    skipAcl,
+    isDigestAuthEnabled,
+    digestAlgorithm: isDigestAuthEnabled ? digestAlgorithmOf(settings) : 'sha1',
+    superDigest: superDigestOf(settings),
+    enforceAuthSchemes: enforcedSchemesOf(settings, isDigestAuthEnabled),
+  }
+}
+
+/** There is no fallback: with another hash, no password would match the stored ACLs. */
+function digestAlgorithmOf(settings: Settings): string {
+  const history = settings.raw(algorithmKey).flatMap(({ key }) => settings.history(key))
+  const setting = history.findLast(({ apacheIgnores }) => apacheIgnores === undefined)
+  for (const ignored of history.filter(({ apacheIgnores }) => apacheIgnores !== undefined)) {
+    settings.warn(
+      'CONFIG_KEY_INERT',
+      `${describeSetting(ignored)} has no effect. Apache ZooKeeper ignores it too: ${ignored.apacheIgnores}.`,
+    )
+  }
+  const javaName = setting === undefined ? 'SHA1' : settings.bare(setting)
+  settings.settle(algorithmKey, javaName)
+  const name = javaName
+    .toLowerCase()
+    .replace(/^sha$/, 'sha1')
+    .replace(/^sha-/, 'sha')
+    .replace('/', '-')
+  if (name === 'sha1' || (/^(?:sha[\d-]+|md5)$/.test(name) && getHashes().includes(name)))
+    return name
+  throw new ConfigError(
+    'CONFIG_VALUE_INVALID',
+    `${describeSetting(setting!)} is not a supported hash. Use the one that the existing ACLs were created with, for example SHA1, SHA-256 or SHA3-256.`,
+  )
+}
+
+function superDigestOf(settings: Settings): string | undefined {
+  const superDigest = settings.optional(superDigestKey) as string | undefined
+  if (superDigest === undefined) return undefined
+  if (/^[^:"']*:[A-Za-z\d+/]{22,}={0,2}$/.test(superDigest)) {
+    noticeIfInferred(settings, superDigestKey, 'this user bypasses all ACLs')
+    return superDigest
+  }
+  const { decoration } = bareValue(superDigest)
+  settings.warn(
+    'CONFIG_AUTH_UNUSABLE',
+    `${describeSource(settings.raw(superDigestKey)[0]!.source)}: ${superDigestKey} does not have the form user:base64(hash), so no client can log in as the superuser.${decoration === undefined ? '' : ` Remove ${decoration}.`}`,
+  )
+  return superDigest
+}
+
+function enforcedSchemesOf(settings: Settings, isDigestAuthEnabled: boolean): readonly string[] {
+  const isEnforced = settings.switch('enforce.auth.enabled')
+  settings.optional('enforce.auth.schemes')
+  const [setting] = settings.raw('enforce.auth.schemes')
+  const schemes = commaList(setting === undefined ? '' : settings.bare(setting))
+  if (setting === undefined || schemes.length === 0) {
+    if (isEnforced) reportMissingSchemes(settings)
+    return []
+  }
+  settings.settle('enforce.auth.schemes', schemes.join(','))
+  if (!isEnforced) {
+    settings.warn(
+      'CONFIG_KEY_INERT',
+      `${describeSetting(setting)} has no effect, so clients need not authenticate. To require it, set enforce.auth.enabled=true.`,
+    )
+    return []
+  }
+  const offered = isDigestAuthEnabled ? ['digest', 'ip'] : ['ip']
+  const isLockedOut = !schemes.some((scheme) => offered.includes(scheme))
+  for (const scheme of schemes.filter((one) => !offered.includes(one))) {
+    const meant = nearestWord(scheme, offered, scheme.length > 3 ? 2 : 0)
+    const consequence = isLockedOut
+      ? 'The server will reject every client.'
+      : 'Clients must use one of the other schemes.'
+    const advice =
+      meant === undefined ? `Available schemes: ${offered.join(', ')}.` : `Did you mean ${meant}?`
+    settings.warn(
+      'CONFIG_AUTH_UNUSABLE',
+      `${describeSource(setting.source)}: enforce.auth.schemes names ${scheme}, which this server does not offer. ${consequence} ${advice}`,
+    )
+  }
+  return schemes
+}
+
+/** Apache ZooKeeper refuses this too, unless it does not see the switch or reads it as false. */
+function reportMissingSchemes(settings: Settings): void {
+  const setting = settings.raw('enforce.auth.enabled')[0]!
+  const found = `${describeSetting(setting)} needs enforce.auth.schemes`
+  const advice = 'Add a line such as enforce.auth.schemes=digest.'
+  const isOffInApache = settings
+    .history(setting.key)
+    .every(
+      ({ apacheIgnores, value, channel }) =>
+        channel !== 'flag' && (apacheIgnores !== undefined || value.toLowerCase() !== 'true'),
+    )
+  if (!isOffInApache) throw new ConfigError('CONFIG_CONTRADICTION', `${found}. ${advice}`)
+  settings.settle('enforce.auth.enabled', false)
+  settings.warn('CONFIG_AUTH_UNUSABLE', `${found}, so authentication is not enforced. ${advice}`)
+}
+
+/** The file is never opened, because it holds passwords. Its key is reported with the other keys that have no effect. */
+function noticeMissingJaasFile(settings: Settings): void {
+  const [setting] = settings.raw('java.security.auth.login.config')
+  if (setting === undefined || existsSync(setting.value.replace(/^=?(?:file:)?/, ''))) return
+  settings.warn(
+    'CONFIG_AUTH_UNUSABLE',
+    `${describeSetting(setting)} names a JAAS file that does not exist. Correct or remove the setting.`,
+  )
+}
+
+export function commaList(text: string): string[] {
+  return text
+    .split(',')
+    .map((word) => word.trim())
+    .filter((word) => word !== '')
+}

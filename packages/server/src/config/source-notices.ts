@@ -1,0 +1,107 @@
+/** Reports what the sources of a configuration contribute, where they disagree, and which of their settings have no effect. */
+import { apacheValueOf, isApacheProperty } from './apache-reading.ts'
+import type { ConfigKey } from './config-key.ts'
+import { ConfigError, describeSource } from './config-problem.ts'
+import { parseValue } from './config-value.ts'
+import { describeSetting, type RawSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
+import type { Settings } from './settings.ts'
+import { bareValue } from './value-decoration.ts'
+
+export function noticeDisagreements(settings: Settings): void {
+  for (const key of settings.keys) {
+    for (const winner of settings.raw(key.name)) {
+      const rivals = settings
+        .history(key)
+        .filter(
+          ({ name, channel }) =>
+            channel !== 'built-in' && (name === winner.name || !key.name.endsWith('.*')),
+        )
+      const apachePick = rivals.findLast(({ apacheIgnores }) => apacheIgnores === undefined)
+      for (const loser of rivals) {
+        // A repeated line has its own warning.
+        const isRepeated =
+          loser.channel === 'file' && winner.channel === 'file' && loser.name === winner.name
+        if (isRepeated || meansTheSame(key, loser.value, winner.value)) continue
+        const apache =
+          loser === apachePick ? ' Apache ZooKeeper would use the overridden value.' : ''
+        settings.warn(
+          'CONFIG_SOURCES_DISAGREE',
+          `${describeSetting(winner)} overrides ${shownValueOf(loser) || 'an empty value'} from ${describeSource(loser.source)}.${apache}`,
+        )
+      }
+    }
+  }
+}
+
+/** Logs the names that come from places which an operator may not expect the server to read. */
+export function noticeInferredSettings(settings: Settings): void {
+  const inferred = settings.keys
+    .flatMap((key) => settings.raw(key.name))
+    .filter(({ channel }) => channel === 'inferred')
+  for (const [origin, group] of Map.groupBy(inferred, ({ source }) => source.origin)) {
+    const message = `Read from ${origin}: ${group.map(shownNameOf).join(', ')}.`
+    settings.notice({ level: 'info', code: 'CONFIG_SOURCE_READ', message })
+  }
+}
+
+/**
+ * Warns that a setting which lowers safety is in effect, if it comes from such a place. Quorate reads the variables of several start
+ * scripts, and the script that started Apache ZooKeeper may not have read this one.
+ */
+export function noticeIfInferred(settings: Settings, name: string, effect: string): void {
+  const [setting] = settings.raw(name)
+  if (setting?.channel !== 'inferred') return
+  settings.warn(
+    'CONFIG_SAFETY_LOWERED',
+    `${describeSetting(setting)} is in effect: ${effect}. Move the setting to zoo.cfg to confirm it, or remove it.`,
+  )
+}
+
+/**
+ * Reports keys that have no effect, unless they are set to their default.
+ * @throws ConfigError CONFIG_UNSUPPORTED if one of them must not be ignored
+ */
+export function noticeInertKeys(settings: Settings, isEnsemble: boolean): void {
+  for (const key of settings.keys) {
+    const isIdle = key.isOfEnsembles && !isEnsemble
+    if (key.acts && !isIdle) continue
+    const reason = isIdle
+      ? 'the server is standalone, and the key applies to ensembles'
+      : key.reason
+    const whenInert = isIdle ? 'note' : key.whenInert
+    for (const setting of settings.raw(key.name)) {
+      if (isDefault(key, setting.value)) continue
+      const found = describeSetting(setting)
+      if (whenInert === 'refuse' && isEnforcedByApache(settings.history(key))) {
+        throw new ConfigError(
+          'CONFIG_UNSUPPORTED',
+          `${found} is not supported: ${reason}. Remove the setting only if the server may run without this protection.`,
+        )
+      }
+      const level = whenInert === 'note' ? 'info' : 'warn'
+      settings.notice({
+        level,
+        code: 'CONFIG_KEY_INERT',
+        message: `${found} has no effect: ${reason}.`,
+      })
+    }
+  }
+}
+
+/** A protection that Apache ZooKeeper never applied, because of the way it is written, is not lost by starting. */
+function isEnforcedByApache(history: readonly RawSetting[]): boolean {
+  const setting = history.findLast(({ apacheIgnores }) => apacheIgnores === undefined)
+  if (setting === undefined) return false
+  const { key, value, channel } = setting
+  if (channel === 'flag' || !isApacheProperty(key)) return true
+  return !isDefault(key, String(apacheValueOf(key, value)))
+}
+
+export function isDefault(key: ConfigKey, value: string): boolean {
+  return key.default !== undefined && meansTheSame(key, bareValue(value).value, key.default)
+}
+
+/** `no` means the same as `false`, and `0x10` the same as `16`. */
+function meansTheSame(key: ConfigKey, first: string, second: string): boolean {
+  return (parseValue(key, first).value ?? first) === (parseValue(key, second).value ?? second)
+}

@@ -1,0 +1,156 @@
+/**
+ * Evaluates the variable assignments in environment files such as java.env. No command is run, and no condition is evaluated.
+ * Messages give line numbers and never quote a line, because these files contain passwords.
+ */
+import {
+  ConfigError,
+  type ConfigNotice,
+  describeSource,
+  type ValueSource,
+} from '../config-problem.ts'
+import type { ReadFile } from './config-text.ts'
+import {
+  expandWord,
+  parseShellScript,
+  type ShellCommand,
+  type ShellVariables,
+  unknownText,
+} from './shell-syntax.ts'
+
+export interface Assignment {
+  readonly variable: string
+  readonly value: string
+  readonly source: ValueSource
+}
+
+const assignmentPattern = /^([A-Za-z_]\w*)(\+?)=([^]*)$/
+const declarations = new Set(['export', 'declare', 'typeset', 'readonly'])
+const blockOpeners = new Set(['if', 'for', 'while', 'until', 'case', 'select', '{'])
+const blockClosers = new Set(['fi', 'done', 'esac', '}'])
+const blockParts = new Set(['then', 'else', 'elif', 'do', '!'])
+const valueLengthMax = 1_048_576
+const filesMax = 32
+
+export class EnvironmentFiles {
+  readonly variables: ShellVariables
+  /** The assignments to the option variables, in order. */
+  readonly assignments: Assignment[] = []
+  readonly notices: ConfigNotice[] = []
+  readonly #optionVariables: ReadonlySet<string>
+  readonly #readFile: ReadFile
+  #fileCount = 0
+
+  /** @param optionVariables the variables whose values become settings */
+  constructor(variables: ShellVariables, optionVariables: readonly string[], readFile: ReadFile) {
+    this.variables = variables
+    this.#optionVariables = new Set(optionVariables)
+    this.#readFile = readFile
+  }
+
+  /** @returns whether the file was read */
+  read(path: string): boolean {
+    const text = this.#textOf(path)
+    if (text === undefined) return false
+    this.#fileCount++
+    const { commands, unclosedLine } = parseShellScript(text)
+    const skippedLines = new Set<number>()
+    let depth = 0
+    for (const command of commands) {
+      let words = command.words[0] === 'function' ? command.words.slice(2) : command.words
+      for (; words.length > 0; words = words.slice(1)) {
+        if (blockOpeners.has(words[0]!)) depth++
+        else if (blockClosers.has(words[0]!)) depth = Math.max(0, depth - 1)
+        else if (!blockParts.has(words[0]!)) break
+      }
+      const isConditional = command.isConditional || depth > 0
+      if (!isConditional && (words[0] === 'return' || words[0] === 'exit')) break
+      if (!this.#evaluate({ ...command, words, isConditional }, path))
+        skippedLines.add(command.line)
+    }
+    if (skippedLines.size > 0) {
+      const lines = `line${skippedLines.size === 1 ? '' : 's'} ${[...skippedLines].slice(0, 20).join(', ')}`
+      this.#warn(
+        `${path} ${lines}: skipped, because Quorate reads only assignments such as NAME="value" and does not run commands. Check for spaces around "=" and for unquoted values.`,
+      )
+    }
+    if (unclosedLine !== undefined) {
+      this.#warn(
+        `${path} line ${unclosedLine}: a quote or bracket is not closed. The rest of the file is ignored.`,
+      )
+    }
+    return true
+  }
+
+  #textOf(path: string): string | undefined {
+    try {
+      return this.#readFile(path)
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error
+      // A directory is not an environment file; the start scripts test with -f.
+      const isDirectory = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'EISDIR'
+      if (!isDirectory) this.#warn(`${error.message} Its settings are ignored.`)
+      return undefined
+    }
+  }
+
+  /** @returns whether the command was understood */
+  #evaluate({ words, line, isConditional }: ShellCommand, path: string): boolean {
+    const [name = 'set', ...rest] = words
+    if (name === 'set') return true
+    const source = { origin: path, line }
+    const isDeclaration = declarations.has(name)
+    const operands = isDeclaration ? rest.filter((word) => !/^(-[a-z]+|\w+)$/.test(word)) : words
+    const assignments = operands.map((word) =>
+      assignmentPattern.exec(isDeclaration ? unquoteName(word) : word),
+    )
+    if (assignments.every((assignment) => assignment !== null)) {
+      for (const assignment of assignments) this.#assign(assignment, source, isConditional)
+      return true
+    }
+    if (isConditional) return false
+    if (name === 'unset') for (const variable of rest) this.variables.delete(variable)
+    else if (name === ':') for (const word of rest) expandWord(word, this.variables)
+    else if (name === '.' || name === 'source') return this.#include(rest[0] ?? '')
+    else return false
+    return true
+  }
+
+  #include(word: string): boolean {
+    const path = expandWord(word, this.variables)
+    return !path.includes(unknownText) && this.#fileCount < filesMax && this.read(path)
+  }
+
+  #assign(assignment: RegExpExecArray, source: ValueSource, isConditional: boolean): void {
+    const variable = assignment[1]!
+    const word = assignment[3]!
+    const isOption = this.#optionVariables.has(variable)
+    if (isConditional) {
+      if (!isOption) this.variables.set(variable, unknownText)
+      else this.#warnOfCondition(variable, word, source)
+      return
+    }
+    const before = assignment[2] === '+' ? (this.variables.get(variable) ?? '') : ''
+    const whole = before + (word.startsWith('(') ? unknownText : expandWord(word, this.variables))
+    const value = whole.length > valueLengthMax ? unknownText : whole
+    this.variables.set(variable, value)
+    if (!isOption) return
+    this.assignments.push({ variable, value, source })
+  }
+
+  #warnOfCondition(variable: string, word: string, source: ValueSource): void {
+    const properties = word.match(/(?<=^|[\s"'])-D(?:zookeeper|jute|java\.security)\.[\w.-]+(?==)/g)
+    const affected = properties === null ? '' : ` (${properties.join(', ')})`
+    this.#warn(
+      `${describeSource(source)}: the assignment to ${variable}${affected} is ignored, because it depends on a condition. Make it unconditional, or move its settings to zoo.cfg.`,
+    )
+  }
+
+  #warn(message: string): void {
+    this.notices.push({ level: 'warn', code: 'CONFIG_SOURCE_SKIPPED', message })
+  }
+}
+
+/** `export "NAME=value"` means `export NAME="value"`. */
+function unquoteName(word: string): string {
+  return word.replace(/^(["'])(\w+=)/, '$2$1')
+}

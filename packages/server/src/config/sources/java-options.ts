@@ -1,0 +1,235 @@
+/** Collects system properties from every place where the start scripts of ZooKeeper and Kafka, and the JVM itself, look for them. */
+import { dirname, join, resolve } from 'node:path'
+import { ConfigError, type ConfigNotice, describeSource } from '../config-problem.ts'
+import {
+  type OptionWord,
+  propertyOf,
+  splitArgumentFile,
+  splitOptions,
+  type SystemProperty,
+} from '../jvm-flags.ts'
+import { shownName } from '../secrets.ts'
+import type { ReadFile } from './config-text.ts'
+import { EnvironmentFiles } from './environment-files.ts'
+import { unknownText } from './shell-syntax.ts'
+
+export type Environment = Readonly<Record<string, string | undefined>>
+
+export interface FoundProperty extends SystemProperty {
+  /** Whether it is written in JVMFLAGS or SERVER_JVMFLAGS of the server's own environment. */
+  readonly isDirect: boolean
+  /** Why Apache ZooKeeper would not see this value, if it would not. */
+  readonly apacheIgnores: string | undefined
+}
+
+export interface JavaOptions {
+  /** In ascending order of precedence. */
+  readonly properties: readonly FoundProperty[]
+  readonly notices: readonly ConfigNotice[]
+}
+
+/**
+ * The variables in the order in which they reach the JVM, each with the program that splits it into options. The JVM removes quotes;
+ * a start script does not. ZooKeeper's and Kafka's scripts never run together, so ZooKeeper's variables are placed last.
+ */
+const splitters = {
+  JAVA_TOOL_OPTIONS: 'jvm',
+  JDK_JAVA_OPTIONS: 'jvm',
+  JAVA_OPTS: 'script',
+  KAFKA_HEAP_OPTS: 'script',
+  KAFKA_JVM_PERFORMANCE_OPTS: 'script',
+  KAFKA_GC_LOG_OPTS: 'script',
+  KAFKA_JMX_OPTS: 'script',
+  KAFKA_LOG4J_OPTS: 'script',
+  KAFKA_OPTS: 'script',
+  EXTRA_ARGS: 'script',
+  SERVER_JVMFLAGS: 'script',
+  JVMFLAGS: 'script',
+  ZOOMAIN: 'script',
+  _JAVA_OPTIONS: 'jvm',
+} as const
+
+type OptionVariable = keyof typeof splitters
+
+const optionVariables = Object.keys(splitters) as readonly OptionVariable[]
+const directVariables = optionVariables.filter((name) => name.endsWith('JVMFLAGS'))
+
+/** The entry points of container images turn these variables into a zoo.cfg or a JAAS file. */
+const imageVariable =
+  /^(?:ZOO_(?:MY_ID|SERVER_ID|SERVERS|CFG_EXTRA|4LW_\w+|ENABLE_\w*AUTH|TLS_\w+_ENABLE|DATA_(?:LOG_)?DIR|TICK_TIME)|ZOOKEEPER_(?:SERVER_ID|SERVERS|CLIENT_PORT|TICK_TIME|AUTH_PROVIDER_\w+))$/
+
+/** @param configFile undefined if there is no zoo.cfg; no environment file is read then */
+export function findJavaOptions(
+  environment: Environment,
+  configFile: string | undefined,
+  readFile: ReadFile,
+): JavaOptions {
+  const variables = new Map<string, string>()
+  for (const [name, value] of Object.entries(environment)) {
+    if (value !== undefined) variables.set(name, value)
+  }
+  const files = new EnvironmentFiles(variables, optionVariables, readFile)
+  if (configFile !== undefined) {
+    const { ZOOCFGDIR: named = '' } = environment
+    const own = dirname(configFile)
+    const directories = named === '' || resolve(named) === resolve(own) ? [own] : [named, own]
+    for (const directory of directories) {
+      variables.set('ZOOCFGDIR', directory)
+      for (const path of environmentFilesIn(directory)) files.read(path)
+    }
+  }
+  const finder = new PropertyFinder(environment, files, readFile)
+  const properties = finder.find()
+  return {
+    properties,
+    notices: [...files.notices, ...finder.notices, ...imageNotices(environment)],
+  }
+}
+
+/** Debian's package reads `environment` and then its defaults file; zkEnv.sh reads the other two. */
+function environmentFilesIn(directory: string): readonly string[] {
+  const debianDefaults =
+    resolve(directory) === '/etc/zookeeper/conf' ? ['/etc/default/zookeeper'] : []
+  const [debian, ...apache] = ['environment', 'zookeeper-env.sh', 'java.env'].map((name) =>
+    join(directory, name),
+  )
+  return [debian!, ...debianDefaults, ...apache]
+}
+
+function imageNotices(environment: Environment): readonly ConfigNotice[] {
+  const names = Object.keys(environment).filter((name) => imageVariable.test(name))
+  if (names.length === 0) return []
+  const message = `Quorate does not read the variables of ZooKeeper container images: ${names.toSorted().join(', ')}. Put these settings in zoo.cfg.`
+  return [{ level: 'warn', code: 'CONFIG_SOURCE_SKIPPED', message }]
+}
+
+class PropertyFinder {
+  readonly notices: ConfigNotice[] = []
+  readonly #environment: Environment
+  readonly #files: EnvironmentFiles
+  readonly #readFile: ReadFile
+
+  constructor(environment: Environment, files: EnvironmentFiles, readFile: ReadFile) {
+    this.#environment = environment
+    this.#files = files
+    this.#readFile = readFile
+  }
+
+  find(): readonly FoundProperty[] {
+    const found = optionVariables.flatMap((variable) => [
+      ...(variable === 'SERVER_JVMFLAGS' ? this.#autocreate() : []),
+      ...this.#propertiesOf(variable),
+    ])
+    return [...found, ...this.#overriddenDirectProperties(found)]
+  }
+
+  /** zkServer.sh turns this variable into a property. */
+  #autocreate(): readonly FoundProperty[] {
+    const origin = 'ZOO_DATADIR_AUTOCREATE_DISABLE'
+    if ((this.#files.variables.get(origin) ?? '') === '') return []
+    const name = 'zookeeper.datadir.autocreate'
+    return [{ name, value: 'false', origin, isDirect: false, apacheIgnores: undefined }]
+  }
+
+  /**
+   * Compatibility: a property in JVMFLAGS or SERVER_JVMFLAGS of the process stays in effect, with a warning, when an environment file
+   * or _JAVA_OPTIONS replaces it. Quorate 0.1.0 read only these two variables, and an upgrade must not change what they set.
+   */
+  #overriddenDirectProperties(found: readonly FoundProperty[]): readonly FoundProperty[] {
+    const direct = directVariables.flatMap((variable) =>
+      splitOptions(this.#environment[variable] ?? '').flatMap(
+        ({ text }) => propertyOf(text, variable) ?? [],
+      ),
+    )
+    const apacheIgnores = `an environment file or a later option replaces it`
+    return [...new Map(direct.map((property) => [property.name, property])).values()]
+      .filter(({ name, value }) => found.findLast((other) => other.name === name)?.value !== value)
+      .map((property) => ({ ...property, isDirect: true, apacheIgnores }))
+  }
+
+  #propertiesOf(variable: OptionVariable): readonly FoundProperty[] {
+    const words = splitOptions(this.#files.variables.get(variable) ?? '')
+    const inherited = new Set(
+      splitOptions(this.#environment[variable] ?? '').map(({ text }) => text),
+    )
+    const origins = this.#originsOf(variable)
+    return words.flatMap((word, at) => {
+      const isInherited = inherited.has(word.text)
+      const origin = isInherited
+        ? variable
+        : (origins.get(word.text) ?? `${variable} in an environment file`)
+      if (!this.#isUsable(word.text, words[at - 1]?.text, origin)) return []
+      const property = propertyOf(word.text, origin)
+      if (property === undefined) return this.#propertiesInFile(word.text, origin)
+      const keepsQuotes = word.isQuoted && splitters[variable] === 'script'
+      return {
+        ...property,
+        isDirect: isInherited && directVariables.includes(variable),
+        apacheIgnores:
+          keepsQuotes && isDangerous(property)
+            ? 'its start script does not remove the quotes'
+            : undefined,
+      }
+    })
+  }
+
+  /** Maps each option to the assignment that introduced it. */
+  #originsOf(variable: string): ReadonlyMap<string, string> {
+    const origins = new Map<string, string>()
+    for (const { variable: name, value, source } of this.#files.assignments.toReversed()) {
+      if (name !== variable) continue
+      for (const { text } of splitOptions(value))
+        origins.set(text, `${variable} in ${describeSource(source)}`)
+    }
+    return origins
+  }
+
+  /** A word that is not a property may be the second half of a password, so it is never shown. */
+  #isUsable(word: string, previous: string | undefined, origin: string): boolean {
+    if (word.includes(unknownText)) {
+      const name = /^-D([\w.-]+)=/.exec(word)?.[1]
+      const subject = name === undefined ? 'an option' : `-D${shownName(name)}`
+      this.#warn(
+        `${origin}: ${subject} is ignored, because its value depends on a command or a condition. Write the value literally.`,
+      )
+      return false
+    }
+    const isProperty = word.startsWith('-D')
+    const isMistyped = !isProperty && /^\W*[Dd]?(?:zookeeper|jute)\.[\w.]+=/.test(word)
+    const isStray = previous?.startsWith('-D') === true && !/^[-@]|^org\.apache\./.test(word)
+    if (!isMistyped && !isStray) return true
+    this.#warn(
+      `${origin}: a word that is not a Java option is ignored. Write each setting as -Dname=value, without spaces.`,
+    )
+    return false
+  }
+
+  #propertiesInFile(word: string, origin: string): readonly FoundProperty[] {
+    const path = /^(?:@(?!@)|-XX:VMOptionsFile=)(.+)$/.exec(word)?.[1]
+    if (path === undefined) return []
+    let words: readonly OptionWord[] | undefined
+    try {
+      const content = this.#readFile(path)
+      if (content !== undefined)
+        words = word[0] === '@' ? splitArgumentFile(content) : splitOptions(content)
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error
+    }
+    if (words === undefined) {
+      this.#warn(`${origin}: the option file ${path} cannot be read. Its settings are ignored.`)
+      return []
+    }
+    return words
+      .flatMap(({ text }) => propertyOf(text, `${path}, named in ${origin}`) ?? [])
+      .map((property) => ({ ...property, isDirect: false, apacheIgnores: undefined }))
+  }
+
+  #warn(message: string): void {
+    this.notices.push({ level: 'warn', code: 'CONFIG_SOURCE_SKIPPED', message })
+  }
+}
+
+/** Whether the property can grant access or give up durability. */
+function isDangerous({ name }: SystemProperty): boolean {
+  return /\.(?:skipACL|forceSync|superDigest)$/.test(name)
+}
