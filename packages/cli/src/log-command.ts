@@ -1,4 +1,5 @@
-/** `quorate log`: shows, checks and cuts transaction log files. */
+/** `quorate log`: lists, verifies and truncates transaction log files. */
+import { printableJson, printableText } from '@quorate/log'
 import { copyLines, copyLog, copyToJson } from './log/log-copying.ts'
 import { type LogArguments, parseLogArguments } from './log/log-arguments.ts'
 import { listLog, listLogAsJson, verifyLog } from './log/log-listing.ts'
@@ -8,19 +9,26 @@ import { problemText } from './tool-disk.ts'
 
 const usage = `usage: quorate log FILE... [options]
 
-Prints the transactions of log files, one line each, as Apache's TxnLogToolkit does, and checks
-every checksum. What is wrong is said with its file and offset on standard error.
+Prints the transactions in transaction log files, one per line, in the format of
+ZooKeeper's TxnLogToolkit, and verifies every checksum. Line breaks and control
+characters are printed as escapes (\\n, \\u001b). Problems are reported on
+standard error, with the file and the offset.
 
 options
-  --json         one JSON object a line; data in base64
-  --verify       print one line about each file instead
-  --recover      copy what stands before the first damage to FILE.fixed, and say what is left out
-  --chop ZXID    copy the transactions up to and with ZXID (0x1a or 26) to FILE.chopped
-  --output F     the name of the copy; it must not be there yet
-  --help         this text
+  --json         print one JSON object per line, with data in base64
+  --verify       print one summary line per file instead of the transactions
+  --recover      copy the transactions before the first damage to FILE.fixed
+  --chop ZXID    copy the transactions up to and including ZXID (0x1a or 26)
+                 to FILE.chopped
+  --output F     write the copy to F, which must not exist
+  --help         print this help
 
-The files themselves are never changed. Exit codes: 0 all is whole, or the copy was made;
-1 something is damaged or torn, or could not be read or written; 2 wrong arguments.
+The input files are never modified.
+
+exit codes
+  0  all files are intact, or the copy was written
+  1  a file is damaged or torn, or could not be read or written
+  2  invalid arguments
 `
 
 /** @returns the exit code */
@@ -32,8 +40,10 @@ export async function run(
   try {
     options = parseLogArguments(args)
   } catch (error) {
-    const hint = '"quorate log --help" lists the options'
-    output.notice(`quorate log: ${(error as Error).message}; ${hint}`)
+    const hint = 'Run "quorate log --help" for the options.'
+    output.notice(
+      `quorate log: ${printableText((error as Error).message).replace(/\.$/, '')}. ${hint}`,
+    )
     return 2
   }
   if (options.action === 'help') {
@@ -46,7 +56,7 @@ export async function run(
       const problem = await problemOf(file, options, output)
       if (problem === undefined) continue
       exitCode = 1
-      output.notice(`quorate log: ${problem}`)
+      output.notice(`quorate log: ${printableText(problem)}`)
     }
     return exitCode
   })
@@ -73,7 +83,7 @@ function scan(file: string, options: LogArguments, output: TextOutput): LogScan 
   const { action, files, wantsJson } = options
   if (action === 'verify') return verifyLog(file, output, wantsJson)
   if (wantsJson) return listLogAsJson(file, output)
-  if (files.length > 1) output.line(`==> ${file} <==`)
+  if (files.length > 1) output.line(`==> ${printableText(file)} <==`)
   return listLog(file, output)
 }
 
@@ -83,8 +93,8 @@ async function copy(
   output: TextOutput,
 ): Promise<string | undefined> {
   const made = await copyLog(file, options)
-  if (options.wantsJson) output.line(JSON.stringify(copyToJson(file, made)))
-  else for (const line of copyLines(file, made)) output.line(line)
+  if (options.wantsJson) output.line(printableJson(copyToJson(file, made)))
+  else for (const line of copyLines(file, made)) output.line(printableText(line))
   // Damage is what a recovery is for; a chop did not get to where it was told to.
   return options.action === 'chop' && made.endedBy === 'damage' ? made.reason : undefined
 }

@@ -1,4 +1,5 @@
 /** `quorate recover`: what the survivors of an ensemble can go on with after the loss of a majority, and making them do so. */
+import { printableJson } from '@quorate/log'
 import { checkLost } from './recover/lost-servers.ts'
 import { commitRecovery, lockSurvivors } from './recover/commit.ts'
 import { commitLines, commitToJson } from './recover/commit-text.ts'
@@ -14,28 +15,31 @@ import { printing, StandardOutput, type TextOutput } from './text-output.ts'
 const usage = `usage: quorate recover --plan   SURVIVOR... [--list N] [--json]
        quorate recover --commit --yes SURVIVOR... [--json]
 
-For an ensemble that has lost a majority of its voters for good. Name every server
-whose disk is left, stopped, or copies of their files on this machine:
+Rebuilds an ensemble that has permanently lost a majority of its voters. Stop
+every server whose data survived, and list each one (or a local copy of its
+files) as a SURVIVOR in one of these forms:
 
-  ZOO.CFG                     its configuration, which says where its data is
-  ZOO.CFG:DATADIR[:LOGDIR]    the same with the data elsewhere
-  --data-dir DATADIR[:LOGDIR] its data alone; a commit leaves the zoo.cfg to you
-
---plan changes nothing. It shows the history of each survivor, which one is best, the
-last transaction that all have, what may be lost, and what a commit would do.
---commit makes the survivors an ensemble of their own with the best history, in a
-later epoch, after a copy of what it changes in DATADIR/recover-EPOCH/before.
+  ZOO.CFG                      its configuration file, which locates its data
+  ZOO.CFG:DATADIR[:LOGDIR]     its configuration file, with the data elsewhere
+  --data-dir DATADIR[:LOGDIR]  its data only; you then edit its zoo.cfg yourself
 
 options
-  --yes       needed by --commit
-  --dry-run   with --commit: the plan only
-  --list N    transactions that are listed of each survivor (20)
-  --json      one JSON object
-  --help      this text
+  --plan      change nothing; show each survivor's history, which history is
+              best, which writes may be lost, and what --commit would do
+  --commit    make the survivors a new ensemble with the best history, in a later
+              epoch; changed files are backed up in DATADIR/recover-EPOCH/before
+  --yes       confirm --commit (required)
+  --dry-run   with --commit, show only the plan
+  --list N    list at most N transactions per survivor (default 20)
+  --json      print one JSON object
+  --help      print this help
 
-Exit codes: 0 the plan is made, or the commit is done; 1 it failed, or a lost server
-answers; 2 wrong arguments; 3 a survivor's files cannot be used, or a server runs on
-them; 4 the survivors are a quorum: no recovery is needed, and nothing was changed.
+exit codes
+  0  the plan was printed, or the commit finished
+  1  the recovery failed, or a server that was assumed lost is reachable
+  2  invalid arguments
+  3  a survivor's files are unusable, or a running server has locked them
+  4  the survivors still form a quorum; nothing was changed
 `
 
 const ExitCode = { done: 0, failed: 1, arguments: 2, survivor: 3, notNeeded: 4 } as const
@@ -49,8 +53,8 @@ export async function run(
   try {
     options = parseRecoverArguments(args)
   } catch (error) {
-    const hint = '"quorate recover --help" lists the options'
-    output.notice(`quorate recover: ${(error as Error).message}; ${hint}`)
+    const hint = 'Run "quorate recover --help" for the options.'
+    output.notice(`quorate recover: ${(error as Error).message.replace(/\.$/, '')}. ${hint}`)
     return ExitCode.arguments
   }
   if (options.action === 'help') {
@@ -82,7 +86,7 @@ async function recover(options: RecoverArguments, output: TextOutput): Promise<n
     checkHistories(plan)
     await checkLost(plan.lost)
     await commitRecovery(plan)
-    if (options.wantsJson) output.line(JSON.stringify(commitToJson(plan)))
+    if (options.wantsJson) output.line(printableJson(commitToJson(plan)))
     else for (const line of commitLines(plan)) output.line(line)
     return ExitCode.done
   } finally {
@@ -96,7 +100,7 @@ function show(
   output: TextOutput,
 ): number {
   const report = reportOf(plan, listedMax)
-  if (wantsJson) output.line(JSON.stringify(planToJson(report)))
+  if (wantsJson) output.line(printableJson(planToJson(report)))
   else for (const line of planLines(report)) output.line(line)
   return plan.hasQuorum ? ExitCode.notNeeded : ExitCode.done
 }

@@ -48,8 +48,11 @@ function comparable(text: string): readonly string[] {
 const log = (...args: readonly string[]) => runTool(run, args)
 
 describe('quorate log', () => {
-  it('prints what Apache prints, but for the lines that it breaks and the multis that it leaves raw', async () => {
-    const printed = fixture('log.1.from-3.8.0.txt').toString().replaceAll('}\n]', '}]')
+  it('prints what Apache prints, except for line breaks, control characters and multis', async () => {
+    const printed = fixture('log.1.from-3.8.0.txt')
+      .toString()
+      .replaceAll('}\n]', '}]')
+      .replace('\0\ufffd\n', '\\u0000\ufffd\\n')
     const { code, output, notices } = await log(wholePath)
     assert.deepEqual([code, notices], [0, []])
     assert.deepEqual(comparable(output), comparable(printed))
@@ -94,7 +97,7 @@ describe('quorate log', () => {
       `${bad}: 3 transactions, zxid 0x1 to 0x3, damaged`,
       `${other}: 0 transactions, damaged`,
     ])
-    assert.match(notices[0] ?? '', /torn at byte \d+: .*remains of an unfinished write/)
+    assert.match(notices[0] ?? '', /torn at byte \d+: .*may be an incomplete write/)
     assert.match(notices[1] ?? '', /damaged at byte \d+: .*--recover/)
     assert.match(notices[2] ?? '', /other at byte 0: the file does not start with "ZKLG"/)
     const [json] = jsonLines((await log('--verify', '--json', bad)).output)
@@ -136,6 +139,32 @@ describe('quorate log', () => {
     assert.match(output, /2 transactions, zxid 0x1 to 0x2, whole/)
   })
 
+  it('prints one line per transaction, without control characters in any field', async () => {
+    const text = 'a\nb\r\u001b[31m\u007f\u009b\u2028\u202e'
+    const acl = [{ perms: 31, id: { scheme: text, id: text } }]
+    const set = { type: OpCode.setData, path: text, data: Buffer.from(text), version: 1 } as const
+    const bodies = [
+      set,
+      { type: OpCode.setACL, path: text, acl, version: 1 },
+      { type: OpCode.closeSession, paths2Delete: [text] },
+      { type: OpCode.multi, txns: [set] },
+    ] as const
+    const directory = mkdtempSync(join(root, 'controls-'))
+    const txnLog = new TxnLog(toolDisk, directory, { preallocateBytes: 0 })
+    for (const [i, body] of bodies.entries()) {
+      const header = { clientId: 1n as SessionId, cxid: 1, zxid: i + 1, time: 0, type: body.type }
+      txnLog.append(i + 1, encode(txn, { header, body, digest: undefined }))
+    }
+    await new Promise((resolve) => txnLog.close(resolve))
+    const listing = (await log(join(directory, 'log.1'))).output.trimEnd().split('\n')
+    const json = (await log('--json', join(directory, 'log.1'))).output
+    assert.equal(listing.length, bodies.length + 2)
+    for (const line of [...listing, ...json.split('\n')])
+      assert.doesNotMatch(line, /[\p{Cc}\u2028\u202e]/u)
+    assert.ok(listing[1].includes(String.raw`a\nb\r\u001b[31m\u007f\u009b\u2028\u202e,`))
+    assert.equal(jsonLines(json)[0]['path'], text)
+  })
+
   it('calls a whole record damaged that holds no transaction', async () => {
     const bytes = Buffer.from(whole)
     // The path's length becomes that of more than there is, and the checksum fits.
@@ -146,7 +175,7 @@ describe('quorate log', () => {
     const path = put('senseless', bytes)
     const { code, notices } = await log('--verify', path)
     assert.equal(code, 1)
-    const place = `quorate log: ${path} at byte ${start}: the record of zxid 0x2 has a right checksum`
+    const place = `quorate log: ${path} at byte ${start}: the record of zxid 0x2 has a correct checksum`
     assert.ok(notices[0]?.startsWith(place), notices[0])
   })
 
@@ -156,13 +185,13 @@ describe('quorate log', () => {
     assert.equal(code, 0)
     const [copied, rest] = output.split('\n')
     assert.equal(copied, `${hurt}: 3 transactions up to zxid 0x3 copied to ${hurt}.fixed`)
-    const place = `left out: ${dataEnd - fourthStart} bytes from byte ${fourthStart} on`
+    const place = `Omitted ${dataEnd - fourthStart} bytes, starting at byte ${fourthStart}`
     assert.ok(rest?.startsWith(place), rest)
     assert.deepEqual(readFileSync(`${hurt}.fixed`), whole.subarray(0, fourthStart))
 
     const again = await log('--recover', hurt)
     assert.equal(again.code, 1)
-    assert.match(again.notices[0] ?? '', /hurt\.fixed, which is there already/)
+    assert.match(again.notices[0] ?? '', /hurt\.fixed already exists/)
     assert.equal((await log('--recover', hurt, '--output', hurt)).code, 1)
     assert.deepEqual(readFileSync(hurt), damaged())
   })
@@ -183,13 +212,13 @@ describe('quorate log', () => {
     const empty = put('empty', new Uint8Array(0))
     const { code, notices } = await log('--recover', empty)
     assert.equal(code, 1)
-    assert.match(notices[0] ?? '', /empty at byte 0: not even a header/)
+    assert.match(notices[0] ?? '', /empty at byte 0: the file has no intact header/)
     assert.equal(existsSync(`${empty}.fixed`), false)
   })
 
   it('refuses wrong arguments with 2', async () => {
     const { code, notices } = await log()
     assert.equal(code, 2)
-    assert.match(notices[0] ?? '', /no file was given/)
+    assert.match(notices[0] ?? '', /No log file was given/)
   })
 })

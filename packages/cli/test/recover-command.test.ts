@@ -162,7 +162,7 @@ describe('quorate recover', () => {
     const ensemble = await withLaggards('static', '')
     const survivors = [ensemble.configuration(1), ensemble.configuration(2)]
     const { output } = await recover('--plan', ...survivors)
-    assert.match(output, /they do NOT adopt the new membership/)
+    assert.match(output, /they do NOT adopt the new configuration/)
     assert.match(output, /quorate recover --commit --yes .*zoo\.cfg .*zoo\.cfg\n$/)
     assert.equal((await recover('--commit', '--yes', ...survivors)).code, 0)
     await ensemble.start(1, 2)
@@ -234,7 +234,7 @@ describe('quorate recover', () => {
     mkdirSync(obstacle)
     const failed = await recover('--commit', '--yes', ...survivors)
     assert.equal(failed.code, 1)
-    assert.match(failed.notices[0] ?? '', /not finished: .* same command again.*WRITE_FAILED/)
+    assert.match(failed.notices[0] ?? '', /did not finish: .* same command again.*WRITE_FAILED/)
     rmdirSync(obstacle)
 
     const again = await planOf(...survivors)
@@ -266,7 +266,7 @@ describe('quorate recover', () => {
     assert.equal((await recover('--commit', '--yes', survivors[1])).code, 0)
     const { code, notices } = await recover('--plan', ...survivors)
     assert.equal(code, 2)
-    const folder = /putting back the files in (\S+),/.exec(notices.join())![1]
+    const folder = /restore the files in (\S+) /.exec(notices.join())![1]
     for (const name of readdirSync(folder)) {
       const place = name.endsWith('Epoch') ? 'data/version-2' : '.'
       cpSync(join(folder, name), join(ensemble.root, 'server2', place, name))
@@ -335,7 +335,7 @@ describe('quorate recover', () => {
     const data = ensemble.dataDirectory(1)
     const { code, output } = await recover('--commit', '--yes', '--data-dir', data)
     assert.equal(code, 0)
-    const [, file = ''] = /put (\S+) beside its zoo\.cfg/.exec(output) ?? []
+    const [, file = ''] = /Copy (\S+) next to its zoo\.cfg/.exec(output) ?? []
     assert.match(readFileSync(file, 'utf8'), /^server\.1=127\.0\.0\.1:\d+:\d+:participant$/)
     assert.doesNotMatch(readFileSync(ensemble.configuration(1), 'utf8'), /dynamicConfigFile/)
   })
@@ -354,7 +354,7 @@ describe('quorate recover, without changing anything', () => {
     const survivors = [ensemble.configuration(1), ensemble.configuration(2)]
     const { code, output } = await recover('--commit', '--yes', ...survivors)
     assert.equal(code, 4)
-    assert.match(output, /No recovery is needed: the survivors are a quorum of the voters 1, 2, 3/)
+    assert.match(output, /No recovery is needed: the survivors are a quorum of voters 1, 2, 3/)
     assert.equal(ensemble.epoch(1, 'acceptedEpoch'), 1)
   })
 
@@ -369,7 +369,7 @@ describe('quorate recover, without changing anything', () => {
   it('asks for a configuration when the data does not say who belongs to the ensemble', async () => {
     const { code, notices } = await recover('--plan', '--data-dir', ensemble.dataDirectory(1))
     assert.equal(code, 2)
-    assert.match(notices[0] ?? '', /name the zoo\.cfg of at least one survivor/)
+    assert.match(notices[0] ?? '', /Give the zoo\.cfg of at least one survivor/)
   })
 
   it('takes data that was copied elsewhere for that of a configuration', async () => {
@@ -395,7 +395,7 @@ describe('quorate recover, without changing anything', () => {
     )
     const torn = await planOf(place)
     assert.equal(Number(torn.lastZxid), Number(lastZxid) - 1)
-    assert.match(JSON.stringify(torn.survivors), /a write that was not finished/)
+    assert.match(JSON.stringify(torn.survivors), /an incomplete write/)
   })
 
   it('refuses a history that a server would not start from', async () => {
@@ -407,7 +407,7 @@ describe('quorate recover, without changing anything', () => {
     writeFileSync(log, bytes)
     const { code, notices } = await recover('--plan', `${ensemble.configuration(1)}:${copy}`)
     assert.equal(code, 3)
-    assert.match(notices[0] ?? '', /leave this server out.*RECOVER_HISTORY_DAMAGED/)
+    assert.match(notices[0] ?? '', /omit this server.*RECOVER_HISTORY_DAMAGED/)
   })
 
   it('is refused while a server runs in a data directory', async () => {
@@ -415,7 +415,7 @@ describe('quorate recover, without changing anything', () => {
     const { code, notices } = await recover('--plan', ensemble.configuration(1))
     await ensemble.stop(1)
     assert.equal(code, 3)
-    assert.match(notices[0] ?? '', /in use by the process \d+.*RECOVER_SERVER_RUNS/)
+    assert.match(notices[0] ?? '', /in use by process \d+.*RECOVER_SERVER_RUNS/)
   })
 
   it('is refused when a lost server answers', async () => {
@@ -425,7 +425,7 @@ describe('quorate recover, without changing anything', () => {
     const { code, notices } = await recover('--commit', '--yes', ensemble.configuration(1))
     listener.close()
     assert.equal(code, 1)
-    assert.match(notices[0] ?? '', /server 3 counts as lost, but .* answers/)
+    assert.match(notices[0] ?? '', /Server 3 is assumed lost, but .* accepts connections/)
     assert.equal(ensemble.epoch(1, 'acceptedEpoch'), 1)
   })
 
@@ -437,15 +437,15 @@ describe('quorate recover, without changing anything', () => {
       ensemble.dataDirectory(1),
     )
     assert.equal(code, 2)
-    assert.match(notices[0] ?? '', /are both server 1; .*RECOVER_CONTRADICTION/)
+    assert.match(notices[0] ?? '', /are both server 1\. .*RECOVER_CONTRADICTION/)
   })
 
   it('says what is wrong with its arguments, with 2', async () => {
     const cases = [
-      [['--commit', 'zoo.cfg'], /needs --yes/],
-      [['zoo.cfg'], /one of --plan and --commit is needed/],
-      [['--plan'], /no survivor was named/],
-      [['--plan', '--list', 'all', 'zoo.cfg'], /found --list all/],
+      [['--commit', 'zoo.cfg'], /requires --yes/],
+      [['zoo.cfg'], /exactly one of --plan and --commit/],
+      [['--plan'], /No survivor was given/],
+      [['--plan', '--list', 'all', 'zoo.cfg'], /--list all is not valid/],
     ] as const
     for (const [args, expected] of cases) {
       const { code, notices } = await recover(...args)
@@ -457,7 +457,7 @@ describe('quorate recover, without changing anything', () => {
   it('says which file it misses, with 3', async () => {
     const { code, notices } = await recover('--plan', join(scratch, 'nowhere'))
     assert.equal(code, 3)
-    assert.match(notices[0] ?? '', /nowhere cannot be read as a survivor: ENOENT/)
+    assert.match(notices[0] ?? '', /nowhere cannot be read as a survivor: .*ENOENT/)
   })
 })
 

@@ -22,7 +22,7 @@ export function printableText(text: string): string {
 }
 
 /** One line of JSON in which the controls that `JSON.stringify` passes through are escaped too. It parses to the same value. */
-export function printableJson(value: object): string {
+export function printableJson(value: object | string): string {
   return JSON.stringify(value).replace(controlPattern, unicodeEscape)
 }
 

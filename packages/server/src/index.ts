@@ -35,3 +35,4 @@ export { type LogLine, type LogLevel, type LogSink, ServerLog } from './server-l
 export { packageVersion } from './server-version.ts'
 export { missingDataWarnings } from './storage/missing-data.ts'
 export { isDiskFull } from './disk-full.ts'
+export { editConfigBytes } from './config/sources/config-text.ts'

@@ -29,15 +29,15 @@ export function parseLogArguments(args: readonly string[]): LogArguments {
   const { verify, recover, chop, output, help } = values
   const parsed = { files: positionals, wantsJson: values.json, output, zxid: parseZxid(chop) }
   if (help) return { ...parsed, action: 'help' }
-  if (positionals.length === 0) throw new Error('no file was given')
+  if (positionals.length === 0) throw new Error('No log file was given')
   if ([verify, recover, chop !== undefined].filter(Boolean).length > 1) {
-    throw new Error('--verify, --recover and --chop were given together; one of them is allowed')
+    throw new Error('Use only one of --verify, --recover and --chop')
   }
   if (output !== undefined && !recover && chop === undefined) {
-    throw new Error('--output was given; it is allowed with --recover or --chop')
+    throw new Error('--output requires --recover or --chop')
   }
   if (output !== undefined && positionals.length > 1) {
-    throw new Error(`found ${positionals.length} files; with --output one is allowed`)
+    throw new Error(`--output takes one input file, but ${positionals.length} were given`)
   }
   if (recover) return { ...parsed, action: 'recover' }
   if (chop !== undefined) return { ...parsed, action: 'chop' }
@@ -49,5 +49,7 @@ function parseZxid(text: string | undefined): Zxid {
   if (text === undefined) return 0
   const zxid = /^(0x[0-9a-f]+|\d+)$/i.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(zxid)) return zxid
-  throw new Error(`found --chop ${text}; a zxid below epoch 2^21 is allowed, as 0x1a or as 26`)
+  throw new Error(
+    `--chop ${text} is not a valid zxid. Use a form such as 0x1a or 26, with an epoch below 2^21`,
+  )
 }

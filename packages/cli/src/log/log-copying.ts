@@ -1,8 +1,8 @@
 /**
  * Copies the good part of a log file. The file itself stays as it is, and nothing is overwritten.
  *
- * Compatibility: Apache's tool recovers a record with a wrong checksum by computing a right one over the wrong bytes; here the
- * copy ends before it.
+ * Compatibility: `quorate log --recover` ends the copy before a record with a wrong checksum. ZooKeeper's TxnLogToolkit keeps the
+ * corrupt record and gives it a new checksum.
  */
 import { existsSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -19,14 +19,12 @@ export async function copyLog(
 ): Promise<LogCopy> {
   const to = output ?? `${path}.${action === 'chop' ? 'chopped' : 'fixed'}`
   if (existsSync(to)) {
-    throw new Error(
-      `the copy would go to ${to}, which is there already; name another with --output`,
-    )
+    throw new Error(`${to} already exists. Choose another name for the copy with --output.`)
   }
   try {
     const copy = await new Promise<LogCopy>((resolve, reject) => {
       const done = (error: Error | undefined, made?: LogCopy): void =>
-        made === undefined ? reject(error ?? new Error('no copy was made')) : resolve(made)
+        made === undefined ? reject(error ?? new Error('No copy was written.')) : resolve(made)
       if (action === 'chop') chopLog(toolDisk, { path, to, zxid }, done, nativePlatform)
       else recoverLog(toolDisk, { path, to }, done, nativePlatform)
     })
@@ -44,8 +42,8 @@ export function copyLines(file: string, copy: LogCopy): readonly string[] {
   const copied = `${file}: ${copy.recordCount} transactions${upTo} copied to ${copy.path}`
   const rest =
     copy.leftOutBytes === 0
-      ? 'nothing was left out'
-      : `left out: ${copy.leftOutBytes} bytes from byte ${copy.offset} on (${copy.reason})`
+      ? 'Nothing was omitted.'
+      : `Omitted ${copy.leftOutBytes} bytes, starting at byte ${copy.offset}: ${copy.reason}`
   return [copied, rest]
 }
 

@@ -1,5 +1,5 @@
 /** A log file as text or JSON lines, or only checked. */
-import { describeTxn, txnToJson } from '@quorate/log'
+import { describeTxn, printableJson, printableText, txnToJson } from '@quorate/log'
 import { decode, txn, type Zxid } from '@quorate/protocol'
 import { rememberSecond } from '../second-memory.ts'
 import type { TextOutput } from '../text-output.ts'
@@ -25,20 +25,20 @@ export function listLog(file: string, output: TextOutput): LogScan {
 /** Prints one object a transaction. */
 export function listLogAsJson(file: string, output: TextOutput): LogScan {
   return scanLog(file, {
-    transaction: (bytes) => output.line(JSON.stringify(txnToJson(bytes))),
+    transaction: (bytes) => output.line(printableJson(txnToJson(bytes))),
   })
 }
 
 /** Prints one line about the file. */
 export function verifyLog(file: string, output: TextOutput, wantsJson: boolean): LogScan {
   const scan = scanLog(file, { transaction: (bytes) => void decode(txn, bytes) })
-  output.line(wantsJson ? JSON.stringify(scanToJson(scan)) : scanText(scan))
+  output.line(wantsJson ? printableJson(scanToJson(scan)) : scanText(scan))
   return scan
 }
 
 function scanText({ file, transactionCount, firstZxid, lastZxid, problem }: LogScan): string {
   const range = transactionCount === 0 ? '' : `, zxid ${hex(firstZxid)} to ${hex(lastZxid)}`
-  return `${file}: ${transactionCount} transactions${range}, ${problem?.kind ?? 'whole'}`
+  return `${printableText(file)}: ${transactionCount} transactions${range}, ${problem?.kind ?? 'whole'}`
 }
 
 function scanToJson({ file, transactionCount, firstZxid, lastZxid, problem }: LogScan) {

@@ -29,7 +29,7 @@ export interface LogProblem {
 }
 
 /**
- * Compatibility: Apache's tool prints a record with a wrong checksum and goes on behind it; here the listing ends there.
+ * Compatibility: `quorate log` stops at a record with a wrong checksum. ZooKeeper's TxnLogToolkit prints the record and continues.
  * @throws Error when the file cannot be read
  */
 export function scanLog(file: string, visitor: LogVisitor): LogScan {
@@ -55,7 +55,7 @@ export function scanLog(file: string, visitor: LogVisitor): LogScan {
     }
     if (!(error instanceof JuteError) || reader === undefined) throw error
     const { offset, zxid } = reader
-    const found = `the record of zxid 0x${zxid.toString(16)} has a right checksum but is no transaction`
+    const found = `the record of zxid 0x${zxid.toString(16)} has a correct checksum but is not a valid transaction`
     const message = `${file} at byte ${offset}: ${found}: ${error.message}`
     return end({ kind: 'damaged', offset, message })
   } finally {
@@ -68,8 +68,8 @@ function tailProblem({ kind, file, offset, reason, discardedBytes }: LogTail) {
   const place = `${file} at byte ${offset}: ${reason}`
   const message =
     kind === 'torn'
-      ? `${place}; these last ${discardedBytes} bytes may be the remains of an unfinished write, which a server cuts off when it starts`
-      : `${place}; "quorate log --recover" copies what stands before it`
+      ? `${place}. The last ${discardedBytes} bytes may be an incomplete write, which a server truncates at startup.`
+      : `${place}. Run "quorate log --recover" to copy the transactions before the damage.`
   return { kind, offset, message }
 }
 

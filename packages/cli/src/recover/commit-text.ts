@@ -11,14 +11,17 @@ export function commitLines(plan: RecoveryPlan): readonly string[] {
   const { survivors, start, epoch, newMembership } = plan
   const configured = survivors.flatMap(({ configuration }) => configuration?.path ?? [])
   return [
-    `Done: the survivors go on from 0x${formatZxid(start.history.lastZxid)}, the history of server ${start.serverId}, in epochs after ${epoch}, with the voters ${newMembership.quorums.voterIds.join(', ')}.`,
-    'What was changed is kept as it was in:',
+    `Done. The survivors continue from zxid 0x${formatZxid(start.history.lastZxid)}, the history of server ${start.serverId}, in an epoch after ${epoch}, with voters ${newMembership.quorums.voterIds.join(', ')}.`,
+    'The original versions of the changed files are in:',
     ...survivors.map(({ dataDir }) => `  ${join(recordFolder(dataDir, epoch), 'before')}`),
     ...survivors.flatMap((survivor) => byHandLines(survivor, plan)),
     ...survivors.flatMap(copyLines),
     ...(configured.length === 0
       ? []
-      : ['Start them, in any order:', ...configured.map((path) => `  quorate server ${path}`)]),
+      : [
+          'Start the survivors, in any order:',
+          ...configured.map((path) => `  quorate server ${path}`),
+        ]),
     '',
     ...fencingLines(plan),
   ]
@@ -32,7 +35,7 @@ function byHandLines(
   if (configuration !== undefined) return []
   const file = dynamicFilePath(join(recordFolder(dataDir, epoch), 'zoo.cfg'), newMembership.version)
   return [
-    `Left to do for server ${serverId} before it starts, as its zoo.cfg was not named: put ${file} beside its zoo.cfg; in zoo.cfg remove the lines server.*, group.*, weight.*, peerType and dynamicConfigFile, and add dynamicConfigFile=<the absolute path of that file>${newMembership.quorums.voterIds.length === 1 ? ' and standaloneEnabled=false' : ''}.`,
+    `The zoo.cfg of server ${serverId} was not given, so update it before you start that server. Copy ${file} next to its zoo.cfg. In zoo.cfg, remove the server.*, group.*, weight.*, peerType and dynamicConfigFile lines, and add dynamicConfigFile=<the absolute path of that file>${newMembership.quorums.voterIds.length === 1 ? ' and standaloneEnabled=false' : ''}.`,
   ]
 }
 
@@ -40,7 +43,7 @@ function byHandLines(
 function copyLines({ serverId, name, configuration }: Survivor): readonly string[] {
   if (configuration === undefined || name.dataDir === undefined) return []
   return [
-    `If ${configuration.path} is a copy from another machine, its dynamicConfigFile has to name the place of the new file on the machine of server ${serverId}.`,
+    `If ${configuration.path} is a copy from another machine, set its dynamicConfigFile to the path that the new file has on the machine of server ${serverId}.`,
   ]
 }
 

@@ -14,6 +14,7 @@ import { basename, join } from 'node:path'
 import { type EpochName, rethrow, versionDirectory, writeEpoch } from '@quorate/log'
 import {
   dynamicFilePath,
+  editConfigBytes,
   FileMembershipStore,
   formatDynamicFile,
   lockDirectories,
@@ -53,7 +54,7 @@ export async function commitRecovery(plan: RecoveryPlan): Promise<void> {
   } catch (error) {
     throw new RecoverError(
       'RECOVER_WRITE_FAILED',
-      `the recovery is not finished: ${(error as Error).message}; mend that and give the same command again, before any server is started`,
+      `The recovery did not finish: ${(error as Error).message.replace(/\.$/, '')}. Fix the error and run the same command again before you start any server.`,
       { cause: error },
     )
   }
@@ -134,8 +135,8 @@ class Commit {
     blockingConfigurationDisk.replace(copy, Buffer.from(formatDynamicFile(newMembership)), rethrow)
     if (configuration === undefined) return
     const { path, files } = configuration
-    const store = FileMembershipStore.open({ ...files, areKept: true }, ({ message }) => {
-      throw new Error(message)
+    const store = FileMembershipStore.open({ ...files, areKept: true }, ({ message, fields }) => {
+      throw new Error(typeof fields?.['reason'] === 'string' ? fields['reason'] : message)
     })
     // Before: with the new membership alone it would be no member of an ensemble any more, also for the next attempt.
     if (newMembership.quorums.voterIds.length === 1) keepPeerPorts(path)
@@ -158,8 +159,8 @@ function raiseEpoch(survivor: Survivor, name: EpochName, value: number): Promise
 /** A single voter would run standalone, where nobody hears of the new membership from it, and nobody can join it. */
 function keepPeerPorts(path: string): void {
   const text = blockingConfigurationDisk.read(path)
-  if (text === undefined) throw new Error(`${path} is gone`)
+  if (text === undefined) throw new Error(`${path} no longer exists`)
   // The last line may have no end, or go on with the next one.
-  const added = Buffer.from('\n\nstandaloneEnabled=false\n')
-  blockingConfigurationDisk.replace(path, Buffer.concat([text, added]), rethrow)
+  const edited = editConfigBytes(text, (lines) => `${lines}\n\nstandaloneEnabled=false\n`)
+  blockingConfigurationDisk.replace(path, edited, rethrow)
 }

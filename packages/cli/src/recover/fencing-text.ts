@@ -13,25 +13,23 @@ export function fencingLines(plan: RecoveryPlan): readonly string[] {
   if (voters.length === 0) return []
   const names = voters.join(', ')
   return [
-    'If lost servers come back with their old disks:',
+    'If lost servers return with their old data:',
     ...adoptionLines(isReconfigEnabled(plan)),
-    `  WARNING: nobody can stop a quorum of the old voters that does not hear of the survivors. If enough of the servers ${names} start while they are cut off from the survivors, or without reconfigEnabled=true, they go on as the OLD ENSEMBLE with the OLD HISTORY, beside the new one. Make sure that they cannot start by themselves, and on each of them, before it starts again:`,
-    '    mv <dataDir>/version-2 <dataDir>/version-2.lost     # and <dataLogDir>/version-2, if there is another',
-    '    # in its zoo.cfg: the new servers instead of the old ones (the lines above without "version="), and its own line',
-    '  Then start it, and give it a vote again with: reconfig -add server.N=… as the superuser (or a server line in the zoo.cfg of all)',
+    `  WARNING: The survivors cannot prevent the old voters from forming a quorum. If enough of servers ${names} start while they cannot reach the survivors, or without reconfigEnabled=true, they run as the OLD ENSEMBLE with the OLD HISTORY, in parallel with the new one. Disable their automatic start. Before you start one of them again, do this on it:`,
+    '    mv <dataDir>/version-2 <dataDir>/version-2.lost     # and <dataLogDir>/version-2, if it is separate',
+    '    # in zoo.cfg, replace the old server lines with the new ones (without "version="), and keep its own line',
+    '  Then start it. To make it a voter again, run "reconfig -add server.N=…" as the superuser, or add its server line to every zoo.cfg.',
   ]
 }
 
 function adoptionLines(isEnabled: boolean | undefined): readonly string[] {
   if (isEnabled === true)
     return [
-      '  one that reaches a survivor is told of the new membership and adopts it (reconfigEnabled=true): it has no vote, cannot lead, and is cut back or gets a snapshot.',
+      '  A server that reaches a survivor adopts the new configuration (reconfigEnabled=true). It cannot vote or lead, and its log is truncated or replaced by a snapshot.',
     ]
   const reason =
     isEnabled === false
-      ? 'reconfigEnabled is not true, so they do NOT adopt the new membership'
-      : 'whether they adopt the new membership depends on reconfigEnabled=true in their zoo.cfg'
-  return [
-    `  ${reason}. Fewer than a quorum of the old voters cannot elect anybody; a quorum of them can.`,
-  ]
+      ? 'reconfigEnabled is not true, so they do NOT adopt the new configuration'
+      : 'They adopt the new configuration only if their zoo.cfg has reconfigEnabled=true'
+  return [`  ${reason}. They can elect a leader only if a quorum of the old voters returns.`]
 }

@@ -96,13 +96,13 @@ class Survey {
       throw new Error(`there are log files in ${this.#log}, but no snapshot in ${this.#data}`)
     if (base !== undefined && !hasLog)
       this.#notices.push(
-        `there is no log in ${this.#log}; if this server keeps it elsewhere (dataLogDir), name that place too: writes since the snapshot are missing here`,
+        `there is no log in ${this.#log}, so any writes after the snapshot are missing. If this server keeps its log elsewhere (dataLogDir), give that directory too.`,
       )
     this.#readOlderLog(base ?? 0)
     this.#readLog(base ?? 0)
     if (failed !== undefined && this.#lastZxid < failed.zxid)
       throw new Error(
-        `${failed.path} is damaged, and the log after the snapshot before it ends at 0x${formatZxid(this.#lastZxid)}`,
+        `${failed.path} is damaged, and the log that follows the previous snapshot ends at 0x${formatZxid(this.#lastZxid)}`,
       )
   }
 
@@ -111,7 +111,7 @@ class Survey {
     this.#loadSnapshot(file)
     this.#held.add(file.zxid, 0)
     this.#notices.push(
-      `the state that its leader sent last (${file.name}) takes the place of its other files at the next start`,
+      `the last snapshot received from its leader (${file.name}) replaces its other files at the next start`,
     )
   }
 
@@ -120,7 +120,7 @@ class Survey {
     let failed: SnapshotFile | undefined
     for (const snapshot of listSnapshots(toolDisk, this.#data)) {
       try {
-        if (!isPlausibleSnapshot(toolDisk, snapshot)) throw new Error('it is not whole')
+        if (!isPlausibleSnapshot(toolDisk, snapshot)) throw new Error('it is incomplete')
         this.#loadSnapshot(snapshot)
         return failed
       } catch (error) {
@@ -178,7 +178,7 @@ class Survey {
       const tail = reader.tails.at(-1)
       if (tail?.kind === 'torn')
         this.#notices.push(
-          `${tail.discardedBytes} bytes at the end of ${tail.file} are of a write that was not finished; the next start cuts them off`,
+          `${tail.discardedBytes} bytes at the end of ${tail.file} are an incomplete write, which the next start truncates`,
         )
     } finally {
       reader.close()
@@ -204,6 +204,8 @@ function readEpochs(
   const currentEpoch = readEpoch(toolDisk, directory, 'currentEpoch') ?? epoch
   const accepted = readEpoch(toolDisk, directory, 'acceptedEpoch') ?? currentEpoch
   if (accepted < currentEpoch)
-    throw new Error(`${directory}: acceptedEpoch is ${accepted}, but currentEpoch ${currentEpoch}`)
+    throw new Error(
+      `${directory}: acceptedEpoch is ${accepted}, but currentEpoch is ${currentEpoch}`,
+    )
   return { currentEpoch, acceptedEpoch: Math.max(accepted, epoch) }
 }

@@ -17,7 +17,7 @@ export async function checkLost(lost: readonly Member[]): Promise<void> {
   if (found === undefined) return
   throw new RecoverError(
     'RECOVER_LOST_SERVER_ANSWERS',
-    `server ${found.id} counts as lost, but ${found.host}:${found.port} answers; stop it, and name it as a survivor if its disk is there`,
+    `Server ${found.id} is assumed lost, but ${found.host}:${found.port} accepts connections. Stop it, and list it as a survivor if its data is intact.`,
   )
 }
 

@@ -1,4 +1,5 @@
 /** A plan for people: what is left, what may be lost, what a commit would do, and what to see to with the lost servers. */
+import { printableJson } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Member, Membership } from '@quorate/server'
 import { fencingLines } from './fencing-text.ts'
@@ -20,7 +21,7 @@ export function planLines(plan: PlanReport): readonly string[] {
     '',
     ...fencingLines(plan),
     '',
-    'To carry it out:',
+    'To apply this plan, run:',
     `  quorate recover --commit --yes ${survivorArguments(plan)}`,
   ]
 }
@@ -28,11 +29,11 @@ export function planLines(plan: PlanReport): readonly string[] {
 function membershipLines({ membership, proposed, lost }: PlanReport): readonly string[] {
   const { voterIds } = membership.quorums
   const lines = [
-    `The ensemble has ${voterIds.length} voters (${voterIds.join(', ')})${observersText(membership)}; its membership has the version 0x${formatZxid(membership.version)}.`,
+    `The ensemble has ${voterIds.length} voters (${voterIds.join(', ')})${observersText(membership)}. Its configuration version is 0x${formatZxid(membership.version)}.`,
   ]
   if (proposed !== undefined)
     lines.push(
-      `A later membership was proposed, with the version 0x${formatZxid(proposed.version)} and the voters ${proposed.quorums.voterIds.join(', ')}; it may be in force.`,
+      `A later configuration was proposed, with version 0x${formatZxid(proposed.version)} and voters ${proposed.quorums.voterIds.join(', ')}. It may already be active.`,
     )
   if (lost.length > 0) lines.push(`Not among the survivors: ${lost.map(memberText).join(', ')}.`)
   return lines
@@ -40,7 +41,7 @@ function membershipLines({ membership, proposed, lost }: PlanReport): readonly s
 
 function observersText({ memberById }: Membership): string {
   const ids = [...memberById.values()].filter(({ isVoter }) => !isVoter).map(({ id }) => id)
-  return ids.length === 0 ? '' : ` and the observers ${ids.join(', ')}`
+  return ids.length === 0 ? '' : ` and observers ${ids.join(', ')}`
 }
 
 function memberText({ id, isVoter }: Member): string {
@@ -68,12 +69,12 @@ function quorumLines({ membership, survivors, start }: PlanReport): readonly str
   const isEmpty = ({ history }: Survivor): boolean =>
     history.lastZxid === 0 && start.history.lastZxid > 0
   return [
-    `No recovery is needed: the survivors are a quorum of the voters ${membership.quorums.voterIds.join(', ')}. Start them as they are; they elect a leader, and nothing that was acknowledged is lost. Servers whose disks are gone come back with an empty data directory and their myid, one after the other.`,
+    `No recovery is needed: the survivors are a quorum of voters ${membership.quorums.voterIds.join(', ')}. Start them unchanged. They will elect a leader, and no acknowledged write is lost. Then start the servers that lost their disks one at a time, each with a data directory that contains only its myid.`,
     ...survivors
       .filter(isEmpty)
       .map(
         ({ serverId }) =>
-          `WARNING: server ${serverId} has no history. If its disk was replaced, it has forgotten what it had acknowledged, and servers without data could outvote the others: leave it out here, so that it counts as lost.`,
+          `WARNING: server ${serverId} has no history. If its disk was replaced, it has lost the writes that it acknowledged, and servers without data could outvote the others. Omit it from this command, so that it counts as lost.`,
       ),
   ]
 }
@@ -85,14 +86,12 @@ function lossLines({ start, commonZxid, isRepeated, lost }: PlanReport): readonl
       ? 'No transaction is known to be on all survivors.'
       : `The last transaction that all survivors have is ${hex(commonZxid)}.`
   const lostVoters = lost.filter(({ isVoter }) => isVoter).map(({ id }) => id)
-  const since = lastTimeMs === undefined ? '' : `, made at ${isoTime(lastTimeMs)}`
+  const since = lastTimeMs === undefined ? '' : `, written at ${isoTime(lastTimeMs)}`
   return [
-    ...(isRepeated
-      ? ['An earlier commit was begun and not finished; this one takes its place.', '']
-      : []),
-    `A quorum is lost. ${common}`,
-    `What may be lost: every write after ${hex(lastZxid)}, the last transaction of server ${start.serverId}${since}. The lost servers (${lostVoters.join(', ')}) may have acknowledged later ones among themselves; the survivors cannot tell whether there are any. Acknowledged writes up to that zxid are kept; those whose writes came later have to look whether they are still there.`,
-    'What is kept may be more than was acknowledged: the last transactions of the chosen history count as written, whether a quorum had them or not.',
+    ...(isRepeated ? ['An earlier commit did not finish. This one replaces it.', ''] : []),
+    `The quorum is lost. ${common}`,
+    `What may be lost: every write after ${hex(lastZxid)}, the last transaction of server ${start.serverId}${since}. The lost servers (${lostVoters.join(', ')}) may have acknowledged later writes, which the survivors cannot detect. Acknowledged writes up to that zxid are kept. Clients that wrote later must check whether their writes are still present.`,
+    'Unacknowledged writes may also be kept: every transaction in the chosen history becomes committed, even if it never reached a quorum.',
   ]
 }
 
@@ -110,15 +109,17 @@ function loneText(
   start: Survivor,
 ): readonly string[] {
   const fate = isKept
-    ? 'they are kept'
-    : `those that server ${start.serverId} has not are cut off when it joins`
+    ? 'They are kept'
+    : `Those that server ${start.serverId} lacks are discarded when it joins`
   const range = count === 0 ? '' : `, ${hex(firstZxid)} to ${hex(lastZxid)}`
   return [
-    `Server ${serverId} has ${count} transactions in its log that not all survivors have${range}; ${fate}.`,
-    ...(isComplete ? [] : ['  Earlier ones are in its snapshot only and cannot be listed.']),
+    `Server ${serverId} has ${count} transactions in its log that some survivors lack${range}. ${fate}.`,
+    ...(isComplete
+      ? []
+      : ['  Earlier transactions exist only in its snapshot and cannot be listed.']),
     ...listed.map(
       ({ zxid, timeMs, type, paths }) =>
-        `  ${hex(zxid)}  ${isoTime(timeMs)}  ${type}  ${paths.map((path) => JSON.stringify(path)).join(' ')}`,
+        `  ${hex(zxid)}  ${isoTime(timeMs)}  ${type}  ${paths.map((path) => printableJson(path)).join(' ')}`,
     ),
     ...(count > listed.length ? [`  … and ${count - listed.length} more (--list N shows N)`] : []),
   ]
@@ -131,14 +132,14 @@ function commitLines({ start, epoch, newMembership, survivors }: PlanReport): re
     .filter((one) => !hasSameHistory(one, start))
     .map(({ serverId }) => serverId)
   return [
-    'What a commit does, after a copy of what it changes:',
-    `  the history of server ${start.serverId} is the ensemble's${others.length === 0 ? '' : `; ${others.map((id) => `server ${id}`).join(', ')} will be brought to it when it joins`}`,
-    `  every survivor accepts the epoch ${epoch}: the highest that any of them knows, and ${epochGap} more for elections that the lost servers may have held alone`,
-    `  the membership 0x${formatZxid(newMembership.version)} has the voters ${voterIds.join(', ')}${observers.length === 0 ? '' : ` and the observers ${observers.map(({ id }) => id).join(', ')}`}:`,
+    'A commit backs up the files that it changes, and then has these effects:',
+    `  The ensemble uses the history of server ${start.serverId}${others.length === 0 ? '' : `; ${others.map((id) => `server ${id}`).join(', ')} will synchronise with it on joining`}.`,
+    `  Every survivor accepts epoch ${epoch}: the highest known epoch, plus ${epochGap} for elections that only the lost servers may have seen.`,
+    `  The new configuration 0x${formatZxid(newMembership.version)} has voters ${voterIds.join(', ')}${observers.length === 0 ? '' : ` and observers ${observers.map(({ id }) => id).join(', ')}`}:`,
     ...newMembership.text.split('\n').map((line) => `    ${line}`),
     ...(voterIds.length < 3
       ? [
-          `  With ${voterIds.length} voter${voterIds.length === 1 ? '' : 's'} no failure is survived: add servers as soon as it runs.`,
+          `  With ${voterIds.length} voter${voterIds.length === 1 ? '' : 's'}, the ensemble tolerates no failure. Add servers as soon as it is running.`,
         ]
       : []),
   ]

@@ -42,11 +42,12 @@ export function parseRecoverArguments(args: readonly string[]): RecoverArguments
   ]
   const parsed = { survivors, wantsJson: values.json, listedMax: countOf(values.list) }
   if (values.help) return { ...parsed, action: 'help' }
-  if (plan === commit) throw new Error('one of --plan and --commit is needed')
+  if (plan === commit) throw new Error('Use exactly one of --plan and --commit')
   if (survivors.length === 0)
-    throw new Error('no survivor was named; name the zoo.cfg of each, or its data directory')
+    throw new Error('No survivor was given. List the zoo.cfg or the data directory of each one')
   if (plan || values['dry-run']) return { ...parsed, action: 'plan' }
-  if (!yes) throw new Error('--commit changes files and needs --yes; --plan shows what it would do')
+  if (!yes)
+    throw new Error('--commit changes files and requires --yes. Use --plan to preview the changes')
   return { ...parsed, action: 'commit' }
 }
 
@@ -63,10 +64,12 @@ function dataName(text: string): SurvivorName {
 function partsOf(text: string, countMax: number): readonly string[] {
   const parts = text.split(':')
   if (parts.length <= countMax && parts.every((part) => part !== '')) return parts
-  throw new Error(`found "${text}"; ZOO.CFG[:DATADIR[:LOGDIR]] or --data-dir DATADIR[:LOGDIR]`)
+  throw new Error(
+    `"${text}" is not a valid survivor. Expected ZOO.CFG[:DATADIR[:LOGDIR]] or --data-dir DATADIR[:LOGDIR]`,
+  )
 }
 
 function countOf(text: string): number {
   if (/^\d{1,6}$/.test(text)) return Number(text)
-  throw new Error(`found --list ${text}; a number of transactions is expected`)
+  throw new Error(`--list ${text} is not valid. Expected a number of transactions`)
 }

@@ -1,20 +1,20 @@
 /** Why a recovery cannot be planned or carried out. The message says what to do. */
 export type RecoverErrorCode =
-  /** A file or directory that was named is no survivor of an ensemble: it cannot be read, or its configuration is refused. */
+  /** A survivor's files cannot be read, or its configuration is invalid. */
   | 'RECOVER_SURVIVOR_UNREADABLE'
-  /** A server runs in a data directory; stop it first. */
+  /** A running server has locked a survivor's data directory. Stop it first. */
   | 'RECOVER_SERVER_RUNS'
-  /** The survivors do not go together: one was named twice, or is in no membership. */
+  /** The list of survivors is inconsistent: a server appears twice, or is not a member of the ensemble. */
   | 'RECOVER_CONTRADICTION'
-  /** Nobody says who belongs to the ensemble; name the zoo.cfg of a survivor. */
+  /** The data does not record the ensemble's members. Give the zoo.cfg of at least one survivor. */
   | 'RECOVER_MEMBERSHIP_UNKNOWN'
-  /** What a survivor has cannot be recovered as it is; leave it out, or mend its files. */
+  /** A survivor's snapshots or logs are damaged. Omit that server, or repair its files. */
   | 'RECOVER_HISTORY_DAMAGED'
-  /** A server that counts as lost answers on one of its ports; stop it, or name it as a survivor. */
+  /** A server that was assumed lost accepts connections. Stop it, and list it as a survivor if its data is intact. */
   | 'RECOVER_LOST_SERVER_ANSWERS'
-  /** The epochs are used up. */
+  /** The epoch is too close to its maximum. Copy the data into a new ensemble. */
   | 'RECOVER_EPOCH_LIMIT'
-  /** A file could not be written; the disk says why. The same command again goes on. */
+  /** A file could not be written. Fix the disk error and run the same command again. */
   | 'RECOVER_WRITE_FAILED'
 
 export class RecoverError extends Error {

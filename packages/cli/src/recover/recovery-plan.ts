@@ -92,7 +92,7 @@ export function checkHistories({ survivors }: RecoveryPlan): void {
 function damaged({ name, history }: Survivor): RecoverError {
   return new RecoverError(
     'RECOVER_HISTORY_DAMAGED',
-    `${name.text}: ${history.problem}; leave this server out, which makes it one of the lost, or mend its files first`,
+    `${name.text}: ${history.problem?.replace(/\.$/, '')}. Repair its files, or omit this server so that it counts as lost.`,
   )
 }
 
@@ -103,7 +103,7 @@ function checkNamedOnce(survivors: readonly Survivor[]): void {
     if (other !== undefined)
       throw new RecoverError(
         'RECOVER_CONTRADICTION',
-        `${other} and ${name.text} are both server ${serverId}; name each survivor once, and keep one copy of its files`,
+        `${other} and ${name.text} are both server ${serverId}. List each survivor once, and keep only one copy of its files.`,
       )
     nameById.set(serverId, name.text)
   }
@@ -118,11 +118,11 @@ function notAMember({ serverId, name }: Survivor, survivors: readonly Survivor[]
   )
   const advice =
     folders.length === 0
-      ? 'leave it out'
-      : `a recovery has gone on without it: if no server has started since, undo that first, by putting back the files in ${folders.join(', ')}, epochs into version-2 and the others beside zoo.cfg, or this server's writes are lost; else leave it out`
+      ? 'Omit it.'
+      : `An earlier recovery excluded it, so its writes are lost unless you undo that recovery. If no server has started since, restore the files in ${folders.join(', ')} (epoch files to version-2, the others next to zoo.cfg) and try again. Otherwise, omit this server.`
   return new RecoverError(
     'RECOVER_CONTRADICTION',
-    `${name.text} is server ${serverId}, which is in no membership that the survivors know of; ${advice}`,
+    `${name.text} is server ${serverId}, which is not in any configuration known to the survivors. ${advice}`,
   )
 }
 
@@ -173,7 +173,7 @@ function knownMemberships(
   if (committed === undefined)
     throw new RecoverError(
       'RECOVER_MEMBERSHIP_UNKNOWN',
-      'the data of the survivors does not say who belongs to the ensemble; name the zoo.cfg of at least one survivor instead of its data directory',
+      'The data of the survivors does not record the members of the ensemble. Give the zoo.cfg of at least one survivor instead of its data directory.',
     )
   const latest = newestOf([
     ...survivors.map(({ configuration }) => configuration?.lastSeen),
@@ -201,6 +201,6 @@ function nextEpoch(survivors: readonly Survivor[], known: KnownMemberships): num
   if (epoch < epochMax) return epoch
   throw new RecoverError(
     'RECOVER_EPOCH_LIMIT',
-    `the survivors are at the epoch ${epoch - epochGap}; less than ${epochGap} are left before ${epochMax}, so their tree has to be copied into a new ensemble`,
+    `The survivors are at epoch ${epoch - epochGap}, within ${epochGap} of the maximum ${epochMax}. Copy their data into a new ensemble instead.`,
   )
 }

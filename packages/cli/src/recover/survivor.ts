@@ -122,7 +122,7 @@ function configuredPlaces(name: SurvivorName): LocatedSurvivor {
   if (ensemble === undefined)
     throw new RecoverError(
       'RECOVER_CONTRADICTION',
-      `${path} describes a server that runs standalone; there is no majority to lose`,
+      `${path} describes a standalone server. This command recovers only ensembles.`,
     )
   checkDirectories(config.dataDir, config.dataLogDir)
   const store = FileMembershipStore.open(ensemble.membershipFiles, () => {}, readOnlyDisk)
@@ -149,7 +149,7 @@ function checkLogIsNamed(path: string, { text, configFile, dataDir, dataLogDir }
   if (!isElsewhere || listLogs(toolDisk, versionDirectory(dataDir)).length > 0) return
   throw new RecoverError(
     'RECOVER_SURVIVOR_UNREADABLE',
-    `${text}: this server keeps its log in ${config.dataLogDir}, and there is none in ${dataDir}; name the place of its log too: ${configFile}:${dataDir}:LOGDIR`,
+    `${text}: this server keeps its log in ${config.dataLogDir}, and there is no log in ${dataDir}. Give the log directory too: ${configFile}:${dataDir}:LOGDIR`,
   )
 }
 

@@ -20,12 +20,12 @@ test('a zxid is hex behind 0x and decimal otherwise', () => {
 
 test('arguments that say nothing clear are refused', () => {
   const wrong: readonly [string[], RegExp][] = [
-    [[], /no file/],
-    [['f', '--verify', '--recover'], /together/],
+    [[], /No log file/],
+    [['f', '--verify', '--recover'], /only one of/],
     [['f', '--output', 'g'], /--recover or --chop/],
-    [['f', 'g', '--recover', '--output', 'h'], /2 files/],
+    [['f', 'g', '--recover', '--output', 'h'], /2 were given/],
     [['f', '--chop', '1a'], /--chop 1a/],
-    [['f', '--chop', '0xffffffffffffffff'], /below epoch/],
+    [['f', '--chop', '0xffffffffffffffff'], /epoch below/],
     [['f', '--all'], /--all/],
   ]
   for (const [args, expected] of wrong) assert.throws(() => parseLogArguments(args), expected)

@@ -79,7 +79,7 @@ describe('the survey of a history', () => {
 
   it('asks for the log of a server where there is none', async () => {
     const [notice] = survey(await dataDirectory('without-log')).notices
-    assert.match(notice ?? '', /there is no log in .*\(dataLogDir\), name that place too/)
+    assert.match(notice ?? '', /there is no log in .*\(dataLogDir\), give that directory too/)
   })
 
   it('names the hole that a server would not start over', async () => {
@@ -92,7 +92,7 @@ describe('the survey of a history', () => {
     const directory = await dataDirectory('epochs')
     writeFileSync(join(directory, 'version-2', 'currentEpoch'), '5')
     writeFileSync(join(directory, 'version-2', 'acceptedEpoch'), '4')
-    assert.match(survey(directory).problem ?? '', /acceptedEpoch is 4, but currentEpoch 5/)
+    assert.match(survey(directory).problem ?? '', /acceptedEpoch is 4, but currentEpoch is 5/)
   })
 
   it('takes a state that its leader sent for the whole history, as the next start does', async () => {

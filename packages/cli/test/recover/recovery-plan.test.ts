@@ -133,7 +133,7 @@ describe('a recovery plan', () => {
     assert.throws(() => planRecovery([{ ...first, commits: [commit] }, found]), {
       code: 'RECOVER_CONTRADICTION',
       message:
-        /if no server has started since, undo that first, .* \/data\/1\/recover-1001\/before/,
+        /If no server has started since, restore the files in \/data\/1\/recover-1001\/before/,
     })
   })
 

@@ -52,7 +52,7 @@ describe('a survivor', () => {
     const named = { text: `${configFile}:${dataDir}`, configFile, dataDir, dataLogDir: undefined }
     assert.throws(() => locateSurvivor(named), {
       code: 'RECOVER_SURVIVOR_UNREADABLE',
-      message: /keeps its log in \/datalog, .* name the place of its log too/,
+      message: /keeps its log in \/datalog, .* Give the log directory too/,
     })
     assert.equal(locateSurvivor({ ...named, dataLogDir }).dataLogDir, dataLogDir)
     // Both may have been copied into one.

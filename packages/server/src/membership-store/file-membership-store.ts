@@ -189,10 +189,12 @@ export class FileMembershipStore implements MembershipStore {
       const remedy = isDiskFull(error)
         ? `Free some space on the disk of ${this.#configFile}`
         : `Make ${this.#configFile} and its directory writable for the server`
+      const reason = describeDiskError(error)
       this.#report({
         level: 'error',
         code: 'MEMBERSHIP_NOT_WRITTEN',
-        message: `Cannot write ${what}: ${describeDiskError(error)}. The server continues with the configuration in memory. ${remedy}.`,
+        message: `Cannot write ${what}: ${reason}. The server continues with the configuration in memory. ${remedy}.`,
+        fields: { reason },
       })
     })
   }

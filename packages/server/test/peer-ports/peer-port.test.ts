@@ -170,7 +170,10 @@ describe('PeerPort', () => {
     const holder = createServer((socket) => socket.destroy())
     await new Promise<void>((resolve) => holder.listen(taken, resolve))
     await port.listen([there, taken])
-    assert.match((await unavailable).message, /^Cannot open the election port 127\.0\.0\.2:.*EADDRINUSE/)
+    assert.match(
+      (await unavailable).message,
+      /^Cannot open the election port 127\.0\.0\.2:.*EADDRINUSE/,
+    )
     await new Promise((resolve) => holder.close(resolve))
     assert.equal(await opened, `127.0.0.2:${number}`)
     assert.ok(await isOpen(taken))
@@ -183,7 +186,10 @@ describe('PeerPort', () => {
     const holder = createServer((socket) => socket.destroy())
     await new Promise<void>((resolve) => holder.listen(taken, resolve))
     const listening = port.listen([taken])
-    assert.match((await unavailable).message, /^Cannot open the election port 127\.0\.0\.1:.*EADDRINUSE/)
+    assert.match(
+      (await unavailable).message,
+      /^Cannot open the election port 127\.0\.0\.1:.*EADDRINUSE/,
+    )
     await new Promise((resolve) => holder.close(resolve))
     await listening
     assert.equal(await opened, `127.0.0.1:${taken.port}`)
