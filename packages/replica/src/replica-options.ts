@@ -51,7 +51,7 @@ export interface ReplicaOptions {
   /** The limit for all unread output of the clients that are above queuedReplyBytesMax. */
   readonly queuedBytesTotalMax: number
   /** Bytes that watched paths may take beyond the first 1,024 of each. Default: 256 MiB. */
-  readonly longWatchPathBytesMax?: number
+  readonly longWatchPathBytesMax?: number | undefined
   readonly platform: Platform
   /** A number in [0, 1): the only randomness a replica uses. */
   readonly random: () => number

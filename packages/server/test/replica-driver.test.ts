@@ -96,6 +96,14 @@ describe('ReplicaDriver', () => {
     assert.ok(link.writtenBytes > 0)
   })
 
+  it('runs a timer, but none after it has stopped', async () => {
+    const [stopped, running] = [setUp({}).driver, setUp({}).driver]
+    stopped.after(1, () => assert.fail('a stopped driver ran a timer'))
+    await stopped.stop()
+    await new Promise<void>((resolve) => running.after(2, resolve))
+    await running.stop()
+  })
+
   it('acknowledges nothing after a sync that failed', async () => {
     const { driver, failures, link, connection } = setUp({ failsSync: () => true })
     const frame = connectFrame()

@@ -29,19 +29,18 @@ import {
   sessionIdOf,
   type Zxid,
 } from '@quorate/protocol'
-import { absent, type Identity, IntField, RequestCheck, type Tree } from '@quorate/tree'
+import { type Identity, RequestCheck, type Tree } from '@quorate/tree'
 import { ClientConnection } from '../client-connection.ts'
 import { LocalSessions } from '../local-sessions.ts'
-import { NodeCleaner } from '../node-cleaner.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../reply-order.ts'
 import { SessionExpiry, type SessionExpiryHost } from '../session-expiry.ts'
 import type { SessionIds } from '../session-ids.ts'
 import { Session, type SessionHalves, SessionTracker } from '../session-tracker.ts'
-import { suspectTtlNodesReport } from '../sessions/suspect-ttl-nodes.ts'
 import { endedFenceCxid, fenceCxid, type OrderedRequest, type Write } from '../write.ts'
 import { type PipelineListener, WritePipeline } from '../write-pipeline.ts'
 import type { Authority, AuthorityHost } from './authority.ts'
+import { LeaderCleanup } from './leader-cleanup.ts'
 import { SessionRefusals } from './session-refusals.ts'
 import { isWrite, isServerWrite } from './write-types.ts'
 
@@ -73,14 +72,13 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
   readonly #expiry: SessionExpiry
   readonly #refusals: SessionRefusals
   readonly #locals: LocalSessions
-  readonly #cleaner: NodeCleaner
+  readonly #cleanup: LeaderCleanup
   readonly #pipeline: WritePipeline
   readonly #check = new RequestCheck()
   readonly #reader: JuteReader
   /** Requests that wait for a confirmation of the leadership, or for a fence. */
   #waitingCount = 0
   #tickedAtMs: number
-  #isCleaningScheduled = false
 
   constructor(parts: LeaderParts) {
     const { host, tree, options } = parts
@@ -96,7 +94,15 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
     this.#expiry = new SessionExpiry(this.#sessions, this)
     this.#refusals = new SessionRefusals(parts.term)
     this.#locals = new LocalSessions(host, options.tickTimeMs)
-    this.#cleaner = new NodeCleaner(tree, options, host.nowMs)
+    this.#cleanup = new LeaderCleanup({
+      host,
+      tree,
+      options,
+      closeSession: (id) =>
+        this.#pipeline.closeSession(this.#ownWrite(OpCode.closeSession, new Session(id, 0))),
+      deleteContainer: (path) =>
+        this.#pipeline.deleteContainer(this.#ownWrite(OpCode.deleteContainer, noSession), path),
+    })
     this.#pipeline = new WritePipeline({
       tree,
       engine: parts.term,
@@ -146,14 +152,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
 
   /** Deletes the ephemerals whose owner is not in the session table, and starts the cleaner. Call it once, at the start of the term. */
   expireOrphans(): void {
-    const { timeoutMsBySession, ephemeralsBySession } = this.#tree
-    for (const id of Array.from(ephemeralsBySession.keys())) {
-      if (!timeoutMsBySession.has(id))
-        this.#pipeline.closeSession(this.#ownWrite(OpCode.closeSession, new Session(id, 0)))
-    }
-    const suspects = suspectTtlNodesReport(this.#tree)
-    if (suspects !== undefined) this.#host.report(suspects)
-    this.#scheduleCleaning()
+    this.#cleanup.start()
     if (this.isTurnEndNeeded) this.#host.requestTurnEnd()
   }
 
@@ -245,36 +244,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
     this.#giveTimeAfterPause(nowMs)
     this.#expiry.run(nowMs)
     this.#locals.ticked()
-    this.#closeOwnersAgain()
-    this.#clean()
-  }
-
-  #closeOwnersAgain(): void {
-    const { closedOwners, ephemeralsBySession, nodes, timeoutMsBySession } = this.#tree
-    for (const id of closedOwners) {
-      const owned = Array.from(ephemeralsBySession.get(id) ?? [])
-      const isDeletable = owned.some((node) => nodes.int(node, IntField.firstChild) === absent)
-      if (isDeletable && !timeoutMsBySession.has(id))
-        this.#pipeline.closeSession(this.#ownWrite(OpCode.closeSession, new Session(id, 0)))
-    }
-  }
-
-  #clean(): void {
-    const { nowMs, wallMs } = this.#host
-    for (const path of this.#cleaner.due(nowMs, wallMs))
-      this.#pipeline.deleteContainer(this.#ownWrite(OpCode.deleteContainer, noSession), path)
-    this.#scheduleCleaning()
-  }
-
-  /** Sets a timer if the cleaner has work before the next tick is certain to come. */
-  #scheduleCleaning(): void {
-    const delayMs = this.#cleaner.nextAtMs - this.#host.nowMs
-    if (this.#isCleaningScheduled || delayMs > this.#options.tickTimeMs) return
-    this.#isCleaningScheduled = true
-    this.#host.after(Math.max(1, Math.ceil(delayMs)), () => {
-      this.#isCleaningScheduled = false
-      this.#clean()
-    })
+    this.#cleanup.ticked()
   }
 
   turnEnded(): void {

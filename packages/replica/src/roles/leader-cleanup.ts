@@ -1,0 +1,64 @@
+/** The deletions that a leader proposes by itself: ephemerals without a session, empty containers and expired TTL nodes. */
+import type { SessionId } from '@quorate/protocol'
+import { absent, IntField, type Tree } from '@quorate/tree'
+import { NodeCleaner } from '../node-cleaner.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
+import { suspectTtlNodesReport } from '../sessions/suspect-ttl-nodes.ts'
+import type { AuthorityHost } from './authority.ts'
+
+export interface CleanupParts {
+  readonly host: AuthorityHost
+  readonly tree: Tree
+  readonly options: ReplicaOptions
+  readonly closeSession: (id: SessionId) => void
+  readonly deleteContainer: (path: Uint8Array) => void
+}
+
+export class LeaderCleanup {
+  readonly #parts: CleanupParts
+  readonly #cleaner: NodeCleaner
+  #isTimerSet = false
+
+  constructor(parts: CleanupParts) {
+    this.#parts = parts
+    this.#cleaner = new NodeCleaner(parts.tree, parts.options, parts.host.nowMs)
+  }
+
+  /** Call it once, at the start of the term. */
+  start(): void {
+    const { host, tree, closeSession } = this.#parts
+    for (const id of Array.from(tree.ephemeralsBySession.keys()))
+      if (!tree.timeoutMsBySession.has(id)) closeSession(id)
+    const suspects = suspectTtlNodesReport(tree)
+    if (suspects !== undefined) host.report(suspects)
+    this.#setTimer()
+  }
+
+  ticked(): void {
+    const { tree, closeSession } = this.#parts
+    for (const id of tree.closedOwners) {
+      const owned = Array.from(tree.ephemeralsBySession.get(id) ?? [])
+      const isDeletable = owned.some((node) => tree.nodes.int(node, IntField.firstChild) === absent)
+      if (isDeletable && !tree.timeoutMsBySession.has(id)) closeSession(id)
+    }
+    this.#clean()
+  }
+
+  #clean(): void {
+    const { host, deleteContainer } = this.#parts
+    for (const path of this.#cleaner.due(host.nowMs, host.wallMs)) deleteContainer(path)
+    this.#setTimer()
+  }
+
+  /** Sets a timer if the cleaner has work before the next tick is certain to come. */
+  #setTimer(): void {
+    const { host, options } = this.#parts
+    const delayMs = this.#cleaner.nextAtMs - host.nowMs
+    if (this.#isTimerSet || delayMs > options.tickTimeMs) return
+    this.#isTimerSet = true
+    host.after(Math.max(1, Math.ceil(delayMs)), () => {
+      this.#isTimerSet = false
+      this.#clean()
+    })
+  }
+}
