@@ -31,8 +31,9 @@ export async function run(args: readonly string[]): Promise<number> {
     }
     resolved = resolveConfig(command.sources)
     if (command.isCheck) {
-      process.stdout.write(checkReport(resolved))
-      return ExitCode.finished
+      const { text, exitCode } = checkReport(resolved)
+      process.stdout.write(text)
+      return exitCode
     }
     if (command.stopsWithStdin) stopWithStdin()
   } catch (error) {

@@ -1,7 +1,13 @@
 /** The output of `quorate server --check`. Producing it opens no port, takes no lock and writes no file. */
-import { resolve } from 'node:path'
+import { accessSync, constants, existsSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { printableText } from '@quorate/log'
-import { type EffectiveSetting, missingDataWarnings, type ResolvedConfig } from '@quorate/server'
+import {
+  type EffectiveSetting,
+  ExitCode,
+  missingDataWarnings,
+  type ResolvedConfig,
+} from '@quorate/server'
 
 interface Finding {
   readonly level: string
@@ -12,7 +18,12 @@ interface Finding {
 /** A longer setting pushes its own origin to the right, but not those of the other rows. */
 const columnWidthMax = 56
 
-export function checkReport({ config, notices, settings }: ResolvedConfig): string {
+export interface CheckReport {
+  readonly text: string
+  readonly exitCode: number
+}
+
+export function checkReport({ config, notices, settings }: ResolvedConfig): CheckReport {
   const directories = { dataDir: resolve(config.dataDir), dataLogDir: resolve(config.dataLogDir) }
   const dataWarnings = missingDataWarnings(directories).map((line) => ({
     ...line,
@@ -25,7 +36,14 @@ export function checkReport({ config, notices, settings }: ResolvedConfig): stri
       ? 'a standalone server'
       : `ensemble member ${config.ensemble.serverId}`
   const set = settings.filter(({ origin }) => origin !== undefined)
-  return [
+  const errors = [...new Set(Object.values(directories))].flatMap(
+    (directory) => directoryProblem(directory, config.createsDataDir) ?? [],
+  )
+  const verdict =
+    errors.length === 0
+      ? `The configuration is valid for ${role}, with ${count === 0 ? 'no' : count} warning${count === 1 ? '' : 's'}.\n`
+      : errors.map((error) => `error: ${printableText(error)}\n`).join('')
+  const text = [
     section(
       'Settings',
       set.filter(({ isInEffect }) => isInEffect),
@@ -43,10 +61,28 @@ export function checkReport({ config, notices, settings }: ResolvedConfig): stri
       .map((note) => findingLine('note', note))
       .join(''),
     warningLines(findings),
-    `The configuration is valid for ${role}, with ${count === 0 ? 'no' : count} warning${count === 1 ? '' : 's'}.\n`,
+    verdict,
   ]
     .filter((part) => part !== '')
     .join('\n')
+  return { text, exitCode: errors.length === 0 ? ExitCode.finished : ExitCode.dataDirectory }
+}
+
+function directoryProblem(directory: string, isCreated: boolean): string | undefined {
+  const files = join(directory, 'version-2')
+  if (!isCreated && !existsSync(files)) {
+    return `${files} does not exist, and datadir.autocreate is false. Mount the volume or create the directory.`
+  }
+  let existing = files
+  while (!existsSync(existing) && dirname(existing) !== existing) existing = dirname(existing)
+  try {
+    if (!statSync(existing).isDirectory())
+      return `${existing} is not a directory. Check dataDir and dataLogDir.`
+    accessSync(existing, constants.W_OK | constants.X_OK)
+    return undefined
+  } catch {
+    return `This user cannot write to ${existing}. Check its permissions, dataDir and dataLogDir.`
+  }
 }
 
 export function warningLines(findings: readonly Finding[]): string {

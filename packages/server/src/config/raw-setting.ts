@@ -17,6 +17,7 @@ export interface RawSetting {
 }
 
 const shownLengthMax = 200
+const harmlessValue = /^(?:true|false|org\.apache\.[\w.]+)$/
 
 /** Returns `zoo.cfg line 3: name=value`. Every message that shows a setting uses this function or the two below. */
 export function describeSetting(setting: RawSetting): string {
@@ -30,7 +31,7 @@ export function shownNameOf({ key, name, value }: RawSetting): string {
 }
 
 export function shownValueOf({ key, name, value }: RawSetting): string {
-  if (isSecretName(name) || isOpenFamily(key)) return hidden
+  if (isSecretName(name) || (isOpenFamily(key) && !harmlessValue.test(value))) return hidden
   const bare = withoutComment(value)
   // What follows a further "=" belongs to another line that was joined to this one.
   const own = key.kind.type === 'text' ? bare : bare.replace(/=[^]+/, '=…')

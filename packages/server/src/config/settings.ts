@@ -15,7 +15,7 @@ import { describeSetting, type RawSetting, shownNameOf, shownValueOf } from './r
 import { containsSecret, hidden, isSecretName } from './secrets.ts'
 import type { FoundProperty } from './sources/java-options.ts'
 import { unknownFlagProblem, unknownLineMessage, unknownPropertyMessage } from './unknown-names.ts'
-import { bareValue } from './value-decoration.ts'
+import { bareValue, withoutComment } from './value-decoration.ts'
 import type { CfgEntry } from './zoo-cfg.ts'
 
 /** One row of `quorate server --check`. */
@@ -106,7 +106,12 @@ export class Settings {
 
   #put(setting: RawSetting): void {
     const { key, name, value } = setting
-    if (key.acts && key.kind.type === 'text' && !isSecretName(name) && containsSecret(value)) {
+    if (
+      key.acts &&
+      key.kind.type === 'text' &&
+      !isSecretName(name) &&
+      containsSecret(withoutComment(value))
+    ) {
       // The value would become a path or a host name, which the log shows.
       this.#problems.add(
         `${describeSource(setting.source)}: another setting is joined to the value of ${key.name}. Add a line break, or remove the backslash at the end of the line.`,
@@ -237,7 +242,9 @@ export class Settings {
         name: printable(key.name.endsWith('.*') ? shownNameOf(setting) : key.name),
         value:
           used === undefined
-            ? shownValueOf(setting)
+            ? shownValueOf(
+                isInEffect ? { ...setting, value: bareValue(setting.value).value } : setting,
+              )
             : isSecretName(key.name)
               ? hidden
               : printable(used),

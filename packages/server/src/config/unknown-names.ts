@@ -39,7 +39,7 @@ export function unknownPropertyMessage(
   const key = known ?? nearestKey(name) ?? nearestKey(name.slice(name.indexOf('.') + 1))
   const shown = value === '' && /pas+w|digest/i.test(name) ? '…' : shownName(property)
   const ignored = `${origin}: -D${shown} is ignored`
-  if (key === undefined) return `${ignored}, because no such property exists.`
+  if (key === undefined) return `${ignored}, because the server has no such property.`
   return key.property === undefined
     ? `${ignored}. ${key.name} is not a system property; set it in zoo.cfg or with --set.`
     : `${ignored}. Did you mean -D${key.property}?`

@@ -248,7 +248,7 @@ describe('resolveConfig', () => {
       notices.map((notice) => notice.message),
       [
         'JVMFLAGS: -Dzookeeper.tickTime is ignored. tickTime is not a system property; set it in zoo.cfg or with --set.',
-        'JVMFLAGS: -Dzookeeper.nonsense is ignored, because no such property exists.',
+        'JVMFLAGS: -Dzookeeper.nonsense is ignored, because the server has no such property.',
       ],
     )
   })

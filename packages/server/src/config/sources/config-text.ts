@@ -3,7 +3,7 @@
  * Latin-1 or UTF-16, with or without a byte order mark.
  */
 import { isUtf8 } from 'node:buffer'
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { ConfigError } from '../config-problem.ts'
 
 export interface ConfigFile {
@@ -31,6 +31,9 @@ export function readConfigFile(path: string): ConfigFile {
 /** @throws ConfigError CONFIG_UNREADABLE if the file exists but cannot be read */
 export function readTextFile(path: string): string | undefined {
   try {
+    const stats = statSync(path)
+    // An environment file may include a device or a pipe, which would block the start.
+    if (!stats.isFile() && !stats.isDirectory()) throw new Error('it is not a regular file')
     return decodeConfigText(readFileSync(path))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined

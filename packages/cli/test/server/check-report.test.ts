@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { resolveConfig } from '@quorate/server'
+import { checkReport } from '../../src/server/check-report.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'quorate-check-'))
+after(() => rmSync(root, { recursive: true }))
+
+function check(lines: string) {
+  return checkReport(resolveConfig({ file: { path: 'zoo.cfg', text: `clientPort=0\n${lines}` } }))
+}
+
+test('--check exits with 3 for a data directory that the server could not use', () => {
+  writeFileSync(join(root, 'file'), '')
+  for (const [lines, error] of [
+    [`dataDir=${root}/file/data`, /^error: \S+file is not a directory/m],
+    [`dataDir=${root}/new\ndatadir.autocreate=false`, /^error: \S+version-2 does not exist/m],
+  ] as const) {
+    const { text, exitCode } = check(lines)
+    assert.equal(exitCode, 3)
+    assert.match(text, error)
+  }
+  assert.equal(check(`dataDir=${root}/new/deep`).exitCode, 0)
+})
+
+test('--check includes the warnings about missing data', () => {
+  mkdirSync(join(root, 'data/version-2'), { recursive: true })
+  writeFileSync(join(root, 'data/version-2/snapshot.5'), '')
+  assert.match(
+    check(`dataDir=${root}/data\ndataLogDir=${root}/logs`).text,
+    /^warning: .*\(LOG_FILES_MISSING\)$/m,
+  )
+})
+
+test('--check prints control characters as escapes', () => {
+  const { text } = check(`dataDir=${root}/a\\u001b[2J\n4lw.commands.whitelist=a\\nb`)
+  assert.doesNotMatch(text.replaceAll('\n', ''), /\p{Cc}/u)
+  assert.match(text, /contains a\\u000ab/)
+})
