@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { printableJson, printableText } from '../src/printable-text.ts'
 
 const hazards = '\0\t\n\r\u001b\u007f\u0085\u009b\u061c\u200f\u2028\u2029\u202e\u2066'.split('')

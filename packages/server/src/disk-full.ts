@@ -1,5 +1,7 @@
 import { constants } from 'node:os'
 
+const quotaText = 'disk quota exceeded'
+
 /** Whether an error, or one of its causes, reports a full disk or an exceeded disk quota. */
 export function isDiskFull(error: unknown): boolean {
   if (!(error instanceof Error)) return false
@@ -10,8 +12,9 @@ export function isDiskFull(error: unknown): boolean {
 /** The message of a disk error. Node describes an exceeded quota only as an unknown error, so this names it. */
 export function describeDiskError(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
+  if (error.message.includes(quotaText)) return error.message
   for (let cause: unknown = error; cause instanceof Error; cause = cause.cause)
-    if (isQuotaExceeded(cause)) return `disk quota exceeded (${error.message})`
+    if (isQuotaExceeded(cause)) return `${quotaText} (${error.message})`
   return error.message
 }
 

@@ -10,7 +10,7 @@
  */
 import type { ServerConfig } from './config/server-config.ts'
 import type { Releasable } from './data-lock.ts'
-import { isDiskFull } from './disk-full.ts'
+import { describeDiskError, isDiskFull } from './disk-full.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { type Machine, thisMachine } from './machine.ts'
 import type { RunningServer } from './running-server.ts'
@@ -156,11 +156,10 @@ export class LastingServer implements RunningServer {
     try {
       await this.#begin({ isDiskless: true })
     } catch (error) {
-      const { message } = error as Error
       this.#report(
         'error',
         'DISKLESS_FAILED',
-        `The server cannot serve clients while its disk is full, and waits for free space: ${message}`,
+        `The server cannot serve clients while its disk is full, and waits for free space: ${describeDiskError(error)}`,
       )
     }
   }

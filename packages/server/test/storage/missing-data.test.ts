@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, beforeEach, describe, it } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { startServer } from '../../src/start-server.ts'
 import { readLogMarker } from '../../src/storage/log-marker.ts'
