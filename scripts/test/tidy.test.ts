@@ -20,7 +20,7 @@ const forbidden = [
 ].map((halves) => halves.join(''))
 
 /** Quoted capitals in the server room that name something else: environment variables. */
-const notEvents = ['SERVER_JVMFLAGS']
+const notEvents = ['SERVER_JVMFLAGS', 'ZOO_DATADIR_AUTOCREATE_DISABLE']
 
 const checkedFiles = [
   ...sourceFiles(),
