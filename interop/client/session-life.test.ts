@@ -35,16 +35,18 @@ for (const underTest of serversOfEitherKind) {
       await observer.create(root)
     })
 
-    /** A stranger takes the session over and closes it. */
+    /** Closes the session from another client. The owner may take it back before the close arrives, so this repeats until it is gone. */
     async function end(zk: ZooKeeper): Promise<void> {
       const session = { id: zk.sessionId!, password: zk.sessionPassword! }
-      const stranger = new ZooKeeper(server.address, { session })
-      await stranger.exists('/').catch(() => {})
-      await stranger.close()
+      for (;;) {
+        await using other = new ZooKeeper(server.address, { session })
+        await other.exists('/').catch(() => {})
+        if (other.state === 'expired') return
+      }
     }
 
     test('come back with kept nodes, watches and streams', { timeout }, async () => {
-      const zk = new ZooKeeper(server.address, { onExpired: 'renew' })
+      await using zk = new ZooKeeper(server.address, { onExpired: 'renew' })
       await zk.create(`${root}/kept`, 'first', { ephemeral: true, keep: true })
       await zk.set(`${root}/kept`, 'second')
       await zk.create(`${root}/watched`, 'old')
@@ -64,7 +66,6 @@ for (const underTest of serversOfEitherKind) {
       assert.deepEqual([value, stat.ephemeralOwner], ['second', zk.sessionId])
       assert.notEqual(zk.sessionId, sessionId)
       for await (const { type } of stream) if (type === 'gap') break
-      await zk.close()
     })
 
     test('that were lost while nobody was heard say so', { timeout }, async () => {
