@@ -1,6 +1,6 @@
 /**
- * Standard output, where the log goes. When it can't be written (its disk is full, its terminal has gone, nobody reads it) the server goes
- * on: what it was to be told waits for the next line, and later lines are dropped when too much does.
+ * Writes the log to standard output. The server keeps running when that fails (a full disk, a closed terminal, a reader that has
+ * stopped): pending output is retried with the next line, and new lines are dropped while too much is pending.
  */
 import type { destination } from 'pino'
 
@@ -10,12 +10,17 @@ const waitingBytesMax = 1_048_576
 
 export class LogOutput {
   readonly #stream: Stream
+  readonly #format: (json: string) => string
   #waitingBytes = 0
   #flushed: (() => void)[] = []
 
-  /** @param stream it writes on a thread of its own */
-  constructor(stream: Stream) {
+  /**
+   * @param stream writes on another thread
+   * @param format converts each of pino's lines; by default they stay JSON
+   */
+  constructor(stream: Stream, format = (json: string): string => json) {
     this.#stream = stream
+    this.#format = format
     // One of pino's own ends the process for all but a broken pipe.
     stream.removeAllListeners('error')
     stream.on('error', () => {
@@ -28,8 +33,9 @@ export class LogOutput {
     stream.on('drain', () => this.#settle())
   }
 
-  write(text: string): void {
+  write(json: string): void {
     if (this.#waitingBytes >= waitingBytesMax) return this.#tryAgain()
+    const text = this.#format(json)
     this.#waitingBytes += Buffer.byteLength(text)
     this.#stream.write(text)
   }

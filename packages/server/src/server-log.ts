@@ -1,38 +1,40 @@
 /**
- * The server's log: JSON lines, one an event, each with a stable `code`.
+ * The server's log on standard output: one line per event, each with a stable `code`. Lines are JSON, or text on a terminal.
  *
- * pino takes as long to load as the rest of the server takes to start. So it is loaded when the port has been open for a
- * moment; lines written before that are kept, with their times, and come out first. The kept lines are bounded, since a
- * start writes few of them.
+ * pino takes as long to load as the rest of the server takes to start, so it is loaded shortly after the port has opened. Earlier lines
+ * are buffered with their times, up to a limit. On a terminal it is loaded with the first line, because a person is waiting.
  */
 import { createRequire } from 'node:module'
+import { isatty, WriteStream } from 'node:tty'
 import type { Logger } from 'pino'
 import { withReserve } from './descriptor-reserve.ts'
 import { LogOutput } from './log-output.ts'
+import { logText } from './log-text.ts'
 
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal'
 
 export interface LogLine {
   readonly level: LogLevel
-  /** Stable, in the manner of SERVER_SERVING. */
+  /** A stable identifier, such as SERVER_SERVING. */
   readonly code: string
   readonly message: string
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
-/** Where the server says what happens to it. */
+/** Receives the server's log events. */
 export interface LogSink {
   write(line: LogLine): void
 }
 
 const keptLinesMax = 1_000
-/** Who hosts a server need not open its log. A start that takes longer says meanwhile what holds it up. */
+/** A program that embeds a server need not open the log, and a slow start still reports what it is waiting for. */
 const opensAfterMs = 1_000
 
 const require = createRequire(import.meta.url)
 
 export class ServerLog implements LogSink {
   readonly #level: string
+  readonly #isTerminal = isatty(1)
   #logger: Logger | undefined
   #kept: (LogLine & { readonly time: number })[] = []
 
@@ -43,18 +45,22 @@ export class ServerLog implements LogSink {
 
   write(line: LogLine): void {
     const time = Date.now()
+    if (this.#isTerminal) this.open()
     if (this.#logger !== undefined) return emit(this.#logger, line, time)
     if (this.#kept.length === 0) setTimeout(() => this.open(), opensAfterMs).unref()
     if (this.#kept.length < keptLinesMax) this.#kept.push({ ...line, time })
   }
 
-  /** Loads pino and writes what was kept; it does so by itself a second after the first line. */
+  /** Loads pino and writes the buffered lines. This happens automatically one second after the first line. */
   open(): void {
     if (this.#logger !== undefined) return
     // Within one turn: clients that waited for the server may have taken all descriptors by now, and would take these.
     const { destination, pino } = withReserve(() => require('pino') as typeof import('pino'))
     // Not the destination itself, of which pino asks more for a fatal line: it would overtake those that are being written.
-    const stream = new LogOutput(destination({ fd: 1, sync: false }))
+    const stream = new LogOutput(
+      destination({ fd: 1, sync: false }),
+      this.#isTerminal ? textFormat() : undefined,
+    )
     const logger = pino({ level: this.#level, timestamp: false }, stream)
     this.#logger = logger
     for (const line of this.#kept) emit(logger, line, line.time)
@@ -66,6 +72,12 @@ export class ServerLog implements LogSink {
     this.open()
     await new Promise<void>((resolve) => this.#logger!.flush(() => resolve()))
   }
+}
+
+function textFormat(): (json: string) => string {
+  // Not through process.stdout: creating that stream takes a file descriptor, and there may be none left.
+  const hasColors = WriteStream.prototype.hasColors(2 ** 4, process.env)
+  return (json) => logText(json, { hasColors })
 }
 
 function emit(logger: Logger, line: LogLine, time: number): void {
