@@ -1,4 +1,5 @@
 /** `quorate ensemble`: runs several servers on this machine, each its own process, as one ensemble. */
+import { printableText } from '@quorate/log'
 import { EnsembleError } from './ensemble/ensemble-error.ts'
 import { EnsembleFolder } from './ensemble/ensemble-folder.ts'
 import { type EnsembleOptions, parseEnsembleArguments } from './ensemble/ensemble-options.ts'
@@ -9,20 +10,21 @@ import { goOnUnread } from './unread-output.ts'
 
 const usage = `usage: quorate ensemble [options]
 
-Runs an ensemble on 127.0.0.1 for development and tests, each server a process of
-its own, and prints the connection string for clients. A server that dies is
-started again. SIGINT and SIGTERM stop them all.
+Runs an ensemble on 127.0.0.1 for development and tests, and prints its connection
+string. Each server is a separate process and is restarted if it exits. Ctrl-C or
+SIGTERM stops all servers. The read-only four-letter words are enabled.
 
 options
-  --size N            servers that vote (3)
-  --observers N       servers that follow without a vote (0)
-  --data-dir DIR      where data, configurations and logs are kept (./quorate-data)
-  --client-port PORT  the client port of the first server; 0 takes free ones for
-                      all. Without it 2181, 2182 and so on, as far as they are free
-  --help              this text
+  --size N            number of voting servers, 1 to 9 (default 3)
+  --observers N       number of observers (default 0)
+  --data-dir DIR      directory for data, configuration and logs
+                      (default ./quorate-data)
+  --client-port PORT  client port of the first server; 0 picks free ports for all
+                      (default 2181, 2182 and so on, where they are free)
+  --help              show this help
 
-The folder remembers servers and ports: a second start in it is the same ensemble,
-with its data. Exit codes: 0 stopped, 1 cannot be started, 2 wrong arguments.
+Starting again with the same directory restores the same servers, ports and data.
+Exit codes: 0 stopped, 1 could not start, 2 invalid arguments.
 `
 
 /** @returns the exit code, when the ensemble has stopped */
@@ -36,11 +38,11 @@ export async function run(args: readonly string[]): Promise<number> {
     options = parseEnsembleArguments(args)
   } catch (error) {
     process.stderr.write(
-      `quorate ensemble: ${(error as Error).message}; "quorate ensemble --help" lists the options\n`,
+      `quorate ensemble: ${printableText((error as Error).message)}\nRun "quorate ensemble --help" for the options.\n`,
     )
     return 2
   }
-  // The servers can do without a full disk, too.
+  // The ensemble keeps running when the disk that holds this output is full.
   goOnUnread('ENOSPC', 'EDQUOT')
   const asked = stopSignal()
   try {
@@ -48,7 +50,7 @@ export async function run(args: readonly string[]): Promise<number> {
     return 0
   } catch (error) {
     if (!(error instanceof EnsembleError)) throw error
-    process.stderr.write(`quorate ensemble: ${error.message} (${error.code})\n`)
+    process.stderr.write(`quorate ensemble: ${printableText(error.message)} (${error.code})\n`)
     return 1
   }
 }
@@ -68,12 +70,12 @@ async function runEnsemble(options: EnsembleOptions, asked: Promise<void>): Prom
     const plan = folder.withoutRemoved(kept)
     for (const member of kept.members)
       if (!plan.members.includes(member))
-        say(`server ${member.id} is no member of the ensemble any more, and is not started`)
+        say(`server ${member.id} was removed from the ensemble and will not be started`)
     folder.readmit(plan)
     const supervisor = new Supervisor({ folder, plan, command: ownCommand(), say })
     supervisor.start()
     try {
-      const announced = supervisor.announce().then(() => say('Ctrl-C stops them all.'))
+      const announced = supervisor.announce().then(() => say('Press Ctrl-C to stop the ensemble.'))
       const refusal = await Promise.race([asked, supervisor.refusal, announced.then(() => asked)])
       if (refusal !== undefined) throw refusal
       say('stopping')
@@ -91,5 +93,5 @@ function ownCommand(): readonly [string, ...string[]] {
 }
 
 function say(line: string): void {
-  process.stdout.write(`${line}\n`)
+  process.stdout.write(`${printableText(line)}\n`)
 }

@@ -1,14 +1,21 @@
+import { constants } from 'node:os'
+
+type ErrnoName = keyof typeof constants.errno
+
 /**
- * For commands that print beside what they do: they go on when nobody reads it any more, as behind `| head`, or when the terminal has
- * gone. An ensemble would else end with a pager, and a script of the shell in its middle.
+ * Keeps a command running when its output has no reader any more, as after `| head` or when the terminal has closed. Otherwise an
+ * ensemble would stop with its pager, and a shell script would stop halfway.
  *
- * @param alsoFor other errors that are no reason to end
+ * @param alsoFor further write errors to ignore
  */
-export function goOnUnread(...alsoFor: readonly string[]): void {
-  const harmless: readonly (string | undefined)[] = ['EPIPE', 'EIO', ...alsoFor]
+export function goOnUnread(...alsoFor: readonly ErrnoName[]): void {
+  const harmless: readonly ErrnoName[] = ['EPIPE', 'EIO', ...alsoFor]
   for (const stream of [process.stdout, process.stderr]) {
     stream.on('error', (error: NodeJS.ErrnoException) => {
-      if (!harmless.includes(error.code)) throw error
+      // Node has no name for some errors, such as EDQUOT.
+      const matches = (name: ErrnoName): boolean =>
+        error.code === name || error.errno === -constants.errno[name]
+      if (!harmless.some(matches)) throw error
     })
   }
 }

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, openSync } from 'node:fs'
+import { closeSync, openSync, readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, describe, it } from 'node:test'
@@ -93,6 +94,25 @@ describe('quorate ensemble', () => {
     assert.equal(await talk(servers, (zk) => zk.get('/kept')), 'kept')
   })
 
+  it('answers the read-only four-letter words, also after SIGUSR1', async () => {
+    const { child, exited, lines } = launch('words', single)
+    const { pid, port } = await serving(lines)
+    const answer = async (word: string): Promise<string> => {
+      const socket = connect(port, '127.0.0.1').setEncoding('latin1')
+      socket.write(word)
+      return (await socket.toArray()).join('')
+    }
+    child.kill('SIGUSR1')
+    process.kill(pid, 'SIGUSR1')
+    assert.equal(await answer('ruok'), 'imok')
+    assert.match(await answer('mntr'), /^zk_server_state\tstandalone$/m)
+    assert.match(await answer('conf'), /^tickTime=2000$/m)
+    assert.match(await answer('srst'), /not in the whitelist/)
+    child.kill('SIGTERM')
+    assert.deepEqual(await exited, { code: 0, errors: '' })
+    assert.doesNotMatch(readFileSync(join(scratch, 'words/server1/server.log'), 'utf8'), /Debugger/)
+  })
+
   it('goes on when nobody reads what it says', async () => {
     const first = launch('unread', single)
     const { servers } = await serving(first.lines)
@@ -124,7 +144,7 @@ describe('quorate ensemble', () => {
     await serving(first.lines)
     const { code, errors } = await launch('held').exited
     assert.equal(code, 1)
-    assert.match(errors, /an ensemble runs in .*held already; .*ENSEMBLE_FOLDER_IN_USE/)
+    assert.match(errors, /An ensemble is already running in .*held\. .*ENSEMBLE_FOLDER_IN_USE/)
   })
 
   it('leaves no server behind when it is killed', async () => {
@@ -156,7 +176,7 @@ describe('quorate ensemble', () => {
       assert.equal(await zk.get('/before'), 'kept')
       await createSurely(zk, '/after', 'taken')
     })
-    const again = new RegExp(`server ${leader.id} serves again as follower`)
+    const again = new RegExp(`server ${leader.id} is serving again as follower`)
     for (let line = ''; !again.test(line); line = await next());
     const port = servers.split(',')[Number(leader.id) - 1]
     await talk(port, async (zk) => {
@@ -185,7 +205,7 @@ describe('quorate ensemble', () => {
         await write(`/before-${index}`)
         process.kill(pid, 'SIGKILL')
         await write(`/after-${index}`)
-        await awaitLine(told, new RegExp(`server ${index + 1} serves again as (\\w+)`))
+        await awaitLine(told, new RegExp(`server ${index + 1} is serving again as (\\w+)`))
       }
       assert.equal(zk.sessionId, sessionId)
       for (const server of servers.split(',')) {
@@ -202,6 +222,6 @@ describe('quorate ensemble', () => {
   it('exits with 2 for arguments that make no sense', async () => {
     const { code, errors } = await launch('none', ['--size', '12']).exited
     assert.equal(code, 2)
-    assert.match(errors, /found --size 12; expected a whole number from 1 to 9/)
+    assert.match(errors, /Invalid --size "12": expected a whole number from 1 to 9/)
   })
 })

@@ -1,14 +1,14 @@
-/** Why an ensemble on this machine cannot be started. The message says what to do. */
+/** Why `quorate ensemble` cannot start. */
 export type EnsembleErrorCode =
-  /** The options contradict each other, or what the folder holds. */
+  /** The options conflict with each other or with the ensemble that the data directory already holds. */
   | 'ENSEMBLE_CONTRADICTION'
-  /** Another `quorate ensemble` runs in the folder. */
+  /** Another `quorate ensemble` is running in the same data directory. */
   | 'ENSEMBLE_FOLDER_IN_USE'
-  /** The folder cannot be made, read or written, or holds something else. */
+  /** The data directory cannot be created, read or written, or its `ensemble.json` is invalid. */
   | 'ENSEMBLE_FOLDER_UNUSABLE'
-  /** Somebody else listens on a port that must stay the same, or this user may not open it. */
+  /** A required port is in use by another program, or this user is not allowed to open it. */
   | 'ENSEMBLE_PORT_TAKEN'
-  /** A server refuses its configuration. */
+  /** One of the servers rejected its configuration. */
   | 'ENSEMBLE_MEMBER_REFUSED'
 
 export class EnsembleError extends Error {

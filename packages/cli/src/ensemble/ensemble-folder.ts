@@ -21,6 +21,7 @@ import {
   makeDurableDirectory,
   type MembershipFiles,
   blockingConfigurationDisk,
+  readConfigFile,
   resolveConfig,
   ServerError,
 } from '@quorate/server'
@@ -65,7 +66,7 @@ export class EnsembleFolder {
       throw new EnsembleError(
         isInUse ? 'ENSEMBLE_FOLDER_IN_USE' : 'ENSEMBLE_FOLDER_UNUSABLE',
         isInUse
-          ? `an ensemble runs in ${path} already; stop it, or choose another folder (--data-dir). ${error.message}`
+          ? `An ensemble is already running in ${path}. Stop it, or choose another directory with --data-dir. ${error.message}`
           : error.message,
         { cause: error },
       )
@@ -160,7 +161,7 @@ export class EnsembleFolder {
     if (before !== undefined && this.#configurationOf(before, member) === text) return false
     throw new EnsembleError(
       'ENSEMBLE_CONTRADICTION',
-      `${configuration} was changed since it was written, and ports of the ensemble have to be others now; free those that ${join(this.path, planName)} names, or choose another folder (--data-dir)`,
+      `The ensemble's ports must change, but ${configuration} was edited and will not be overwritten. Free the ports listed in ${join(this.path, planName)}, or choose another directory with --data-dir.`,
     )
   }
 
@@ -171,7 +172,7 @@ export class EnsembleFolder {
     if (before === undefined || before === this.path || !text.includes(`${before}/server`)) return
     throw new EnsembleError(
       'ENSEMBLE_CONTRADICTION',
-      `${configuration} was changed since it was written, and names ${before}/server…, where this folder was before it was moved or copied; write ${this.path} there instead`,
+      `${configuration} was edited and still refers to ${before}, where this directory was before it was moved or copied. Replace that path with ${this.path}.`,
     )
   }
 
@@ -187,7 +188,7 @@ export class EnsembleFolder {
 /** Undefined: the server runs alone. An error: the server will say itself what is wrong. */
 function membershipIn(configuration: string): MembershipFiles | ConfigError | undefined {
   try {
-    const file = { path: configuration, text: readFileSync(configuration, 'utf8') }
+    const file = readConfigFile(configuration)
     return resolveConfig({ file }).config.ensemble?.membershipFiles
   } catch (error) {
     if (error instanceof ConfigError) return error

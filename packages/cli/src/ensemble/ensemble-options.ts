@@ -39,5 +39,5 @@ function whole(
   if (text === undefined) return undefined
   const value = Number(text)
   if (/^\d+$/.test(text) && value >= min && value <= max) return value
-  throw new Error(`found ${name} ${text}; expected a whole number from ${min} to ${max}`)
+  throw new Error(`Invalid ${name} "${text}": expected a whole number from ${min} to ${max}.`)
 }

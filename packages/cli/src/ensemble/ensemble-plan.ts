@@ -46,6 +46,7 @@ export function isUnchangedZooCfg(text: string): boolean {
   return text.slice(0, end) === signature(text.slice(end))
 }
 
+/** The wording is part of the stored format: existing files are recognized by this exact line. */
 function signature(text: string): string {
   const digest = createHash('sha256').update(text).digest('hex').slice(0, 16)
   return `# Written by "quorate ensemble" (${digest}), which leaves it alone once it was changed.\n`
@@ -65,7 +66,7 @@ export function checkedPlan(value: unknown, origin: string): EnsemblePlan {
   if (!Array.isArray(members) || members.length === 0 || !members.every(isMember)) {
     throw new EnsembleError(
       'ENSEMBLE_FOLDER_UNUSABLE',
-      `${origin} does not describe an ensemble: expected "members", each with id, role and three ports; restore the file, or choose another folder (--data-dir)`,
+      `${origin} is invalid: expected "members", each with an id, a role and three ports. Restore the file, or choose another directory with --data-dir.`,
     )
   }
   return { members }

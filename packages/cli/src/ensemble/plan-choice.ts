@@ -57,7 +57,7 @@ function checkWishes(options: EnsembleOptions, kept: EnsemblePlan): void {
   if (isSame) return
   throw new EnsembleError(
     'ENSEMBLE_CONTRADICTION',
-    `the folder ${options.folder} holds an ensemble of ${size} voters and ${observers} observers on ${connectString(kept)}; start it without --size, --observers and --client-port, or choose another folder (--data-dir)`,
+    `${options.folder} already holds an ensemble of ${size} voters and ${observers} observers on ${connectString(kept)}. Start it without --size, --observers and --client-port, or choose another directory with --data-dir.`,
   )
 }
 
@@ -66,7 +66,7 @@ async function newPlan(options: EnsembleOptions, ports: PortChoice): Promise<Ens
   if (observers > 0 && size < 2) {
     throw new EnsembleError(
       'ENSEMBLE_CONTRADICTION',
-      `found --size ${size} and --observers ${observers}: observers need an ensemble of at least two voters`,
+      `Cannot combine --size ${size} with --observers ${observers}: observers need at least two voters.`,
     )
   }
   const members: MemberPlan[] = []
@@ -122,6 +122,6 @@ async function samePlan(
 function portTaken(port: number): EnsembleError {
   return new EnsembleError(
     'ENSEMBLE_PORT_TAKEN',
-    `another program listens on ${loopback}:${port}, where clients expect this ensemble; stop that program, or start a new ensemble elsewhere (--data-dir and --client-port)`,
+    `The client port ${loopback}:${port} is in use by another program. Stop that program, or start a new ensemble with another --data-dir and --client-port.`,
   )
 }

@@ -18,7 +18,7 @@ export class PortChoice {
   /** @returns the preferred port when it is free, otherwise one that the system chooses */
   async takeAny(preferred: number): Promise<number> {
     const port = (await this.#hold(preferred)) ?? (await this.#hold(0))
-    if (port === undefined) throw new Error(`no port of ${loopback} is free`)
+    if (port === undefined) throw new Error(`No port is free on ${loopback}.`)
     return port
   }
 
@@ -50,7 +50,7 @@ export class PortChoice {
 function notAllowed(port: number, cause: Error): EnsembleError {
   return new EnsembleError(
     'ENSEMBLE_PORT_TAKEN',
-    `the port ${loopback}:${port} cannot be opened: ${cause.message}; start a new ensemble on ports that this user may open (--client-port and --data-dir)`,
+    `Cannot open ${loopback}:${port} (${cause.message}). Start a new ensemble with another --data-dir and a --client-port that this user may open.`,
     { cause },
   )
 }

@@ -14,6 +14,7 @@ import type { MemberPlan } from './ensemble-plan.ts'
 import { memberMode } from './member-mode.ts'
 import { loopback } from './port-choice.ts'
 import { RestartDelay } from './restart-delay.ts'
+import { statusWordArguments } from './status-words.ts'
 
 export interface MemberOptions {
   readonly plan: MemberPlan
@@ -78,7 +79,7 @@ export class SupervisedMember {
     this.#child?.kill('SIGTERM')
     const { stopMs } = this.#options
     const timer = setTimeout(() => {
-      this.#say(`does not stop within ${stopMs / 1_000} s and is killed`)
+      this.#say(`did not stop within ${stopMs / 1_000} s; killing it`)
       this.#child?.kill('SIGKILL')
     }, stopMs)
     await this.#running
@@ -96,7 +97,7 @@ export class SupervisedMember {
       if (exitCode === ExitCode.invalidInvocation && life === 1) return this.#giveUp(reason)
       const delayMs = this.#restartDelay.after(servedMs)
       const log = this.#options.files.log
-      this.#say(`${reason}; starting it again in ${delayMs / 1_000} s (its log: ${log})`)
+      this.#say(`${reason}; restarting it in ${delayMs / 1_000} s (log: ${log})`)
       await delay(delayMs, undefined, { signal: this.#stopped.signal }).catch(() => {})
     }
   }
@@ -104,7 +105,7 @@ export class SupervisedMember {
   /** Of another ensemble, say: it would be taken for this member, and clients sent there. */
   #portTaken(): Death {
     const place = `${loopback}:${this.plan.clientPort}`
-    const reason = `is not started, as another server answers on ${place}`
+    const reason = `was not started because another server is listening on ${place}`
     return { reason, servedMs: 0, exitCode: null }
   }
 
@@ -129,14 +130,21 @@ export class SupervisedMember {
   #spawn(): ChildProcess {
     const { command, files } = this.#options
     const [program, ...words] = command
+    const args = [
+      'server',
+      files.configuration,
+      '--stop-with-stdin',
+      ...statusWordArguments(files.directory),
+    ]
     const log = openSync(files.log, 'a')
     try {
-      return spawn(program, [...words, 'server', files.configuration, '--stop-with-stdin'], {
+      return spawn(program, [...words, ...args], {
         cwd: files.directory,
         // The pipe ends with this process, and the server with the pipe.
         stdio: ['pipe', log, log],
         // A terminal's interrupt is for the supervisor alone, which stops the members in order.
         detached: true,
+        windowsHide: true,
       })
     } finally {
       closeSync(log)
@@ -152,11 +160,11 @@ export class SupervisedMember {
       if (mode !== undefined) {
         this.#mode = mode
         for (const wake of this.#servingWaiters.splice(0)) wake()
-        if (life > 1) this.#say(`serves again as ${mode} (process ${this.pid})`)
+        if (life > 1) this.#say(`is serving again as ${mode} (process ${this.pid})`)
         return performance.now()
       }
       if (performance.now() > reminderAt) {
-        this.#say(`does not serve yet (its log: ${this.#options.files.log})`)
+        this.#say(`is not serving yet (log: ${this.#options.files.log})`)
         reminderAt += reminderMs
       }
       await delay(pollMs, undefined, { signal: ended }).catch(() => {})
@@ -169,7 +177,7 @@ export class SupervisedMember {
     this.#refuse(
       new EnsembleError(
         'ENSEMBLE_MEMBER_REFUSED',
-        `server ${this.plan.id} does not take its configuration: ${reason}; see the end of ${log}, and correct ${configuration}`,
+        `Server ${this.plan.id} rejected its configuration and ${reason}. See the end of ${log}, and correct ${configuration}.`,
       ),
     )
   }
@@ -199,7 +207,7 @@ function untilDead(child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
     child.once('error', (error) => resolve(`could not be started (${error.message})`))
     child.once('exit', (code, signal) =>
-      resolve(signal === null ? `ended with exit code ${code}` : `was ended by ${signal}`),
+      resolve(signal === null ? `exited with code ${code}` : `was killed by ${signal}`),
     )
     // A server that ends before it reads is no failure of the pipe's.
     child.stdin?.once('error', () => {})
@@ -221,7 +229,7 @@ function lastWords(log: string, start: number): string {
   if (length <= start) return ''
   const text = readEnd(log, Math.max(start, length - lastWordsLengthMax))
   const line = text.split('\n').findLast((each) => each.startsWith('quorate server: '))
-  return line === undefined ? '' : `, saying "${line.slice('quorate server: '.length)}"`
+  return line === undefined ? '' : `: "${line.slice('quorate server: '.length)}"`
 }
 
 function readEnd(file: string, start: number): string {

@@ -84,7 +84,7 @@ describe('folder of an ensemble', () => {
     const folder = EnsembleFolder.open(path)
     assert.throws(() => EnsembleFolder.open(path), {
       code: 'ENSEMBLE_FOLDER_IN_USE',
-      message: new RegExp(`an ensemble runs in ${path} already.*process ${process.pid}`),
+      message: new RegExp(`An ensemble is already running in ${path}.*process ${process.pid}`),
     })
     folder.close()
     EnsembleFolder.open(path).close()
@@ -116,7 +116,7 @@ describe('folder of an ensemble', () => {
     assert.equal(readFileSync(configuration, 'utf8'), text)
     assert.throws(() => folder.keep(withElectionPort(planOf(3), 5_000)), {
       code: 'ENSEMBLE_CONTRADICTION',
-      message: /server3\/zoo\.cfg was changed/,
+      message: /server3\/zoo\.cfg was edited/,
     })
     assert.deepEqual(folder.readPlan(), planOf(3))
     folder.close()
@@ -133,7 +133,7 @@ describe('folder of an ensemble', () => {
     const copy = EnsembleFolder.open(elsewhere)
     assert.throws(() => copy.keep(planOf(1)), {
       code: 'ENSEMBLE_CONTRADICTION',
-      message: new RegExp(`copy/server1/zoo\\.cfg .* names ${path}/server`),
+      message: new RegExp(`copy/server1/zoo\\.cfg .* refers to ${path},`),
     })
     copy.close()
     const link = join(scratch, 'link')

@@ -14,10 +14,10 @@ describe('arguments of quorate ensemble', () => {
 
   it('refuses numbers out of bounds and options that it does not know', () => {
     for (const [args, message] of [
-      [['--size', '0'], /found --size 0; expected a whole number from 1 to 9/],
-      [['--size', 'three'], /found --size three/],
-      [['--observers', '10'], /found --observers 10; expected a whole number from 0 to 9/],
-      [['--client-port', '70000'], /found --client-port 70000/],
+      [['--size', '0'], /Invalid --size "0": expected a whole number from 1 to 9/],
+      [['--size', 'three'], /Invalid --size "three"/],
+      [['--observers', '10'], /Invalid --observers "10": expected a whole number from 0 to 9/],
+      [['--client-port', '70000'], /Invalid --client-port "70000"/],
       [['--port', '1'], /--port/],
     ] as const)
       assert.throws(() => parseEnsembleArguments(args), message)

@@ -52,7 +52,7 @@ describe('port choice', () => {
     })
     await assert.rejects(ports.take(80), {
       code: 'ENSEMBLE_PORT_TAKEN',
-      message: /127\.0\.0\.1:80 cannot be opened: .*EACCES.*--client-port/,
+      message: /Cannot open 127\.0\.0\.1:80 .*EACCES.*--client-port/,
     })
   })
 })

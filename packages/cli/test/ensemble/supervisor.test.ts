@@ -89,8 +89,8 @@ describe('supervisor', () => {
     await supervisor.announce()
     const [first, second] = processesIn(lines)
     process.kill(first, 'SIGKILL')
-    await lines.including(/server 1 was ended by SIGKILL; starting it again in 0\.25 s/)
-    const again = await lines.including(/server 1 serves again as follower \(process \d+\)/)
+    await lines.including(/server 1 was killed by SIGKILL; restarting it in 0\.25 s/)
+    const again = await lines.including(/server 1 is serving again as follower \(process \d+\)/)
     assert.notEqual(Number(/process (\d+)/.exec(again)![1]), first)
     assert.ok(isRunning(second))
   })
@@ -99,16 +99,18 @@ describe('supervisor', () => {
     const { supervisor, plan, lines } = await supervise('taken')
     await supervisor.announce()
     process.kill(processesIn(lines)[0], 'SIGKILL')
-    await lines.including(/server 1 was ended by SIGKILL/)
+    await lines.including(/server 1 was killed by SIGKILL/)
     const other = createServer((socket) => socket.end('Mode: standalone\n'))
     other.listen(plan.members[0].clientPort, '127.0.0.1')
     try {
-      await lines.including(/server 1 (is not started, as another server answers|serves again)/)
-      assert.equal(lines.all.filter((line) => /serves again/.test(line)).length, 0)
+      await lines.including(
+        /server 1 (was not started because another server is listening|is serving again)/,
+      )
+      assert.equal(lines.all.filter((line) => /is serving again/.test(line)).length, 0)
     } finally {
       other.close()
     }
-    await lines.including(/server 1 serves again as follower/)
+    await lines.including(/server 1 is serving again as follower/)
   })
 
   it('goes on with a member whose log was removed', async () => {
@@ -116,7 +118,7 @@ describe('supervisor', () => {
     await supervisor.announce()
     rmSync(logs[0])
     process.kill(processesIn(lines)[0], 'SIGKILL')
-    await lines.including(/server 1 serves again as follower/)
+    await lines.including(/server 1 is serving again as follower/)
     for (const log of logs) rmSync(log)
     await supervisor.stop()
   })
@@ -128,9 +130,9 @@ describe('supervisor', () => {
     const aside = `${directory}.aside`
     renameSync(directory, aside)
     process.kill(processesIn(lines)[0], 'SIGKILL')
-    await lines.including(/server 1 could not be started \(ENOENT.*; starting it again in/)
+    await lines.including(/server 1 could not be started \(ENOENT.*; restarting it in/)
     renameSync(aside, directory)
-    await lines.including(/server 1 serves again as follower/)
+    await lines.including(/server 1 is serving again as follower/)
     assert.ok(isRunning(processesIn(lines)[1]))
   })
 
@@ -138,7 +140,7 @@ describe('supervisor', () => {
     const { supervisor, lines } = await supervise('stop', 'deaf')
     await supervisor.announce()
     await supervisor.stop()
-    await lines.including(/server 2 does not stop within 0\.3 s and is killed/)
+    await lines.including(/server 2 did not stop within 0\.3 s; killing it/)
     assert.deepEqual(processesIn(lines).map(isRunning), [false, false])
   })
 
@@ -154,7 +156,7 @@ describe('supervisor', () => {
     assert.equal(error.code, 'ENSEMBLE_MEMBER_REFUSED')
     assert.match(
       error.message,
-      /^server 2 does not take its configuration: ended with exit code 2, saying "the file makes no sense \(CONFIG_VALUE_INVALID\)"/,
+      /^Server 2 rejected its configuration and exited with code 2: "the file makes no sense \(CONFIG_VALUE_INVALID\)"/,
     )
   })
 })

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, it } from 'node:test'
+import { statusWordArguments } from '../../src/ensemble/status-words.ts'
+import { scratchFolder } from './scratch-folder.ts'
+
+const scratch = scratchFolder()
+
+function directoryWith(name: string, text: string | Buffer): string {
+  const directory = mkdtempSync(join(scratch, 'server-'))
+  writeFileSync(join(directory, name), text)
+  return directory
+}
+
+describe('the four-letter words of an ensemble', () => {
+  it('are the read-only ones, also for an edited configuration', () => {
+    const directory = directoryWith('zoo.cfg', 'snapCount=5\n# 4lw.commands.whitelist=*\n')
+    const [flag, setting] = statusWordArguments(directory, {})
+    assert.equal(flag, '--set')
+    const words = setting.replace('4lw.commands.whitelist=', '').split(',')
+    for (const word of ['conf', 'mntr', 'ruok', 'stat']) assert.ok(words.includes(word), word)
+    for (const word of ['crst', 'srst', 'stmk', '*']) assert.ok(!words.includes(word), word)
+  })
+
+  it('stay as the user has set them', () => {
+    const line = '4lw.commands.whitelist=srvr'
+    for (const directory of [
+      directoryWith('zoo.cfg', `# comment\r${line}\r`),
+      directoryWith('zoo.cfg', Buffer.from(`\uFEFF${line}`, 'utf16le')),
+      directoryWith('java.env', `JVMFLAGS=-Dzookeeper.${line}\n`),
+    ])
+      assert.deepEqual(statusWordArguments(directory, {}), [])
+    assert.deepEqual(statusWordArguments(scratch, { JVMFLAGS: `-Dzookeeper.${line}` }), [])
+  })
+})
