@@ -5,36 +5,41 @@ import { renderFigures } from './bench/report.ts'
 
 const usage = `usage: quorate bench MODE [options]
 
-Measures a running server. Every mode checks the order of replies, their errors and their zxids.
+Benchmarks a running Quorate or ZooKeeper server. Every mode also checks the order,
+error codes and zxids of the replies.
 
 modes
-  load       random reads and writes in a closed loop; SIGINT (Ctrl-C) ends it, with the figures until then
-  create     creates nodes, then deletes them
-  fill       creates nodes and leaves them
-  watch      every connection watches every node; each node is written once a round
-  sessions   opens and closes sessions
-  pauses     pings on a quiet session; the longest round trip shows the longest stall
-  outage     writers that go to another server when theirs is lost: the longest time without an acknowledged
-             write, to be run while a server is killed; no acknowledged write may be missing afterwards
-  probe      waits until the server serves, and says when that was
+  load       random reads and writes in a closed loop; Ctrl-C ends it early and
+             prints the results so far
+  create     create nodes, then delete them
+  fill       create nodes and keep them
+  watch      watch every node from every connection, and write each node once per round
+  sessions   open and close sessions
+  pauses     ping on an idle session; the longest round trip is the longest stall
+  outage     measure the longest time without an acknowledged write while you stop a
+             server, then verify that no acknowledged write was lost
+  probe      wait until the server answers a read, and report the time
 
-options                                                            default
-  --server HOST:PORT,… the servers that connections are spread on  127.0.0.1:2181
-  --connections N      connections                                 50
-  --depth N            requests under way per connection           1
-  --reads N            reads in a hundred requests (load)          100
-  --size N             bytes of a value                            1024
-  --keys N             nodes                                       1000
-  --seconds N          length of the measurement                   4
-  --warm-up N          seconds before it (load)                    1
-  --rounds N           rounds (watch)                              10
-  --interval N         milliseconds between pings (pauses)         1
-  --threads N          threads that make the load (load)           1
-  --seed N             seed of the random keys (load)              1
-  --path PATH          the node to read (probe)                    /
-  --timeout N          seconds to wait (probe)                     60
-  --server-pid N,…     the servers' process ids: adds their CPU, memory and disk writes (Linux)
-  --json               one line of JSON instead of a table
+options                                                               default
+  --server HOST:PORT,... servers to spread the connections over       127.0.0.1:2181
+  --connections N        number of connections                        50
+  --depth N              requests in flight per connection            1
+  --reads N              percentage of reads (load)                   100
+  --size N               value size in bytes                          1024
+  --keys N               number of nodes                              1000
+  --seconds N            duration of the measurement                  4
+  --warm-up N            seconds before the measurement (load)        1
+  --rounds N             number of rounds (watch)                     10
+  --interval N           milliseconds between pings (pauses)          1
+  --threads N            threads that generate the load (load)        1
+  --seed N               seed for choosing keys (load)                1
+  --path PATH            node to read (probe)                         /
+  --timeout N            seconds to wait (probe)                      60
+  --server-pid N,...     also report the CPU time, memory and disk writes of these
+                         server processes (Linux only)
+  --json                 print one line of JSON instead of a table
+
+Exit codes: 0 success, 1 the run failed, 2 invalid arguments.
 `
 
 /** @returns the exit code: 0 done, 1 the run failed, 2 wrong arguments */
@@ -54,7 +59,7 @@ export async function run(args: readonly string[]): Promise<number> {
   }
   if (measure === undefined) {
     process.stderr.write(
-      `quorate bench: the mode is "${mode}"; it must be one of ${[...modes.keys()].join(', ')}\n`,
+      `quorate bench: Invalid mode "${mode}": expected one of ${[...modes.keys()].join(', ')}.\n`,
     )
     return 2
   }

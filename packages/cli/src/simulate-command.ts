@@ -2,38 +2,41 @@
 import { parseArgs } from 'node:util'
 import { faultNames, faultsByName, workloadNames } from '@quorate/simulator'
 import { printSeeds, type SeedRuns } from '@quorate/simulator/node'
+import { withProgress } from './terminal/polled-progress.ts'
 import { goOnUnread } from './unread-output.ts'
 
 const usage = `usage: quorate simulate --seed N [--seeds K] [options]
        quorate simulate --seeds A..B [options]
 
-Runs an ensemble, its disks, its network and its clients in one process in virtual time, with faults and
-load that depend on the seed only, and checks what clients and disks may see. A seed gives the same run on
-every machine; the hash of its event log is printed.
+Simulates an ensemble with its disks, network and clients in virtual time, injects
+faults, and checks the results. The seed determines the whole run, so it produces
+the same event log, and the same printed hash, on every machine.
 
 options                                                            default
-  --seed N             the seed of one run, or the first of them
-  --seeds K            so many seeds, from that of --seed
-  --seeds A..B         all seeds from A to B
-  --minutes M          begin no seed after M minutes               no limit
-  --voters V           servers that vote                           from the seed
-  --observers O        servers that follow without a vote          from the seed
-  --standalone         one server without an ensemble
-  --faults a,b,...     only these faults; "none"                   all
-  --workload W         only this workload                          all
-  --clients N          sessions                                    12
-  --real-clients N     clients that are the real library           2 or 3 of 12
-  --recipe-clients N   processes beside them that use recipes      in 1 seed of 36
-  --data-clients N     the same, with queues, counters and caches  in 1 seed of 36
-  --member-clients N   with groups, services and barriers          in 1 seed of 36
+  --seed N             the seed, or the first of several
+  --seeds K            run K seeds, starting at --seed
+  --seeds A..B         run all seeds from A to B
+  --minutes M          start no new seed after M minutes           no limit
+  --voters V           number of voting servers                    set by the seed
+  --observers O        number of observers                         set by the seed
+  --standalone         simulate a standalone server
+  --faults a,b,...     inject only these faults, or "none"         all
+  --workload W         run only this workload                      all
+  --clients N          number of client sessions                   12
+  --real-clients N     how many of them use the client library     2 or 3 of 12
+  --recipe-clients N   extra clients that use locks and elections  in 1 of 36 seeds
+  --data-clients N     extra clients that use queues, counters     in 1 of 36 seeds
+                       and caches
+  --member-clients N   extra clients that use groups, service      in 1 of 36 seeds
+                       discovery and barriers
   --load N             operations per virtual second               150
-  --duration-ms N      virtual time under faults                   20000
-  --steps N            events under faults, at most                no limit
-  --jobs J             processes that run seeds                    1
-  --shrink N           runs to make a failing one smaller with     60
+  --duration-ms N      virtual time during which faults occur      20000
+  --steps N            maximum number of events during that time   no limit
+  --jobs J             number of processes that run seeds          1
+  --shrink N           maximum runs to minimize a failing seed     60
   --trace              print every event
 
-Exit codes: 0 nothing was found, 1 something was, 2 wrong arguments.
+Exit codes: 0 no violation, 1 a violation was found, 2 invalid arguments.
 `
 
 const shrinkRunsDefault = 60
@@ -53,7 +56,19 @@ export async function run(args: readonly string[]): Promise<number> {
     return 2
   }
   goOnUnread()
-  return (await printSeeds(runs)) === 0 ? 0 : 1
+  const showsProgress = process.stderr.isTTY && !runs.isTraced
+  const failedCount = await (showsProgress ? printSeedsWithProgress(runs) : printSeeds(runs))
+  return failedCount === 0 ? 0 : 1
+}
+
+function printSeedsWithProgress(runs: SeedRuns): Promise<number> {
+  const total = Number.isFinite(runs.lastSeed) ? runs.lastSeed - runs.firstSeed + 1 : undefined
+  let done = 0
+  return withProgress(
+    'Simulating',
+    () => ({ done, total, unit: 'seeds' }),
+    (progress) => printSeeds(runs, { seedFinished: () => done++, clear: () => progress.clear() }),
+  )
 }
 
 /** @throws Error that says which argument is wrong, and what is allowed */
@@ -86,7 +101,7 @@ export function parseSimulateArguments(args: readonly string[]): SeedRuns {
   const voterCount = optionalWhole('--voters', values.voters)
   const observerCount = optionalWhole('--observers', values.observers)
   if (values.standalone && (voterCount ?? observerCount) !== undefined)
-    throw new Error('--standalone is one server: --voters and --observers do not go with it')
+    throw new Error('--standalone cannot be combined with --voters or --observers.')
   return {
     ...seedsOf(values.seed, values.seeds, minutes),
     minutes,
@@ -116,18 +131,20 @@ function seedsOf(
 ): { readonly firstSeed: number; readonly lastSeed: number } {
   const isRange = seeds?.includes('..') === true
   if (seed === undefined ? !isRange : isRange)
-    throw new Error('--seed N, --seed N --seeds K or --seeds A..B is needed')
+    throw new Error('Specify --seed N, --seed N --seeds K, or --seeds A..B.')
   if (isRange) {
     const [first, last] = seeds.split('..')
     const [firstSeed, lastSeed] = [whole('--seeds', first), whole('--seeds', last)]
     if (lastSeed < firstSeed)
-      throw new Error(`--seeds is "${seeds}"; the first seed must not be above the last`)
+      throw new Error(
+        `Invalid --seeds "${seeds}": the first seed must not be greater than the last.`,
+      )
     return { firstSeed, lastSeed }
   }
   const firstSeed = whole('--seed', seed)
   if (seeds !== undefined) {
     const count = whole('--seeds', seeds)
-    if (count === 0) throw new Error('--seeds is 0; at least one seed is needed')
+    if (count === 0) throw new Error('Invalid --seeds "0": expected at least 1.')
     return { firstSeed, lastSeed: firstSeed + count - 1 }
   }
   return { firstSeed, lastSeed: minutes === undefined ? firstSeed : Infinity }
@@ -141,7 +158,7 @@ function faultNamesOf(text: string | undefined): readonly string[] | undefined {
 
 function workloadOf(name: string | undefined): string | undefined {
   if (name !== undefined && !workloadNames.includes(name))
-    throw new Error(`--workload is "${name}"; there are ${workloadNames.join(', ')}`)
+    throw new Error(`Invalid --workload "${name}": expected one of ${workloadNames.join(', ')}.`)
   return name
 }
 
@@ -151,13 +168,13 @@ function optionalWhole(name: string, text: string | undefined): number | undefin
 
 function optionalPositive(name: string, text: string | undefined): number | undefined {
   const value = optionalWhole(name, text)
-  if (value === 0) throw new Error(`${name} is 0; it must be at least 1`)
+  if (value === 0) throw new Error(`Invalid ${name} "0": expected at least 1.`)
   return value
 }
 
 function whole(name: string, text: string | undefined): number {
   const value = Number(text)
   if (text === undefined || !/^\d+$/.test(text) || !Number.isSafeInteger(value))
-    throw new Error(`${name} is "${text ?? ''}"; it must be a whole number, as in --seeds 1..200`)
+    throw new Error(`Invalid ${name} "${text ?? ''}": expected a whole number.`)
   return value
 }

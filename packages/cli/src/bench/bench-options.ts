@@ -52,7 +52,7 @@ export function parseBenchArguments(args: readonly string[]): BenchCommandLine {
       timeout: { type: 'string', default: '60' },
       'server-pid': { type: 'string' },
       json: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
+      help: { type: 'boolean', short: 'h', default: false },
     },
   })
   return {
@@ -84,20 +84,21 @@ export function parseBenchArguments(args: readonly string[]): BenchCommandLine {
 function parseAddress(text: string): Address {
   const colon = text.lastIndexOf(':')
   const host = text.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
-  if (colon < 1) throw new Error(`--server is "${text}"; it must be HOST:PORT`)
+  if (colon < 1) throw new Error(`Invalid --server "${text}": expected HOST:PORT.`)
   return { host, port: integer('server', text.slice(colon + 1), 1, 65_535) }
 }
 
 function integer(name: string, text: string, min: number, max: number): number {
   const value = decimal(name, text, min, max)
-  if (!Number.isInteger(value)) throw new Error(`--${name} is ${text}; it must be a whole number`)
+  if (!Number.isInteger(value))
+    throw new Error(`Invalid --${name} "${text}": expected a whole number.`)
   return value
 }
 
 function decimal(name: string, text: string, min: number, max: number): number {
   const value = Number(text)
   if (text.trim() === '' || !(value >= min && value <= max)) {
-    throw new Error(`--${name} is "${text}"; a number between ${min} and ${max} is allowed`)
+    throw new Error(`Invalid --${name} "${text}": expected a number from ${min} to ${max}.`)
   }
   return value
 }

@@ -1,6 +1,7 @@
 /** Creates and deletes nodes, each once, as fast as the server takes them. */
 import { ErrorCode } from '@quorate/protocol'
 import type { RecordableHistogram } from 'node:perf_hooks'
+import { withProgress } from '../terminal/polled-progress.ts'
 import { EachKey, type KeyedRequest, KeySpace, makeParents } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { runPipeline } from './pipeline.ts'
@@ -23,15 +24,16 @@ export interface FillResult {
 
 /** Creates every key of the space; keys that exist already stay as they are. */
 export function fill(options: FillOptions): Promise<FillResult> {
-  return eachKeyOnce(options, options.keys.createTemplate(), ErrorCode.NodeExists)
+  return eachKeyOnce('Creating', options, options.keys.createTemplate(), ErrorCode.NodeExists)
 }
 
 /** Deletes every key of the space; the parents stay. */
 export function clear(options: FillOptions): Promise<FillResult> {
-  return eachKeyOnce(options, options.keys.deleteTemplate(), ErrorCode.NoNode)
+  return eachKeyOnce('Deleting', options, options.keys.deleteTemplate(), ErrorCode.NoNode)
 }
 
 async function eachKeyOnce(
+  label: string,
   { servers, keys, connectionCount, depth, serverPids }: FillOptions,
   request: KeyedRequest,
   harmlessError: number,
@@ -42,8 +44,13 @@ async function eachKeyOnce(
   const latencies = newLatencies()
   const replied = (latencyMs: number): void => recordLatency(latencies, latencyMs)
   const before = sampleUsage(serverPids)
-  await Promise.all(
-    sessions.map((session) => runPipeline({ session, depth, source, harmlessError, replied })),
+  await withProgress(
+    label,
+    () => ({ done: latencies.count, total: keys.keyCount, unit: 'nodes' }),
+    () =>
+      Promise.all(
+        sessions.map((session) => runPipeline({ session, depth, source, harmlessError, replied })),
+      ),
   )
   const usage = usageBetween(before, sampleUsage(serverPids))
   await Promise.all(sessions.map((session) => session.close()))

@@ -12,6 +12,7 @@ import {
   pathWatchRequest,
   setDataRequest,
 } from '@quorate/protocol'
+import { withProgress } from '../terminal/polled-progress.ts'
 import { runPipeline, type RequestSource } from './pipeline.ts'
 import { type Address, encodeRequest, RawSession } from './raw-session.ts'
 
@@ -141,13 +142,19 @@ export async function ensureKeys(address: Address, keys: KeySpace): Promise<void
   const length = reply === undefined ? -1 : (getDataResponse.decode(reply).data?.length ?? 0)
   if (length !== keys.valueSize) {
     await makeParents(session, keys)
-    await runPipeline({
-      session,
-      depth: 128,
-      source: new EachKey(keys.createTemplate(), 0, keys.keyCount),
-      harmlessError: ErrorCode.NodeExists,
-      replied: () => {},
-    })
+    let done = 0
+    await withProgress(
+      'Preparing',
+      () => ({ done, total: keys.keyCount, unit: 'nodes' }),
+      () =>
+        runPipeline({
+          session,
+          depth: 128,
+          source: new EachKey(keys.createTemplate(), 0, keys.keyCount),
+          harmlessError: ErrorCode.NodeExists,
+          replied: () => done++,
+        }),
+    )
   }
   await session.close()
 }

@@ -36,7 +36,7 @@ function runOnThread(options: LoadOptions, ended: AbortSignal): Promise<LoadResu
   worker.once('message', resolve)
   worker.once('error', reject)
   worker.once('exit', (code) => {
-    reject(new Error(`a load thread ended with ${code} before its result`))
+    reject(new Error(`A load thread exited with code ${code} before it reported its result.`))
   })
   return promise
 }

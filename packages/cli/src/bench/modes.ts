@@ -1,4 +1,5 @@
 /** What each mode of `quorate bench` does with its options. */
+import { withTimedProgress } from '../terminal/polled-progress.ts'
 import type { BenchOptions } from './bench-options.ts'
 import { clear, fill, type FillOptions } from './fill.ts'
 import { ensureKeys, KeySpace } from './key-space.ts'
@@ -6,7 +7,7 @@ import { runLoadOnThreads } from './load-threads.ts'
 import { runOutage } from './outage.ts'
 import { runPauses } from './pauses.ts'
 import { probe } from './probe.ts'
-import { type Figures, figuresOf, rounded } from './report.ts'
+import { type Figures, figuresOf, type Measured, rounded } from './report.ts'
 import { runSessions } from './sessions.ts'
 import { residentMb } from './usage.ts'
 import { runWatches } from './watches.ts'
@@ -18,11 +19,18 @@ export const modes: ReadonlyMap<string, Mode> = new Map<string, Mode>([
   ['create', createAndDelete],
   ['fill', fillAll],
   ['watch', watch],
-  ['sessions', async (options) => figuresOf(await runSessions(options), options.serverPids)],
-  ['pauses', async (options) => figuresOf(await runPauses(options), options.serverPids)],
+  ['sessions', timed(runSessions)],
+  ['pauses', timed(runPauses)],
   ['outage', outage],
   ['probe', probeServer],
 ])
+
+function timed(measure: (options: BenchOptions) => Promise<Measured>): Mode {
+  return async (options) => {
+    const result = await withTimedProgress('Measuring', options.seconds, () => measure(options))
+    return figuresOf(result, options.serverPids)
+  }
+}
 
 async function load(options: BenchOptions): Promise<Figures> {
   const { connectionCount, depth, readPercent, valueSize, keyCount, threadCount } = options
@@ -31,7 +39,9 @@ async function load(options: BenchOptions): Promise<Figures> {
   const end = (): void => ended.abort()
   process.once('SIGINT', end)
   const threads = Math.min(threadCount, connectionCount)
-  const result = await runLoadOnThreads(options, threads, ended.signal)
+  const result = await withTimedProgress('Measuring', options.warmUpSeconds + options.seconds, () =>
+    runLoadOnThreads(options, threads, ended.signal),
+  )
   process.removeListener('SIGINT', end)
   return {
     connections: connectionCount,
@@ -99,7 +109,9 @@ async function outage(options: BenchOptions): Promise<Figures> {
 
 async function probeServer(options: BenchOptions): Promise<Figures> {
   const startedAtMs = Date.now()
-  const dataBytes = await probe(options)
+  const dataBytes = await withTimedProgress('Waiting for the server', options.timeoutSeconds, () =>
+    probe(options),
+  )
   const servedAtMs = Date.now()
   const memory = residentMb(options.serverPids)
   return {

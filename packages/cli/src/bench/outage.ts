@@ -16,6 +16,7 @@ import {
   statResponse,
 } from '@quorate/protocol'
 import type { RecordableHistogram } from 'node:perf_hooks'
+import { withTimedProgress } from '../terminal/polled-progress.ts'
 import { ensureKeys, KeySpace } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { type Address, encodeRequest, RawSession } from './raw-session.ts'
@@ -63,7 +64,9 @@ export async function runOutage(options: OutageOptions): Promise<OutageResult> {
   )
   const before = sampleUsage(serverPids)
   const endMs = performance.now() + options.seconds * 1_000
-  await Promise.all(writers.map((writer) => writer.writeUntil(endMs)))
+  await withTimedProgress('Measuring', options.seconds, () =>
+    Promise.all(writers.map((writer) => writer.writeUntil(endMs))),
+  )
   const usage = usageBetween(before, sampleUsage(serverPids))
   let verifiedServerCount = 0
   for (const server of servers) if (await verify(server, writers)) verifiedServerCount++
@@ -188,7 +191,7 @@ async function verify(server: Address, writers: readonly Writer[]): Promise<bool
     const isMissing = found < acknowledged && stat.version <= version
     if (isMissing || found > written)
       throw new Error(
-        `${server.host}:${server.port} has ${found} in ${path}; ${acknowledged} was acknowledged, and ${written} written last`,
+        `${server.host}:${server.port} returned ${found} for ${path}, but the last acknowledged value is ${acknowledged} and the last value sent is ${written}.`,
       )
   }
   await session.close()

@@ -80,18 +80,22 @@ class Pipeline implements FrameReceiver {
       return
     }
     if (xid !== this.#awaitedXid) {
-      this.#fail(new Error(`a reply carries the xid ${xid}; ${this.#awaitedXid} is next`))
+      this.#fail(
+        new Error(`Reply out of order: received xid ${xid}, expected ${this.#awaitedXid}.`),
+      )
       return
     }
     const zxid = readLong(bytes, start + 4)
     if (zxid < this.#lastZxid) {
-      this.#fail(new Error(`the zxid went back from ${this.#lastZxid} to ${zxid} at xid ${xid}`))
+      this.#fail(new Error(`The zxid decreased from ${this.#lastZxid} to ${zxid} at xid ${xid}.`))
       return
     }
     this.#lastZxid = zxid
     const error = readInt32(bytes, start + 12)
     if (error !== 0 && error !== harmlessError) {
-      this.#fail(new Error(`xid ${xid} was answered ${error} (${errorName(error) ?? 'unknown'})`))
+      this.#fail(
+        new Error(`Request ${xid} failed with error ${error} (${errorName(error) ?? 'unknown'}).`),
+      )
       return
     }
     this.#awaitedXid++

@@ -21,7 +21,7 @@ export async function probe(options: ProbeOptions): Promise<number> {
       return await readOnce(options)
     } catch (error) {
       if (performance.now() > endMs) {
-        throw new Error(`${options.path} could not be read within ${options.timeoutSeconds} s`, {
+        throw new Error(`Could not read ${options.path} within ${options.timeoutSeconds} s.`, {
           cause: error,
         })
       }

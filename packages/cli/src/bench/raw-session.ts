@@ -67,7 +67,7 @@ export class RawSession {
     socket.setNoDelay(true)
     socket.on('error', (error) => this.#receiver.failed(error))
     socket.on('close', () => {
-      if (!this.#isClosing) this.#receiver.failed(new Error('the server closed the connection'))
+      if (!this.#isClosing) this.#receiver.failed(new Error('The server closed the connection.'))
     })
   }
 
@@ -87,14 +87,14 @@ export class RawSession {
     })
     const timer = setTimeout(() => {
       socket.destroy()
-      reject(new Error(`no session within the time limit at ${address.host}:${address.port}`))
+      reject(new Error(`Timed out opening a session on ${address.host}:${address.port}.`))
     }, options.connectTimeoutMs ?? 30_000)
     session = new RawSession(socket, {
       frame(bytes, start, end) {
         const response = connectResponse.decode(new JuteReader(bytes, start, end))
         session!.sessionId = response.sessionId
         if (response.timeOut > 0) resolve(session!)
-        else reject(new Error('the server refused the session'))
+        else reject(new Error('The server refused the session.'))
       },
       turnEnded() {},
       failed: reject,
@@ -140,7 +140,10 @@ export class RawSession {
         const error = readInt32(bytes, start + 12)
         if (error === 0) resolve(new JuteReader(bytes.slice(start + replyHeaderLength, end)))
         else if (error === toleratedError) resolve(undefined)
-        else reject(new Error(`the server answered ${error} (${errorName(error) ?? 'unknown'})`))
+        else
+          reject(
+            new Error(`The server returned error ${error} (${errorName(error) ?? 'unknown'}).`),
+          )
       },
       turnEnded() {},
       failed: reject,

@@ -1,5 +1,6 @@
 /** Watch fan-out: every connection watches every node, then each node is written once; all notifications are awaited. */
 import type { RecordableHistogram } from 'node:perf_hooks'
+import { withProgress } from '../terminal/polled-progress.ts'
 import { EachKey, ensureKeys, KeySpace } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { runPipeline } from './pipeline.ts'
@@ -37,12 +38,15 @@ export async function runWatches(options: WatchesOptions): Promise<WatchesResult
   const roundMs: number[] = []
   let armingMs = 0
   const before = sampleUsage(options.serverPids)
-  for (let round = 0; round < rounds; round++) {
-    const startMs = performance.now()
-    const notifications = await arm(watchers, keys, latencies)
-    armingMs += performance.now() - startMs
-    roundMs.push(await notifications.fire(writer))
-  }
+  const state = () => ({ done: roundMs.length, total: rounds, unit: 'rounds' })
+  await withProgress('Firing watches', state, async () => {
+    for (let round = 0; round < rounds; round++) {
+      const startMs = performance.now()
+      const notifications = await arm(watchers, keys, latencies)
+      armingMs += performance.now() - startMs
+      roundMs.push(await notifications.fire(writer))
+    }
+  })
   const usage = usageBetween(before, sampleUsage(options.serverPids))
   await Promise.all([writer, ...watchers].map((session) => session.close()))
   return {
@@ -88,7 +92,7 @@ async function arm(
         replied: () => {},
       })
       const timer = setTimeout(() => {
-        reject(new Error(`${awaitedCount} notifications did not come within 60 s`))
+        reject(new Error(`${awaitedCount} notifications did not arrive within 60 s.`))
       }, 60_000)
       return allNotified.finally(() => clearTimeout(timer))
     },

@@ -26,11 +26,11 @@ test('options become numbers, and what is left out has its default', () => {
 
 test('a wrong value is refused with what is allowed', () => {
   const wrong: readonly (readonly [string, string, RegExp])[] = [
-    ['--depth', 'many', /--depth is "many"; a number between 1 and 10000 is allowed/],
-    ['--keys', '1.5', /--keys is 1.5; it must be a whole number/],
-    ['--reads', '101', /--reads is "101"; a number between 0 and 100 is allowed/],
-    ['--server', 'localhost', /--server is "localhost"; it must be HOST:PORT/],
-    ['--seconds', '', /--seconds is ""; a number between/],
+    ['--depth', 'many', /--depth "many": expected a number from 1 to 10000/],
+    ['--keys', '1.5', /--keys "1.5": expected a whole number/],
+    ['--reads', '101', /--reads "101": expected a number from 0 to 100/],
+    ['--server', 'localhost', /--server "localhost": expected HOST:PORT/],
+    ['--seconds', '', /--seconds "": expected a number/],
   ]
   for (const [name, value, message] of wrong) {
     assert.throws(() => parseBenchArguments(['load', name, value]), { message })

@@ -141,13 +141,12 @@ test('outage takes no write for lost that a stopped server carries out late', as
 
 test('a probe of a node that is not there gives up in time', async () => {
   const probing = measure('probe', '--path', '/absent', '--timeout', '0.2')
-  await assert.rejects(probing, /\/absent could not be read within 0.2 s/)
+  await assert.rejects(probing, /Could not read \/absent within 0.2 s/)
 })
 
 test('a probe of a server that gives a session and then stands still gives up in time', async () => {
   const silent = await startScriptedServer(() => 'none')
   const { host, port } = silent.address
   const probing = measure('probe', '--timeout', '0.2', '--server', `${host}:${port}`)
-  await assert.rejects(probing, /\/ could not be read within 0.2 s/)
-  await silent.close()
+  await assert.rejects(probing, /Could not read \/ within 0.2 s/).finally(() => silent.close())
 })

@@ -42,15 +42,15 @@ test('every request is sent once and every reply counted', async () => {
 
 test('a reply out of order ends the run', async () => {
   const run = readKeys((xid) => ({ xid: xid === 20 ? 21 : xid, zxid: 1, err: 0 }))
-  await assert.rejects(run, /a reply carries the xid 21; 20 is next/)
+  await assert.rejects(run, /received xid 21, expected 20/)
 })
 
 test('a zxid that goes back ends the run', async () => {
   const run = readKeys((xid) => ({ xid, zxid: xid === 50 ? 1 : xid, err: 0 }))
-  await assert.rejects(run, /the zxid went back from 49 to 1 at xid 50/)
+  await assert.rejects(run, /zxid decreased from 49 to 1 at xid 50/)
 })
 
 test('an error that was not declared harmless ends the run', async () => {
   const run = readKeys((xid) => ({ xid, zxid: 1, err: xid === 3 ? -101 : 0 }))
-  await assert.rejects(run, /xid 3 was answered -101 \(NoNode\)/)
+  await assert.rejects(run, /Request 3 failed with error -101 \(NoNode\)/)
 })

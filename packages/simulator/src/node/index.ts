@@ -3,39 +3,41 @@ import { type Output, runSeeds, type SeedRuns } from './seed-runs.ts'
 
 export type { SeedRuns } from './seed-runs.ts'
 
-/** @returns how many seeds found something */
-export function printSeeds(runs: SeedRuns): Promise<number> {
-  return runSeeds(runs, process.stdout.isTTY ? new Terminal() : new Lines())
+/** A progress line that the caller draws. */
+export interface SeedProgress {
+  seedFinished(): void
+  /** Called before anything is printed. */
+  clear(): void
 }
 
-/** A file or a pipe: progress comes as a line now and then. */
-class Lines implements Output {
-  #progressCount = 0
+/**
+ * @param progress if given, seeds that are not traced run in child processes, so that the caller's timers keep firing
+ * @returns the number of seeds that found a violation
+ */
+export function printSeeds(runs: SeedRuns, progress?: SeedProgress): Promise<number> {
+  return runSeeds(runs, new PrintedOutput(progress))
+}
+
+const seedsPerSummary = 50
+
+class PrintedOutput implements Output {
+  readonly needsEventLoop: boolean
+  readonly #progress: SeedProgress | undefined
+  #seedCount = 0
+
+  constructor(progress: SeedProgress | undefined) {
+    this.needsEventLoop = progress !== undefined
+    this.#progress = progress
+  }
 
   line(text: string): void {
+    this.#progress?.clear()
     process.stdout.write(`${text}\n`)
   }
 
   progress(text: string): void {
-    if (++this.#progressCount % 50 === 0) this.line(text)
-  }
-}
-
-class Terminal implements Output {
-  #hasProgress = false
-
-  line(text: string): void {
-    process.stdout.write(`${this.#cleared()}${text}\n`)
-  }
-
-  progress(text: string): void {
-    process.stdout.write(`${this.#cleared()}${text}`)
-    this.#hasProgress = true
-  }
-
-  #cleared(): string {
-    if (!this.#hasProgress) return ''
-    this.#hasProgress = false
-    return '\r\u001B[K'
+    this.#progress?.seedFinished()
+    const isOnScreen = this.#progress !== undefined && process.stdout.isTTY
+    if (++this.#seedCount % seedsPerSummary === 0 && !isOnScreen) this.line(text)
   }
 }

@@ -27,8 +27,10 @@ export interface SeedRuns {
 }
 
 export interface Output {
+  /** Whether runs must not block this process. */
+  readonly needsEventLoop?: boolean
   line(text: string): void
-  /** Takes the place of the last one, where that is possible. */
+  /** Called after each seed, with the totals so far. */
   progress(text: string): void
 }
 
@@ -38,7 +40,8 @@ const shrunkMost = 3
 
 /** @returns how many seeds found something */
 export async function runSeeds(runs: SeedRuns, output: Output): Promise<number> {
-  const pool = createPool(runs.isTraced ? 1 : runs.jobs)
+  const isInProcess = runs.isTraced || (runs.jobs === 1 && output.needsEventLoop !== true)
+  const pool = createPool(isInProcess ? 0 : runs.jobs)
   try {
     return await new SeedRun(runs, output, pool).run()
   } finally {
@@ -70,7 +73,7 @@ class SeedRun {
     const rate = this.#summary.virtualMs / 1_000 / seconds
     for (const line of this.#summary.lines()) this.#output.line(line)
     this.#output.line(
-      `${seconds.toFixed(1)} s of real time, ${rate.toFixed(1)} simulated seconds a second`,
+      `${seconds.toFixed(1)} s of real time, ${rate.toFixed(1)} simulated seconds per second`,
     )
     return this.#summary.failedSeeds.length
   }
@@ -94,13 +97,13 @@ class SeedRun {
     const isAlone = this.#runs.firstSeed === this.#runs.lastSeed
     if (result.violation !== undefined) this.#failed.push({ request, result })
     if (isAlone || result.violation !== undefined) this.#output.line(reportRun(result, request))
-    else this.#output.progress(this.#summary.progress())
+    this.#output.progress(this.#summary.progress())
   }
 
   async #shrink(request: RunRequest, result: SimulationResult): Promise<void> {
     const runsMax = this.#runs.shrinkRunsMax
     if (runsMax === 0 || this.#runs.isTraced) return
-    this.#output.line(`making seed ${request.seed} smaller, with ${runsMax} runs at most`)
+    this.#output.line(`shrinking seed ${request.seed} with at most ${runsMax} runs`)
     const shrunk = await shrink(request, result, {
       runsMax,
       run: (smaller) => this.#pool.run(smaller),

@@ -5,7 +5,11 @@ import { runRequest, type RunRequest, type SimulationResult } from '../index.ts'
 const workerFiles = ['./seed-worker.ts', './seed-worker.js'] as const
 
 /** Each worker has a core of its own, more or less: collecting with several threads costs more than it gives, and so does collecting often. */
-const workerFlags = ['--single-threaded-gc', '--max-semi-space-size=64']
+const workerFlags = [
+  '--single-threaded-gc',
+  '--max-semi-space-size=64',
+  ...['--disable-sigusr1'].filter((flag) => process.allowedNodeEnvironmentFlags.has(flag)),
+]
 
 export interface RunPool {
   /** Runs that can be under way at a time. */
@@ -14,8 +18,9 @@ export interface RunPool {
   close(): void
 }
 
+/** @param size child processes; with 0, runs block this process */
 export function createPool(size: number): RunPool {
-  return size === 1 ? new OwnProcess() : new WorkerPool(size)
+  return size === 0 ? new OwnProcess() : new WorkerPool(size)
 }
 
 class OwnProcess implements RunPool {
@@ -41,7 +46,8 @@ class WorkerPool implements RunPool {
       // Advanced: results hold maps.
       const child = fork(new URL(file, import.meta.url), {
         serialization: 'advanced',
-        execArgv: [...workerFlags, ...process.execArgv],
+        // Of two values for one flag, the later one applies.
+        execArgv: [...process.execArgv, ...workerFlags],
       })
       this.#all.push(child)
       this.#idle.push(child)
@@ -52,7 +58,7 @@ class WorkerPool implements RunPool {
     const child = await this.#take()
     const { promise, resolve, reject } = Promise.withResolvers<SimulationResult>()
     const ended = (code: number | null): void =>
-      reject(new Error(`the process of seed ${request.seed} ended with ${code}`))
+      reject(new Error(`The worker process for seed ${request.seed} exited with code ${code}.`))
     child.once('message', (result: SimulationResult) => resolve(result))
     child.once('exit', ended)
     child.send(request)
