@@ -164,9 +164,9 @@ for (const underTest of serversOfEitherKind)
       const typed = serviceDiscovery(zk, shared, { payloadClass: 'CuratorData$Details' })
       const lists = serviceDiscovery(zk, shared, { payloadClass: 'java.util.ArrayList' })
       const instance = { id: 'ours', payload: { zone: 'a' } }
-      await using _typed = await typed.register({ name: 'typed', ...instance })
-      await using _list = await lists.register({ name: 'list', id: 'ours', payload: ['a', 'b'] })
-      await using _untyped = await serviceDiscovery(zk, shared).register({
+      await typed.register({ name: 'typed', ...instance })
+      await lists.register({ name: 'list', id: 'ours', payload: ['a', 'b'] })
+      await serviceDiscovery(zk, shared).register({
         name: 'untyped',
         ...instance,
       })

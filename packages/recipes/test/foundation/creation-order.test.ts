@@ -105,7 +105,7 @@ describe('with ordinary sequence numbers', () => {
       calls.push(name)
       return call(...args)
     })
-    await using _held = await new Mutex(other, `${path}/lock`).acquire()
+    await using _ = await new Mutex(other, `${path}/lock`).acquire()
     assert.equal(await new Mutex(counted, `${path}/lock`).tryAcquire(), undefined)
     // The node, the watch on it, and the listing.
     assert.deepEqual(calls.splice(0), ['createWithStat', 'children', 'children'])

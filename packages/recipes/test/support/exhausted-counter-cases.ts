@@ -31,7 +31,10 @@ export interface ExhaustedCounterCase {
 const numbers = Array.from({ length: 20 }, (_, i) => String(i))
 
 function assertRising(tokens: readonly number[]): void {
-  for (let i = 1; i < tokens.length; i++) assert.ok(tokens[i]! > tokens[i - 1]!, tokens.join(' '))
+  assert.deepEqual(
+    tokens,
+    [...new Set(tokens)].toSorted((a, b) => a - b),
+  )
 }
 
 /** Uses up the numbers that are still unique. */
@@ -132,8 +135,8 @@ export const exhaustedCounterCases: readonly ExhaustedCounterCase[] = [
     name: 'a held multi-lock is not granted again',
     async run(zk, other, path) {
       await exhaust(zk, path)
-      for (const _ of numbers) {
-        await using _held = await new MultiLock(zk, [path]).acquire()
+      for (let round = 0; round < 20; round++) {
+        await using _ = await new MultiLock(zk, [path]).acquire()
         assert.equal(await new MultiLock(other, [path]).tryAcquire(), undefined)
       }
     },
@@ -166,7 +169,7 @@ export const exhaustedCounterCases: readonly ExhaustedCounterCase[] = [
       const latches = ids.map((id, i) => new LeaderLatch(i % 2 ? zk : other, path, { id }))
       try {
         for (const latch of latches) await latch.start()
-        const participants = await latches[0]!.participants()
+        const participants = await new LeaderLatch(zk, path).participants()
         assert.deepEqual(
           participants.map(({ id }) => id),
           ids,
