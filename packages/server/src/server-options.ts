@@ -31,6 +31,7 @@ export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
     containerCheckIntervalMs: config.containerCheckIntervalMs,
     containerMaxPerMinute: config.containerMaxPerMinute,
     containerMaxNeverUsedIntervalMs: config.containerMaxNeverUsedIntervalMs,
+    longWatchPathBytesMax: config.longWatchPathBytesMax,
     // Only the digest authentication scheme calls `sha1`.
     platform:
       digestAlgorithm === 'sha1'
