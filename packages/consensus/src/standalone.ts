@@ -40,7 +40,7 @@ export class StandaloneEngine implements ConsensusEngine {
 
   submit({ zxid, bytes }: Proposal): void {
     if (zxid !== this.nextZxid())
-      throw new Error(`a proposal carries the zxid ${zxid}; the next one is ${this.nextZxid()}`)
+      throw new Error(`a proposal has zxid ${zxid}; expected ${this.nextZxid()}`)
     const proposal = { zxid, bytes: this.#memory.copy(zxid, bytes, 0, bytes.length) }
     this.#lastZxid = zxid
     this.#undelivered.push(proposal)

@@ -158,7 +158,7 @@ export class ElectionConnections implements ElectionTransport {
     const { clock, handshakeTimeoutMs } = this.#parameters
     const timeout = clock.after(handshakeTimeoutMs, () => {
       this.#introductions.delete(accepted)
-      this.#report('warn', 'ELECTION_HELLO_TIMEOUT', 'A peer has not said in time who it is.')
+      this.#report('warn', 'ELECTION_HELLO_TIMEOUT', 'A peer on the election port did not identify itself in time.')
       accepted.close()
     })
     this.#introductions.set(accepted, timeout)
@@ -181,7 +181,7 @@ export class ElectionConnections implements ElectionTransport {
       this.#report(
         'warn',
         'ELECTION_ID_REFUSED',
-        `A peer says that it is server ${serverId}, which is this server's id or no server's: check its myid.`,
+        `A peer identified itself as server ${serverId}, which is this server's ID or an invalid one. Check its myid file.`,
       )
       link.close()
       return
@@ -245,7 +245,7 @@ export class ElectionConnections implements ElectionTransport {
     this.#report(
       'info',
       'ELECTION_CONNECT_FAILED',
-      `Server ${peer.id} can't be reached: ${reason}.`,
+      `Cannot connect to the election port of server ${peer.id}: ${reason}.`,
     )
     this.#forgetIfStrange(peer)
     this.#parameters.unreachable(peer.id)
@@ -312,7 +312,7 @@ export class ElectionConnections implements ElectionTransport {
     this.#report(
       'info',
       'ELECTION_CONNECTION_LOST',
-      `The election's connection with server ${peer.id} has ended: ${reason}.`,
+      `The election connection to server ${peer.id} closed: ${reason}.`,
     )
     this.#forgetIfStrange(peer)
     this.#parameters.lost(peer.id)
@@ -320,7 +320,7 @@ export class ElectionConnections implements ElectionTransport {
 
   #refused({ peerId }: ElectionLink, { code, message }: ElectionRefusal): void {
     const who = peerId === undefined ? 'a peer' : `server ${peerId}`
-    this.#report('warn', code, `From ${who}: ${message}.`)
+    this.#report('warn', code, `Invalid election message from ${who}: ${message}.`)
   }
 
   /** @returns undefined when nothing is to be had to do with it */
@@ -328,7 +328,7 @@ export class ElectionConnections implements ElectionTransport {
     const known = this.#peerById.get(id)
     if (known !== undefined) return known
     if (!this.#isMember(id) && (!isHere || this.#strangerCount >= strangersMax)) {
-      this.#report('warn', 'ELECTION_STRANGER', `Server ${id} is in no membership.`)
+      this.#report('warn', 'ELECTION_STRANGER', `Server ${id} is not a member of the ensemble.`)
       return undefined
     }
     const peer: Peer = {

@@ -170,7 +170,7 @@ export class FastLeaderElection {
     if (this.#isOvertakenBy(notification)) return
     const state = electionStateOf(notification)
     if (state === undefined) {
-      this.#ignored(from, `the state ${notification.state} is not known`)
+      this.#ignored(from, `unknown state ${notification.state}`)
     } else if (!this.#electorate.isVoter(from)) {
       // Compatibility: who has no vote is answered only while it looks for a leader; everything else is an answer already.
       if (state === 'looking') this.#answerOutsider(from, notification)
@@ -341,7 +341,7 @@ export class FastLeaderElection {
     if (state === 'looking' && !this.#electorate.isActiveVoter(leader))
       this.#fallback?.reserveProposed(this.#clock.nowMs)
     if (!this.#electorate.isVoter(leader)) {
-      this.#ignored(from, `server ${leader}, which it proposes, has no vote`)
+      this.#ignored(from, `it proposes server ${leader}, which is not a voter`)
       return
     }
     if (leader === this.#serverId && this.#part !== 'candidate') return
@@ -537,7 +537,7 @@ export class FastLeaderElection {
     this.#report({
       level: 'warn',
       code: 'NOTIFICATION_IGNORED',
-      message: `A notification of server ${from} is ignored: ${reason}.`,
+      message: `Ignored an election notification from server ${from}: ${reason}.`,
       fields: { serverId: from },
     })
   }

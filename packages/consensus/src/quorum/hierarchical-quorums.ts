@@ -84,7 +84,7 @@ function checkGroups(
       if (other !== undefined) {
         throw new MembershipError(
           'MEMBERSHIP_GROUPS',
-          `server ${id} is named by group ${other} and again by group ${group}; name it once`,
+          `server ${id} is listed in both group ${other} and group ${group}; list it only once`,
         )
       }
       groupById.set(id, group)
@@ -94,7 +94,7 @@ function checkGroups(
     if (!groupById.has(id)) {
       throw new MembershipError(
         'MEMBERSHIP_GROUPS',
-        `server ${id} votes and is in no group; where there are groups or weights, add it to a line group.N=…`,
+        `server ${id} is a voter but belongs to no group; when groups or weights are used, add every voter to a group.N line`,
       )
     }
   }
@@ -104,6 +104,6 @@ function checkWeight(id: number, weight: number): void {
   if (Number.isInteger(weight) && weight >= 0 && weight <= weightMax) return
   throw new MembershipError(
     'MEMBERSHIP_GROUPS',
-    `server ${id} has the weight ${weight}; give it a whole number from 0 to ${weightMax}`,
+    `server ${id} has the invalid weight ${weight}; use an integer from 0 to ${weightMax}`,
   )
 }

@@ -23,13 +23,13 @@ export function parseMembership(text: string, options: ParseMembershipOptions = 
   if (voterIds.length === 0) {
     throw new MembershipError(
       'MEMBERSHIP_VOTERS',
-      'the membership has no voter; add a line server.N=host:port:port:participant',
+      'the membership has no voter; add a line of the form server.N=host:port:port:participant',
     )
   }
   if (options.standaloneEnabled && voterIds.length === 1 && membership.memberById.size > 1) {
     throw new MembershipError(
       'MEMBERSHIP_VOTERS',
-      'the membership has observers and one voter only; add voters, or set standaloneEnabled=false',
+      'the membership has observers but only one voter; add voters, or set standaloneEnabled=false',
     )
   }
   return membership
@@ -57,7 +57,7 @@ export function parseMembershipParts(
     } else {
       throw new MembershipError(
         'MEMBERSHIP_SYNTAX',
-        `the membership has the line "${key}=${value}"; server.N, group.N, weight.N and version are expected`,
+        `unknown membership line "${key}=${value}"; expected server.N, group.N, weight.N or version`,
       )
     }
   }
@@ -72,7 +72,7 @@ export function checkedAddresses(member: Member, options: ParseMembershipOptions
   if (options.multiAddressEnabled === false && member.quorumAddresses.length > 1) {
     throw new MembershipError(
       'MEMBERSHIP_SYNTAX',
-      `server ${member.id} has several addresses; set multiAddress.enabled=true, or give one`,
+      `server ${member.id} has several addresses; set multiAddress.enabled=true, or specify only one`,
     )
   }
   return member
@@ -87,7 +87,7 @@ export function parseId(text: string, where: string): number {
   if (Number.isSafeInteger(id)) return id
   throw new MembershipError(
     'MEMBERSHIP_NUMBER',
-    `"${where}" has "${text}" in the place of a number; digits are expected, of 2^53 − 1 at most`,
+    `invalid number "${text}" in "${where}"; expected a decimal integer of at most 2^53 − 1`,
   )
 }
 
@@ -100,7 +100,7 @@ function parseVersion(text: string): Zxid {
   if (Number.isSafeInteger(version)) return version
   throw new MembershipError(
     'MEMBERSHIP_NUMBER',
-    `the membership has the version "${text}"; a zxid in hex is expected, of an epoch below 2^21`,
+    `invalid membership version "${text}"; expected a hexadecimal zxid with an epoch below 2^21`,
   )
 }
 

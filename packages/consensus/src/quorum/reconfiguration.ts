@@ -42,7 +42,7 @@ export function planReconfiguration(
   if (request.currentVersion !== -1 && request.currentVersion !== current.version) {
     return refused(
       ErrorCode.BadVersion,
-      `the request is for the version ${request.currentVersion}; the membership has the version ${current.version}`,
+      `the request expects membership version ${request.currentVersion}, but the current version is ${current.version}`,
     )
   }
   try {
@@ -70,7 +70,7 @@ function planFull(
     // Apache's reader of memberships throws at these what its pipeline takes for a malformed request.
     return refused(
       ErrorCode.MarshallingError,
-      `the new membership has ${membership.memberById.size} servers, ${voters} of them voters; that is no ensemble`,
+      `the new membership has ${membership.memberById.size} servers and ${voters} voters; an ensemble needs more voters`,
     )
   }
   return withVotersEnough(membership, options)
@@ -85,7 +85,7 @@ function planIncremental(
   if (current.quorums instanceof HierarchicalQuorums) {
     return refused(
       ErrorCode.BadArguments,
-      'the membership has groups or weights, so servers cannot join and leave one by one; give all new members',
+      'the membership has groups or weights, so servers cannot be added or removed individually; specify the complete new membership',
     )
   }
   const memberById = new Map(current.memberById)
@@ -94,7 +94,7 @@ function planIncremental(
   if (joiners.length > joinersMost) {
     throw new MembershipError(
       'MEMBERSHIP_SYNTAX',
-      `${joiners.length} servers are to join at once; ${joinersMost} are the most`,
+      `cannot add ${joiners.length} servers at once; the maximum is ${joinersMost}`,
     )
   }
   for (const joining of joiners) {
@@ -117,7 +117,7 @@ function withVotersEnough(
   if (voters >= least) return { membership }
   return refused(
     ErrorCode.BadArguments,
-    `the new membership has ${voters} voters; ${least} is the least${standaloneEnabled ? ' while standaloneEnabled is true' : ''}`,
+    `the new membership has ${voters} voters; the minimum is ${least}${standaloneEnabled ? ' while standaloneEnabled is true' : ''}`,
   )
 }
 
@@ -127,7 +127,7 @@ function parseJoiner(text: string, options: ReconfigurationOptions): Member {
   if (name === undefined || line === undefined || rest.length > 0) {
     throw new MembershipError(
       'MEMBERSHIP_SYNTAX',
-      `"${text}" is to join; server.N=host:port:port:role;clientPort is expected`,
+      `invalid joining server "${text}"; expected server.N=host:port:port:role;clientPort`,
     )
   }
   const id = parseId(name.slice(name.lastIndexOf('.') + 1), name)
@@ -135,7 +135,7 @@ function parseJoiner(text: string, options: ReconfigurationOptions): Member {
   if (member.clientAddress === undefined && member.secureClientAddress === undefined) {
     throw new MembershipError(
       'MEMBERSHIP_SYNTAX',
-      `"${text}" is to join without an address for clients; add ;clientPort`,
+      `joining server "${text}" has no client address; append ;clientPort`,
     )
   }
   return member
@@ -151,7 +151,7 @@ function checkNoClash(joiner: Member, other: Member): void {
     if (!taken.has(address)) continue
     throw new MembershipError(
       'MEMBERSHIP_SYNTAX',
-      `server ${joiner.id} is to join with the address ${address}, which server ${other.id} has; give it one of its own`,
+      `joining server ${joiner.id} has the address ${address}, which server ${other.id} already uses; choose another address`,
     )
   }
 }

@@ -32,12 +32,12 @@ export function parseServerLine(id: number, line: string): Member {
   for (const text of serverPart!.split('|')) {
     const parts = splitHostAndPorts(text.trim())
     if (parts === undefined || parts.length < 3 || parts.length > 4) {
-      throw refused(id, line, `has the address "${text}"`)
+      throw refused(id, line, `has the invalid address "${text}"`)
     }
     const host = hostOf(id, line, parts[0]!)
     const quorumPort = portOf(id, line, parts[1]!)
     const electionPort = portOf(id, line, parts[2]!)
-    if (quorumPort === electionPort) throw refused(id, line, 'names one port for both purposes')
+    if (quorumPort === electionPort) throw refused(id, line, 'uses the same port as its quorum port and election port')
     quorumAddresses.push({ host, port: quorumPort })
     electionAddresses.push({ host, port: electionPort })
     if (parts.length === 4) role = sameRole(id, line, role, parts[3]!.trim().toLowerCase())
@@ -70,7 +70,7 @@ export function formatServerLine(member: Member): string {
  * @throws MembershipError MEMBERSHIP_SYNTAX when there is no address, or not as many for elections
  */
 export function normalMember(member: Member): Member {
-  const line = `of ${member.quorumAddresses.length} quorum and ${member.electionAddresses.length} election addresses`
+  const line = `${member.quorumAddresses.length} quorum and ${member.electionAddresses.length} election addresses`
   const normal = ({ host, port }: HostPort): HostPort => ({
     host: hostOf(member.id, line, host),
     port,
@@ -78,7 +78,7 @@ export function normalMember(member: Member): Member {
   const quorumAddresses = sortedOnce(member.quorumAddresses.map(normal))
   const electionAddresses = sortedOnce(member.electionAddresses.map(normal))
   if (quorumAddresses.length === 0 || quorumAddresses.length !== electionAddresses.length) {
-    throw refused(member.id, line, 'does not have pairs of addresses')
+    throw refused(member.id, line, 'needs one election address for each quorum address')
   }
   return {
     ...member,
@@ -98,7 +98,7 @@ function clientAddressOf(id: number, line: string, part: string | undefined): Ho
   if (part === undefined || part === '') return undefined
   const parts = splitHostAndPorts(part.trim())
   if (parts === undefined || parts.length < 1 || parts.length > 2) {
-    throw refused(id, line, `has the client address "${part}"`)
+    throw refused(id, line, `has the invalid client address "${part}"`)
   }
   const host = parts.length === 2 ? hostOf(id, line, parts[0]!) : '0.0.0.0'
   return { host, port: portOf(id, line, parts.at(-1)!) }
@@ -106,26 +106,26 @@ function clientAddressOf(id: number, line: string, part: string | undefined): Ho
 
 function sameRole(id: number, line: string, before: string | undefined, role: string): string {
   if (role !== 'participant' && role !== 'observer')
-    throw refused(id, line, `has the role "${role}"`)
+    throw refused(id, line, `has the unknown role "${role}"`)
   if (before !== undefined && before !== role) throw refused(id, line, 'has two roles')
   return role
 }
 
 function hostOf(id: number, line: string, text: string): string {
   const host = canonicalHost(text)
-  if (host === undefined) throw refused(id, line, `has the host "${text}"`)
+  if (host === undefined) throw refused(id, line, `has the invalid host "${text}"`)
   return host
 }
 
 function portOf(id: number, line: string, text: string): number {
   const port = parsePort(text)
-  if (port === undefined) throw refused(id, line, `has the port "${text}"`)
+  if (port === undefined) throw refused(id, line, `has the invalid port "${text}"`)
   return port
 }
 
 function refused(id: number, line: string, found: string): MembershipError {
   return new MembershipError(
     'MEMBERSHIP_SYNTAX',
-    `server ${id} ("${line}") ${found}; expected is ${form}, with two different ports from 0 to 65535, and several addresses joined by |`,
+    `server ${id} ("${line}") ${found}; expected ${form}, with two different ports from 0 to 65535; separate multiple addresses with |`,
   )
 }

@@ -52,11 +52,11 @@ export class DiskLag {
   slowness(nowMs: number): string | undefined {
     if (this.#limitMs === 0) return undefined
     const lagMs = this.lagMs(nowMs)
-    const lacked = 'its log has lacked what is on the disks of the others'
-    if (lagMs >= this.#limitMs) return `for ${lagMs} ms ${lacked}`
+    const lagged = 'its transaction log has lagged behind the followers’ logs'
+    if (lagMs >= this.#limitMs) return `${lagged} for ${lagMs} ms`
     const sumMs = this.#sumAt(nowMs)
     if (sumMs < sumLimits * this.#limitMs) return undefined
-    return `again and again, for more than ${sumMs} ms by now, ${lacked}`
+    return `${lagged} repeatedly, for more than ${sumMs} ms in total`
   }
 
   #sumAt(nowMs: number): number {

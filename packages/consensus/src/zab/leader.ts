@@ -151,7 +151,7 @@ export class Leader implements HandlerOwner {
     const hasWaited = limitMs >= 0 && this.nowMs - this.#startedAtMs > limitMs
     const mayBegin = isElected || this.#isFollowed
     if (mayBegin && (!hasWaited || this.#discovery.epoch !== undefined)) return
-    const reason = `server ${serverId}, which had elected it, looks for a leader again, and no quorum follows yet`
+    const reason = `server ${serverId} voted for this server but started a new election before a quorum had connected`
     this.#end('VOTER_LEFT', reason)
   }
 
@@ -194,7 +194,7 @@ export class Leader implements HandlerOwner {
     // Compatibility: an Apache leader turns away, as long as it leads, a voter that has accepted a later epoch from a leader
     // that came to nothing. Here an election takes place, which brings everybody to a still later epoch.
     if (epoch !== undefined && acceptedEpoch > epoch && isVoter) {
-      const reason = `server ${handler.serverId} has accepted the epoch ${acceptedEpoch}, and this one is ${epoch}`
+      const reason = `server ${handler.serverId} has accepted epoch ${acceptedEpoch}, which is newer than this leader's epoch ${epoch}`
       return this.#end('EPOCH_BEHIND', reason, { epochHeard: acceptedEpoch })
     }
     this.#discovery.reported(handler.serverId, acceptedEpoch)
@@ -273,7 +273,7 @@ export class Leader implements HandlerOwner {
     if (leftMs > 0) this.#life.after(leftMs, () => this.#awaitQuorum())
     else {
       const { initLimit } = this.#parts.options
-      const reason = `no quorum was in step, and nothing moved for ${initLimit} ticks`
+      const reason = `no quorum was in sync, and there was no progress for ${initLimit} ticks (initLimit)`
       this.#end('LEADER_WITHOUT_QUORUM', reason)
     }
   }
@@ -409,7 +409,7 @@ export class Leader implements HandlerOwner {
   }
 
   #exhausted(): void {
-    const reason = 'the epoch has no zxid left; the next leader begins another'
+    const reason = 'the epoch has run out of zxids, so an election will start a new one'
     this.#beginHandingOver({ code: 'ZXID_ROLLOVER', reason })
   }
 
@@ -429,7 +429,7 @@ export class Leader implements HandlerOwner {
     for (const handler of this.#learners.handlers) handler.channel.flush()
     const who = designated === undefined ? 'another server' : `server ${designated}`
     const next = designated === undefined ? {} : { designatedLeader: designated }
-    this.#end('LEADER_HANDED_OVER', `${who} leads the new membership`, next)
+    this.#end('LEADER_HANDED_OVER', `${who} leads the new configuration`, next)
   }
 
   #ticked(): void {
@@ -446,7 +446,7 @@ export class Leader implements HandlerOwner {
   #requireQuorum(): void {
     if (!this.#isEstablished || this.#life.isOver) return
     if (!this.#broadcast.isQuorum((serverId) => this.#isInStep(serverId)))
-      this.#end('LEADER_WITHOUT_QUORUM', 'no quorum is in step any more')
+      this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync')
   }
 
   #observeDisk(): void {
@@ -466,13 +466,13 @@ export class Leader implements HandlerOwner {
       const { sinceMs, end } = this.#handingOver
       // The others are no better: who leads next is open.
       if (this.nowMs - sinceMs >= tickTimeMs)
-        this.#end(end.code, `${end.reason}; what was under way was not committed in a tick`)
+        this.#end(end.code, `${end.reason}; the proposals in flight were not committed within one tick`)
       return
     }
     const slowness = this.#diskLag.slowness(this.nowMs)
     if (slowness === undefined) return
     if (!this.#broadcast.isQuorum((id) => id !== serverId && this.#isInStep(id))) return
-    const reason = `${slowness}, which are to lead from here on`
+    const reason = `${slowness}, so another server should lead`
     this.#beginHandingOver({ code: 'LEADER_DISK_SLOW', reason, givesWay: true })
   }
 

@@ -58,7 +58,7 @@ export class LeadingTerm implements LeaderTerm {
     if (life.isOver || isHandingOver()) return
     if (proposal.zxid !== this.nextZxid()) {
       throw new Error(
-        `a proposal carries the zxid ${proposal.zxid}; the next one is ${this.nextZxid()}`,
+        `a proposal has zxid ${proposal.zxid}; expected ${this.nextZxid()}`,
       )
     }
     // The counter would run over into the epoch (ZOOKEEPER-1277): an election begins the next epoch instead, and whoever asked for

@@ -62,14 +62,14 @@ export class LearnedHistory {
     if (!isNext || start < 0)
       return this.#owner.broken(
         'PROPOSAL_GAP',
-        `the proposal ${hex(zxid)} follows ${hex(last)}`,
+        `proposal ${hex(zxid)} does not directly follow the last logged transaction, ${hex(last)}`,
         true,
       )
     const own = end - start < txnHeaderLength ? undefined : readLong(bytes, start + headerZxidAt)
     if (own !== zxid)
       return this.#owner.broken(
         'PROPOSAL_MISLABELLED',
-        `the proposal ${hex(zxid)} holds ${own === undefined ? 'no transaction' : `the transaction ${hex(own)}`}`,
+        `proposal ${hex(zxid)} contains ${own === undefined ? 'no transaction' : `transaction ${hex(own)}`}`,
       )
     const text = membershipTextIn(bytes, start, end)
     if (text !== undefined && !this.#isTaken(text)) return
@@ -94,8 +94,8 @@ export class LearnedHistory {
     if (zxid <= window.lastDelivered) return
     const head = window.head?.zxid
     if (head !== zxid) {
-      const next = head === undefined ? 'nothing is outstanding' : `${hex(head)} is the next one`
-      return this.#owner.broken('COMMIT_OUT_OF_ORDER', `${hex(zxid)} is committed, and ${next}`)
+      const next = head === undefined ? 'no proposal is outstanding' : `the next proposal is ${hex(head)}`
+      return this.#owner.broken('COMMIT_OUT_OF_ORDER', `received a COMMIT for ${hex(zxid)}, but ${next}`)
     }
     this.#deliver(window.deliverNext())
     ports.host.requestTurnEnd()
@@ -144,7 +144,7 @@ export class LearnedHistory {
       return membership
     } catch (error) {
       const { message } = error as Error
-      this.#owner.broken('LEADER_BROKEN', `the leader's membership can't be read: ${message}`)
+      this.#owner.broken('LEADER_BROKEN', `cannot parse the leader's configuration: ${message}`)
       return undefined
     }
   }
@@ -159,7 +159,7 @@ export class LearnedHistory {
       this.#owner.deliver(proposal)
     } catch (cause) {
       throw new Error(
-        `the transaction ${hex(proposal.zxid)}, which is committed, can't be applied`,
+        `cannot apply committed transaction ${hex(proposal.zxid)}`,
         {
           cause,
         },

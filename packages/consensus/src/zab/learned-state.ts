@@ -95,7 +95,7 @@ export class LearnedState {
       at = receiver.push(bytes, start, end)
     } catch (error) {
       const { message } = error as Error
-      this.#owner.broken('SNAP_UNREADABLE', `the leader's snapshot can't be read: ${message}`)
+      this.#owner.broken('SNAP_UNREADABLE', `cannot read the received snapshot: ${message}`)
       return -1
     }
     if (at !== -1) this.#install(receiver)

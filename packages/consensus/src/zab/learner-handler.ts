@@ -132,7 +132,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
       channel: this.channel,
       queueBytesMax,
       later: (run) => owner.later(run),
-      broken: () => this.dismiss('the log on disk has a gap where it was to be read for it'),
+      broken: () => this.dismiss('the part of the transaction log that it needs has a gap'),
     })
   }
 
@@ -242,7 +242,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
       case 'serving':
         return this.#take(packet)
       default:
-        this.dismiss(`it sent a packet of type ${packet.type} before it was asked for any`)
+        this.dismiss(`it sent an unsolicited packet of type ${packet.type}`)
     }
   }
 
@@ -274,13 +274,13 @@ export class LearnerHandler implements Learner, ChannelOwner {
   #takeInfo({ type, zxid, bytes, start, end }: ReceivedPacket): void {
     if (type !== PacketType.followerInfo && type !== PacketType.observerInfo)
       return this.dismiss(
-        `its first packet has the type ${type}; FOLLOWERINFO or OBSERVERINFO is expected`,
+        `its first packet has type ${type}; expected FOLLOWERINFO or OBSERVERINFO`,
       )
     if (type === PacketType.followerInfo && this.#welcome === 'observers')
-      return this.dismiss('it came with FOLLOWERINFO; this port is for observers')
+      return this.dismiss('it sent FOLLOWERINFO to the observer master port, which accepts only observers')
     const info = decodeLearnerInfo(bytes, start, end)
     if (info === undefined || info.protocolVersion < learnerProtocolVersion)
-      return this.dismiss('it speaks the protocol of ZooKeeper 3.3; 3.4 or later is expected')
+      return this.dismiss('it uses the ZooKeeper 3.3 protocol; 3.4 or later is required')
     this.serverId = info.serverId
     this.isObserver = type === PacketType.observerInfo
     this.isOurs = info.capabilities !== undefined
@@ -296,7 +296,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
 
   #takeAckEpoch({ type, zxid, bytes, start, end }: ReceivedPacket): void {
     if (type !== PacketType.ackEpoch)
-      return this.dismiss(`it sent a packet of type ${type}; ACKEPOCH is expected`)
+      return this.dismiss(`it sent a packet of type ${type}; expected ACKEPOCH`)
     this.phase = 'awaits-sync'
     this.peerLastZxid = zxid
     this.#owner.epochAcknowledged(this, decodeAckEpoch(bytes, start, end))
@@ -305,7 +305,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
   #takeNewLeaderAck({ type, zxid }: ReceivedPacket): void {
     if (type !== PacketType.ack)
       return this.dismiss(
-        `it sent a packet of type ${type}; the ACK of NEWLEADER is expected first`,
+        `it sent a packet of type ${type}; expected the ACK of NEWLEADER`,
       )
     this.#isLoading ||= zxid === keepAliveZxid
     // An Apache follower's log thread may acknowledge what it was sent before NEWLEADER is acknowledged (ZOOKEEPER-4685). It is on
@@ -343,7 +343,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
         return this.#owner.revalidationAsked(this, asked.session, asked.timeoutMs)
       }
       default:
-        return this.dismiss(`it sent a packet of type ${type}, which no learner sends`)
+        return this.dismiss(`it sent an unexpected packet of type ${type}`)
     }
   }
 

@@ -158,7 +158,7 @@ export class LearnerSync {
     this.#parts.ports.report({
       level: 'info',
       code: 'LEARNER_SYNC',
-      message: `server ${serverId} is brought from zxid 0x${peerLastZxid.toString(16)} to this leader's history by ${kind}`,
+      message: `synchronising server ${serverId} from zxid 0x${peerLastZxid.toString(16)} using ${kind}`,
       fields: {
         serverId,
         kind,

@@ -125,7 +125,7 @@ export class Learner implements ChannelOwner {
       ended: (designatedLeader) =>
         this.#end(
           'MEMBERSHIP_CHANGED',
-          'this server has another role or leader in the new membership',
+          'the new configuration changes this server’s role or leader',
           designatedLeader,
         ),
     })
@@ -137,7 +137,7 @@ export class Learner implements ChannelOwner {
       receivedBytes: () => this.#channel?.receivedBytes ?? 0,
       isDeaf: () => this.#isBusy || this.#phase === 'connecting',
       lasted: (limitMs) =>
-        this.#end('LEADER_SILENT', `nothing was heard of server ${this.peerId} for ${limitMs} ms`),
+        this.#end('LEADER_SILENT', `received nothing from server ${this.peerId} for ${limitMs} ms`),
     })
   }
 
@@ -169,7 +169,7 @@ export class Learner implements ChannelOwner {
    */
   leaderLeft(): void {
     if (this.#isAtMaster || this.#hasEpoch) return
-    this.#end('LEADER_LEFT', `server ${this.#leaderId} looks for a leader again`)
+    this.#end('LEADER_LEFT', `server ${this.#leaderId} has started a new election`)
   }
 
   turnEnded(): void {
@@ -205,7 +205,7 @@ export class Learner implements ChannelOwner {
       {
         opened: (link) => this.#connected(link),
         failed: (reason) =>
-          this.#end('LEADER_UNREACHABLE', `server ${this.peerId} can't be reached: ${reason}`),
+          this.#end('LEADER_UNREACHABLE', `cannot connect to server ${this.peerId}: ${reason}`),
       },
     )
     this.#dialler.dial()
@@ -281,7 +281,7 @@ export class Learner implements ChannelOwner {
     if (this.#phase === 'awaits-epoch') return this.#turnedAway(reason)
     if (this.#sender?.isComplete === true)
       return this.#end('HISTORY_SENT', `sent this server's history to server ${this.peerId}`)
-    this.#end('LEADER_LOST', `the connection with server ${this.peerId} is over: ${reason}`)
+    this.#end('LEADER_LOST', `the connection to server ${this.peerId} closed: ${reason}`)
   }
 
   #turnedAway(reason: string): void {
@@ -306,7 +306,7 @@ export class Learner implements ChannelOwner {
     // It may follow a leader that others have left since; the leader itself knows better.
     if (this.#epoch < accepted && this.#isAtMaster) {
       this.#channel?.close()
-      return this.#turnedAway(`it follows in the epoch ${this.#epoch}`)
+      return this.#turnedAway(`it follows the leader of the older epoch ${this.#epoch}`)
     }
     this.#masters?.kept(this.#isAtMaster)
     // Compatibility: an Apache observer turns away as well, for as long as that leader leads. But an accepted epoch binds
@@ -314,7 +314,7 @@ export class Learner implements ChannelOwner {
     if (this.#epoch < accepted && !this.#isObserver)
       return this.#end(
         'EPOCH_STALE',
-        `server ${this.#leaderId} leads the epoch ${this.#epoch}; this server has accepted ${accepted}`,
+        `server ${this.#leaderId} leads epoch ${this.#epoch}, but this server has already accepted epoch ${accepted}`,
       )
     this.#phase = 'awaits-sync'
     // Who has accepted the epoch before may not vote for it again, and without a disk it votes for none.
@@ -404,7 +404,7 @@ export class Learner implements ChannelOwner {
     else if (waitingBytes > options.learnerQueueBytesMax)
       this.#end(
         'LOG_BEHIND',
-        `${waitingBytes} bytes wait for the log's disk, and ${options.learnerQueueBytesMax} may; it needs a faster one`,
+        `${waitingBytes} bytes are waiting to be written to the transaction log (limit: ${options.learnerQueueBytesMax}); use a faster disk`,
       )
   }
 
@@ -412,7 +412,7 @@ export class Learner implements ChannelOwner {
     if (zxid !== makeZxid(this.#epoch, 0) || this.#phase !== 'synchronising')
       return this.#end(
         'LEADER_BROKEN',
-        `NEWLEADER has the zxid 0x${zxid.toString(16)} in the epoch ${this.#epoch}`,
+        `unexpected NEWLEADER with zxid 0x${zxid.toString(16)} in epoch ${this.#epoch}`,
       )
     const { logSync, ports } = this.#parts
     this.#isLeaderBefore35 = start < 0
@@ -476,7 +476,7 @@ export class Learner implements ChannelOwner {
       answerMs: options.tickTimeMs * options.syncLimit,
       introduce: (channel) => introduceLearner(channel, this.#parts, this.#isObserver),
       found: (masterId) =>
-        this.#end('MASTER_FOUND', `server ${masterId} serves observers, and its leader need not`),
+        this.#end('MASTER_FOUND', `switching from the leader to observer master ${masterId}`),
     })
   }
 
@@ -557,7 +557,7 @@ export class Learner implements ChannelOwner {
     this.#parts.ports.report({
       level: 'info',
       code: 'SYNCHRONISING',
-      message: `server ${serverId} synchronises this server by ${kind} to zxid 0x${zxid.toString(16)}`,
+      message: `synchronising with server ${serverId} using ${kind} to zxid 0x${zxid.toString(16)}`,
       fields: { kind, zxid, serverId, leaderId: this.#leaderId },
     })
   }
@@ -567,7 +567,7 @@ export class Learner implements ChannelOwner {
     this.#parts.ports.report({
       level: 'info',
       code: 'OBSERVER_MASTER',
-      message: `server ${serverId} serves this observer in its leader's place`,
+      message: `this observer is served by observer master ${serverId}`,
       fields: { serverId, leaderId: this.#leaderId },
     })
   }
@@ -575,7 +575,7 @@ export class Learner implements ChannelOwner {
   #unexpected(type: number): void {
     this.#end(
       'LEADER_BROKEN',
-      `server ${this.peerId} sent a packet of type ${type} in the phase ${this.#phase}`,
+      `server ${this.peerId} sent an unexpected packet of type ${type} in phase ${this.#phase}`,
     )
   }
 

@@ -112,7 +112,7 @@ export class ObserverMaster implements HandlerOwner {
   /** What was sent before still leaves. */
   end(): void {
     this.#term = undefined
-    this.#learners.dismissAll('this server follows its leader no more')
+    this.#learners.dismissAll('this server has stopped following its leader')
   }
 
   // What observers say.
@@ -124,7 +124,7 @@ export class ObserverMaster implements HandlerOwner {
 
   epochAcknowledged(handler: LearnerHandler): void {
     if (epochOf(handler.peerLastZxid) > this.#epoch)
-      return handler.dismiss('its history is of a later epoch than this follower’s')
+      return handler.dismiss('its epoch is newer than this follower’s')
     this.#ahead.add(handler)
     this.#synchronise(handler)
   }
@@ -169,7 +169,7 @@ export class ObserverMaster implements HandlerOwner {
     const { tickTimeMs } = this.#parts.options
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-epoch' && this.nowMs - handler.lastHeardMs >= tickTimeMs)
-        handler.dismiss('the leader has no quorum yet, and may need it')
+        handler.dismiss('the leader has no quorum yet and may need this observer to connect directly')
   }
 
   #sendLeaderInfo(handler: LearnerHandler, { epoch, hasConfirmedSync }: LearningTerm): void {

@@ -52,7 +52,7 @@ export class ServedLearners {
   accept(link: PeerLink, welcome: Welcome): PeerLinkListener {
     const unknown = Array.from(this.#handlers).filter(({ phase }) => phase === 'connected')
     if (unknown.length >= introductionsMax)
-      unknown[0]?.dismiss('it has not said who it is, and too many others have not either')
+      unknown[0]?.dismiss('too many connections have not identified themselves, and this is the oldest')
     const { owner, options } = this.#parts
     const handler = new LearnerHandler({
       link,
@@ -68,15 +68,15 @@ export class ServedLearners {
   admit(handler: LearnerHandler, configVersion: Zxid): boolean {
     const { options, ports } = this.#parts
     if (configVersion > ports.memberships.committed.version)
-      handler.dismiss('its membership is newer than this server’s')
+      handler.dismiss('its configuration is newer than this server’s')
     else if (handler.serverId === options.serverId)
-      handler.dismiss('it says that it is this very server; give each its own myid')
+      handler.dismiss('it has the same ID as this server; give each server a unique myid')
     else {
       for (const other of this.#handlers)
         if (other !== handler && other.serverId === handler.serverId)
-          other.dismiss('it has come on another connection')
+          other.dismiss('it has opened a new connection')
       if (this.#strangerCount > strangersMax)
-        handler.dismiss('too many learners are in no membership')
+        handler.dismiss('too many connected learners are not members of the ensemble')
     }
     return !handler.isGone
   }
@@ -104,8 +104,8 @@ export class ServedLearners {
       const limitMs = tickTimeMs * (handler.phase === 'serving' ? syncLimit : initLimit)
       if (handler.silentMs(nowMs) > limitMs) dismissSilent(handler, limitMs)
       else if (handler.unacknowledgedMs(nowMs) > tickTimeMs * syncLimit)
-        handler.dismiss('its disk takes too long for what was proposed')
-      else if (handler.feed.isOverfull) handler.dismiss('too much waits to be sent to it')
+        handler.dismiss('it did not acknowledge a proposal within syncLimit; its disk may be slow')
+      else if (handler.feed.isOverfull) handler.dismiss('its send queue is full')
       else handler.ping(pingZxid)
     }
   }
@@ -147,7 +147,7 @@ export class ServedLearners {
     this.#parts.ports.report({
       level: 'info',
       code: 'LEARNER_LEFT',
-      message: `server ${serverId} is no learner any more: ${reason}`,
+      message: `learner ${serverId} disconnected: ${reason}`,
       fields: { serverId },
     })
   }
@@ -172,5 +172,5 @@ export class ServedLearners {
 }
 
 function dismissSilent(handler: LearnerHandler, limitMs: number): void {
-  handler.dismiss(`nothing was heard of it for ${limitMs} ms`)
+  handler.dismiss(`received nothing from it for ${limitMs} ms`)
 }

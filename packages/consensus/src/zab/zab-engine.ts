@@ -154,7 +154,7 @@ export class ZabEngine {
     this.#isStopped = true
     this.#comingBack?.cancel()
     this.#election.stop()
-    this.#leave('the server stops', done)
+    this.#leave('the server is shutting down', done)
   }
 
   #look(): void {
@@ -221,7 +221,7 @@ export class ZabEngine {
     this.#ports.report({
       level: 'warn',
       code: end.code,
-      message: `${this.#state} is over: ${end.reason}`,
+      message: `stopped ${this.#state}: ${end.reason}`,
     })
     this.#avoidFailedLeader()
     const { serverId: ownId, observerElectionDelayMs } = this.#options
@@ -301,7 +301,7 @@ export class ZabEngine {
       this.#ports.report({
         level: 'warn',
         code: 'MEMBERSHIP_UNREADABLE',
-        message: `a notification carries a membership that can't be read: ${(error as Error).message}`,
+        message: `cannot parse the configuration in an election notification: ${(error as Error).message}`,
       })
       return
     }

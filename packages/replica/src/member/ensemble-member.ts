@@ -424,8 +424,8 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
         level: 'warn',
         code: 'ACL_LOST',
         message:
-          'nodes of a snapshot refer to ACLs that it lacks, and no transaction has set others: they are open to nobody ' +
-          'until a super user sets their ACLs',
+          'Some nodes refer to ACLs that are missing from the snapshot. These nodes are inaccessible ' +
+          'until a superuser sets their ACLs.',
         fields: { aclIds: lostAclIds.slice(0, 16) },
       })
     if (this.#options.zab.isDiskless)
@@ -433,8 +433,8 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
         level: 'warn',
         code: 'SERVING_WITHOUT_DISK',
         message:
-          'the disk takes nothing: this server observes, serves reads and passes writes on, and neither votes nor counts ' +
-          'for what is committed, until there is room and it comes back',
+          'The disk is full. This server is acting as an observer: it serves reads and forwards writes, but does not vote or count ' +
+          'towards commits. It resumes its normal role when disk space is available.',
       })
     this.#driver.termObserver?.termStarted(term.role, term.epoch, leaderId)
     this.requestTurnEnd()

@@ -88,7 +88,7 @@ export const epochFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'consensus/src/zab/leader.ts',
-        original: "this.#end('LEADER_WITHOUT_QUORUM', 'no quorum is in step any more')",
+        original: "this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync')",
         planted: 'return',
       },
     ],
