@@ -19,7 +19,7 @@ const requestsAtOnce = 100
 /** More than this many transactions a leader has to read from its disk. */
 const commitLogCount = 500
 /** What a leader of ours, or of Apache's, logs when it sends more than it has in memory. */
-const fromDisk = /by diff-from-disk|Use txnlog and committedLog/
+const fromDisk = /using diff-from-disk|Use txnlog and committedLog/
 
 const directions: readonly (readonly [leader: KindName, learner: KindName])[] = [
   ['apache', 'quorate'],

@@ -53,7 +53,7 @@ export class Prng {
 
   pick<T>(choices: readonly T[]): T {
     const chosen = choices[this.below(choices.length)]
-    if (chosen === undefined) throw new Error('there is nothing to pick from')
+    if (chosen === undefined) throw new Error('cannot pick from an empty list')
     return chosen
   }
 

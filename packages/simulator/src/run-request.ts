@@ -34,7 +34,7 @@ export const faultNames: readonly string[] = allFaults.map(({ name }) => name)
 export function faultsByName(names: readonly string[]): readonly Fault[] {
   for (const name of names)
     if (!faultNames.includes(name))
-      throw new Error(`there is no fault "${name}"; there are ${faultNames.join(', ')}`)
+      throw new Error(`unknown fault "${name}"; choose from ${faultNames.join(', ')}`)
   return allFaults.filter(({ name }) => names.includes(name))
 }
 

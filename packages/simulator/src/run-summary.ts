@@ -53,7 +53,7 @@ export class RunSummary {
       `elections won: ${this.#leaderCount}; synchronisations: ${syncs.join(', ')}`,
       `leaders avoided: ${this.#count('LEADER_AVOIDED')}; histories fetched: ${this.#count('HISTORY_FETCHED')}`,
       `handovers because of a slow disk: ${this.#count('LEADER_DISK_SLOW')}; terms served with a full disk: ${this.#count('SERVING_WITHOUT_DISK')}`,
-      `writes whose answers were lost: ${describe(this.#outcomes)}`,
+      `outcomes of writes whose replies were lost: ${describe(this.#outcomes)}`,
       `faults: ${describe(this.#faultHits)}`,
       ...(missed.length > 0 ? [`faults without effect: ${missed.join(', ')}`] : []),
       `${this.#runCount} seeds, ${this.failedSeeds.length} failed${failed}`,

@@ -254,7 +254,7 @@ class Simulation {
     yield* this.#converge('after the last fault')
     this.#fleet.tellLocalSessions()
     for (const machine of this.#fleet.machines) machine.end(true)
-    yield* this.#converge('after a power failure of all')
+    yield* this.#converge('after a power failure of all servers')
     this.#fleet.settle()
     this.#observe({ type: 'ended' })
   }
@@ -263,7 +263,7 @@ class Simulation {
   *#converge(when: string): Steps<void> {
     yield* this.#runFor(settleBoundMs, () => this.#fleet.isSettled())
     if (this.#violation === undefined && !this.#fleet.isSettled())
-      this.#violate('convergence', `${when} not all servers come together in ${settleBoundMs} ms`)
+      this.#violate('convergence', `the servers did not converge within ${settleBoundMs} ms ${when}`)
   }
 
   *#runFor(durationMs: number, isOver: () => boolean): Steps<void> {
@@ -311,7 +311,7 @@ class Simulation {
   #reported(code: string): void {
     this.#reports.set(code, (this.#reports.get(code) ?? 0) + 1)
     if (impossibleCodes.has(code))
-      this.#violate('peers', `a server reports ${code} of another one that should be right`)
+      this.#violate('peers', `a server reports ${code} about a peer, which no injected fault can cause`)
   }
 
   #findReaders(observation: Observation): readonly Reader[] {

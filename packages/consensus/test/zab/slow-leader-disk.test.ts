@@ -88,7 +88,7 @@ test('a leader hands over for many syncs that are each shorter than the limit', 
   }
   assert.ok(world.nowMs - beganAtMs > 10 * limitMs)
   const { message } = reports.find(({ code }) => code === 'LEADER_DISK_SLOW')!
-  assert.match(message, /again and again, for more than \d+ ms/)
+  assert.match(message, /repeatedly, for more than \d+ ms/)
   world.runUntil(() => world.leader !== undefined, 2_000)
   assert.notEqual(world.leader!.id, 3)
 })

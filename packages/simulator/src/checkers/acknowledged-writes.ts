@@ -39,13 +39,13 @@ export class AcknowledgedWrites implements Checker {
         const { client, connection, zxid } = observation
         if (zxid < 0 || this.#readOnlyConnections.has(connection) || this.#isSettled(zxid))
           return undefined
-        return `${client} is told of an event of ${formatZxid(zxid)}, which is not committed`
+        return `${client} received an event for ${formatZxid(zxid)}, which is not committed`
       }
       case 'recovered': {
         const { lastZxid } = observation.view
         const shown = this.#lastShown
         if (shown === undefined || shown.zxid <= lastZxid) return undefined
-        return `${observation.server} came back with ${formatZxid(lastZxid)} as its last transaction, but ${shown.client} was shown ${formatZxid(shown.zxid)} by the reply to ${shown.xid}`
+        return `${observation.server} recovered with ${formatZxid(lastZxid)} as its last transaction, but ${shown.client} was shown ${formatZxid(shown.zxid)} by the reply to ${shown.xid}`
       }
       default:
         return undefined
@@ -60,9 +60,9 @@ export class AcknowledgedWrites implements Checker {
       const txn = this.#history.entryOf(zxid)?.txn
       const header = txn?.header
       if (txn === undefined || header?.clientId !== session || header.cxid !== xid)
-        return `${client} was told that its request ${xid} is transaction ${formatZxid(zxid)}, which is ${header === undefined ? 'not there' : `that of request ${header.cxid} of session ${header.clientId}`}`
+        return `${client} was told that its request ${xid} is transaction ${formatZxid(zxid)}, which is ${header === undefined ? 'missing' : `request ${header.cxid} of session ${header.clientId}`}`
       if (!isAsTold(reply, txn.body))
-        return `${client} was answered ${xid} with ${err}, and transaction ${formatZxid(zxid)} does something else than that says of ${describe(operation)}`
+        return `${client} received result ${err} for request ${xid}, but transaction ${formatZxid(zxid)} does not match that result of ${describe(operation)}`
     }
     return zxid <= 0 || this.#isSettled(zxid)
       ? undefined

@@ -44,7 +44,7 @@ export class AppliedOnce implements Checker {
     ofSession.set(header.cxid, header.zxid)
     return before === undefined
       ? undefined
-      : `request ${header.cxid} of session ${header.clientId} is transaction ${formatZxid(before)} and again ${formatZxid(header.zxid)}`
+      : `request ${header.cxid} of session ${header.clientId} was applied twice, as transactions ${formatZxid(before)} and ${formatZxid(header.zxid)}`
   }
 
   #checkNames(txn: Txn): string | undefined {
@@ -80,12 +80,12 @@ export class AppliedOnce implements Checker {
     // A locking queue gives the nodes of its locks the names of its items.
     if (digits === undefined || path.includes('/taken/')) return undefined
     if (this.#sequentialPaths.has(path))
-      return `the sequential name ${path} is given out a second time`
+      return `the sequential name ${path} was assigned twice`
     this.#sequentialPaths.add(path)
     const parent = parentOf(path)
     const last = this.#lastNumbers.get(parent) ?? -1
     const number = Number(digits)
     this.#lastNumbers.set(parent, number)
-    return number > last ? undefined : `${path} is given out after number ${last}`
+    return number > last ? undefined : `${path} was assigned after number ${last}`
   }
 }

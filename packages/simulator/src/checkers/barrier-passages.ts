@@ -51,7 +51,7 @@ export class BarrierPassages implements Checker {
     const isSo = (node: ModelNode | undefined): boolean => (node !== undefined) === isUp
     if (firstState(states, { from, to }, isSo) !== undefined) return undefined
     const between = `between ${formatZxid(from)} and ${formatZxid(to)}`
-    return `${client} was told that ${path} ${isUp ? 'stands' : 'is gone'}, and ${between} it never was so`
+    return `${client} was told that ${path} ${isUp ? 'is set' : 'is gone'}, but that was never true ${between}`
   }
 
   #entered({ client, path, memberCount }: BarrierEntered): string | undefined {
@@ -59,7 +59,7 @@ export class BarrierPassages implements Checker {
     const isFull = (nodes: ReadonlyMap<string, ModelNode>): boolean =>
       membersOf(path, nodes).length >= memberCount
     if (this.#siblings.wasSo(path, { from: 0, to }, isFull)) return undefined
-    return `${client} has entered ${path} by ${formatZxid(to)}, and ${memberCount} were never in it`
+    return `${client} entered ${path} by ${formatZxid(to)}, but it never had ${memberCount} members`
   }
 
   #left({ client, path, session, from }: BarrierLeft): string | undefined {
@@ -71,7 +71,7 @@ export class BarrierPassages implements Checker {
       ([member]) => !this.#siblings.wasSo(path, { from, to }, (nodes) => !nodes.has(member)),
     )
     if (left === undefined) return undefined
-    return `${client} has left ${path} between ${formatZxid(from)} and ${formatZxid(to)}, and ${left[0]} was in it all the time`
+    return `${client} left ${path} between ${formatZxid(from)} and ${formatZxid(to)}, but ${left[0]} was a member the whole time`
   }
 }
 

@@ -17,7 +17,7 @@ export function outcomeProblem(reply: Replied, { code, value }: Returned): strin
   const [wanted, got] = [textOfValue(expected.value), textOfValue(value)]
   return wanted === got
     ? undefined
-    : `the reply to ${reply.xid} holds ${wanted}, and it gives ${got}`
+    : `the reply to ${reply.xid} contains ${wanted}, but the call returned ${got}`
 }
 
 /** Methods with and without a Stat send the same requests: the value's form tells which one it was. */

@@ -110,7 +110,7 @@ export class CalledClient {
     // A part of a reply counts as heard: but what is silent for two thirds of the timeout behind it is left.
     const silentMs = (atUs - this.#heardAtUs) / usPerMs
     return this.#hasSession && silentMs > this.#timeoutMs * 2 * (1 + clockTolerance)
-      ? this.#says(`dials ${server} after ${silentMs} ms of silence, and has not given up`)
+      ? this.#says(`dials ${server} after ${silentMs} ms of silence instead of giving up its session`)
       : undefined
   }
 
@@ -168,7 +168,7 @@ export class CalledClient {
     if (this.#isOver)
       return operation.type === 'outcomes' || operation.type === 'closeSession'
         ? undefined
-        : this.#says(`sends ${describe(operation)} though its session is over`)
+        : this.#says(`sends ${describe(operation)} although its session has ended`)
     if (this.#hasWatchesToSet) {
       this.#hasWatchesToSet = false
       if (!this.#isBlind) return this.#watchesProblem(operation)
@@ -177,7 +177,7 @@ export class CalledClient {
       return undefined
     const key = describe(operation)
     const call = this.#waitingCall(key)
-    if (call === undefined) return this.#says(`sends ${key}, which it was not called for`)
+    if (call === undefined) return this.#says(`sends ${key}, which no call requested`)
     if (call.wasAsked && isWrite(operation)) return this.#says(`sends ${key} a second time`)
     call.isAsked = true
     call.wasAsked = true
@@ -268,8 +268,8 @@ export class CalledClient {
   changeTold({ call, event, path, zxid }: ChangeTold): string | undefined {
     if (this.#isBlind) return undefined
     const [due] = this.#due
-    const what = `is told of ${event} ${path} at ${zxid}`
-    if (due?.type !== 'change') return this.#says(`${what}, and ${describeDue(due)} is due`)
+    const what = `reports ${event} ${path} at ${zxid}`
+    if (due?.type !== 'change') return this.#says(`${what}, but ${describeDue(due)} is due`)
     const { told, listeners } = due
     const isRight =
       told.event === event &&
@@ -279,13 +279,13 @@ export class CalledClient {
     if (listeners.size === 0) this.#due.shift()
     return isRight
       ? undefined
-      : this.#says(`${what} by call ${call}, and ${describeDue(due)} is due`)
+      : this.#says(`${what} by call ${call}, but ${describeDue(due)} is due`)
   }
 
   returned(returned: Returned, atUs: number): string | undefined {
     const call = this.#calls.get(returned.call)
     if (call === undefined || call.isSettled)
-      return this.#says(`call ${returned.call} returns, which does not wait`)
+      return this.#says(`call ${returned.call} returns, but it is not pending`)
     // A process that goes on after a pause looks at its clock first, and finds the reply behind it.
     const isGivenUp = returned.code === 'OperationTimeout' || returned.code === 'Aborted'
     const isLate = isGivenUp && atUs === this.#dueAtUs
@@ -321,7 +321,7 @@ export class CalledClient {
     }
     // As long as it lets calls finish it tells of its connections, and goes on to the next one.
     if (state === 'disconnected' && this.#isClosing && !this.#isConnected) return undefined
-    if (state !== 'expired') return this.#says(`is told that it is ${state}, which is not so`)
+    if (state !== 'expired') return this.#says(`wrongly reports the state ${state}`)
     this.#isOver = true
     this.#overAtUs = atUs
     return this.#givenUpProblem(atUs)
@@ -332,7 +332,7 @@ export class CalledClient {
     if (!this.#hasSession) return undefined
     const problem = this.#isProvisional
       ? this.#givenUpProblem(atUs)
-      : this.#says('is told that it is idle, and has a session')
+      : this.#says('reports that it is idle, but it has a session')
     this.#hasSession = false
     this.#isProvisional = false
     this.#completeZxid = 0
@@ -343,14 +343,14 @@ export class CalledClient {
     const silentMs = (atUs - this.#heardAtUs) / usPerMs
     const leastMs = (this.#timeoutMs * 4 * (1 - clockTolerance)) / 3 - 1
     if (this.#hasSession && !this.#isConnected && silentMs >= leastMs) return undefined
-    return this.#says(`gives its session up after ${silentMs} ms of ${this.#timeoutMs}`)
+    return this.#says(`gives up its session after ${silentMs} ms; the timeout is ${this.#timeoutMs} ms`)
   }
 
   /** What has not been told in the event in which it became known. */
   late(atUs: number): string | undefined {
     if (this.#isBlind || atUs <= this.#dueAtUs) return undefined
     const [first] = this.#due
-    if (first !== undefined) return this.#says(`does not tell of ${describeDue(first)}`)
+    if (first !== undefined) return this.#says(`does not report ${describeDue(first)}`)
     const [later] = this.#dueLater.keys()
     return later === undefined
       ? undefined
@@ -368,7 +368,7 @@ export class CalledClient {
     const silentMs = (atUs - this.#heardAtUs) / usPerMs
     const isLost = this.#hasSession && !this.#isConnected && !this.#isOver && !this.#isRefused
     return isLost && silentMs > (this.#timeoutMs * 4) / 3 + this.#timeoutMs + latenessMs
-      ? this.#says(`does not give its session up after ${silentMs} ms`)
+      ? this.#says(`does not give up its session after ${silentMs} ms`)
       : undefined
   }
 
@@ -415,16 +415,16 @@ export class CalledClient {
   ): string | undefined {
     const { operation } = called
     if (operation.type === 'closeSession')
-      return code === 'Ok' ? undefined : 'a close does not fail'
+      return code === 'Ok' ? undefined : 'close must not fail'
     if (wasAsked && isWrite(operation) && applied === 'no')
-      return 'it was sent, so nobody knows whether it was carried out'
+      return 'it was sent, so its outcome is unknown'
     switch (code) {
       case 'OperationTimeout':
         return earlyProblem(called.deadlineMs, atUs - calledAtUs)
       case 'Aborted':
         return earlyProblem(called.abortMs, atUs - calledAtUs)
       case 'ConnectionLoss':
-        if (isAsked) return 'its connection is there'
+        if (isAsked) return 'its connection is still open'
         if (isInDoubt || !this.#hasSession || this.#isClosing) return undefined
         // A read-only server tells nothing of writes, so the client keeps none that it was just about to send there.
         if (this.#isReadOnly && applied === 'no' && atUs === this.#lostAtUs) return undefined
@@ -435,11 +435,11 @@ export class CalledClient {
         // A client that closes does not ask for as long.
         return applied === 'no' || isInDoubt || this.#isClosing || this.#hasAskedLongEnough(atUs)
           ? undefined
-          : 'the servers know what became of it'
+          : 'the servers know its outcome'
       case 'Closed':
-        return this.#isClosing || this.#isOver ? undefined : 'nobody closed the client'
+        return this.#isClosing || this.#isOver ? undefined : 'the client was not closed'
       default:
-        return 'no server said so'
+        return 'no server returned that error'
     }
   }
 
@@ -452,11 +452,11 @@ export class CalledClient {
       return this.#says(`sends ${describe(operation)} on a connection without its watches`)
     const expected = sorted(this.#watches.lists())
     const sent = sorted(operation.watches)
-    if (sent !== expected) return this.#says(`sets the watches ${sent}, and has ${expected}`)
+    if (sent !== expected) return this.#says(`sets the watches ${sent}, but has ${expected}`)
     return operation.relativeZxid === this.#completeZxid
       ? undefined
       : this.#says(
-          `sets its watches since ${operation.relativeZxid}; it has been told of all up to ${this.#completeZxid}`,
+          `sets its watches since ${operation.relativeZxid}; it has received all events up to ${this.#completeZxid}`,
         )
   }
 

@@ -111,7 +111,7 @@ export class CommitQuorum implements Checker {
     const problem = last <= zxid ? undefined : this.#problem(last, [this.#inForce])
     return problem === undefined
       ? undefined
-      : `${server} cuts its log at ${formatZxid(zxid)} and had taken ${problem}`
+      : `${server} truncates its log at ${formatZxid(zxid)} after treating ${problem}`
   }
 
   #proposed({ server, zxid, txn }: Proposed): void {
@@ -147,7 +147,7 @@ export class CommitQuorum implements Checker {
     this.#leadings.set(server, { inForce: this.#inForce, pending: [] })
     const last = txns.at(-1)
     const problem = last === undefined ? undefined : this.#problem(last.zxid, electorates)
-    return problem === undefined ? undefined : `${server} takes ${problem}`
+    return problem === undefined ? undefined : `${server} treats ${problem}`
   }
 
   #advance(server: string): string | undefined {
@@ -160,7 +160,7 @@ export class CommitQuorum implements Checker {
       const problem = this.#problem(zxid, required)
       this.#required.delete(zxid)
       this.#inForce = reconfigurationIn(txn) ?? this.#inForce
-      if (problem !== undefined) return `${server} takes ${problem}`
+      if (problem !== undefined) return `${server} treats ${problem}`
     }
     return undefined
   }
@@ -172,6 +172,6 @@ export class CommitQuorum implements Checker {
     if (lacking === undefined) return undefined
     const { voters, version, groups } = lacking
     const kind = groups === undefined ? '' : ' (in groups)'
-    return `${formatZxid(zxid)} for committed, which is durable on ${voters.filter((name) => has(name)).join(', ') || 'none'} of ${voters.join(', ')}${kind}, the voters of membership ${formatZxid(version)}`
+    return `${formatZxid(zxid)} as committed, but it is durable only on ${voters.filter((name) => has(name)).join(', ') || 'none'} of ${voters.join(', ')}${kind}, the voters of membership ${formatZxid(version)}`
   }
 }

@@ -87,15 +87,15 @@ export class ConfigVersions implements Checker {
     const { after } = setting
     return after === null || settingOf(before.value)?.id === after
       ? undefined
-      : `${what} was made from ${after}, and follows ${before.value}`
+      : `${what} was derived from ${after}, but follows ${before.value}`
   }
 
   #seen({ client, value, version, isPresent }: ConfigSeen): string | undefined {
     const seen = this.#versionByValue.get(value)
     if (seen === undefined)
-      return `${client} sees ${value} in ${this.#path}, which it was not until then`
+      return `${client} sees ${value} in ${this.#path}, a value that it had not held yet`
     if (version !== undefined && seen !== version)
-      return `${client} sees ${value} as version ${version}, which is version ${seen}`
+      return `${client} sees ${value} as version ${version}, but it is version ${seen}`
     if (!isPresent) return undefined
     const last = this.#seenByClient.get(client) ?? -1
     this.#seenByClient.set(client, seen)
@@ -107,14 +107,14 @@ export class ConfigVersions implements Checker {
   #written({ client, value, version }: ConfigWritten): string | undefined {
     const written = this.#versionByValue.get(value)
     if (written === version) return undefined
-    return `${client} was told that ${value} is version ${version} of ${this.#path}, which it is not`
+    return `${client} was wrongly told that ${value} is version ${version} of ${this.#path}`
   }
 
   #rested({ client, config }: Rested): string | undefined {
     const { value } = this.#present
     if (config === undefined) return undefined
     if (settingOf(value) === undefined || config === value) return undefined
-    return `${client} has ${config} in the end, and ${this.#path} holds ${value}`
+    return `${client} has ${config} at the end, but ${this.#path} holds ${value}`
   }
 }
 

@@ -62,7 +62,7 @@ export class EphemeralOwners implements Checker {
         case OpCode.create2:
           if (!body.ephemeral) break
           if (!this.#isAlive(clientId, zxid))
-            return `session ${clientId} creates the ephemeral ${body.path} at ${formatZxid(zxid)} and is not alive`
+            return `session ${clientId} creates the ephemeral ${body.path} at ${formatZxid(zxid)} but is not alive`
           this.#owners.set(body.path, clientId)
           this.#pathsOf(clientId).add(body.path)
           break
@@ -111,7 +111,7 @@ export class EphemeralOwners implements Checker {
     if (shown === undefined || shown === 0n) return undefined
     const owner = BigInt.asUintN(64, shown) as SessionId
     if (!isSessionOwner(owner) || this.#isAlive(owner, zxid)) return undefined
-    return `${client} is shown an ephemeral of session ${owner} at ${formatZxid(zxid)} by ${operation?.type}, and that session is not alive`
+    return `${client} is shown an ephemeral of session ${owner} at ${formatZxid(zxid)} by ${operation?.type}, but that session is not alive`
   }
 
   #isAlive(session: SessionId, zxid: Zxid): boolean {

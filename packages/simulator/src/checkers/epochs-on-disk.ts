@@ -75,7 +75,7 @@ export class EpochsOnDisk implements Checker {
     const before = this.#epochByServer.get(server) ?? 0
     this.#epochByServer.set(server, epoch)
     this.#lostDisks.delete(server)
-    if (epoch < before) return `${server} goes back to epoch ${epoch} on its disk from ${before}`
+    if (epoch < before) return `${server} lowers the epoch on its disk from ${before} to ${epoch}`
     const durableZxid = this.#durableByServer.get(server) ?? 0
     const startZxid = this.#startByEpoch.get(epoch)
     if (startZxid === undefined) this.#startByEpoch.set(epoch, durableZxid)

@@ -96,7 +96,7 @@ export class KeptNodes implements Checker {
       this.#zxidByValueByPath.set(body.path, values)
       if (!values.has(value)) values.set(value, zxid)
       if (body.type !== OpCode.setData && kept.leftBy === clientId)
-        return `${body.path} is created at ${formatZxid(zxid)} by ${kept.client}, which has given it up`
+        return `${body.path} is created at ${formatZxid(zxid)} by ${kept.client}, which has released it`
     }
     return undefined
   }
@@ -110,14 +110,14 @@ export class KeptNodes implements Checker {
   #held({ client, path, value, zxid }: NodeHeld): string | undefined {
     const since = this.#zxidByValueByPath.get(path)?.get(value)
     if (since !== undefined && since <= zxid) return undefined
-    return `${client} was told that ${path} holds ${value} at ${formatZxid(zxid)}, and it never did`
+    return `${client} was told that ${path} holds ${value} at ${formatZxid(zxid)}, but it never did`
   }
 
   #left({ client, path, session }: NodeLeft): string | undefined {
     this.#change(path, { state: 'left', leftBy: session })
     const node = this.#committed.now.nodes.get(path)
     return session !== undefined && node?.owner === session
-      ? `${client} was told that ${path} is gone, and it is there since ${formatZxid(node.czxid)}`
+      ? `${client} was told that ${path} is gone, but it has existed since ${formatZxid(node.czxid)}`
       : undefined
   }
 
@@ -127,11 +127,11 @@ export class KeptNodes implements Checker {
       const node = nodes.get(path)
       const mayBeLeft = !kept.isEphemeral || !this.#expiryTime.isOver
       if (kept.state === 'left' && !mayBeLeft && node !== undefined)
-        return `${path} is there since ${formatZxid(node.czxid)}, and ${kept.client} does not keep it any more`
+        return `${path} has existed since ${formatZxid(node.czxid)}, but ${kept.client} no longer keeps it`
       if (kept.client !== client || kept.state !== 'wanted') continue
-      if (node === undefined) return `${client} keeps ${path}, and it is not there in the end`
+      if (node === undefined) return `${client} keeps ${path}, but it does not exist at the end`
       if (kept.value !== undefined && (node.data ?? '') !== kept.value)
-        return `${client} wants ${kept.value} in ${path}, and it holds ${node.data} in the end`
+        return `${client} wants ${kept.value} in ${path}, but it holds ${node.data} at the end`
     }
     return undefined
   }

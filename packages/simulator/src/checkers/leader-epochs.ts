@@ -38,15 +38,15 @@ export class LeaderEpochs implements Checker {
   #started(started: TermStarted): string | undefined {
     const { server, role, epoch } = started
     const present = this.#terms.get(server)
-    if (present !== undefined) return `is ${role} and still ${present.role}`
+    if (present !== undefined) return `is ${role} while still ${present.role}`
     this.#terms.set(server, started)
     const last = this.#lastEpochByServer.get(server) ?? 0
     this.#lastEpochByServer.set(server, Math.max(last, epoch))
     if (epoch < last) return `is ${role} in epoch ${epoch} after a term in ${last}`
     const leader = this.#leaderByEpoch.get(epoch)
     if (role !== 'leading')
-      return leader === undefined ? `is ${role} in epoch ${epoch}, which nobody leads` : undefined
-    if (leader !== undefined) return `leads epoch ${epoch}, which ${leader} led`
+      return leader === undefined ? `is ${role} in epoch ${epoch}, which has no leader` : undefined
+    if (leader !== undefined) return `leads epoch ${epoch}, which ${leader} already led`
     this.#leaderByEpoch.set(epoch, server)
     return epoch > last ? undefined : `leads epoch ${epoch}, in which it had a term before`
   }

@@ -116,7 +116,7 @@ export class Linearizability implements Checker {
       const history = operations.filter(isPart)
       const verdict = isLinearizable(history)
       if (verdict === 'undecided')
-        return `the search for a linearization of ${path}, ${history.length} operations, was given up`
+        return `the search for a linearization of ${path} (${history.length} operations) exceeded its limit`
       if (verdict === 'no') return `the history of ${path} has no linearization: ${tell(history)}`
     }
     return undefined

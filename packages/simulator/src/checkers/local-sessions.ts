@@ -93,7 +93,7 @@ export class LocalSessions implements Checker {
     if (this.#global.has(session)) return undefined
     const expiredAtUs = this.#expiredAtUs.get(session) ?? Infinity
     if (atUs - expiredAtUs > welcomeMostMs * usPerMs)
-      return `${server} gives the session ${session} to a client, which had expired`
+      return `${server} lets a client resume the expired session ${session}`
     const lives = this.#livesByServer.get(server) ?? new Map<SessionId, LocalLife>()
     this.#livesByServer.set(server, lives)
     const life = lives.get(session) ?? { timeoutMs, arrivedAtUs: -Infinity, seenAtUs: atUs }
@@ -127,7 +127,7 @@ export class LocalSessions implements Checker {
   #told({ server, sessions }: LocalSessionsTold, atUs: number): string | undefined {
     for (const session of sessions) {
       if (this.#global.has(session))
-        return `${server} has the session ${session} for its own, which is everybody's`
+        return `${server} treats the global session ${session} as local`
       const life = this.#livesByServer.get(server)?.get(session)
       if (life === undefined) continue
       const silentMs = (atUs - Math.max(life.seenAtUs, this.#faultsEndedAtUs)) / usPerMs

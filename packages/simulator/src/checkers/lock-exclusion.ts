@@ -56,7 +56,7 @@ export class LockExclusion implements Checker {
     const txn = history.entryOf(last.zxid)?.txn
     if (txn === undefined || txn.header.clientId !== before?.node?.owner) return undefined
     return effectiveBodies(txn).some(({ type }) => type === OpCode.delete)
-      ? `${client} has given ${lock} back once of twice, and its node is gone since ${formatZxid(last.zxid)}`
+      ? `${client} acquired ${lock} twice and released it once, but its node was deleted at ${formatZxid(last.zxid)}`
       : undefined
   }
 
@@ -67,7 +67,7 @@ export class LockExclusion implements Checker {
     const holders = present.filter((writer) => !present.some((grant) => isHeir(grant, writer)))
     const most = Math.min(...holders.map(({ path }) => holdersMost(lock, path)))
     if (holders.length <= most) return undefined
-    const names = holders.map(({ client, path }) => `${client} by ${path}`).join(' and ')
+    const names = holders.map(({ client, path }) => `${client} with ${path}`).join(' and ')
     return `${lock} is held at ${formatZxid(zxid)} by more than ${most}: ${names}`
   }
 }

@@ -30,7 +30,7 @@ export class LockLeftovers implements Checker {
     if (observation.type !== 'settled' || !this.#expiryTime.isOver) return undefined
     for (const [path, { czxid }] of observation.view.nodes)
       if (isInLine(path) && czxid <= this.#faultsEndedAt)
-        return `on ${observation.server} ${path} is left behind, from ${formatZxid(czxid)}`
+        return `${path}, created at ${formatZxid(czxid)}, is left over on ${observation.server}`
     return undefined
   }
 }

@@ -74,7 +74,7 @@ export class MemberViews implements Checker {
       const state = firstState(tree.statesOf(path), { from, to }, isSo, last)
       if (state === undefined) {
         const between = `between ${formatZxid(from)} and ${formatZxid(to)}`
-        return `${client} sees ${value ?? 'nothing'} in ${path}, which that was not ${between}, or only before what it has seen`
+        return `${client} sees ${value ?? 'nothing'} in ${path}, a state that it did not have ${between} or that is older than one already seen`
       }
       stateByPath.set(path, state)
     }
@@ -97,13 +97,13 @@ export class MemberViews implements Checker {
       const seen = this.#byPath(parent, view)
       const children = this.#siblings.at(parent, this.#committed.now.lastZxid)
       for (const [path, { data }] of children) {
-        if (!seen.has(path)) return `${client} does not see ${path} in the end`
+        if (!seen.has(path)) return `${client} does not see ${path} at the end`
         const value = seen.get(path)
         if (value !== undefined && value !== (data ?? ''))
-          return `${client} sees ${value} in ${path} in the end, which holds ${data}`
+          return `${client} sees ${value} in ${path} at the end, but it holds ${data}`
       }
       for (const path of seen.keys())
-        if (!children.has(path)) return `${client} sees ${path} in the end, which is not there`
+        if (!children.has(path)) return `${client} sees ${path} at the end, but it does not exist`
     }
     return undefined
   }

@@ -76,12 +76,12 @@ export class Memberships implements Checker {
       return `${server} goes back from membership ${before.toString(16)} to ${version}`
     if (now === 0) this.#firstTexts.set(server, text)
     else if (!isEpochStart(now) && !this.#history.isCommitted(now))
-      return `${server} has the membership ${formatZxid(now)} in force, which is not committed`
+      return `${server} has activated membership ${formatZxid(now)}, which is not committed`
     const known = this.#texts.get(version)
     if (known === undefined) this.#texts.set(version, { server, text })
     return known === undefined || now === 0 || known.text === text
       ? undefined
-      : `${server} has another membership ${version} than ${known.server}: ${text}`
+      : `${server} disagrees with ${known.server} about membership ${version}: ${text}`
   }
 
   #leaderStarted({ server, epoch }: TermStarted): string | undefined {
@@ -92,7 +92,7 @@ export class Memberships implements Checker {
     this.#leaders.set(server, 'voter')
     return choices.some(({ voters }) => voters.includes(server))
       ? undefined
-      : `${server} leads epoch ${epoch} and is no voter of membership ${formatZxid(choices.at(-1)!.version)}`
+      : `${server} leads epoch ${epoch} but is not a voter in membership ${formatZxid(choices.at(-1)!.version)}`
   }
 
   #applied({ server, zxid, txn }: Applied): string | undefined {
@@ -100,7 +100,7 @@ export class Memberships implements Checker {
     const state = this.#leaders.get(server)
     if (state === undefined) return undefined
     if (state === 'removed')
-      return `${server} delivers ${formatZxid(zxid)} as leader, behind the end of its vote`
+      return `${server} delivers ${formatZxid(zxid)} as leader after losing its vote`
     if (reconfigurationIn(txn)?.voters.includes(server) === false)
       this.#leaders.set(server, 'removed')
     return undefined

@@ -38,13 +38,13 @@ export class NodeRemovals implements Checker {
     const { zxid, time } = header
     const node = this.#committed.nodeAt(body.path, zxid - 1)
     const told = `${formatZxid(zxid)} removes ${body.path},`
-    if (node === undefined) return `${told} which is not there`
+    if (node === undefined) return `${told} which does not exist`
     if (node.childCount > 0) return `${told} which has ${node.childCount} children`
     if (node.owner === containerOwner)
       return node.cversion > 0 ? undefined : `${told} a container that was never used`
-    if (node.owner >> 56n !== 0xffn) return `${told} which is to stay`
+    if (node.owner >> 56n !== 0xffn) return `${told} which is neither a container nor a TTL node`
     const ttlMs = Number(node.owner & ttlMask)
     const ageMs = time - node.mtime
-    return ageMs >= ttlMs ? undefined : `${told} ${ageMs} ms old, with ${ttlMs} ms to live`
+    return ageMs >= ttlMs ? undefined : `${told} which is ${ageMs} ms old and has a TTL of ${ttlMs} ms`
   }
 }

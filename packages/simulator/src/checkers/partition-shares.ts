@@ -61,11 +61,11 @@ export class PartitionShares implements Checker {
     for (const item of items) {
       const front = frontOf(this.#siblings.at(`${this.#path}/locks/${item}`, zxid))
       if (front?.owner !== session)
-        return `${client} was given ${item} at ${formatZxid(zxid)} without being first in the line for its lock`
+        return `${client} was given ${item} at ${formatZxid(zxid)} without being first in the queue for its lock`
       for (const [other, share] of this.#shareByClient) {
         const isAlive = this.#committed.now.timeoutMsBySession.has(share.session)
         if (other !== client && isAlive && share.items.includes(item))
-          return `${client} was given ${item} at ${formatZxid(zxid)}, which ${other} has not given back`
+          return `${client} was given ${item} at ${formatZxid(zxid)}, which ${other} has not released`
       }
     }
     this.#shareByClient.set(client, { items, session })
@@ -77,7 +77,7 @@ export class PartitionShares implements Checker {
     for (const item of this.#items) {
       const owners = [...this.#restedByClient].filter(([, items]) => items.includes(item))
       if (owners.length !== 1)
-        return `${item} is in the shares of ${owners.length} in the end: ${owners.map(([client]) => client).join(', ')}`
+        return `${item} has ${owners.length} owners at the end: ${owners.map(([client]) => client).join(', ')}`
     }
     return undefined
   }

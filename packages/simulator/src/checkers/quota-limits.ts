@@ -55,11 +55,11 @@ export class QuotaLimits implements Checker {
     if (after.count === before.count && after.bytes === before.bytes) return undefined
     this.#uses.push(after)
     if (!this.#hasLimits || !this.#isEnforced) return undefined
-    const told = `${formatZxid(header.zxid)} makes ${quotaRoot}`
+    const told = `${formatZxid(header.zxid)} grows ${quotaRoot} to`
     if (after.count > before.count && after.count > countLimit)
-      return `${told} ${after.count} nodes, of which ${countLimit} are allowed`
+      return `${told} ${after.count} nodes; the limit is ${countLimit}`
     return after.bytes > before.bytes && after.bytes > byteLimit
-      ? `${told} ${after.bytes} bytes, of which ${byteLimit} are allowed`
+      ? `${told} ${after.bytes} bytes; the limit is ${byteLimit}`
       : undefined
   }
 
@@ -103,7 +103,7 @@ export class QuotaLimits implements Checker {
     const expected = `count=${count},bytes=${bytes}`
     return answer.data.startsWith(expected)
       ? undefined
-      : `${client} is shown ${answer.data} for ${quotaRoot} at ${formatZxid(zxid)}; expected is ${expected}`
+      : `${client} is shown ${answer.data} for ${quotaRoot} at ${formatZxid(zxid)}; expected ${expected}`
   }
 }
 

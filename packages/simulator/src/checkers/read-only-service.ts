@@ -60,12 +60,12 @@ export class ReadOnlyService implements Checker {
     if (operation === undefined || operation.type === 'auth') return undefined
     const { server } = connection
     if (isBeyondReading(operation) && err !== ErrorCode.NotReadOnly)
-      return `${client} is answered ${xid} (${operation.type}) with ${err} by ${server}, which is read-only`
+      return `${client} receives result ${err} for request ${xid} (${operation.type}) from ${server}, which is read-only`
     connection.zxid ??= zxid
     if (connection.zxid !== zxid)
       return `${client} is shown ${formatZxid(connection.zxid)} and then ${formatZxid(zxid)} by ${server}, which is read-only`
     return this.#history.entryOf(zxid) === undefined
-      ? `${client} is shown ${formatZxid(zxid)} by ${server}, which nobody logged`
+      ? `${client} is shown ${formatZxid(zxid)} by ${server}, but no server logged it`
       : undefined
   }
 
@@ -75,7 +75,7 @@ export class ReadOnlyService implements Checker {
       const server = this.#sessions.get(txn.header.clientId)
       const { type } = txn.body
       if (server !== undefined && (type === OpCode.createSession || type === OpCode.closeSession))
-        return `${formatZxid(zxid)} is about session ${txn.header.clientId}, which ${server} gave while it was read-only`
+        return `${formatZxid(zxid)} belongs to session ${txn.header.clientId}, which ${server} created while it was read-only`
     }
     return undefined
   }

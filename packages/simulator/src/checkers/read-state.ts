@@ -36,7 +36,7 @@ export class ReadState implements Checker {
     for (const part of partsOf(observation)) {
       const problem = isReadOnly ? this.#readOnlyProblem(part) : this.#problem(part)
       if (problem !== undefined)
-        return `${observation.client} is answered ${observation.xid} at ${formatZxid(observation.zxid)}: ${problem}`
+        return `${observation.client} receives a wrong reply to ${observation.xid} at ${formatZxid(observation.zxid)}: ${problem}`
     }
     return undefined
   }
@@ -57,14 +57,14 @@ export class ReadState implements Checker {
     if (path === undefined || path === '/' || path.startsWith('/zookeeper')) return undefined
     const node = this.#committed.nodeAt(path, zxid)
     if (err === ErrorCode.NoNode && operation?.type !== 'setData')
-      return node === undefined ? undefined : `${path} is there since ${formatZxid(node.czxid)}`
+      return node === undefined ? undefined : `${path} has existed since ${formatZxid(node.czxid)}`
     if (err !== ErrorCode.Ok) return undefined
-    if (node === undefined) return `${path} is shown and is not there`
+    if (node === undefined) return `${path} is returned but does not exist`
     const { data, stat, children } = answer
     return (
       (data === undefined || isSameData(data, node.data)
         ? undefined
-        : `the data of ${path} is ${data}, which is not that of version ${node.version}`) ??
+        : `the data of ${path} is ${data}, which does not match version ${node.version}`) ??
       (stat === undefined ? undefined : statProblem(path, node, stat)) ??
       (children === undefined ? undefined : this.#childrenProblem(path, node, children, zxid))
     )
@@ -77,7 +77,7 @@ export class ReadState implements Checker {
     zxid: Zxid,
   ): string | undefined {
     if (new Set(children).size !== children.length || children.length !== node.childCount)
-      return `${path} is shown with ${children.length} children and has ${node.childCount}`
+      return `${path} is shown with ${children.length} children but has ${node.childCount}`
     const stranger = children.find(
       (child) => this.#committed.nodeAt(`${path}/${child}`, zxid) === undefined,
     )
@@ -137,7 +137,7 @@ function statProblem(path: string, node: ModelNode, stat: Stat): string | undefi
   if (field !== undefined)
     return `${field} of ${path} is ${stat[field]} and should be ${node[field]}`
   if (stat.numChildren !== node.childCount)
-    return `${path} has ${node.childCount} children; ${stat.numChildren} are told of`
+    return `${path} has ${node.childCount} children; its stat reports ${stat.numChildren}`
   // Clients are shown deletions too.
   const cversion = node.cversion * 2 - node.childCount
   if (stat.cversion !== cversion)

@@ -74,7 +74,7 @@ export class RealTimeOrder implements Checker {
     const isRight = before.isWrite ? zxid > before.floor : zxid >= before.floor
     return isRight
       ? undefined
-      : `${client} asked for ${operation?.type} ${xid} when ${formatZxid(before.floor)} had been shown, and got ${formatZxid(zxid)}`
+      : `${client} sent ${operation?.type} ${xid} after ${formatZxid(before.floor)} was visible, but got ${formatZxid(zxid)}`
   }
 
   #show(zxid: Zxid): void {

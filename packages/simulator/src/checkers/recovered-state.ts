@@ -47,7 +47,7 @@ export class RecoveredState implements Checker {
   #look(observation: Observation): string | undefined {
     switch (observation.type) {
       case 'digestMismatched':
-        return `${observation.server} finds another digest after ${formatZxid(observation.zxid)} than the transaction has`
+        return `${observation.server} reports a digest mismatch at ${formatZxid(observation.zxid)}`
       case 'digest':
         return this.#compareDigest(observation)
       case 'recovered':
@@ -65,7 +65,7 @@ export class RecoveredState implements Checker {
       const { zxid, bytes } = next
       this.#tree.apply(bytes, 0, bytes.length)
       if (this.#mismatchZxid !== undefined)
-        return `the digest of transaction ${formatZxid(this.#mismatchZxid)} is not that of the tree after it`
+        return `the digest of transaction ${formatZxid(this.#mismatchZxid)} does not match the resulting tree`
       const digest = digestOf(this.#tree)
       this.#digests.set(zxid, digest)
       const early = this.#early.get(zxid)
@@ -99,7 +99,7 @@ export class RecoveredState implements Checker {
         : undefined
     return problem === undefined
       ? this.#compareDigest({ server, zxid: lastZxid, digest })
-      : `${server} came back wrong: ${problem}`
+      : `${server} recovered a wrong state: ${problem}`
   }
 
   #compareDigest(told: {
@@ -123,7 +123,7 @@ function digestProblem(problem: {
   readonly expected: string
 }): string {
   const { server, zxid, digest, expected } = problem
-  return `${server} has a wrong tree at ${formatZxid(zxid)}: its digest is ${digest}; expected is ${expected}`
+  return `${server} has a wrong tree at ${formatZxid(zxid)}: its digest is ${digest}; expected ${expected}`
 }
 
 function timeoutsProblem(
@@ -132,7 +132,7 @@ function timeoutsProblem(
 ): string | undefined {
   for (const id of new Set([...all.keys(), ...seen.keys()])) {
     const [expected, found] = [all.get(id), seen.get(id)]
-    if (expected !== found) return `session ${id} has the timeout ${found}; expected is ${expected}`
+    if (expected !== found) return `session ${id} has the timeout ${found}; expected ${expected}`
   }
   return undefined
 }
@@ -156,10 +156,10 @@ function nodeProblem(
   if (expected === undefined || found === undefined)
     return expected === found
       ? undefined
-      : `${path} is ${found === undefined ? 'missing' : 'there and should not be'}`
+      : `${path} is ${found === undefined ? 'missing' : 'present but should not be'}`
   for (const field of Object.keys(found) as (keyof NodeView)[]) {
     if (expected[field] !== found[field])
-      return `${field} of ${path} is ${found[field]}; expected is ${expected[field]}`
+      return `${field} of ${path} is ${found[field]}; expected ${expected[field]}`
   }
   return undefined
 }

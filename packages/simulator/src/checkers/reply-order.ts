@@ -16,7 +16,7 @@ export class ReplyOrder implements Checker {
         const { client, connection, xid } = observation
         const expected = this.#of(connection).shift()
         if (expected === xid) return undefined
-        return `${client} got the reply to ${xid} on n${connection} when ${expected === undefined ? 'none' : `that to ${expected}`} was due`
+        return `${client} got the reply to ${xid} on n${connection} when ${expected === undefined ? 'none' : `the reply to ${expected}`} was due`
       }
       case 'disconnected':
         this.#unanswered.delete(observation.connection)

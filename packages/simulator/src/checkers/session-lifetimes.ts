@@ -177,7 +177,7 @@ export class SessionLifetimes implements Checker {
     const heard = this.#heardByOthers(life, atUs, sinceUs)
     return heard === undefined
       ? undefined
-      : `${server} expires session ${header.clientId}, which ${heard.server} had heard of ${Math.floor((atUs - heard.atUs) / usPerMs)} ms before; its timeout is ${life.timeoutMs} ms`
+      : `${server} expires session ${header.clientId}, which ${heard.server} had heard from ${Math.floor((atUs - heard.atUs) / usPerMs)} ms before; its timeout is ${life.timeoutMs} ms`
   }
 
   /** When a server heard of the session which had the time to tell the leader, in a time without faults. */
@@ -204,7 +204,7 @@ export class SessionLifetimes implements Checker {
       if (!isGlobal) continue
       const silentMs = (atUs - Math.max(heardAtUs, leadingSinceUs)) / usPerMs
       if (silentMs > timeoutMs + latenessMs)
-        return `session ${session} is still there after ${Math.floor(silentMs)} ms of silence; its timeout is ${timeoutMs} ms`
+        return `session ${session} still exists after ${Math.floor(silentMs)} ms of silence; its timeout is ${timeoutMs} ms`
     }
     return undefined
   }

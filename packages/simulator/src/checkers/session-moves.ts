@@ -78,7 +78,7 @@ export class SessionMoves implements Checker {
         const welcomedAtUs = this.#welcomedAtUs.get(connection) ?? atUs
         const endedMs = (welcomedAtUs - (this.#endedAtUs.get(session) ?? Infinity)) / usPerMs
         return endedMs > welcomeMostMs
-          ? `${client} is given the session ${session}, which was ended ${Math.floor(endedMs)} ms ago`
+          ? `${client} resumes session ${session}, which ended ${Math.floor(endedMs)} ms ago`
           : undefined
       }
       case 'proposed':
@@ -95,7 +95,7 @@ export class SessionMoves implements Checker {
       if (body.type === OpCode.closeSession) this.#endedAtUs.set(header.clientId, atUs)
       const server = this.#wrongByZxid.get(next.zxid)
       if (server !== undefined)
-        return `${server} carries out the request ${header.cxid} of session ${header.clientId}, which came on a connection that the session had left`
+        return `${server} executes request ${header.cxid} of session ${header.clientId}, which came on a connection that the session had left`
     }
     return undefined
   }

@@ -31,7 +31,7 @@ export class SessionRefusals implements Checker {
         const { client, session, isReadOnly } = observation
         return isReadOnly || !this.#global.has(session) || this.#ended.has(session)
           ? undefined
-          : `${client} is told that its session ${session} is over, whose end nobody has proposed`
+          : `${client} is told that its session ${session} has expired, but no server proposed closing it`
       }
       default:
         return undefined

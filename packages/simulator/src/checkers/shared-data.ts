@@ -133,7 +133,7 @@ export class SharedData implements Checker {
       if (!isSure) items.lostTakeCount++
       return undefined
     }
-    if (!items.offered.has(item)) return `${client} has taken ${item}, which nobody has put`
+    if (!items.offered.has(item)) return `${client} took ${item}, which was never put`
     if (!isSure) {
       items.inDoubt.add(item)
       return undefined
@@ -148,13 +148,13 @@ export class SharedData implements Checker {
     this.#incrementsByPath.set(path, increments)
     if (after === undefined) increments.unsureCount++
     else if (increments.values.has(after))
-      return `${client} has brought ${path} to ${after}, as somebody did before`
+      return `${client} incremented ${path} to ${after}, a value that an earlier increment returned`
     else increments.values.add(after)
     return undefined
   }
 
   #numberTaken({ taker, number }: NumberTaken): string | undefined {
-    if (this.#takenNumbers.has(number)) return `${taker} is given ${number}, which was given out`
+    if (this.#takenNumbers.has(number)) return `${taker} is given ${number}, which was already assigned`
     this.#takenNumbers.add(number)
     const last = this.#lastNumberByTaker.get(taker) ?? -1
     this.#lastNumberByTaker.set(taker, number)
@@ -162,18 +162,18 @@ export class SharedData implements Checker {
   }
 
   #copied({ client, root, zxid, values }: Copied): string | undefined {
-    const at = `the copy of ${client} at ${formatZxid(zxid)}`
+    const at = `the cache of ${client} at ${formatZxid(zxid)}`
     const childCounts = new Map<string, number>()
     for (const [path, value] of values) {
       const node = this.#committed.nodeAt(path, zxid)
-      if (node === undefined) return `${at} has ${path}, which is not there`
+      if (node === undefined) return `${at} has ${path}, which does not exist`
       if ((node.data ?? '') !== value)
         return `${at} has ${value} in ${path}, which holds ${node.data}`
       const parent = path.slice(0, path.lastIndexOf('/'))
       childCounts.set(parent, (childCounts.get(parent) ?? 0) + 1)
     }
     if (values.size === 0 && this.#committed.nodeAt(root, zxid) !== undefined)
-      return `${at} is empty, and ${root} is there`
+      return `${at} is empty, but ${root} exists`
     for (const path of values.keys()) {
       const { childCount } = this.#committed.nodeAt(path, zxid)!
       const copied = childCounts.get(path) ?? 0
@@ -185,13 +185,13 @@ export class SharedData implements Checker {
   #settled({ server, view }: Settled): string | undefined {
     for (const [queue, items] of this.#itemsByQueue) {
       const problem = queueProblem(queue, items, view)
-      if (problem !== undefined) return `on ${server} ${problem}`
+      if (problem !== undefined) return `on ${server}, ${problem}`
     }
     for (const [path, { values, unsureCount }] of this.#incrementsByPath) {
       const value = numberIn(view.nodes.get(path)?.data ?? '0')
       const most = values.size + unsureCount + this.#openCount
       if (value < values.size || value > most)
-        return `on ${server} ${path} is at ${value}, after ${values.size} to ${most} increments`
+        return `on ${server}, ${path} is at ${value}, after ${values.size} to ${most} increments`
     }
     return undefined
   }
@@ -211,11 +211,11 @@ function queueProblem(queue: string, items: Items, view: TreeView): string | und
     if (path.startsWith(`${queue}/`) && /-\d{10}$/.test(path) && !path.includes('/taken/'))
       waiting.add(data ?? '')
   for (const item of waiting)
-    if (items.takenBy.has(item)) return `${item} waits in ${queue} and was taken`
+    if (items.takenBy.has(item)) return `${item} is still in ${queue} but was taken`
   const missing = [...items.put].filter(
     (item) => !waiting.has(item) && !items.takenBy.has(item) && !items.inDoubt.has(item),
   )
   return missing.length <= items.lostTakeCount
     ? undefined
-    : `${missing.length} items of ${queue} are lost, ${missing[0]} the first, and ${items.lostTakeCount} takes are in doubt`
+    : `${missing.length} items of ${queue} are lost, starting with ${missing[0]}, but only ${items.lostTakeCount} takes are in doubt`
 }

@@ -114,7 +114,7 @@ export class TotalOrder implements Checker {
     const entry = this.#entry(parent, server, { txn, bytes })
     if (typeof entry === 'string') return entry
     if (entry.parent !== parent)
-      return `logs ${formatZxid(zxid)} behind ${formatZxid(parent.zxid)}; before it comes ${formatZxid(entry.parent?.zxid ?? 0)}`
+      return `logs ${formatZxid(zxid)} after ${formatZxid(parent.zxid)}; its predecessor is ${formatZxid(entry.parent?.zxid ?? 0)}`
     server.logged = entry
     return undefined
   }
@@ -129,7 +129,7 @@ export class TotalOrder implements Checker {
     // A load begins anew, behind a snapshot that is older than what was applied before.
     if (isReplay && before !== undefined && zxid <= before.zxid) return undefined
     if (parent !== undefined && entry.parent !== parent)
-      return `applies ${formatZxid(zxid)} after ${formatZxid(parent.zxid)}; before it comes ${formatZxid(entry.parent?.zxid ?? 0)}`
+      return `applies ${formatZxid(zxid)} after ${formatZxid(parent.zxid)}; its predecessor is ${formatZxid(entry.parent?.zxid ?? 0)}`
     server.applied = entry
     return isDelivered ? this.#history.commit(entry) : undefined
   }
@@ -139,14 +139,14 @@ export class TotalOrder implements Checker {
     const server = this.#server(name)
     const entry = this.#history.entryOf(view.lastZxid)
     if (entry === undefined)
-      return `came back with ${formatZxid(view.lastZxid)}, which nobody logged`
+      return `recovered with ${formatZxid(view.lastZxid)}, which no server logged`
     server.logged = entry
     server.applied = entry
     const last = this.#history.lastCommitted
     const problem = this.#history.commit(entry)
-    if (problem !== undefined) return `came back wrong: ${problem}`
+    if (problem !== undefined) return `recovered a wrong state: ${problem}`
     if (entry.position >= last.position) return undefined
-    return `came back with ${formatZxid(entry.zxid)} and lacks the committed ${formatZxid(last.zxid)}`
+    return `recovered with ${formatZxid(entry.zxid)} and lacks the committed ${formatZxid(last.zxid)}`
   }
 
   #synchronised({ server: name, by, kind }: Synchronised): void {
@@ -160,7 +160,7 @@ export class TotalOrder implements Checker {
     const server = this.#server(name)
     server.isMember = true
     const entry = this.#history.entryOf(view.lastZxid)
-    if (entry === undefined) return `loads ${formatZxid(view.lastZxid)}, which nobody logged`
+    if (entry === undefined) return `loads ${formatZxid(view.lastZxid)}, which no server logged`
     const isStart = server.logged === undefined
     server.logged = entry
     server.applied = entry
@@ -176,7 +176,7 @@ export class TotalOrder implements Checker {
     const isReplaced = cause === 'replaced' || (isStart && isReplacing)
     const isNoOlder = isReplaced && this.#hasAllOfAPlan(server, entry)
     return this.#history.isCommitted(durableZxid) && !isNoOlder
-      ? `loads ${formatZxid(entry.zxid)} and had made the committed ${formatZxid(durableZxid)} durable`
+      ? `loads ${formatZxid(entry.zxid)} after making the committed ${formatZxid(durableZxid)} durable`
       : undefined
   }
 
@@ -184,7 +184,7 @@ export class TotalOrder implements Checker {
     const server = this.#server(name)
     server.isMember = true
     const entry = this.#history.entryOf(zxid)
-    if (entry === undefined) return `cuts its log at ${formatZxid(zxid)}, which nobody logged`
+    if (entry === undefined) return `truncates its log at ${formatZxid(zxid)}, which no server logged`
     const before = server.logged
     server.logged = entry
     server.durableZxid = Math.min(server.durableZxid, zxid)
@@ -200,14 +200,14 @@ export class TotalOrder implements Checker {
   ): string | undefined {
     const { zxid } = entry
     if (!this.#history.isPrefix(entry, before))
-      return `cuts its log at ${formatZxid(zxid)}, which is not in it`
+      return `truncates its log at ${formatZxid(zxid)}, which is not in it`
     const plans = server.plans.get(server.synchronisedBy ?? '') ?? [lastCommittedIn(before)]
     const common = plans.map((plan) => this.#history.lastCommon(plan, before))
     const isDone = (last: HistoryEntry): boolean =>
       last === entry || (mayBeHalfDone && this.#history.isPrefix(last, entry))
     return common.some(isDone)
       ? undefined
-      : `cuts its log at ${formatZxid(zxid)}, and has the history of its leader up to ${formatZxid(common.at(-1)!.zxid)}`
+      : `truncates its log at ${formatZxid(zxid)}, although it matches its leader's history up to ${formatZxid(common.at(-1)!.zxid)}`
   }
 
   /** Whether it has all that its leader had committed when it planned a synchronisation. */
@@ -254,7 +254,7 @@ export class TotalOrder implements Checker {
 
   #learnerStarted({ epoch, role }: TermStarted, entry: HistoryEntry): string | undefined {
     const start = this.#startByEpoch.get(epoch)
-    if (start === undefined) return `is ${role} in epoch ${epoch}, which nobody leads`
+    if (start === undefined) return `is ${role} in epoch ${epoch}, which has no leader`
     if (entry.position < 0)
       return `is ${role} in epoch ${epoch} from ${formatZxid(entry.zxid)}, which is not committed`
     return entry.position >= start.position
@@ -276,12 +276,12 @@ export class TotalOrder implements Checker {
         return known
       }
       if (isMember || known.position >= 0)
-        return `has another transaction ${formatZxid(zxid)} than was there before`
+        return `has a second, different transaction ${formatZxid(zxid)}`
     }
     const before = parent ?? this.#history.entryOf(zxid - 1)
-    if (before === undefined) return `has ${formatZxid(zxid)} and nobody had the one before`
+    if (before === undefined) return `has ${formatZxid(zxid)} but no server had its predecessor`
     if (!isSuccessor(zxid, before.zxid))
-      return `has ${formatZxid(zxid)} behind ${formatZxid(before.zxid)}`
+      return `has ${formatZxid(zxid)} after ${formatZxid(before.zxid)}`
     return this.#history.add(before, txn, bytes)
   }
 

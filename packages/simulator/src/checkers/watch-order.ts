@@ -98,7 +98,7 @@ export class WatchOrder implements Checker {
     const wrongAt = expected.findIndex((event, at) => !isSameEvent(event, received[at]))
     if (wrongAt >= 0 || received.length > expected.length) {
       const at = wrongAt < 0 ? expected.length : wrongAt
-      return `before the reply to ${reply.xid} at ${formatZxid(zxid)} on n${reply.connection} of ${reply.client}, event ${at + 1} is ${describeEvent(received[at]) ?? 'missing'}; expected is ${describeEvent(expected[at]) ?? 'none'}`
+      return `before the reply to ${reply.xid} at ${formatZxid(zxid)} on n${reply.connection} of ${reply.client}, event ${at + 1} is ${describeEvent(received[at]) ?? 'missing'}; expected ${describeEvent(expected[at]) ?? 'none'}`
     }
     this.#register(connection.tables, reply)
     return undefined
@@ -120,7 +120,7 @@ export class WatchOrder implements Checker {
     )
     return missed === undefined
       ? undefined
-      : `${client} sets its watches since ${formatZxid(since)} and has not been told of ${describeEvent(missed)}`
+      : `${client} sets its watches since ${formatZxid(since)} but has not received ${describeEvent(missed)}`
   }
 
   /** The events of all changes up to `zxid`. */

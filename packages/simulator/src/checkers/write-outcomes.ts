@@ -48,14 +48,14 @@ export class WriteOutcomes implements Checker {
       const known = this.#zxids.get(keyOf(session, xid))
       return known === undefined || outcome.state !== 'neverApplied'
         ? undefined
-        : `was never applied, and it is the transaction ${formatZxid(known)}`
+        : `was never applied, but it is transaction ${formatZxid(known)}`
     }
     const { zxid, err } = outcome
     const txn = this.#history.isCommitted(zxid) ? this.#history.entryOf(zxid)?.txn : undefined
     if (txn?.header.clientId !== session || txn.header.cxid !== xid)
-      return `is the transaction ${formatZxid(zxid)}, which it is not`
+      return `is transaction ${formatZxid(zxid)}, which is wrong`
     const expected = errorOf(txn)
-    return expected === err ? undefined : `ended with ${err}, and it ended with ${expected}`
+    return expected === err ? undefined : `ended with ${err}, but it ended with ${expected}`
   }
 
   #advance(): string | undefined {
@@ -66,7 +66,7 @@ export class WriteOutcomes implements Checker {
       this.#zxids.set(key, next.zxid)
       const client = this.#denials.get(key)
       if (client !== undefined)
-        return `${client} was told that its request ${cxid} was never applied, and now it is the transaction ${formatZxid(next.zxid)}`
+        return `${client} was told that its request ${cxid} was never applied, but it is now transaction ${formatZxid(next.zxid)}`
     }
     return undefined
   }

@@ -118,7 +118,7 @@ export abstract class ApplicationProcess implements ClientProcess {
 
   protected pause(delayMs: number): Promise<void> {
     return new Promise((resolve) =>
-      this.later(delayMs, 'goes on', () => {
+      this.later(delayMs, 'continues', () => {
         this.parts.turns.begin()
         resolve()
       }),

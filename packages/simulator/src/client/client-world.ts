@@ -36,12 +36,12 @@ function createClock({ host, turns }: ClientWorldParts): Clock {
   return {
     nowMs: () => host.monotonicMs,
     wakeAfter: (delayMs, wake) =>
-      host.after(Math.ceil(delayMs) * usPerMs, 'timer', 'is woken', () => {
+      host.after(Math.ceil(delayMs) * usPerMs, 'timer', 'runs a timer', () => {
         turns.begin()
         wake()
       }),
     afterTurn(run) {
-      host.after(0, 'input', 'has read what there is', () => {
+      host.after(0, 'input', 'has read all pending input', () => {
         turns.begin()
         run()
       })

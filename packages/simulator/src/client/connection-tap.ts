@@ -91,7 +91,7 @@ export class ConnectionTap {
     else others.push(request)
     if (operation === undefined || session === undefined) return
     if (isWrite(operation)) this.#parts.writes.set(xid, request)
-    host.note('asks % %', xid, new OperationText(operation))
+    host.note('sends request % %', xid, new OperationText(operation))
     observe({ type: 'invoked', client: host.name, session, connection, xid, operation })
   }
 
@@ -100,7 +100,7 @@ export class ConnectionTap {
     const response = decode(connectResponse, frame)
     if (response.timeOut <= 0) {
       const session = this.#asked ?? (0n as SessionId)
-      host.note(`session ${formatSessionId(session)} is over`)
+      host.note(`session ${formatSessionId(session)} has ended`)
       this.#isOver = true
       const isReadOnly = response.readOnly === true
       observe({ type: 'refused', client: host.name, session, isReadOnly })
@@ -126,14 +126,14 @@ export class ConnectionTap {
     const body = frame.subarray(replyHeaderLength)
     if (header.xid === Xid.notification) {
       const { type, path } = decode(watcherEvent, body)
-      host.note('is told of % % at %', type, path, header.zxid)
+      host.note('receives event % % at %', type, path, header.zxid)
       const event = type as EventType
       observe({ type: 'notified', client, session, connection, event, path, zxid: header.zxid })
       return
     }
     const request = this.#unanswered.get(header.xid)?.shift()
     if (header.xid === Xid.auth) return
-    host.note('is answered % at % with %', header.xid, header.zxid, header.err)
+    host.note('receives reply % at % with result %', header.xid, header.zxid, header.err)
     this.#parts.writes.delete(header.xid)
     const isOk = request !== undefined && header.err === ErrorCode.Ok
     const answer = isOk ? this.#answer(request, body) : {}

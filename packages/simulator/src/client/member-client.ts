@@ -42,7 +42,7 @@ export class MemberClient extends JobProcess {
 
   override stop(): void {
     super.stop()
-    this.later(restMs, 'tells what it sees', () => this.#rest())
+    this.later(restMs, 'reports its view', () => this.#rest())
   }
 
   protected override open(): void {

@@ -178,7 +178,7 @@ function multiOpOf(operation: WriteOperation): MultiOp {
 /** What every reply begins with: by hand, as there is one in every second event that a client has. */
 export function readReplyHeader(frame: Uint8Array): ReplyHeader {
   if (frame.length < replyHeaderLength)
-    throw new Error(`a reply has ${frame.length} bytes, and its header is longer`)
+    throw new Error(`a reply has ${frame.length} bytes, which is shorter than its header`)
   return { xid: readInt32(frame, 0), zxid: readLong(frame, 4), err: readInt32(frame, 12) }
 }
 

@@ -68,7 +68,7 @@ export function decodeOutcomes(
     if (state === OutcomeState.undecided) return { xid, state: 'undecided' }
     const write = writes.get(xid)
     if (write?.operation === undefined)
-      throw new Error(`a server tells of ${xid}, which is no write`)
+      throw new Error(`a server reports the outcome of request ${xid}, which is not a write`)
     const answer = err === 0 ? decodeReply(write, told.body ?? new Uint8Array(0)) : {}
     return { xid, state: 'applied', zxid, err, operation: write.operation, answer }
   })
@@ -147,7 +147,7 @@ function decodeRarer(code: number, reader: JuteReader): Operation {
       }
     }
     default:
-      throw new Error(`a client sent a request of type ${code}, which nothing here asks for`)
+      throw new Error(`a client sent a request of type ${code}, which no workload uses`)
   }
 }
 
@@ -175,7 +175,7 @@ function partOf(part: MultiOp): WriteOperation {
       }
     case OpCode.getData:
     case OpCode.getChildren:
-      throw new Error('a client sent a read within a multi of changes')
+      throw new Error('a client sent a read inside a multi of writes')
     case OpCode.createTTL:
       return { ...createOf(part), ttlMs: part.ttl }
     default:

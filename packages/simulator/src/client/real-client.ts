@@ -83,7 +83,7 @@ export class RealClient extends ApplicationProcess {
   }
 
   #stateTold({ state }: StateChange): void {
-    this.host.note(`is told that its session is ${state}`)
+    this.host.note(`reports that its session is ${state}`)
     this.parts.world.observe({ type: 'stateTold', client: this.host.name, state })
     if (state === 'closed') this.openAnother()
     if (state !== 'expired') return
@@ -161,7 +161,7 @@ export class RealClient extends ApplicationProcess {
 
   #abortsIn(delayMs: number): AbortByHand {
     const signal = new AbortByHand()
-    this.later(delayMs, 'gives a call up', () => {
+    this.later(delayMs, 'aborts a call', () => {
       if (!signal.isAwaited) return
       this.parts.turns.begin()
       signal.abort()

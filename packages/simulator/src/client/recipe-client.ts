@@ -91,7 +91,7 @@ export class RecipeClient extends ApplicationProcess {
   #contend(zk: ZooKeeper): void {
     const { turns } = this.parts
     const what = this.#wanted()
-    this.host.note('wants %', what.name)
+    this.host.note('requests %', what.name)
     this.#isBusy = true
     turns.begin()
     const over = (): void => {
@@ -188,7 +188,7 @@ export class RecipeClient extends ApplicationProcess {
   }
 
   #granted(zk: ZooKeeper, lock: string, { path, token }: Pick<Held, 'path' | 'token'>): void {
-    this.host.note('holds % by %', lock, path)
+    this.host.note('holds % with %', lock, path)
     const client = this.host.name
     this.parts.world.observe({ type: 'granted', client, lock, path, token, zxid: zk.lastZxid })
   }
@@ -199,7 +199,7 @@ export class RecipeClient extends ApplicationProcess {
     const asked = held.revocation?.()
     for (let i = this.random.below(writesMost + 1); i > 0; i--) {
       await this.pause(this.random.below(holdMostMs))
-      if (asked?.aborted === true) return this.host.note('is asked for %', lock)
+      if (asked?.aborted === true) return this.host.note('is asked to release %', lock)
       if (what.kind !== 'read' && what.kind !== 'semaphore') await writeToken(held, lock)
     }
     await this.pause(this.random.below(holdMostMs))

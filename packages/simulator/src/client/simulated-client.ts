@@ -182,7 +182,7 @@ export class SimulatedClient implements ClientProcess {
         session: this.#session,
         isReadOnly: response.readOnly === true,
       })
-      this.host.note(`session ${formatSessionId(this.#session)} is over`)
+      this.host.note(`session ${formatSessionId(this.#session)} has ended`)
       this.#forgetSession()
       return
     }
@@ -222,7 +222,7 @@ export class SimulatedClient implements ClientProcess {
     if (header.xid === Xid.notification) {
       const { type, path } = decode(watcherEvent, body)
       this.#watches.notified(type as EventType, path)
-      this.host.note('is told of % % at %', type, path, header.zxid)
+      this.host.note('receives event % % at %', type, path, header.zxid)
       this.#world.observe({
         type: 'notified',
         client: this.host.name,
@@ -238,7 +238,7 @@ export class SimulatedClient implements ClientProcess {
     const operation = takeUnanswered(link, header.xid)
     const isOk = header.err === ErrorCode.Ok
     const answer = operation !== undefined && isOk ? decodeAnswer(operation, body) : {}
-    this.host.note('is answered % at % with %', header.xid, header.zxid, header.err)
+    this.host.note('receives reply % at % with result %', header.xid, header.zxid, header.err)
     this.#world.observe({
       type: 'replied',
       client: this.host.name,
@@ -283,7 +283,7 @@ export class SimulatedClient implements ClientProcess {
 
   #send(link: Link, xid: number, operation: Operation): void {
     link.unanswered.push({ xid, operation })
-    this.host.note('asks % %', xid, new OperationText(operation))
+    this.host.note('sends request % %', xid, new OperationText(operation))
     // Field by field: a spread into what has fields already costs as much as a checker.
     this.#world.observe({
       type: 'invoked',
@@ -299,7 +299,7 @@ export class SimulatedClient implements ClientProcess {
 
   /** Pings a server that is not talked to, and leaves one that is silent. */
   #watchOver(): void {
-    this.#later(Math.floor(this.#timeoutMs / 6), 'looks after its session', () => {
+    this.#later(Math.floor(this.#timeoutMs / 6), 'checks its session', () => {
       const link = this.#link
       const { nowUs } = this.host
       const silentMs = (nowUs - this.#heardAtUs) / usPerMs

@@ -170,7 +170,7 @@ export class SimulatedDisk implements Disk {
       sync: (done) => {
         file.sync(done)
         if (this.conditions.isSlow) this.#world.faults.hit('disk.slow-sync')
-        this.#complete(this.conditions.syncMostUs, '% is synced', path)
+        this.#complete(this.conditions.syncMostUs, '% is fsynced', path)
       },
       truncate: (size) => file.truncate(size),
       close: () => file.close(),
@@ -208,7 +208,7 @@ export class SimulatedDisk implements Disk {
     this.#host.after(
       this.#queue(this.conditions.syncMostUs),
       'input',
-      '% is synced',
+      '% is fsynced',
       complete,
       path,
     )

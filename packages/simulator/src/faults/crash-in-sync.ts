@@ -33,7 +33,7 @@ export const crashInSync: Fault = {
     })
     if (leader === undefined) return () => away.end()
     const delayUs = random.below(lagMostMs) * usPerMs
-    const election = world.scheduler.after(delayUs, 'nemesis', 'wants another leader', () =>
+    const election = world.scheduler.after(delayUs, 'nemesis', 'forces an election', () =>
       away.begin(leader),
     )
     return () => {

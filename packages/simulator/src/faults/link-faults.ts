@@ -50,7 +50,7 @@ const partition: Fault = {
       if (side === 0) here.push(client)
       else if (side === 1) there.push(client)
     }
-    targets.world.scheduler.note('nemesis', 'parts % from %', here.join(' '), there.join(' '))
+    targets.world.scheduler.note('nemesis', 'partitions % from %', here.join(' '), there.join(' '))
     return block(targets, waysBetween(here, there), 'network.partition')
   },
 }
@@ -66,7 +66,7 @@ const oneWay: Fault = {
     const one = random.pick(servers)
     const others = servers.filter((name) => name !== one && random.chance(0.7))
     const isDeaf = random.chance(0.5)
-    targets.world.scheduler.note('nemesis', isDeaf ? '% hears nothing' : 'nobody hears %', one)
+    targets.world.scheduler.note('nemesis', isDeaf ? 'blocks traffic to %' : 'blocks traffic from %', one)
     const ways = others.map((other) => (isDeaf ? ([other, one] as const) : ([one, other] as const)))
     return block(targets, ways, 'network.one-way')
   },
@@ -82,7 +82,7 @@ export function isolate(
 ): () => void {
   const others = namesOf(targets.servers).filter((name) => name !== one.host.name)
   if (!keepsClients) others.push(...namesOf(targets.clients))
-  targets.world.scheduler.note('nemesis', 'cuts % off', one.host.name)
+  targets.world.scheduler.note('nemesis', 'isolates %', one.host.name)
   return block(targets, waysBetween([one.host.name], others), kind)
 }
 
@@ -122,7 +122,7 @@ const forsakeLeader: Fault = {
     if (leader === undefined) return undefined
     const { name } = leader.host
     const others = namesOf(targets.servers).filter((it) => it !== name)
-    targets.world.scheduler.note('nemesis', 'lets all forsake %', name)
+    targets.world.scheduler.note('nemesis', 'disconnects the followers of %', name)
     const reconnect = block(targets, waysBetween([name], others), 'network.forsake-leader')
     const { connections } = targets.network
     for (const near of connections.filter(({ port }) => port === 'quorum'))

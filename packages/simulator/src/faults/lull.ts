@@ -33,7 +33,7 @@ export const lull: Fault = {
     }
     const crashes = random.chance(0.6)
     const appointments = [
-      world.scheduler.after(random.below(busyMostMs) * usPerMs, 'nemesis', 'a lull begins', () => {
+      world.scheduler.after(random.below(busyMostMs) * usPerMs, 'nemesis', 'pauses the load', () => {
         world.faults.hit('client.lull')
         for (const client of clients) client.isResting = true
         if (!crashes) return
@@ -43,7 +43,7 @@ export const lull: Fault = {
     ]
     const isolatedMs = random.between(isolatedLeastMs, isolatedMostMs)
     appointments.push(
-      world.scheduler.after(isolatedMs * usPerMs, 'nemesis', 'lets the leader back', end),
+      world.scheduler.after(isolatedMs * usPerMs, 'nemesis', 'reconnects the leader', end),
     )
     return () => {
       for (const appointment of appointments) appointment.cancel()

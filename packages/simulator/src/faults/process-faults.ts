@@ -57,7 +57,7 @@ const ensemblePowerFailure: Fault = {
     const apartMostMs = random.chance(0.5) ? 0 : 20
     for (const server of ensemble.servers) {
       const delayUs = random.below(apartMostMs + 1) * usPerMs
-      world.scheduler.after(delayUs, server.host.name, 'loses its power with all others', () =>
+      world.scheduler.after(delayUs, server.host.name, 'loses power with all other servers', () =>
         server.end(true),
       )
     }

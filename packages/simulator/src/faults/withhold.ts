@@ -86,7 +86,7 @@ function withholdFrom(
     free(lost.host.name)
   }
   const busyMs = random.between(busyLeastMs, busyMostMs)
-  let loss = later(busyMs, 'cuts a connection to the leader', cut)
+  let loss = later(busyMs, 'resets a connection to the leader', cut)
   const end = (): void => {
     loss.cancel()
     for (const { host } of blocked) free(host.name)

@@ -81,7 +81,7 @@ export class TxnHistory {
     if (added.length === 0) return undefined
     if (at !== this.#last) {
       const lost = this.#committed[at.position]
-      return `${formatZxid(entry.zxid)} stands behind ${formatZxid(at.zxid)}, without the committed ${formatZxid(lost?.zxid ?? 0)}`
+      return `${formatZxid(entry.zxid)} follows ${formatZxid(at.zxid)}, without the committed ${formatZxid(lost?.zxid ?? 0)}`
     }
     for (const next of added.toReversed()) {
       if (next.txn === undefined) continue

@@ -173,7 +173,7 @@ export class Endpoint {
   /** Nothing is handed over for a while; then everything that came meanwhile is. */
   stall(durationUs: number): void {
     this.#stalledUntilUs = this.host.nowUs + durationUs
-    this.host.after(durationUs, 'input', 'n% goes on', () => this.#takeWaiting(), this.connection)
+    this.host.after(durationUs, 'input', 'n% resumes', () => this.#takeWaiting(), this.connection)
   }
 
   pauseReading(): void {
@@ -200,7 +200,7 @@ export class Endpoint {
   }
 
   #sendPart(bytes: Uint8Array, endsMessage: boolean): void {
-    this.#transmit('n% brings % bytes', { type: 'bytes', bytes, endsMessage, cause: '' })
+    this.#transmit('n% delivers % bytes', { type: 'bytes', bytes, endsMessage, cause: '' })
   }
 
   #transmitReset(cause: string): void {
@@ -237,7 +237,7 @@ export class Endpoint {
     this.host.after(
       acknowledgementMostUs[this.port],
       'timer',
-      'n% is given up by the kernel',
+      'n% times out in the kernel',
       () => this.fail('nothing that was sent has been acknowledged'),
       this.connection,
     )

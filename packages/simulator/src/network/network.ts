@@ -93,7 +93,7 @@ export class Network {
       this.#world.scheduler.after(
         this.#random.below(resumeMostUs),
         to,
-        'gets what was held on the way from %',
+        'receives delayed traffic from %',
         goOn,
         from,
       )
@@ -102,7 +102,7 @@ export class Network {
   /** The returned endpoint may be used when `opened` was called. A host without power does not answer. */
   dial(from: Host, hostName: string, handler: DialHandler, port: Port = 'client'): Endpoint {
     const target = this.#hosts.get(hostName)
-    if (target === undefined) throw new Error(`there is no host ${hostName}`)
+    if (target === undefined) throw new Error(`unknown host ${hostName}`)
     const near = this.#endpoint(from, target, { isDialler: true, port })
     this.#ask({ near, target, handler })
     return near
@@ -177,7 +177,7 @@ export class Network {
     const twin = this.#endpoint(near.host, target, { isDialler: true, port: near.port })
     this.#world.faults.hit('network.duplicate-dial')
     if (this.#random.chance(0.5)) near.twin = twin
-    near.host.note('n% is the double of n%', twin.connection, near.connection)
+    near.host.note('n% is a duplicate of n%', twin.connection, near.connection)
     this.#accept(twin, target, accept)
     this.#world.scheduler.after(
       this.#random.between(1_000, twinLifeMostUs),

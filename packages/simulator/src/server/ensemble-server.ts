@@ -164,7 +164,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.#becomeDoubtful()
     const path = this.disk.flipBit('/data')
     if (path === undefined) return
-    this.host.note('has another bit in %', path)
+    this.host.note('has a flipped bit in %', path)
     this.#isFlipped = true
   }
 
@@ -191,7 +191,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     if (this.#isFlipped && this.phase === 'recovering') {
       // As it should: the operator replaces the disk.
       this.world.faults.hit('disk.bit-flip')
-      this.host.note('refuses its disk: %', error.message)
+      this.host.note('refuses to start from its disk: %', error.message)
       this.#isFlipped = false
       this.end(false, true)
       this.disk.wipe()
@@ -274,7 +274,7 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   /** As the operator's server does: once there is room its process begins anew, on its disk. */
   #lookForRoom(): void {
-    this.host.after(this.random.between(50, 400) * usPerMs, 'timer', 'looks for room', () => {
+    this.host.after(this.random.between(50, 400) * usPerMs, 'timer', 'checks for free disk space', () => {
       const { conditions } = this.disk
       if (conditions.capacityBytes - this.disk.usedBytes() < roomBytes) this.#lookForRoom()
       else this.end(false)

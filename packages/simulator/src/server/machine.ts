@@ -142,7 +142,7 @@ export abstract class Machine {
   protected arm(kind: FaultKind, count: number, counts: () => boolean, ended?: () => void): void {
     this.disk.interruptAfter(kind, { count, counts }, () => {
       this.world.faults.hit(kind)
-      this.host.note('loses its power: %', kind)
+      this.host.note('loses power: %', kind)
       this.end(true)
       ended?.()
     })

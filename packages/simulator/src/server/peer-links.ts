@@ -64,11 +64,11 @@ export class PeerDial implements Dialling {
     this.#timer = host.after(
       dialTimeoutUs,
       'timer',
-      'gives up to wait for n%',
+      'times out connecting n%',
       () => {
         if (!this.#end()) return
         this.#endpoint.abandon(true)
-        enter(() => listener.failed('nobody answered'))
+        enter(() => listener.failed('the connection timed out'))
       },
       this.#endpoint.connection,
     )

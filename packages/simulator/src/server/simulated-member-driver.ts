@@ -180,7 +180,7 @@ export class SimulatedMemberDriver implements MemberDriver, HistoryObserver, Ter
   }
 
   requestTurnEnd(): void {
-    this.#parts.host.atEventEnd('ends its turn', this.#endTurn)
+    this.#parts.host.atEventEnd('ends its event-loop iteration', this.#endTurn)
   }
 
   writeSnapshot(image: SnapshotImage, ended: () => void): void {
@@ -270,7 +270,7 @@ export class SimulatedMemberDriver implements MemberDriver, HistoryObserver, Ter
   loaded(tree: Tree, cause: LoadCause): void {
     const { host, world, listener } = this.#parts
     const server = host.name
-    host.note('has a state at %: %', tree.lastZxid, cause)
+    host.note('loaded the state at %: %', tree.lastZxid, cause)
     if (cause === 'truncated') world.observe({ type: 'historyCut', server, zxid: tree.lastZxid })
     world.observe({ type: 'loaded', server, cause, view: viewTree(tree) })
     listener.loaded(tree, cause)
@@ -286,7 +286,7 @@ export class SimulatedMemberDriver implements MemberDriver, HistoryObserver, Ter
 
   termEnded(): void {
     const { host, world, listener } = this.#parts
-    host.note('has no role any more')
+    host.note('stops serving')
     world.observe({ type: 'termEnded', server: host.name })
     listener.termEnded()
   }
@@ -330,8 +330,8 @@ export class SimulatedMemberDriver implements MemberDriver, HistoryObserver, Ter
         }
         this.#snapshot = undefined
         this.#snapshotBytes = writer.writtenBytes
-        if (error === undefined) host.note('has %', writer.path)
-        else host.note('has no snapshot: %', error.message)
+        if (error === undefined) host.note('wrote %', writer.path)
+        else host.note('failed to write a snapshot: %', error.message)
         if (error === undefined) this.#purge()
         listener.snapshotEnded()
         ended()
@@ -382,7 +382,7 @@ class MemberTimer implements Appointment {
 
   constructor(host: Host, delayMs: number, run: () => void) {
     this.#next = host.after(delayMs * usPerMs, 'timer', 'has a timer due', () => {
-      this.#next = host.behindInput('acts on its timer', run)
+      this.#next = host.behindInput('runs its timer', run)
     })
   }
 

@@ -43,7 +43,7 @@ export class StandaloneServer extends Machine implements DriverListener {
     recoverTree(
       { world: this.world, host: this.host, disk: this.disk, dataDirectory },
       (error, tree) => {
-        if (tree === undefined) this.failed(error ?? new Error('there is no tree'))
+        if (tree === undefined) this.failed(error ?? new Error('recovery returned no tree'))
         else this.#serve(tree)
       },
     )

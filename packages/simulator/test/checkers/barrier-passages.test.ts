@@ -30,7 +30,7 @@ test('barrier-passages: nobody passes a barrier that stood all the time', () => 
   const history = [...up, remove(4, barrier)]
   assert.equal(judged(passages, [...history, told(false, 3)]), undefined)
   assert.equal(judged(passages, [...up, told(false, 1)]), undefined)
-  assert.match(judged(passages, [...up, told(false, 2)])!, /is gone, and between 2 and 3/)
+  assert.match(judged(passages, [...up, told(false, 2)])!, /is gone, but that was never true between 2 and 3/)
   assert.equal(judged(passages, [...up, told(true, 1)]), undefined)
   assert.match(judged(passages, [...history, told(true, 4)])!, /stands, and between 4 and 4/)
 })
@@ -38,17 +38,17 @@ test('barrier-passages: nobody passes a barrier that stood all the time', () => 
 test('barrier-passages: a double barrier is entered by so many together', () => {
   const both = [create(1, path), create(2, `${path}/a`), create(3, `${path}/b`, two)]
   assert.equal(judged(passages, [...both, remove(4, `${path}/a`), entered]), undefined)
-  assert.match(judged(passages, [...both.slice(0, 2), entered])!, /2 were never in it/)
+  assert.match(judged(passages, [...both.slice(0, 2), entered])!, /never had 2 members/)
   const inTurn = [...both.slice(0, 2), remove(3, `${path}/a`), create(4, `${path}/b`, two)]
-  assert.match(judged(passages, [...inTurn, entered])!, /2 were never in it/)
+  assert.match(judged(passages, [...inTurn, entered])!, /never had 2 members/)
   const opened = [...both.slice(0, 2), create(3, `${path}/ready`), entered]
-  assert.match(judged(passages, opened)!, /2 were never in it/)
+  assert.match(judged(passages, opened)!, /never had 2 members/)
 })
 
 test('barrier-passages: a double barrier is left when all others have left', () => {
   const both = [create(1, path), create(2, `${path}/a`), create(3, `${path}/b`, two)]
   assert.equal(judged(passages, [...both, remove(4, `${path}/b`), left]), undefined)
-  assert.match(judged(passages, [...both, remove(4, `${path}/a`), left])!, /b was in it all the/)
+  assert.match(judged(passages, [...both, remove(4, `${path}/a`), left])!, /b was a member the whole/)
   const late = [...both, remove(4, `${path}/b`), create(5, `${path}/c`, two), left]
   assert.equal(judged(passages, late), undefined)
   const three = [create(1, path), create(2, `${path}/b`, two), create(3, `${path}/c`, two)]

@@ -73,7 +73,7 @@ test('client-promises: a call returns what its reply says', () => {
   assert.equal(judge(start, ...read, [ended]), undefined)
   const asked = [called(1, getX), invoked(1, getX)]
   const other = returned(1, 'Ok', { value: 'w', stat })
-  assert.match(judge(start, asked, [replied(1, 5, getX, { answer }), other])!, /and it gives/)
+  assert.match(judge(start, asked, [replied(1, 5, getX, { answer }), other])!, /but the call returned/)
   const refused = replied(1, 5, getX, { err: ErrorCode.NoNode })
   assert.match(judge(start, asked, [refused, returned(1, 'NoAuth')])!, /says NoNode/)
 })
@@ -81,7 +81,7 @@ test('client-promises: a call returns what its reply says', () => {
 test('client-promises: a call that was answered returns at once', () => {
   const asked = [called(1, setX), invoked(1, setX)]
   const reply = replied(1, 5, setX, { answer: { stat } })
-  assert.match(judge(start, asked, [reply], [ended])!, /does not tell of the return of call 1/)
+  assert.match(judge(start, asked, [reply], [ended])!, /does not report the return of call 1/)
 })
 
 test('client-promises: no call stays open for ever', () => {
@@ -113,7 +113,7 @@ test('client-promises: a call whose deadline and reply come at one moment may be
   const late = returned(1, 'OperationTimeout', undefined, 'unknown')
   const reply = replied(1, 5, setX, { answer: { stat } })
   assert.equal(judge(start, asked, [], [reply, late]), undefined)
-  assert.match(judge(start, asked, [], [reply], [late])!, /does not tell of the return of call 1/)
+  assert.match(judge(start, asked, [], [reply], [late])!, /does not report the return of call 1/)
   assert.match(judge(start, asked, [reply, late])!, /1000 ms of 1500/)
 })
 
@@ -155,7 +155,7 @@ test('client-promises: a write that was sent and not answered is in doubt if no 
   const unknown = told({ xid: 1, state: 'unknown' })
   const both = [...again, unknown, ...backAgain, unknown]
   assert.equal(judge(start, asked, both, [loss('unknown')]), undefined)
-  assert.match(judge(start, asked, both, [loss('no')])!, /nobody knows/)
+  assert.match(judge(start, asked, both, [loss('no')])!, /its outcome is unknown/)
   assert.match(judge(start, asked, again, [unknown, loss('unknown')])!, /can be asked/)
   assert.match(judge(start, asked, again, [loss('unknown')])!, /can be asked/)
   const readOnly = [{ ...connected(1, 1_500), isReadOnly: true } as Observation]
@@ -168,9 +168,9 @@ test('client-promises: a write that a server says was applied returns what its r
   const asked = [called(1, setX), invoked(1, setX)]
   const applied = told({ xid: 1, state: 'applied', zxid: 5, err: 0, operation: setX, answer })
   assert.equal(judge(start, asked, again, [applied, returned(1, 'Ok', stat)], [ended]), undefined)
-  assert.match(judge(start, asked, again, [applied], [ended])!, /does not tell of the return/)
+  assert.match(judge(start, asked, again, [applied], [ended])!, /does not report the return/)
   const other = returned(1, 'Ok', statOf({ mzxid: 6 }))
-  assert.match(judge(start, asked, again, [applied, other])!, /and it gives/)
+  assert.match(judge(start, asked, again, [applied, other])!, /but the call returned/)
 })
 
 test('client-promises: a write that was never applied is sent again, or is no doubt', () => {
@@ -223,7 +223,7 @@ test('client-promises: what a lost session left is asked about by another sessio
   assert.equal(after(setX, ofSet, returned(1, 'Ok', stat)), undefined)
   assert.match(after(setX, ofSet, failed('unknown'))!, /says Ok/)
   assert.equal(after(setX, never, failed('no')), undefined)
-  assert.match(after(setX, undefined, failed('no'))!, /nobody knows/)
+  assert.match(after(setX, undefined, failed('no'))!, /its outcome is unknown/)
   assert.equal(after(makeX, ofMake, failed('no')), undefined, 'its node is gone')
   assert.equal(after(setX, { xid: 1, state: 'unknown' }, failed('unknown')), undefined)
   assert.match(after(setX, { xid: 1, state: 'undecided' }, failed('unknown'))!, /servers know/)
@@ -276,8 +276,8 @@ test('client-promises: a new connection is told of all watches first', () => {
 })
 
 test('client-promises: what is told of the session is so', () => {
-  assert.match(judge([opened, stateTold('connected')])!, /which is not so/)
-  assert.match(judge(start, [disconnected], [ended])!, /does not tell of the state disconnected/)
+  assert.match(judge([opened, stateTold('connected')])!, /wrongly reports the state/)
+  assert.match(judge(start, [disconnected], [ended])!, /does not report the state disconnected/)
   const lost = [disconnected, stateTold('disconnected')]
   assert.match(judge(start, lost, [stateTold('expired')], [ended]) ?? 'nothing', /nothing/)
   assert.match(judge(start, [stateTold('expired')])!, /gives its session up/)
@@ -288,7 +288,7 @@ test('client-promises: what is told of the session is so', () => {
     isReadOnly: false,
   }
   assert.equal(judge(start, lost, [refused, stateTold('expired')], [ended]), undefined)
-  assert.match(judge(start, lost, [refused], [ended])!, /does not tell of the state expired/)
+  assert.match(judge(start, lost, [refused], [ended])!, /does not report the state expired/)
   assert.equal(judge(start, lost, [{ ...refused, isReadOnly: true }], [ended]), undefined)
   assert.match(judge(start, lost, [], [], [dialled('server2')])!, /has not given up/)
   assert.doesNotMatch(judge(start, [], [], [dialled('server2')], [ended]) ?? '', /has not given up/)
@@ -306,7 +306,7 @@ test('client-promises: only what no other server knows is given up without a wor
   ]
   const end = [stateTold('idle'), returned(1, 'ConnectionLoss')]
   assert.equal(judge(onReadOnly, lost, [called(1, getX)], [], end, [ended]), undefined)
-  assert.match(judge(start, lost, [called(1, getX)], [], end)!, /is idle, and has a session/)
+  assert.match(judge(start, lost, [called(1, getX)], [], end)!, /is idle, but it has a session/)
   assert.match(judge(onReadOnly, [...lost, ...end])!, /gives its session up after 1000 ms/)
 })
 

@@ -53,7 +53,7 @@ test('config-versions: a version is in the history, and written once', () => {
 test('config-versions: nobody undoes the work of another one unseen', () => {
   assert.equal(judged(versions, written(setting('a', 'first'), b)), undefined)
   const lost = written(a, setting('c'), b)
-  assert.match(judged(versions, lost)!, /was made from a, and follows .*"c"/)
+  assert.match(judged(versions, lost)!, /was derived from a, but follows .*"c"/)
 })
 
 test('config-versions: a write has the version that the recipe says', () => {
@@ -64,8 +64,8 @@ test('config-versions: a write has the version that the recipe says', () => {
     version: number,
   })
   assert.equal(judged(versions, [...written(a, b), told(1)]), undefined)
-  assert.match(judged(versions, [...written(a, b), told(2)])!, /which it is not/)
-  assert.match(judged(versions, [...written(a), told(1)])!, /which it is not/)
+  assert.match(judged(versions, [...written(a, b), told(2)])!, /was wrongly told/)
+  assert.match(judged(versions, [...written(a), told(1)])!, /was wrongly told/)
 })
 
 test('config-versions: what is seen was committed, and comes after what was seen', () => {
@@ -73,7 +73,7 @@ test('config-versions: what is seen was committed, and comes after what was seen
   const right = [seen(setting('first')), seen(a), seen(b), seen(b)]
   assert.equal(judged(versions, [...history, ...right]), undefined)
   const early = [...history.slice(0, 1), seen(b)]
-  assert.match(judged(versions, early)!, /which it was not until then/)
+  assert.match(judged(versions, early)!, /had not held yet/)
   assert.match(judged(versions, [...history, seen(setting('z'))])!, /which it was not/)
   assert.match(judged(versions, [...history, seen(b, { version: 0 })])!, /which is version 1/)
   const back = [seen(b), seen(a)]
@@ -84,7 +84,7 @@ test('config-versions: what is seen was committed, and comes after what was seen
 
 test('config-versions: in the end everybody has the last version, if it is valid', () => {
   assert.equal(judged(versions, [...written(a, b), rested(b)]), undefined)
-  assert.match(judged(versions, [...written(a, b), rested(a)])!, /in the end, and \/c holds .*"b"/)
+  assert.match(judged(versions, [...written(a, b), rested(a)])!, /at the end, but \/c holds .*"b"/)
   const broken = applied(txnOf(2, setBody(path, 1, bytesOf('nothing'))))
   assert.equal(judged(versions, [...written(a), broken, rested(a)]), undefined)
 })

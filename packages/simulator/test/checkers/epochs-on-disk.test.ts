@@ -94,6 +94,6 @@ test('epochs-on-disk: a disk that is lost counts as if it were there, until it h
 })
 
 test('epochs-on-disk: an epoch never goes back, but on another disk', () => {
-  assert.match(judge(...begun, hasEpoch('server1', 1))!, /server1 goes back to epoch 1 .* from 2/)
+  assert.match(judge(...begun, hasEpoch('server1', 1))!, /server1 lowers the epoch .* from 2 to 1/)
   assert.equal(judge(...begun, losesDisk('server1'), hasEpoch('server1', 0)), undefined)
 })

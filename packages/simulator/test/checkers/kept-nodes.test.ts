@@ -60,20 +60,20 @@ test('kept-nodes: a node that is said to hold a value has held it by then', () =
 test('kept-nodes: a node that is said to be gone is gone, and stays so', () => {
   const gone = [wanted, create(1), leaving, remove(2), left]
   assert.equal(judged(keptNodes, gone), undefined)
-  assert.match(judged(keptNodes, [wanted, create(1), leaving, left])!, /it is there since 1/)
+  assert.match(judged(keptNodes, [wanted, create(1), leaving, left])!, /it has existed since 1/)
   assert.match(judged(keptNodes, [...gone, create(3), rested])!, /which has given it up/)
   assert.equal(judged(keptNodes, [...gone, wanted, create(3), rested]), undefined)
 })
 
 test('kept-nodes: in the end what is wanted is there, with its last value', () => {
   assert.equal(judged(keptNodes, [wanted, create(1), rested]), undefined)
-  assert.match(judged(keptNodes, [wanted, create(1), remove(2), rested])!, /not there in the end/)
-  assert.match(judged(keptNodes, [wanted, create(1, 'old'), rested])!, /it holds old in the end/)
+  assert.match(judged(keptNodes, [wanted, create(1), remove(2), rested])!, /does not exist at the end/)
+  assert.match(judged(keptNodes, [wanted, create(1, 'old'), rested])!, /it holds old at the end/)
 })
 
 test('kept-nodes: in the end nothing is there of a process that is gone', () => {
   const gone = [wanted, create(1), ended]
-  assert.match(judged(keptNodes, [...gone, ...seconds(4), rested])!, /does not keep it any more/)
+  assert.match(judged(keptNodes, [...gone, ...seconds(4), rested])!, /no longer keeps it/)
   assert.equal(judged(keptNodes, [...gone, remove(2), ...seconds(4), rested]), undefined)
   // Sessions do not expire when leaders follow one another.
   const restless = [...seconds(3), newLeader, ...seconds(3)]

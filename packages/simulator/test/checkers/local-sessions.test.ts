@@ -38,7 +38,7 @@ test('local-sessions: a session is given up after its timeout only, counted from
 test('local-sessions: a session that has expired does not come back', () => {
   const start = [[0, connected(1, 400)] as const, [500, expired] as const]
   assert.equal(saidOf(...start, [1_000, connected(2, 400)]), undefined, 'the welcome was under way')
-  assert.match(saidOf(...start, [4_000, connected(2, 400)])!, /had expired/)
+  assert.match(saidOf(...start, [4_000, connected(2, 400)])!, /resume the expired session/)
 })
 
 test('local-sessions: a session that is silent is gone in the end', () => {
@@ -50,5 +50,5 @@ test('local-sessions: a session that is silent is gone in the end', () => {
 })
 
 test('local-sessions: no server takes a session for its own that is everybody’s', () => {
-  assert.match(saidOf([0, connected()], [1, everybodys], [2, kept])!, /which is everybody's/)
+  assert.match(saidOf([0, connected()], [1, everybodys], [2, kept])!, /global session 256 as local/)
 })

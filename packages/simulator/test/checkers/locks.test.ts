@@ -61,7 +61,7 @@ test('lock-exclusion: one holds a lock at a time', () => {
 test('lock-exclusion: whoever is told later does not make an earlier moment right', () => {
   const history = txns(create('a'), create('b'), remove('a'))
   const late = [granted('mutex', 'b', 4), granted('mutex', 'a', 3)]
-  assert.match(judged(lockExclusion, [...history, ...late])!, /of b by .* and of a by/)
+  assert.match(judged(lockExclusion, [...history, ...late])!, /of b with .* and of a with/)
   const past = [granted('mutex', 'b', 5), granted('mutex', 'a', 3)]
   assert.equal(judged(lockExclusion, [...history, ...past]), undefined)
 })
@@ -97,7 +97,7 @@ test('lock-exclusion: who has acquired a lock twice holds it until it has given 
   const heldOn = { type: 'heldOn', client: 'of a', lock: 'mutex', path: pathOf('a') } as const
   assert.equal(judged(lockExclusion, [...history, heldOn]), undefined)
   const byHolder = applied(txnOf(4, remove('a')))
-  assert.match(judged(lockExclusion, [...history, byHolder, heldOn])!, /mutex back once of twice/)
+  assert.match(judged(lockExclusion, [...history, byHolder, heldOn])!, /mutex twice and released it once/)
   const byOther = applied(txnOf(4, remove('a'), 1, 0x200n as SessionId))
   assert.equal(judged(lockExclusion, [...history, byOther, heldOn]), undefined)
 })
@@ -116,7 +116,7 @@ test('lock-leftovers: nothing stands in a line in the end that stood there when 
   const line = pathOf('_c_1-lock-0000000003')
   assert.match(
     judged(lockLeftovers, [...history, settled(line, 3)])!,
-    /lock-0000000003 is left behind/,
+    /lock-0000000003, .* is left over/,
   )
   assert.equal(judged(lockLeftovers, [...history, settled(line, 4)]), undefined)
   assert.equal(judged(lockLeftovers, [...history, settled(tokenPath('mutex'), 3)]), undefined)

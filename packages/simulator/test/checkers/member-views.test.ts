@@ -53,7 +53,7 @@ test('member-views: nobody sees again what came before what was seen', () => {
   const right = [looked({ a: '1' }), looked({ a: '2' }), looked({})]
   assert.equal(judged(memberViews, [...history, ...right]), undefined)
   const back = [looked({ a: '2' }), looked({ a: '1' })]
-  assert.match(judged(memberViews, [...history, ...back])!, /only before what it has seen/)
+  assert.match(judged(memberViews, [...history, ...back])!, /older than one already seen/)
   const anew = [looked({ a: '2' }), { type: 'memberEnded', client } as const]
   assert.equal(judged(memberViews, [...history, ...anew, looked({ a: '1' })]), undefined)
 })
@@ -70,10 +70,10 @@ test('member-views: an answer is no older than its question', () => {
 test('member-views: in the end everybody sees what is there', () => {
   const history = txns(create('a', '1'), create('b', '2'), remove('b'))
   assert.equal(judged(memberViews, [...history, rested({ a: '1' })]), undefined)
-  assert.match(judged(memberViews, [...history, rested({})])!, /does not see \/g\/a in the end/)
+  assert.match(judged(memberViews, [...history, rested({})])!, /does not see \/g\/a at the end/)
   assert.match(judged(memberViews, [...history, rested({ a: '0' })])!, /sees 0 in \/g\/a/)
   const gone = [...history, rested({ a: '1', b: '2' })]
-  assert.match(judged(memberViews, gone)!, /sees \/g\/b in the end, which is not there/)
+  assert.match(judged(memberViews, gone)!, /sees \/g\/b at the end, which does not exist/)
 })
 
 /** Told by values alone. */

@@ -38,11 +38,11 @@ test('node-removals: a container goes when its last child is gone, and not befor
   assert.equal(judged(nodeRemovals, txns(...used, removes('/c'))), undefined)
   assert.match(judged(nodeRemovals, txns(container, removes('/c')))!, /never used/)
   assert.match(judged(nodeRemovals, txns(...used.slice(0, 2), removes('/c')))!, /1 children/)
-  assert.match(judged(nodeRemovals, txns(...used, removes('/d')))!, /not there/)
+  assert.match(judged(nodeRemovals, txns(...used, removes('/d')))!, /does not exist/)
 })
 
 test('node-removals: a node with a time to live goes when it is over', () => {
-  assert.match(judged(nodeRemovals, txns(shortLived, removes('/t')))!, /1000 ms old, with 1500/)
+  assert.match(judged(nodeRemovals, txns(shortLived, removes('/t')))!, /1000 ms old and has a TTL of 1500/)
   const later = txns(shortLived, createBody('/x'), removes('/t'))
   assert.equal(judged(nodeRemovals, later), undefined)
   assert.match(judged(nodeRemovals, txns(createBody('/x'), removes('/x')))!, /is to stay/)
@@ -59,7 +59,7 @@ test('quota-limits: nothing grows beyond what is allowed, once anything was refu
   assert.equal(judged(quotaLimits, txns(...start, ...nodes(countLimit - 1))), undefined)
   assert.match(
     judged(quotaLimits, txns(...start, ...nodes(countLimit)))!,
-    /makes \/limited 9 nodes, of which 8/,
+    /grows \/limited to 9 nodes; the limit is 8/,
   )
   assert.equal(judged(quotaLimits, txns(limits, ...nodes(countLimit + 5))), undefined, 'no limits')
 })
@@ -74,7 +74,7 @@ test('quota-limits: what is shown is what is there', () => {
   const shows = (zxid: number, text: string): string | undefined =>
     judged(quotaLimits, [...history, replied(1, zxid, read, { answer: { data: text } })])
   assert.equal(shows(4, 'count=3,bytes=0'), undefined)
-  assert.match(shows(3, 'count=3,bytes=0')!, /expected is count=2,bytes=0/)
+  assert.match(shows(3, 'count=3,bytes=0')!, /expected count=2,bytes=0/)
   const readOnly = { ...connected(), isReadOnly: true } as Observation
   const uncommitted = replied(1, 5, read, { answer: { data: 'count=4,bytes=0' } })
   assert.equal(judged(quotaLimits, [readOnly, ...history, uncommitted]), undefined)
@@ -125,7 +125,7 @@ function reconfigures(...voters: number[]): readonly Observation[] {
 test('memberships: a version is one membership, and no server goes back', () => {
   const second = epoch + epoch
   assert.equal(judge(has('a', 0, 'x'), has('b', 0, 'y'), has('a', epoch, 'z')), undefined)
-  assert.match(judge(has('a', epoch, 'x'), has('b', epoch, 'y'))!, /b has another membership 1000/)
+  assert.match(judge(has('a', epoch, 'x'), has('b', epoch, 'y'))!, /b disagrees with a about membership 1000/)
   assert.match(judge(has('a', second, 'x'), has('a', epoch, 'y'))!, /a goes back from membership 2/)
   const crash: Observation = {
     type: 'serverEnded',
@@ -137,7 +137,7 @@ test('memberships: a version is one membership, and no server goes back', () => 
 })
 
 test('memberships: one that comes into force is that of a committed transaction', () => {
-  assert.match(judge(has('a', epoch + 1, 'x'))!, /a has the membership 1:1 in force, which is not/)
+  assert.match(judge(has('a', epoch + 1, 'x'))!, /a has activated membership 1:1, which is not/)
   const committed = [...reconfigures(1, 2), has('server2', epoch + 1, 'x')]
   assert.equal(judge(...committed), undefined)
 })
@@ -146,7 +146,7 @@ test('memberships: only voters lead, and none leads on without its vote', () => 
   assert.equal(judge(...reconfigures(1, 2), restart('server2')), undefined)
   assert.match(
     judge(...reconfigures(1, 2), restart('server3'))!,
-    /server3 leads epoch 2 and is no voter of membership 1:1/,
+    /server3 leads epoch 2 but is not a voter in membership 1:1/,
   )
   const more = [createBody('/a')].map((body) => txnOf(epoch + 2, body, 2))
   const goesOn = more.flatMap((txn) => [on('server1', proposed(txn)), on('server1', applied(txn))])

@@ -54,7 +54,7 @@ test('partition-shares: nobody is given what another one has not given back', ()
   const start = [...lines(['x', one], ['x', two]), taken('a', one, 'x', 4)]
   const removal = applied(txnOf(5, { type: OpCode.delete, path: nodeOf('x', 0) }))
   const late = taken('b', two, 'x', 5)
-  assert.match(judged(shares, [...start, removal, late])!, /which a has not given back/)
+  assert.match(judged(shares, [...start, removal, late])!, /which a has not released/)
   const back: Observation = { type: 'shareEnded', client: 'a' }
   assert.equal(judged(shares, [...start, back, removal, late]), undefined)
   const over = applied(
@@ -67,7 +67,7 @@ test('partition-shares: in the end each item is in exactly one share', () => {
   const right = [rested('a', ['x']), rested('b', ['y']), rested('c', undefined), ended]
   assert.equal(judged(shares, right), undefined)
   assert.equal(judged(shares, [rested('a', undefined), ended]), undefined)
-  assert.match(judged(shares, [rested('a', ['x']), ended])!, /y is in the shares of 0/)
+  assert.match(judged(shares, [rested('a', ['x']), ended])!, /y has 0 owners/)
   const both = [rested('a', ['x', 'y']), rested('b', ['y']), ended]
-  assert.match(judged(shares, both)!, /y is in the shares of 2 in the end: a, b/)
+  assert.match(judged(shares, both)!, /y is in the shares of 2 at the end: a, b/)
 })

@@ -27,7 +27,7 @@ const refused = { err: ErrorCode.NotReadOnly }
 
 test('read-only-service: what is more than a read is refused', () => {
   assert.equal(judge(replied(1, 1, setX, refused)), undefined)
-  assert.match(judge(replied(1, 1, setX))!, /is answered 1 \(setData\) with 0 by server1/)
+  assert.match(judge(replied(1, 1, setX))!, /receives result 0 for request 1 \(setData\) from server1/)
   assert.match(judge(replied(1, 1, { type: 'sync', path: '/x' }))!, /\(sync\) with 0/)
   const proof: Operation = { ...get, isLinearizable: true }
   assert.match(judge(replied(1, 1, proof))!, /\(getData\) with 0/)
@@ -37,7 +37,7 @@ test('read-only-service: what is more than a read is refused', () => {
 test('read-only-service: a connection shows one state, which is in a log', () => {
   const later = applied(txnOf(2, createBody('/y')))
   assert.match(judge(later, replied(1, 1, get), replied(2, 2, get))!, /is shown 1 and then 2/)
-  assert.match(judge(replied(1, 7, get))!, /is shown 7 by server1, which nobody logged/)
+  assert.match(judge(replied(1, 7, get))!, /is shown 7 by server1, but no server logged it/)
 })
 
 const created = (session: SessionId): Observation =>
@@ -47,7 +47,7 @@ test('read-only-service: no transaction knows its sessions', () => {
   const other = 0x200n as SessionId
   const mine = 0x100n as SessionId
   assert.equal(judge(created(other)), undefined)
-  assert.match(judge(created(mine))!, /2 is about session 256, which server1 gave/)
+  assert.match(judge(created(mine))!, /2 belongs to session 256, which server1 created/)
 })
 
 const shows = (data: string, ...more: Observation[]): string | undefined =>

@@ -47,7 +47,7 @@ test('read-state: a read shows the node as it was at the zxid of the reply', () 
   assert.equal(reads(2, get, { data: '', stat: stat({}) }), undefined)
   assert.match(reads(2, get, { data: 'a', stat: stat({}) })!, /the data of \/x is a/)
   assert.match(reads(1, get, { data: '', stat: stat({}) })!, /mzxid of \/x is 2 and should be 1/)
-  assert.match(reads(3, get, { stat: stat({ pzxid: 3 }) })!, /1 children; 0 are told of/)
+  assert.match(reads(3, get, { stat: stat({ pzxid: 3 }) })!, /1 children; its stat reports 0/)
   const late = stat({ pzxid: 3, numChildren: 1 })
   assert.match(reads(3, get, { stat: late })!, /cversion of \/x is 0 and should be 1/)
   assert.equal(reads(3, get, { stat: { ...late, cversion: 1 } }), undefined)
@@ -70,14 +70,14 @@ test('read-state: data are compared as bytes, whatever text they are', () => {
 })
 
 test('read-state: a node is found exactly when it is there', () => {
-  assert.match(reads(1, get, {}, ErrorCode.NoNode)!, /\/x is there since 1/)
+  assert.match(reads(1, get, {}, ErrorCode.NoNode)!, /\/x has existed since 1/)
   assert.equal(reads(0, get, {}, ErrorCode.NoNode), undefined)
   assert.match(reads(0, get, { data: '' })!, /is shown and is not there/)
 })
 
 test('read-state: a list of children names those that were there', () => {
   assert.equal(reads(3, list, { children: ['y'] }), undefined)
-  assert.match(reads(2, list, { children: ['y'] })!, /with 1 children and has 0/)
+  assert.match(reads(2, list, { children: ['y'] })!, /with 1 children but has 0/)
   assert.match(reads(3, list, { children: ['z'] })!, /no child z/)
 })
 
@@ -101,7 +101,7 @@ test('read-state: a multiRead shows all of its nodes as they were', () => {
       results: [{ type: -1, err: ErrorCode.NoNode }],
     },
   )
-  assert.match(missing!, /\/x is there since 1/)
+  assert.match(missing!, /\/x has existed since 1/)
 })
 
 test('read-state: what is told of a new node is so', () => {
@@ -124,7 +124,7 @@ test('real-time-order: a write comes behind all that had been shown when it was 
   const first = [invoked(1, setX), replied(1, 5, setX)]
   const second = invoked(1, setX, 2)
   assert.equal(inTime(...first, second, replied(1, 6, setX, at(2))), undefined)
-  assert.match(inTime(...first, second, replied(1, 5, setX, at(2)))!, /when 5 had been shown/)
+  assert.match(inTime(...first, second, replied(1, 5, setX, at(2)))!, /after 5 was visible/)
   assert.equal(inTime(second, ...first, replied(1, 4, setX, at(2))), undefined, 'at the same time')
 })
 
@@ -132,7 +132,7 @@ test('real-time-order: a linearizable read and a sync are not stale, an ordinary
   const write = [invoked(1, setX), replied(1, 5, setX)]
   const asks = (operation: Operation): string | undefined =>
     inTime(...write, invoked(1, operation, 2), replied(1, 4, operation, at(2)))
-  assert.match(asks({ ...get, isLinearizable: true })!, /asked for getData 1 when 5/)
+  assert.match(asks({ ...get, isLinearizable: true })!, /sent getData 1 after 5/)
   assert.match(asks({ type: 'sync', path: '/' })!, /asked for sync/)
   assert.equal(asks(get), undefined)
 })
@@ -142,6 +142,6 @@ test('real-time-order: what an event has told anybody of has been shown, too', (
   const read: Operation = { ...get, isLinearizable: true }
   const asks = (zxid: number): string | undefined =>
     inTime(told, invoked(1, read, 2), replied(1, zxid, read, at(2)))
-  assert.match(asks(4)!, /asked for getData 1 when 5/)
+  assert.match(asks(4)!, /sent getData 1 after 5/)
   assert.equal(asks(5), undefined)
 })

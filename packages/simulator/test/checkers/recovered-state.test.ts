@@ -65,7 +65,7 @@ test('recovered-state: a state that is not yet committed is judged once it is', 
   )
   assert.match(
     judged(recoveredState, [first, second, told('1:2'), told(digest)])!,
-    /expected is 1:2/,
+    /expected 1:2/,
     'two servers that differ',
   )
 })
@@ -84,7 +84,7 @@ test('recovered-state: in the end every server that serves has the whole history
 test('recovered-state: every field of every node is right, and no node is missing or too many', () => {
   const view = viewOf(history)
   const changed = new Map(view.nodes).set('/x', { ...view.nodes.get('/x')!, version: 2 })
-  assert.match(verdictOf({ ...view, nodes: changed })!, /version of \/x is 2; expected is 1/)
+  assert.match(verdictOf({ ...view, nodes: changed })!, /version of \/x is 2; expected 1/)
   const fewer = new Map([...view.nodes].slice(0, 1))
   assert.match(verdictOf({ ...view, nodes: fewer })!, /\/x is missing/)
   const more = new Map(view.nodes).set('/y', view.nodes.get('/x')!)

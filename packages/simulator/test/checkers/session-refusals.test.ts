@@ -11,7 +11,7 @@ const refused: Observation = { type: 'refused', client: 'client1', session, isRe
 test('session-refusals: a session is over once its end was proposed, and not before', () => {
   const end = proposed(txnOf(2, { type: OpCode.closeSession, paths2Delete: [] }, 0))
   assert.equal(verdict(new SessionRefusals(), [...begun, end, refused]), undefined)
-  assert.match(verdict(new SessionRefusals(), [...begun, refused])!, /nobody has proposed/)
+  assert.match(verdict(new SessionRefusals(), [...begun, refused])!, /no server proposed/)
 })
 
 test('session-refusals: a session that no server has confirmed may be unknown', () => {

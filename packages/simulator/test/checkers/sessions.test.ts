@@ -132,7 +132,7 @@ test('session-lifetimes: without faults what reached a learner keeps a session a
     checker.observe({ type: 'arrived', isFromDialler: true, connection: 1 }, heardAtUs)
     return checker.observe(expiry, 10_000_000)
   }
-  assert.match(expiryAfter(0, 9_000_000)!, /which server1 had heard of 1000 ms before/)
+  assert.match(expiryAfter(0, 9_000_000)!, /which server1 had heard from 1000 ms before/)
   assert.equal(expiryAfter(0, 7_900_000), undefined, 'too long ago')
   assert.equal(expiryAfter(0, 9_700_000), undefined, 'on its way to the leader')
   assert.equal(expiryAfter(8_500_000, 9_000_000), undefined, 'a server that has just come')
@@ -147,7 +147,7 @@ test('session-lifetimes: a session that is silent is gone in the end', () => {
   const { view } = recovered(1)
   const settled: Observation = { type: 'settled', server: 'server1', isServing: true, view }
   assert.equal(checker.observe(settled, 2_000_000), undefined)
-  assert.match(checker.observe(settled, 60_000_000)!, /still there after 60000 ms/)
+  assert.match(checker.observe(settled, 60_000_000)!, /still exists after 60000 ms/)
 })
 
 test('session-lifetimes: the last restart of all does not hide a session that never ends', () => {
@@ -169,7 +169,7 @@ test('session-lifetimes: the last restart of all does not hide a session that ne
     assert.equal(checker.observe(end, 60_000_000), undefined, 'faults may have kept it')
     checker.observe(begin, 61_000_000)
     checker.observe({ type: 'faultsEnded', clients: [] }, 62_000_000)
-    assert.match(checker.observe(end, 70_000_000)!, /still there after 8000 ms/)
+    assert.match(checker.observe(end, 70_000_000)!, /still exists after 8000 ms/)
   }
 })
 

@@ -63,11 +63,11 @@ describe('shared-data', () => {
   })
 
   it('finds an item that nobody has put', () => {
-    assert.match(judged(taken('a')) ?? '', /which nobody has put/)
+    assert.match(judged(taken('a')) ?? '', /which was never put/)
   })
 
   it('finds an item that is lost, unless a take is in doubt', () => {
-    assert.match(judged([...put('a'), settled({})]) ?? '', /1 items of \/q are lost, a the first/)
+    assert.match(judged([...put('a'), settled({})]) ?? '', /1 items of \/q are lost, starting with a/)
     const killed: readonly Observation[] = [
       { type: 'takeBegun', client, queue },
       { type: 'dataClientEnded', client },
@@ -78,7 +78,7 @@ describe('shared-data', () => {
 
   it('finds an item that waits though it was taken', () => {
     const history = [...put('a'), ...taken('a'), settled({ '/q/qn-0000000000': 'a' })]
-    assert.match(judged(history) ?? '', /a waits in \/q and was taken/)
+    assert.match(judged(history) ?? '', /a is still in \/q but was taken/)
   })
 
   it('finds increments that are lost or doubled', () => {
@@ -90,18 +90,18 @@ describe('shared-data', () => {
   })
 
   it('finds increments that come to the same value', () => {
-    assert.match(judged([counted(1), counted(2), counted(2)]) ?? '', /brought \/n to 2, as/)
+    assert.match(judged([counted(1), counted(2), counted(2)]) ?? '', /incremented \/n to 2, a value/)
   })
 
   it('finds numbers that are given out twice, or in the wrong order', () => {
     assert.equal(judged([given('a', 0), given('b', 3), given('a', 1), given('a', 6)]), undefined)
-    assert.match(judged([given('a', 0), given('b', 0)]) ?? '', /b is given 0, which was given out/)
+    assert.match(judged([given('a', 0), given('b', 0)]) ?? '', /b is given 0, which was already assigned/)
     assert.match(judged([given('a', 1), given('a', 0)]) ?? '', /a is given 0 after 1/)
   })
 
   it('finds a copy of what is not there', () => {
     const values = new Map([['/data-recipes/x', '']])
     const copied = { type: 'copied', client, root: '/data-recipes', zxid: 5, values } as const
-    assert.match(judged([copied]) ?? '', /has \/data-recipes\/x, which is not there/)
+    assert.match(judged([copied]) ?? '', /has \/data-recipes\/x, which does not exist/)
   })
 })

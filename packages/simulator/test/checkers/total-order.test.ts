@@ -73,7 +73,7 @@ const begun = [
 test('total-order: servers deliver the same bytes at the same zxid', () => {
   assert.equal(order(begun), undefined)
   const other = on('b', applied(txnOf(epoch + 1, createBody('/y'), 7)))
-  assert.match(order(begun.slice(0, -1), other)!, /b has another transaction 1:1/)
+  assert.match(order(begun.slice(0, -1), other)!, /b has a second, different transaction 1:1/)
   const first = applied(txnOf(1, setBody('/x', 1)))
   assert.equal(order(first, first), 'server1 applies 1 after 1; before it comes 0')
 })
@@ -81,13 +81,13 @@ test('total-order: servers deliver the same bytes at the same zxid', () => {
 test('total-order: a replay has the bytes of before', () => {
   const first = applied(txnOf(1, setBody('/x', 1)))
   assert.equal(order(first, { ...first, isReplay: true }), undefined)
-  assert.match(order(first, applied(txnOf(1, setBody('/y', 1)), true))!, /another transaction 1/)
+  assert.match(order(first, applied(txnOf(1, setBody('/y', 1)), true))!, /different transaction 1/)
 })
 
 test('total-order: zxids are delivered and logged without a gap', () => {
-  assert.match(order(begun, logs('a', epoch + 3))!, /a has 1:3 behind 1:1/)
+  assert.match(order(begun, logs('a', epoch + 3))!, /a has 1:3 after 1:1/)
   const ahead = [logs('a', epoch + 2), logs('a', epoch + 3)]
-  assert.match(order(begun, ahead, logs('b', epoch + 3))!, /b logs 1:3 behind 1:1/)
+  assert.match(order(begun, ahead, logs('b', epoch + 3))!, /b logs 1:3 after 1:1/)
   assert.match(order(begun, ahead, delivers('a', epoch + 3))!, /a applies 1:3 after 1:1/)
   assert.match(order(applied(txnOf(2, setBody('/x', 1))))!, /has 2 behind 0/)
 })
@@ -113,7 +113,7 @@ test('total-order: a logged end that was never committed may come back, and must
   const inStep = [logs('a', 2 * epoch + 1), delivers('a', 2 * epoch + 1)]
   const served = starts('a', 'following', 2, 2 * epoch + 1)
   assert.equal(order(failedOver, back, cut, inStep, served), undefined)
-  assert.match(order(failedOver, back, inStep)!, /a logs 2:1 behind 1:2; before it comes 1:1/)
+  assert.match(order(failedOver, back, inStep)!, /a logs 2:1 after 1:2; its predecessor is 1:1/)
   assert.match(
     order(failedOver, back, starts('a', 'following', 2, epoch + 2))!,
     /from 1:2, which is not committed/,
@@ -139,7 +139,7 @@ test('total-order: a leader has all that was committed before', () => {
   const fork = [ends('b'), loads('b', 0), on('b', applied(txnOf(1, setBody('/x', 1)), true))]
   assert.match(
     order(begun, fork, starts('b', 'leading', 2, 1))!,
-    /1 stands behind 0, without the committed 1:1/,
+    /1 follows 0, without the committed 1:1/,
   )
 })
 
@@ -154,19 +154,19 @@ test('total-order: the leader of an earlier epoch may learn late that it was one
 test('total-order: nothing committed is cut off, and what is cut to is in the log', () => {
   assert.match(
     order(failedOver, loads('a', epoch + 2), cuts('a', 0))!,
-    /a cuts its log at 0, and has the history of its leader up to 1:1/,
+    /a truncates its log at 0, although it matches its leader's history up to 1:1/,
   )
   assert.match(order(begun, cuts('b', 9))!, /nobody logged/)
   assert.match(
     order(failedOver, loads('a', epoch + 2), cuts('a', 2 * epoch + 1))!,
-    /cuts its log at 2:1, which is not in it/,
+    /truncates its log at 2:1, which is not in it/,
   )
 })
 
 test('total-order: what was durable and committed is there after a crash', () => {
   const crash = [ends('b'), loads('b', 0)]
   assert.equal(order(begun, crash), undefined)
-  assert.match(order(begun, syncs('b', epoch + 1), crash)!, /had made the committed 1:1 durable/)
+  assert.match(order(begun, syncs('b', epoch + 1), crash)!, /after making the committed 1:1 durable/)
   const replaced: Observation = {
     type: 'serverEnded',
     server: 'b',
@@ -181,7 +181,7 @@ test('total-order: a server that is alone keeps what it has delivered', () => {
   const again = logs('server1', 2, 77)
   assert.equal(order(alone, recovered(1), again), undefined, 'its logged end may go')
   assert.equal(order(alone, recovered(2)), undefined, 'or stay')
-  assert.match(order(alone, recovered(0))!, /came back with 0 and lacks the committed 1/)
+  assert.match(order(alone, recovered(0))!, /recovered with 0 and lacks the committed 1/)
   assert.match(order(alone, recovered(3))!, /nobody logged/)
 })
 
@@ -192,9 +192,9 @@ test('leader-epochs: an epoch has one leader, once', () => {
   const first = starts('a', 'leading', 1, 0)
   const over: Observation = { type: 'termEnded', server: 'a' }
   assert.equal(epochs(first, starts('b', 'following', 1, 0)), undefined)
-  assert.match(epochs(first, starts('b', 'leading', 1, 0))!, /b leads epoch 1, which a led/)
-  assert.match(epochs(first, over, first)!, /a leads epoch 1, which a led/)
-  assert.match(epochs(starts('b', 'observing', 1, 0))!, /which nobody leads/)
+  assert.match(epochs(first, starts('b', 'leading', 1, 0))!, /b leads epoch 1, which a already led/)
+  assert.match(epochs(first, over, first)!, /a leads epoch 1, which a already led/)
+  assert.match(epochs(starts('b', 'observing', 1, 0))!, /which has no leader/)
   assert.match(epochs(first, starts('a', 'leading', 2, 0))!, /still leading/)
   assert.equal(epochs(first, ends('a'), starts('a', 'leading', 2, 0)), undefined)
   assert.match(
@@ -223,17 +223,17 @@ test('commit-quorum: what is committed is durable on a majority of the voters', 
   const delivered = delivers('server1', epoch + 1)
   const judge = (...more: Observation[]): string | undefined =>
     judged(commitQuorum, [...start, ...more, delivered])
-  assert.match(judge()!, /1:1 for committed, which is durable on server1 of server1, server2/)
-  assert.match(judge(syncs('server4', epoch + 1))!, /durable on server1 of/)
+  assert.match(judge()!, /1:1 as committed, but it is durable only on server1 of server1, server2/)
+  assert.match(judge(syncs('server4', epoch + 1))!, /durable only on server1 of/)
   assert.equal(judge(syncs('server2', epoch + 1)), undefined)
   assert.equal(judge(logs('server3', epoch + 1), loads('server3', epoch + 1)), undefined)
   const cut = [syncs('server2', epoch + 1), cuts('server2', 0)]
-  assert.match(judge(...cut)!, /durable on server1 of/, 'cut before it is committed')
+  assert.match(judge(...cut)!, /durable only on server1 of/, 'cut before it is committed')
   const member: Observation = { type: 'membershipChanged', server: 'server2', text }
   const afterwards = [...start, syncs('server2', epoch + 1), member, delivered]
   assert.match(
     judged(commitQuorum, [...afterwards, cuts('server2', 0)])!,
-    /server2 cuts its log at 0 and had taken 1:1 for committed, which is durable on server1 of/,
+    /server2 truncates its log at 0 and had taken 1:1 as committed, but it is durable only on server1 of/,
   )
   const spare = [...afterwards, syncs('server3', epoch + 1), cuts('server2', 0)]
   assert.equal(judged(commitQuorum, spare), undefined, 'two are left')
@@ -263,8 +263,8 @@ test('commit-quorum: a reconfiguration is durable on a quorum of both membership
   const judge = (...more: Observation[]): string | undefined =>
     judged(commitQuorum, [...start, ...more])
   const [old, other] = [syncs('server2', epoch + 1), syncs('server5', epoch + 1)]
-  assert.match(judge(old, delivered)!, /durable on server1 of server1, server4, server5/)
-  assert.match(judge(other, delivered)!, /durable on server1 of server1, server2, server3/)
+  assert.match(judge(old, delivered)!, /durable only on server1 of server1, server4, server5/)
+  assert.match(judge(other, delivered)!, /durable only on server1 of server1, server2, server3/)
   assert.equal(judge(old, other, delivered), undefined)
   const after = [logs('server1', epoch + 2), syncs('server1', epoch + 2)]
   const deliveredAfter = delivers('server1', epoch + 2)
@@ -311,7 +311,7 @@ test('a log is cut exactly where the leader that planned it wanted', () => {
   assert.equal(order(history, planned(epoch + 1), late, cuts('server2', epoch + 1)), undefined)
   assert.match(
     order(history, late, planned(epoch + 2), cuts('server2', epoch + 1))!,
-    /server2 cuts its log at 1:1, and has the history of its leader up to 1:2/,
+    /server2 truncates its log at 1:1, although it matches its leader's history up to 1:2/,
   )
   assert.match(order(history, planned(epoch + 1), cuts('server2', epoch + 2))!, /up to 1:1/)
 })
@@ -336,11 +336,11 @@ test('total-order: a state that replaces another has all that its leader had com
   ]
   // A start finishes what a crash has interrupted: that excuses this state, and only once.
   assert.equal(order(history, restarts(epoch + 2)), undefined)
-  assert.match(order(history, restarts(epoch + 1))!, /loads 1:1 and had made/)
-  assert.match(order(history, restarts(epoch + 3), restarts(epoch + 2))!, /loads 1:2 and had made/)
+  assert.match(order(history, restarts(epoch + 1))!, /loads 1:1 after making/)
+  assert.match(order(history, restarts(epoch + 3), restarts(epoch + 2))!, /loads 1:2 after making/)
   assert.equal(order(history, replaces(epoch + 2)), undefined)
-  assert.match(order(history, replaces(epoch + 1))!, /loads 1:1 and had made the committed 1:3/)
-  assert.match(order(history, loads('server2', epoch + 2))!, /loads 1:2 and had made the/)
+  assert.match(order(history, replaces(epoch + 1))!, /loads 1:1 after making the committed 1:3/)
+  assert.match(order(history, loads('server2', epoch + 2))!, /loads 1:2 after making the/)
 })
 
 test('total-order: a server that crashes while it cuts its log comes back with it cut, or not, or in part', () => {
@@ -357,5 +357,5 @@ test('total-order: a server that crashes while it cuts its log comes back with i
   const held = { ...loads('server2', epoch + 1), cause: 'held' } as Observation
   const heldBefore = [...history, delivers('server1', epoch + 3), held, ends('server2')].flat()
   assert.equal(order(heldBefore, loads('server2', epoch + 1)), undefined)
-  assert.match(order(history, loads('server2', 0))!, /server2 cuts its log at 0, and has/)
+  assert.match(order(history, loads('server2', 0))!, /server2 truncates its log at 0, although/)
 })

@@ -39,7 +39,7 @@ test('watch-order: an event comes before the reply that shows its change', () =>
 test('watch-order: a one-shot watch is told once', () => {
   const again = [applied(txnOf(3, setBody('/x', 2))), event(EventType.nodeDataChanged, '/x', 3)]
   const history = [...created, changed, dataChanged, ...again, replied(2, 3, ping)]
-  assert.match(judged(watchOrder, history)!, /event 2 is nodeDataChanged .* expected is none/)
+  assert.match(judged(watchOrder, history)!, /event 2 is nodeDataChanged .* expected none/)
 })
 
 test('watch-order: a persistent watch is told of every change, in order and once', () => {
@@ -138,5 +138,5 @@ test('watch-order: what a client says that it knows, it was told', () => {
   const right = [...created, changed, lost, again, caughtUp, replied(2, 2, since(1), at2)]
   assert.equal(judged(watchOrder, right), undefined)
   const wrong = [...created, changed, lost, again, replied(2, 2, since(2), at2)]
-  assert.match(judged(watchOrder, wrong)!, /since 2 and has not been told of nodeDataChanged \/x/)
+  assert.match(judged(watchOrder, wrong)!, /since 2 but has not received nodeDataChanged \/x/)
 })

@@ -31,8 +31,8 @@ function appliedAt(xid: number, zxid: number, err = 0): Outcome {
 
 test('write-outcomes: what was applied is the transaction that the server names', () => {
   assert.equal(judge(recovered(0), happened(1, 7), told(appliedAt(7, 1))), undefined)
-  assert.match(judge(recovered(0), happened(1, 7), told(appliedAt(8, 1)))!, /which it is not/)
-  assert.match(judge(recovered(0), told(appliedAt(8, 1)))!, /which it is not/)
+  assert.match(judge(recovered(0), happened(1, 7), told(appliedAt(8, 1)))!, /which is wrong/)
+  assert.match(judge(recovered(0), told(appliedAt(8, 1)))!, /which is wrong/)
   const failed = happened(1, 7, ErrorCode.NoNode)
   assert.equal(judge(recovered(0), failed, told(appliedAt(7, 1, ErrorCode.NoNode))), undefined)
   assert.match(judge(recovered(0), failed, told(appliedAt(7, 1)))!, /ended with/)
@@ -41,7 +41,7 @@ test('write-outcomes: what was applied is the transaction that the server names'
 test('write-outcomes: what was never applied is no transaction, then and ever after', () => {
   const never = told({ xid: 7, state: 'neverApplied' })
   assert.equal(judge(recovered(0), happened(1, 6), never, happened(2, 8)), undefined)
-  assert.match(judge(recovered(0), happened(1, 7), never)!, /and it is the transaction 1/)
+  assert.match(judge(recovered(0), happened(1, 7), never)!, /but it is transaction 1/)
   assert.match(judge(recovered(0), never, happened(1, 7))!, /and now it is the transaction 1/)
   for (const err of [ErrorCode.SessionMoved, ErrorCode.SessionExpired, ErrorCode.BadArguments])
     assert.equal(judge(recovered(0), never, happened(1, 7, err)), undefined)
@@ -58,7 +58,7 @@ test('write-outcomes: of a session that is over another one is told the same', (
   const happenedThere = applied(txnOf(1, body, 7, lost))
   const never = ask({ xid: 7, state: 'neverApplied' })
   assert.equal(judge(recovered(0), happenedThere, ask(appliedAt(7, 1))), undefined)
-  assert.match(judge(recovered(0), happenedThere, never)!, /and it is the transaction 1/)
+  assert.match(judge(recovered(0), happenedThere, never)!, /but it is transaction 1/)
   assert.match(judge(recovered(0), never, happenedThere)!, /and now it is the transaction 1/)
   assert.equal(judge(recovered(0), never, happened(1, 7)), undefined)
 })

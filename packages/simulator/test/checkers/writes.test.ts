@@ -34,7 +34,7 @@ const appliedOnce: Subject = (history) => new AppliedOnce(history)
 test('acknowledged-writes: a server may not come back without what a reply has shown', () => {
   const history = [applied(txnOf(1, setX1)), replied(1, 1, setX)]
   assert.equal(judged(acknowledgedWrites, [...history, recovered(1)]), undefined)
-  assert.match(judged(acknowledgedWrites, [...history, recovered(0)])!, /came back with 0/)
+  assert.match(judged(acknowledgedWrites, [...history, recovered(0)])!, /recovered with 0/)
 })
 
 test('acknowledged-writes: what a read has shown counts as well', () => {
@@ -54,7 +54,7 @@ test('acknowledged-writes: nothing is shown before it is committed', () => {
 test('acknowledged-writes: a reply may not name a transaction of somebody else', () => {
   const other = applied(txnOf(1, setBody('/x', 1), 7))
   assert.match(judged(acknowledgedWrites, [other, replied(1, 1, setX)])!, /request 7/)
-  assert.match(judged(acknowledgedWrites, [replied(1, 1, setX)])!, /not there/)
+  assert.match(judged(acknowledgedWrites, [replied(1, 1, setX)])!, /is missing/)
 })
 
 const told = (operation: Operation, body: TxnBody, answer: Answer = {}, err = 0) =>
@@ -65,17 +65,17 @@ test('acknowledged-writes: a write has done what it was asked for and what its r
   const create = { type: 'create', path: '/m', data: '' } as const
   const failure: TxnBody = { type: OpCode.error, err: ErrorCode.NoNode }
   assert.equal(told(setX, failure, {}, ErrorCode.NoNode), undefined)
-  assert.match(told(setX, failure)!, /does something else/)
-  assert.match(told(setX, setBody('/x', 1, Uint8Array.of(0x62)))!, /does something else/)
-  assert.match(told(setX, setX1, {}, ErrorCode.BadVersion)!, /does something else/)
+  assert.match(told(setX, failure)!, /does not match that result/)
+  assert.match(told(setX, setBody('/x', 1, Uint8Array.of(0x62)))!, /does not match that result/)
+  assert.match(told(setX, setX1, {}, ErrorCode.BadVersion)!, /does not match that result/)
   const member: Operation = { ...create, mode: ephemeral }
   assert.equal(told(member, createBody('/m', true), { path: '/m' }), undefined)
-  assert.match(told(member, createBody('/m'), { path: '/m' })!, /does something else/)
+  assert.match(told(member, createBody('/m'), { path: '/m' })!, /does not match that result/)
   const item: Operation = { ...create, mode: persistentSequential }
   assert.equal(told(item, createBody('/m0000000007'), { path: '/m0000000007' }), undefined)
   assert.match(
     told(item, createBody('/m0000000007'), { path: '/m0000000008' })!,
-    /does something else/,
+    /does not match that result/,
   )
   const both: Operation = { type: 'multi', operations: [setX, member] as WriteOperation[] }
   const results = [
@@ -85,12 +85,12 @@ test('acknowledged-writes: a write has done what it was asked for and what its r
   const half = (second: TxnBody) =>
     told(both, { type: OpCode.multi, txns: [setX1, second] }, { results })
   assert.equal(half(createBody('/m', true)), undefined)
-  assert.match(half(createBody('/n', true))!, /does something else/)
+  assert.match(half(createBody('/n', true))!, /does not match that result/)
 })
 
 test('applied-once: one request has one transaction', () => {
   const history = [applied(txnOf(1, setBody('/x', 1), 5)), applied(txnOf(2, setBody('/x', 2), 5))]
-  assert.match(judged(appliedOnce, history)!, /request 5 .* is transaction 1 and again 2/)
+  assert.match(judged(appliedOnce, history)!, /request 5 .* twice, as transactions 1 and 2/)
 })
 
 const names = (...numbers: number[]): Observation[] =>
@@ -100,7 +100,7 @@ const names = (...numbers: number[]): Observation[] =>
 
 test('applied-once: the numbers of sequential names grow', () => {
   assert.equal(judged(appliedOnce, names(1, 2, 5)), undefined)
-  assert.match(judged(appliedOnce, names(1, 5, 2))!, /given out after number 5/)
+  assert.match(judged(appliedOnce, names(1, 5, 2))!, /assigned after number 5/)
 })
 
 test('applied-once: sequential names are given out once, versions grow by one', () => {
@@ -111,7 +111,7 @@ test('applied-once: sequential names are given out once, versions grow by one', 
     applied(txnOf(2, remove)),
     applied(txnOf(3, createBody(name))),
   ]
-  assert.match(judged(appliedOnce, twice)!, /second time/)
+  assert.match(judged(appliedOnce, twice)!, /assigned twice/)
   const jump = [applied(txnOf(1, createBody('/x'))), applied(txnOf(2, setBody('/x', 2)))]
   assert.match(judged(appliedOnce, jump)!, /from 0 to 2/)
 })
@@ -120,7 +120,7 @@ test('reply-order: replies come in the order of the requests, one for each', () 
   const asked = [invoked(1, setX), invoked(-2, ping)]
   const right = [...asked, replied(1, 1, setX), replied(-2, 1, ping)]
   assert.equal(verdict(new ReplyOrder(), right), undefined)
-  assert.match(verdict(new ReplyOrder(), [...asked, replied(-2, 1, ping)])!, /that to 1 was due/)
+  assert.match(verdict(new ReplyOrder(), [...asked, replied(-2, 1, ping)])!, /the reply to 1 was due/)
   assert.match(verdict(new ReplyOrder(), [...right, replied(1, 1, setX)])!, /none was due/)
 })
 
@@ -156,5 +156,5 @@ const halves = (left: string, right: string): Record<string, { data: string }> =
 
 test('multi-atomicity: the halves of a pair are equal, after a crash too', () => {
   assert.equal(verdict(new MultiAtomicity(), [recovered(1, halves('61', '61'))]), undefined)
-  assert.match(verdict(new MultiAtomicity(), [recovered(1, halves('61', '62'))])!, /unlike/)
+  assert.match(verdict(new MultiAtomicity(), [recovered(1, halves('61', '62'))])!, /different data/)
 })

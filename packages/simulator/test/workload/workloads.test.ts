@@ -46,7 +46,7 @@ test('every workload can be had by its name, and asks for something', () => {
     const workload = createWorkload(random(), name, { reconfiguration: settings })
     assert.ok(asked(workload, 200).length > 50, name)
   }
-  assert.throws(() => createWorkload(random(), 'none such'), /no workload "none such"/)
+  assert.throws(() => createWorkload(random(), 'none such'), /workload "none such" does not exist/)
   assert.throws(() => createWorkload(random(), 'reconfiguration'), /for these servers/)
 })
 
