@@ -216,7 +216,7 @@ test('an item that is taken twice, and one that is lost, are told', () => {
   assert.match(problemsOf({ workers: twice }).join('\n'), /x was taken by a and by a/)
   assert.match(
     problemsOf({ workers: [witness('a', put('x'))] }).join('\n'),
-    /are lost, x the first/,
+    /are lost, starting with x/,
   )
 })
 
@@ -420,7 +420,10 @@ const ttlSteps: readonly Step[] = [
 
 test('a node with a time to live that a server takes away too early is told', () => {
   const steps: readonly Step[] = [...ttlSteps, ['deleteContainer', `${ttlNode}/touch`]]
-  assert.match(problemsOf({ steps }).join('\n'), /node-removals: .* ms old, with 6000 ms to live/)
+  assert.match(
+    problemsOf({ steps }).join('\n'),
+    /node-removals: .* ms old and has a TTL of 6000 ms/,
+  )
 })
 
 test('a node with a time to live that goes though its keeper lives is told', () => {

@@ -263,7 +263,10 @@ class Simulation {
   *#converge(when: string): Steps<void> {
     yield* this.#runFor(settleBoundMs, () => this.#fleet.isSettled())
     if (this.#violation === undefined && !this.#fleet.isSettled())
-      this.#violate('convergence', `the servers did not converge within ${settleBoundMs} ms ${when}`)
+      this.#violate(
+        'convergence',
+        `the servers did not converge within ${settleBoundMs} ms ${when}`,
+      )
   }
 
   *#runFor(durationMs: number, isOver: () => boolean): Steps<void> {
@@ -311,7 +314,10 @@ class Simulation {
   #reported(code: string): void {
     this.#reports.set(code, (this.#reports.get(code) ?? 0) + 1)
     if (impossibleCodes.has(code))
-      this.#violate('peers', `a server reports ${code} about a peer, which no injected fault can cause`)
+      this.#violate(
+        'peers',
+        `a server reports ${code} about a peer, which no injected fault can cause`,
+      )
   }
 
   #findReaders(observation: Observation): readonly Reader[] {

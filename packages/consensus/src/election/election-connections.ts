@@ -158,7 +158,11 @@ export class ElectionConnections implements ElectionTransport {
     const { clock, handshakeTimeoutMs } = this.#parameters
     const timeout = clock.after(handshakeTimeoutMs, () => {
       this.#introductions.delete(accepted)
-      this.#report('warn', 'ELECTION_HELLO_TIMEOUT', 'A peer on the election port did not identify itself in time.')
+      this.#report(
+        'warn',
+        'ELECTION_HELLO_TIMEOUT',
+        'A peer on the election port did not identify itself in time.',
+      )
       accepted.close()
     })
     this.#introductions.set(accepted, timeout)

@@ -52,7 +52,10 @@ export function membershipOf(parts: MembershipParts): Membership {
   const members = [...parts.members].map(normalMember).toSorted((a, b) => a.id - b.id)
   const memberById = new Map(members.map((member) => [member.id, member]))
   if (memberById.size < members.length) {
-    throw new MembershipError('MEMBERSHIP_NUMBER', 'two members have the same ID; give each server a unique ID')
+    throw new MembershipError(
+      'MEMBERSHIP_NUMBER',
+      'two members have the same ID; give each server a unique ID',
+    )
   }
   const voterIds = members.filter(({ isVoter }) => isVoter).map(({ id }) => id)
   const quorums =

@@ -466,7 +466,10 @@ export class Leader implements HandlerOwner {
       const { sinceMs, end } = this.#handingOver
       // The others are no better: who leads next is open.
       if (this.nowMs - sinceMs >= tickTimeMs)
-        this.#end(end.code, `${end.reason}; the proposals in flight were not committed within one tick`)
+        this.#end(
+          end.code,
+          `${end.reason}; the proposals in flight were not committed within one tick`,
+        )
       return
     }
     const slowness = this.#diskLag.slowness(this.nowMs)

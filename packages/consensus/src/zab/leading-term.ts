@@ -57,9 +57,7 @@ export class LeadingTerm implements LeaderTerm {
     const { life, broadcast, zxidsExhausted, isHandingOver } = this.#parts
     if (life.isOver || isHandingOver()) return
     if (proposal.zxid !== this.nextZxid()) {
-      throw new Error(
-        `a proposal has zxid ${proposal.zxid}; expected ${this.nextZxid()}`,
-      )
+      throw new Error(`a proposal has zxid ${proposal.zxid}; expected ${this.nextZxid()}`)
     }
     // The counter would run over into the epoch (ZOOKEEPER-1277): an election begins the next epoch instead, and whoever asked for
     // this proposal asks again.

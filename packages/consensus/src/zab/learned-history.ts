@@ -94,8 +94,12 @@ export class LearnedHistory {
     if (zxid <= window.lastDelivered) return
     const head = window.head?.zxid
     if (head !== zxid) {
-      const next = head === undefined ? 'no proposal is outstanding' : `the next proposal is ${hex(head)}`
-      return this.#owner.broken('COMMIT_OUT_OF_ORDER', `received a COMMIT for ${hex(zxid)}, but ${next}`)
+      const next =
+        head === undefined ? 'no proposal is outstanding' : `the next proposal is ${hex(head)}`
+      return this.#owner.broken(
+        'COMMIT_OUT_OF_ORDER',
+        `received a COMMIT for ${hex(zxid)}, but ${next}`,
+      )
     }
     this.#deliver(window.deliverNext())
     ports.host.requestTurnEnd()
@@ -158,12 +162,9 @@ export class LearnedHistory {
     try {
       this.#owner.deliver(proposal)
     } catch (cause) {
-      throw new Error(
-        `cannot apply committed transaction ${hex(proposal.zxid)}`,
-        {
-          cause,
-        },
-      )
+      throw new Error(`cannot apply committed transaction ${hex(proposal.zxid)}`, {
+        cause,
+      })
     }
   }
 

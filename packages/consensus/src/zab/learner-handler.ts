@@ -277,7 +277,9 @@ export class LearnerHandler implements Learner, ChannelOwner {
         `its first packet has type ${type}; expected FOLLOWERINFO or OBSERVERINFO`,
       )
     if (type === PacketType.followerInfo && this.#welcome === 'observers')
-      return this.dismiss('it sent FOLLOWERINFO to the observer master port, which accepts only observers')
+      return this.dismiss(
+        'it sent FOLLOWERINFO to the observer master port, which accepts only observers',
+      )
     const info = decodeLearnerInfo(bytes, start, end)
     if (info === undefined || info.protocolVersion < learnerProtocolVersion)
       return this.dismiss('it uses the ZooKeeper 3.3 protocol; 3.4 or later is required')
@@ -304,9 +306,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
 
   #takeNewLeaderAck({ type, zxid }: ReceivedPacket): void {
     if (type !== PacketType.ack)
-      return this.dismiss(
-        `it sent a packet of type ${type}; expected the ACK of NEWLEADER`,
-      )
+      return this.dismiss(`it sent a packet of type ${type}; expected the ACK of NEWLEADER`)
     this.#isLoading ||= zxid === keepAliveZxid
     // An Apache follower's log thread may acknowledge what it was sent before NEWLEADER is acknowledged (ZOOKEEPER-4685). It is on
     // its disk then, but counts only when the learner is in step.

@@ -169,7 +169,9 @@ export class ObserverMaster implements HandlerOwner {
     const { tickTimeMs } = this.#parts.options
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-epoch' && this.nowMs - handler.lastHeardMs >= tickTimeMs)
-        handler.dismiss('the leader has no quorum yet and may need this observer to connect directly')
+        handler.dismiss(
+          'the leader has no quorum yet and may need this observer to connect directly',
+        )
   }
 
   #sendLeaderInfo(handler: LearnerHandler, { epoch, hasConfirmedSync }: LearningTerm): void {

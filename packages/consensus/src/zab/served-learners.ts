@@ -52,7 +52,9 @@ export class ServedLearners {
   accept(link: PeerLink, welcome: Welcome): PeerLinkListener {
     const unknown = Array.from(this.#handlers).filter(({ phase }) => phase === 'connected')
     if (unknown.length >= introductionsMax)
-      unknown[0]?.dismiss('too many connections have not identified themselves, and this is the oldest')
+      unknown[0]?.dismiss(
+        'too many connections have not identified themselves, and this is the oldest',
+      )
     const { owner, options } = this.#parts
     const handler = new LearnerHandler({
       link,

@@ -345,7 +345,10 @@ test('a committed transaction that can’t be applied ends the server, and is no
   fixture.history.apply = () => {
     throw new JuteError('JUTE_UNKNOWN_TYPE', 'a transaction of a later version')
   }
-  assert.throws(() => leader.send(PacketType.commit, z12), /cannot apply committed transaction 0x100000002/)
+  assert.throws(
+    () => leader.send(PacketType.commit, z12),
+    /cannot apply committed transaction 0x100000002/,
+  )
 })
 
 test('a proposal whose transaction has another zxid than its packet, or is none, is not logged', () => {

@@ -303,11 +303,11 @@ describe('server lines', () => {
   it('that go together badly are refused with the name of the file', () => {
     assert.throws(() => resolve(`${base}${three}\ngroup.1=1:2\n`), {
       code: 'CONFIG_MEMBERSHIP_INVALID',
-      message: /^zoo\.cfg: server 3 votes and is in no group/,
+      message: /^zoo\.cfg: server 3 is a voter but belongs to no group/,
     })
     assert.throws(() => resolve(`${base}${three}\nserver.01=h:1:2\n`), {
       code: 'CONFIG_MEMBERSHIP_INVALID',
-      message: /two members have the same id/,
+      message: /two members have the same ID/,
     })
   })
 

@@ -186,7 +186,7 @@ describe('resolveConfig', () => {
   it('names a server line of another form', () => {
     assert.throws(() => resolve(`${base}server.1=h\n`), {
       code: 'CONFIG_VALUE_INVALID',
-      message: /^zoo\.cfg line 3: server 1 \("h"\) has the address "h"; expected is /,
+      message: /^zoo\.cfg line 3: server 1 \("h"\) has the invalid address "h"; expected /,
     })
   })
 

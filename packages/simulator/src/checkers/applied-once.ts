@@ -79,8 +79,7 @@ export class AppliedOnce implements Checker {
     const digits = sequential.exec(path)?.[1]
     // A locking queue gives the nodes of its locks the names of its items.
     if (digits === undefined || path.includes('/taken/')) return undefined
-    if (this.#sequentialPaths.has(path))
-      return `the sequential name ${path} was assigned twice`
+    if (this.#sequentialPaths.has(path)) return `the sequential name ${path} was assigned twice`
     this.#sequentialPaths.add(path)
     const parent = parentOf(path)
     const last = this.#lastNumbers.get(parent) ?? -1

@@ -110,7 +110,9 @@ export class CalledClient {
     // A part of a reply counts as heard: but what is silent for two thirds of the timeout behind it is left.
     const silentMs = (atUs - this.#heardAtUs) / usPerMs
     return this.#hasSession && silentMs > this.#timeoutMs * 2 * (1 + clockTolerance)
-      ? this.#says(`dials ${server} after ${silentMs} ms of silence instead of giving up its session`)
+      ? this.#says(
+          `dials ${server} after ${silentMs} ms of silence instead of giving up its session`,
+        )
       : undefined
   }
 
@@ -343,7 +345,9 @@ export class CalledClient {
     const silentMs = (atUs - this.#heardAtUs) / usPerMs
     const leastMs = (this.#timeoutMs * 4 * (1 - clockTolerance)) / 3 - 1
     if (this.#hasSession && !this.#isConnected && silentMs >= leastMs) return undefined
-    return this.#says(`gives up its session after ${silentMs} ms; the timeout is ${this.#timeoutMs} ms`)
+    return this.#says(
+      `gives up its session after ${silentMs} ms; the timeout is ${this.#timeoutMs} ms`,
+    )
   }
 
   /** What has not been told in the event in which it became known. */
@@ -414,8 +418,7 @@ export class CalledClient {
     atUs: number,
   ): string | undefined {
     const { operation } = called
-    if (operation.type === 'closeSession')
-      return code === 'Ok' ? undefined : 'close must not fail'
+    if (operation.type === 'closeSession') return code === 'Ok' ? undefined : 'close must not fail'
     if (wasAsked && isWrite(operation) && applied === 'no')
       return 'it was sent, so its outcome is unknown'
     switch (code) {

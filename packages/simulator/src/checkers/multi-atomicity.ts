@@ -30,7 +30,8 @@ export class MultiAtomicity implements Checker {
         for (const [path, { data }] of nodes) {
           if (!path.startsWith(`${pairsRoot}/left-`)) continue
           const other = nodes.get(path.replace('left', 'right'))
-          if (other?.data !== data) return `${observation.server} has different data in ${path} and the other node of its pair`
+          if (other?.data !== data)
+            return `${observation.server} has different data in ${path} and the other node of its pair`
         }
         return undefined
       }

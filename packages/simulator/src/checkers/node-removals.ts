@@ -45,6 +45,8 @@ export class NodeRemovals implements Checker {
     if (node.owner >> 56n !== 0xffn) return `${told} which is neither a container nor a TTL node`
     const ttlMs = Number(node.owner & ttlMask)
     const ageMs = time - node.mtime
-    return ageMs >= ttlMs ? undefined : `${told} which is ${ageMs} ms old and has a TTL of ${ttlMs} ms`
+    return ageMs >= ttlMs
+      ? undefined
+      : `${told} which is ${ageMs} ms old and has a TTL of ${ttlMs} ms`
   }
 }

@@ -154,7 +154,8 @@ export class SharedData implements Checker {
   }
 
   #numberTaken({ taker, number }: NumberTaken): string | undefined {
-    if (this.#takenNumbers.has(number)) return `${taker} is given ${number}, which was already assigned`
+    if (this.#takenNumbers.has(number))
+      return `${taker} is given ${number}, which was already assigned`
     this.#takenNumbers.add(number)
     const last = this.#lastNumberByTaker.get(taker) ?? -1
     this.#lastNumberByTaker.set(taker, number)

@@ -184,7 +184,8 @@ export class TotalOrder implements Checker {
     const server = this.#server(name)
     server.isMember = true
     const entry = this.#history.entryOf(zxid)
-    if (entry === undefined) return `truncates its log at ${formatZxid(zxid)}, which no server logged`
+    if (entry === undefined)
+      return `truncates its log at ${formatZxid(zxid)}, which no server logged`
     const before = server.logged
     server.logged = entry
     server.durableZxid = Math.min(server.durableZxid, zxid)

@@ -66,7 +66,11 @@ const oneWay: Fault = {
     const one = random.pick(servers)
     const others = servers.filter((name) => name !== one && random.chance(0.7))
     const isDeaf = random.chance(0.5)
-    targets.world.scheduler.note('nemesis', isDeaf ? 'blocks traffic to %' : 'blocks traffic from %', one)
+    targets.world.scheduler.note(
+      'nemesis',
+      isDeaf ? 'blocks traffic to %' : 'blocks traffic from %',
+      one,
+    )
     const ways = others.map((other) => (isDeaf ? ([other, one] as const) : ([one, other] as const)))
     return block(targets, ways, 'network.one-way')
   },

@@ -33,13 +33,18 @@ export const lull: Fault = {
     }
     const crashes = random.chance(0.6)
     const appointments = [
-      world.scheduler.after(random.below(busyMostMs) * usPerMs, 'nemesis', 'pauses the load', () => {
-        world.faults.hit('client.lull')
-        for (const client of clients) client.isResting = true
-        if (!crashes) return
-        leader?.end(random.chance(0.5))
-        if (random.chance(0.5)) end()
-      }),
+      world.scheduler.after(
+        random.below(busyMostMs) * usPerMs,
+        'nemesis',
+        'pauses the load',
+        () => {
+          world.faults.hit('client.lull')
+          for (const client of clients) client.isResting = true
+          if (!crashes) return
+          leader?.end(random.chance(0.5))
+          if (random.chance(0.5)) end()
+        },
+      ),
     ]
     const isolatedMs = random.between(isolatedLeastMs, isolatedMostMs)
     appointments.push(

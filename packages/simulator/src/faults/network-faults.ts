@@ -41,7 +41,9 @@ const halfOpen: Fault = {
     if (way !== 0) near.silence()
     if (way !== 1) near.peer.silence()
     targets.world.faults.hit('network.half-open')
-    near.host.note(`n${near.connection} goes silent, ${['at the remote end', 'at this end', 'at both ends'][way]}`)
+    near.host.note(
+      `n${near.connection} goes silent, ${['at the remote end', 'at this end', 'at both ends'][way]}`,
+    )
     return undefined
   },
 }

@@ -274,11 +274,16 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   /** As the operator's server does: once there is room its process begins anew, on its disk. */
   #lookForRoom(): void {
-    this.host.after(this.random.between(50, 400) * usPerMs, 'timer', 'checks for free disk space', () => {
-      const { conditions } = this.disk
-      if (conditions.capacityBytes - this.disk.usedBytes() < roomBytes) this.#lookForRoom()
-      else this.end(false)
-    })
+    this.host.after(
+      this.random.between(50, 400) * usPerMs,
+      'timer',
+      'checks for free disk space',
+      () => {
+        const { conditions } = this.disk
+        if (conditions.capacityBytes - this.disk.usedBytes() < roomBytes) this.#lookForRoom()
+        else this.end(false)
+      },
+    )
   }
 
   #memberOptions(): EnsembleMemberOptions {

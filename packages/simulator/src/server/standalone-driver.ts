@@ -97,7 +97,9 @@ export class StandaloneDriver implements ReplicaDriver {
   }
 
   requestTurnEnd(): void {
-    this.parts.host.atEventEnd('ends its event-loop iteration', () => this.enter(() => this.replica.turnEnded()))
+    this.parts.host.atEventEnd('ends its event-loop iteration', () =>
+      this.enter(() => this.replica.turnEnded()),
+    )
   }
 
   takeSnapshot(image: SnapshotImage): void {
@@ -138,7 +140,11 @@ export class StandaloneDriver implements ReplicaDriver {
           this.#stepSnapshot(writer)
           return
         }
-        host.note(error === undefined ? `wrote ${writer.path}` : `failed to write a snapshot: ${error.message}`)
+        host.note(
+          error === undefined
+            ? `wrote ${writer.path}`
+            : `failed to write a snapshot: ${error.message}`,
+        )
         if (error === undefined) this.#purge()
         listener.snapshotEnded()
         this.enter(() => this.replica.snapshotEnded())

@@ -99,7 +99,8 @@ export function createWorkload(random: Prng, name?: string, parts: WorkloadParts
     const workload = create(random.fork(kind), { ...parts, registers })
     if (workload !== undefined) chosen.push([workload, share])
   }
-  if (chosen.length === 0) throw new Error(`the workload "${name}" does not exist or does not apply to this topology`)
+  if (chosen.length === 0)
+    throw new Error(`the workload "${name}" does not exist or does not apply to this topology`)
   const others = new MixedWorkload(random.fork('mix'), chosen)
   if (name !== undefined) return others
   const reads = new Barriers(random.fork('readers'), registers)

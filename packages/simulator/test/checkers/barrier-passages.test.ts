@@ -30,9 +30,15 @@ test('barrier-passages: nobody passes a barrier that stood all the time', () => 
   const history = [...up, remove(4, barrier)]
   assert.equal(judged(passages, [...history, told(false, 3)]), undefined)
   assert.equal(judged(passages, [...up, told(false, 1)]), undefined)
-  assert.match(judged(passages, [...up, told(false, 2)])!, /is gone, but that was never true between 2 and 3/)
+  assert.match(
+    judged(passages, [...up, told(false, 2)])!,
+    /is gone, but that was never true between 2 and 3/,
+  )
   assert.equal(judged(passages, [...up, told(true, 1)]), undefined)
-  assert.match(judged(passages, [...history, told(true, 4)])!, /stands, and between 4 and 4/)
+  assert.match(
+    judged(passages, [...history, told(true, 4)])!,
+    /is set, but that was never true between 4 and 4/,
+  )
 })
 
 test('barrier-passages: a double barrier is entered by so many together', () => {
@@ -48,11 +54,14 @@ test('barrier-passages: a double barrier is entered by so many together', () => 
 test('barrier-passages: a double barrier is left when all others have left', () => {
   const both = [create(1, path), create(2, `${path}/a`), create(3, `${path}/b`, two)]
   assert.equal(judged(passages, [...both, remove(4, `${path}/b`), left]), undefined)
-  assert.match(judged(passages, [...both, remove(4, `${path}/a`), left])!, /b was a member the whole/)
+  assert.match(
+    judged(passages, [...both, remove(4, `${path}/a`), left])!,
+    /b was a member the whole/,
+  )
   const late = [...both, remove(4, `${path}/b`), create(5, `${path}/c`, two), left]
   assert.equal(judged(passages, late), undefined)
   const three = [create(1, path), create(2, `${path}/b`, two), create(3, `${path}/c`, two)]
   const inTurn = [...three, remove(4, `${path}/b`), create(5, `${path}/d`, two)]
   assert.equal(judged(passages, [...inTurn, remove(6, `${path}/c`), left]), undefined)
-  assert.match(judged(passages, [...inTurn, left])!, /c was in it all the time/)
+  assert.match(judged(passages, [...inTurn, left])!, /c was a member the whole time/)
 })

@@ -73,7 +73,10 @@ test('client-promises: a call returns what its reply says', () => {
   assert.equal(judge(start, ...read, [ended]), undefined)
   const asked = [called(1, getX), invoked(1, getX)]
   const other = returned(1, 'Ok', { value: 'w', stat })
-  assert.match(judge(start, asked, [replied(1, 5, getX, { answer }), other])!, /but the call returned/)
+  assert.match(
+    judge(start, asked, [replied(1, 5, getX, { answer }), other])!,
+    /but the call returned/,
+  )
   const refused = replied(1, 5, getX, { err: ErrorCode.NoNode })
   assert.match(judge(start, asked, [refused, returned(1, 'NoAuth')])!, /says NoNode/)
 })
@@ -231,7 +234,7 @@ test('client-promises: what a lost session left is asked about by another sessio
   const asked = [called(1, setX), invoked(1, setX)]
   assert.equal(judge(start, asked, over, [], [], [], [failed('unknown')]), undefined)
   const other = invoked(7, getX, 3)
-  assert.match(judge(start, over, [...asker, other])!, /though its session is over/)
+  assert.match(judge(start, over, [...asker, other])!, /although its session has ended/)
 })
 
 test('client-promises: a write is sent once, a read as often as it takes', () => {
@@ -280,7 +283,7 @@ test('client-promises: what is told of the session is so', () => {
   assert.match(judge(start, [disconnected], [ended])!, /does not report the state disconnected/)
   const lost = [disconnected, stateTold('disconnected')]
   assert.match(judge(start, lost, [stateTold('expired')], [ended]) ?? 'nothing', /nothing/)
-  assert.match(judge(start, [stateTold('expired')])!, /gives its session up/)
+  assert.match(judge(start, [stateTold('expired')])!, /gives up its session/)
   const refused: Observation = {
     type: 'refused',
     client: name,
@@ -290,10 +293,13 @@ test('client-promises: what is told of the session is so', () => {
   assert.equal(judge(start, lost, [refused, stateTold('expired')], [ended]), undefined)
   assert.match(judge(start, lost, [refused], [ended])!, /does not report the state expired/)
   assert.equal(judge(start, lost, [{ ...refused, isReadOnly: true }], [ended]), undefined)
-  assert.match(judge(start, lost, [], [], [dialled('server2')])!, /has not given up/)
-  assert.doesNotMatch(judge(start, [], [], [dialled('server2')], [ended]) ?? '', /has not given up/)
+  assert.match(judge(start, lost, [], [], [dialled('server2')])!, /instead of giving up/)
+  assert.doesNotMatch(
+    judge(start, [], [], [dialled('server2')], [ended]) ?? '',
+    /instead of giving up/,
+  )
   const silence = Array.from({ length: 9 }, () => [])
-  assert.match(judge(start, lost, ...silence, [ended])!, /does not give its session up/)
+  assert.match(judge(start, lost, ...silence, [ended])!, /does not give up its session/)
 })
 
 test('client-promises: only what no other server knows is given up without a word', () => {
@@ -307,7 +313,7 @@ test('client-promises: only what no other server knows is given up without a wor
   const end = [stateTold('idle'), returned(1, 'ConnectionLoss')]
   assert.equal(judge(onReadOnly, lost, [called(1, getX)], [], end, [ended]), undefined)
   assert.match(judge(start, lost, [called(1, getX)], [], end)!, /is idle, but it has a session/)
-  assert.match(judge(onReadOnly, [...lost, ...end])!, /gives its session up after 1000 ms/)
+  assert.match(judge(onReadOnly, [...lost, ...end])!, /gives up its session after 1000 ms/)
 })
 
 test('client-promises: another server is tried after one that was lost', () => {

@@ -74,8 +74,8 @@ test('config-versions: what is seen was committed, and comes after what was seen
   assert.equal(judged(versions, [...history, ...right]), undefined)
   const early = [...history.slice(0, 1), seen(b)]
   assert.match(judged(versions, early)!, /had not held yet/)
-  assert.match(judged(versions, [...history, seen(setting('z'))])!, /which it was not/)
-  assert.match(judged(versions, [...history, seen(b, { version: 0 })])!, /which is version 1/)
+  assert.match(judged(versions, [...history, seen(setting('z'))])!, /had not held yet/)
+  assert.match(judged(versions, [...history, seen(b, { version: 0 })])!, /but it is version 1/)
   const back = [seen(b), seen(a)]
   assert.match(judged(versions, [...history, ...back])!, /sees version 0 of .* after version 1/)
   const past = [seen(b), seen(a, { isPresent: false })]

@@ -61,13 +61,16 @@ test('kept-nodes: a node that is said to be gone is gone, and stays so', () => {
   const gone = [wanted, create(1), leaving, remove(2), left]
   assert.equal(judged(keptNodes, gone), undefined)
   assert.match(judged(keptNodes, [wanted, create(1), leaving, left])!, /it has existed since 1/)
-  assert.match(judged(keptNodes, [...gone, create(3), rested])!, /which has given it up/)
+  assert.match(judged(keptNodes, [...gone, create(3), rested])!, /which has released it/)
   assert.equal(judged(keptNodes, [...gone, wanted, create(3), rested]), undefined)
 })
 
 test('kept-nodes: in the end what is wanted is there, with its last value', () => {
   assert.equal(judged(keptNodes, [wanted, create(1), rested]), undefined)
-  assert.match(judged(keptNodes, [wanted, create(1), remove(2), rested])!, /does not exist at the end/)
+  assert.match(
+    judged(keptNodes, [wanted, create(1), remove(2), rested])!,
+    /does not exist at the end/,
+  )
   assert.match(judged(keptNodes, [wanted, create(1, 'old'), rested])!, /it holds old at the end/)
 })
 

@@ -97,7 +97,10 @@ test('lock-exclusion: who has acquired a lock twice holds it until it has given 
   const heldOn = { type: 'heldOn', client: 'of a', lock: 'mutex', path: pathOf('a') } as const
   assert.equal(judged(lockExclusion, [...history, heldOn]), undefined)
   const byHolder = applied(txnOf(4, remove('a')))
-  assert.match(judged(lockExclusion, [...history, byHolder, heldOn])!, /mutex twice and released it once/)
+  assert.match(
+    judged(lockExclusion, [...history, byHolder, heldOn])!,
+    /mutex twice and released it once/,
+  )
   const byOther = applied(txnOf(4, remove('a'), 1, 0x200n as SessionId))
   assert.equal(judged(lockExclusion, [...history, byOther, heldOn]), undefined)
 })

@@ -73,7 +73,7 @@ test('member-views: in the end everybody sees what is there', () => {
   assert.match(judged(memberViews, [...history, rested({})])!, /does not see \/g\/a at the end/)
   assert.match(judged(memberViews, [...history, rested({ a: '0' })])!, /sees 0 in \/g\/a/)
   const gone = [...history, rested({ a: '1', b: '2' })]
-  assert.match(judged(memberViews, gone)!, /sees \/g\/b at the end, which does not exist/)
+  assert.match(judged(memberViews, gone)!, /sees \/g\/b at the end, but it does not exist/)
 })
 
 /** Told by values alone. */

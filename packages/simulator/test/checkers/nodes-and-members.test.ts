@@ -42,10 +42,16 @@ test('node-removals: a container goes when its last child is gone, and not befor
 })
 
 test('node-removals: a node with a time to live goes when it is over', () => {
-  assert.match(judged(nodeRemovals, txns(shortLived, removes('/t')))!, /1000 ms old and has a TTL of 1500/)
+  assert.match(
+    judged(nodeRemovals, txns(shortLived, removes('/t')))!,
+    /1000 ms old and has a TTL of 1500/,
+  )
   const later = txns(shortLived, createBody('/x'), removes('/t'))
   assert.equal(judged(nodeRemovals, later), undefined)
-  assert.match(judged(nodeRemovals, txns(createBody('/x'), removes('/x')))!, /is to stay/)
+  assert.match(
+    judged(nodeRemovals, txns(createBody('/x'), removes('/x')))!,
+    /neither a container nor a TTL node/,
+  )
 })
 
 const quotaLimits: Subject = (history) => new QuotaLimits(history)
@@ -125,7 +131,10 @@ function reconfigures(...voters: number[]): readonly Observation[] {
 test('memberships: a version is one membership, and no server goes back', () => {
   const second = epoch + epoch
   assert.equal(judge(has('a', 0, 'x'), has('b', 0, 'y'), has('a', epoch, 'z')), undefined)
-  assert.match(judge(has('a', epoch, 'x'), has('b', epoch, 'y'))!, /b disagrees with a about membership 1000/)
+  assert.match(
+    judge(has('a', epoch, 'x'), has('b', epoch, 'y'))!,
+    /b disagrees with a about membership 1000/,
+  )
   assert.match(judge(has('a', second, 'x'), has('a', epoch, 'y'))!, /a goes back from membership 2/)
   const crash: Observation = {
     type: 'serverEnded',
@@ -153,6 +162,6 @@ test('memberships: only voters lead, and none leads on without its vote', () => 
   assert.equal(judge(...reconfigures(1, 2), ...goesOn), undefined)
   assert.match(
     judge(...reconfigures(2, 3), ...goesOn)!,
-    /server1 delivers 1:2 as leader, behind the end of its vote/,
+    /server1 delivers 1:2 as leader after losing its vote/,
   )
 })

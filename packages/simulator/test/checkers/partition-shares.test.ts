@@ -69,5 +69,5 @@ test('partition-shares: in the end each item is in exactly one share', () => {
   assert.equal(judged(shares, [rested('a', undefined), ended]), undefined)
   assert.match(judged(shares, [rested('a', ['x']), ended])!, /y has 0 owners/)
   const both = [rested('a', ['x', 'y']), rested('b', ['y']), ended]
-  assert.match(judged(shares, both)!, /y is in the shares of 2 at the end: a, b/)
+  assert.match(judged(shares, both)!, /y has 2 owners at the end: a, b/)
 })

@@ -27,10 +27,16 @@ const refused = { err: ErrorCode.NotReadOnly }
 
 test('read-only-service: what is more than a read is refused', () => {
   assert.equal(judge(replied(1, 1, setX, refused)), undefined)
-  assert.match(judge(replied(1, 1, setX))!, /receives result 0 for request 1 \(setData\) from server1/)
-  assert.match(judge(replied(1, 1, { type: 'sync', path: '/x' }))!, /\(sync\) with 0/)
+  assert.match(
+    judge(replied(1, 1, setX))!,
+    /receives result 0 for request 1 \(setData\) from server1/,
+  )
+  assert.match(
+    judge(replied(1, 1, { type: 'sync', path: '/x' }))!,
+    /result 0 for request 1 \(sync\)/,
+  )
   const proof: Operation = { ...get, isLinearizable: true }
-  assert.match(judge(replied(1, 1, proof))!, /\(getData\) with 0/)
+  assert.match(judge(replied(1, 1, proof))!, /result 0 for request 1 \(getData\)/)
   assert.equal(judge(replied(1, 1, get)), undefined)
 })
 

@@ -72,7 +72,7 @@ test('read-state: data are compared as bytes, whatever text they are', () => {
 test('read-state: a node is found exactly when it is there', () => {
   assert.match(reads(1, get, {}, ErrorCode.NoNode)!, /\/x has existed since 1/)
   assert.equal(reads(0, get, {}, ErrorCode.NoNode), undefined)
-  assert.match(reads(0, get, { data: '' })!, /is shown and is not there/)
+  assert.match(reads(0, get, { data: '' })!, /is returned but does not exist/)
 })
 
 test('read-state: a list of children names those that were there', () => {
@@ -133,7 +133,7 @@ test('real-time-order: a linearizable read and a sync are not stale, an ordinary
   const asks = (operation: Operation): string | undefined =>
     inTime(...write, invoked(1, operation, 2), replied(1, 4, operation, at(2)))
   assert.match(asks({ ...get, isLinearizable: true })!, /sent getData 1 after 5/)
-  assert.match(asks({ type: 'sync', path: '/' })!, /asked for sync/)
+  assert.match(asks({ type: 'sync', path: '/' })!, /sent sync/)
   assert.equal(asks(get), undefined)
 })
 

@@ -88,7 +88,7 @@ test('recovered-state: every field of every node is right, and no node is missin
   const fewer = new Map([...view.nodes].slice(0, 1))
   assert.match(verdictOf({ ...view, nodes: fewer })!, /\/x is missing/)
   const more = new Map(view.nodes).set('/y', view.nodes.get('/x')!)
-  assert.match(verdictOf({ ...view, nodes: more })!, /\/y is there/)
+  assert.match(verdictOf({ ...view, nodes: more })!, /\/y is present/)
 })
 
 test('recovered-state: sessions and the digest are right', () => {

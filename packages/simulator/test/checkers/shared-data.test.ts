@@ -67,7 +67,10 @@ describe('shared-data', () => {
   })
 
   it('finds an item that is lost, unless a take is in doubt', () => {
-    assert.match(judged([...put('a'), settled({})]) ?? '', /1 items of \/q are lost, starting with a/)
+    assert.match(
+      judged([...put('a'), settled({})]) ?? '',
+      /1 items of \/q are lost, starting with a/,
+    )
     const killed: readonly Observation[] = [
       { type: 'takeBegun', client, queue },
       { type: 'dataClientEnded', client },
@@ -90,12 +93,18 @@ describe('shared-data', () => {
   })
 
   it('finds increments that come to the same value', () => {
-    assert.match(judged([counted(1), counted(2), counted(2)]) ?? '', /incremented \/n to 2, a value/)
+    assert.match(
+      judged([counted(1), counted(2), counted(2)]) ?? '',
+      /incremented \/n to 2, a value/,
+    )
   })
 
   it('finds numbers that are given out twice, or in the wrong order', () => {
     assert.equal(judged([given('a', 0), given('b', 3), given('a', 1), given('a', 6)]), undefined)
-    assert.match(judged([given('a', 0), given('b', 0)]) ?? '', /b is given 0, which was already assigned/)
+    assert.match(
+      judged([given('a', 0), given('b', 0)]) ?? '',
+      /b is given 0, which was already assigned/,
+    )
     assert.match(judged([given('a', 1), given('a', 0)]) ?? '', /a is given 0 after 1/)
   })
 

@@ -75,7 +75,7 @@ test('total-order: servers deliver the same bytes at the same zxid', () => {
   const other = on('b', applied(txnOf(epoch + 1, createBody('/y'), 7)))
   assert.match(order(begun.slice(0, -1), other)!, /b has a second, different transaction 1:1/)
   const first = applied(txnOf(1, setBody('/x', 1)))
-  assert.equal(order(first, first), 'server1 applies 1 after 1; before it comes 0')
+  assert.equal(order(first, first), 'server1 applies 1 after 1; its predecessor is 0')
 })
 
 test('total-order: a replay has the bytes of before', () => {
@@ -89,7 +89,7 @@ test('total-order: zxids are delivered and logged without a gap', () => {
   const ahead = [logs('a', epoch + 2), logs('a', epoch + 3)]
   assert.match(order(begun, ahead, logs('b', epoch + 3))!, /b logs 1:3 after 1:1/)
   assert.match(order(begun, ahead, delivers('a', epoch + 3))!, /a applies 1:3 after 1:1/)
-  assert.match(order(applied(txnOf(2, setBody('/x', 1))))!, /has 2 behind 0/)
+  assert.match(order(applied(txnOf(2, setBody('/x', 1))))!, /has 2 after 0/)
 })
 
 test('total-order: a leader proposes in its own epoch', () => {
@@ -156,7 +156,7 @@ test('total-order: nothing committed is cut off, and what is cut to is in the lo
     order(failedOver, loads('a', epoch + 2), cuts('a', 0))!,
     /a truncates its log at 0, although it matches its leader's history up to 1:1/,
   )
-  assert.match(order(begun, cuts('b', 9))!, /nobody logged/)
+  assert.match(order(begun, cuts('b', 9))!, /no server logged/)
   assert.match(
     order(failedOver, loads('a', epoch + 2), cuts('a', 2 * epoch + 1))!,
     /truncates its log at 2:1, which is not in it/,
@@ -166,7 +166,10 @@ test('total-order: nothing committed is cut off, and what is cut to is in the lo
 test('total-order: what was durable and committed is there after a crash', () => {
   const crash = [ends('b'), loads('b', 0)]
   assert.equal(order(begun, crash), undefined)
-  assert.match(order(begun, syncs('b', epoch + 1), crash)!, /after making the committed 1:1 durable/)
+  assert.match(
+    order(begun, syncs('b', epoch + 1), crash)!,
+    /after making the committed 1:1 durable/,
+  )
   const replaced: Observation = {
     type: 'serverEnded',
     server: 'b',
@@ -182,7 +185,7 @@ test('total-order: a server that is alone keeps what it has delivered', () => {
   assert.equal(order(alone, recovered(1), again), undefined, 'its logged end may go')
   assert.equal(order(alone, recovered(2)), undefined, 'or stay')
   assert.match(order(alone, recovered(0))!, /recovered with 0 and lacks the committed 1/)
-  assert.match(order(alone, recovered(3))!, /nobody logged/)
+  assert.match(order(alone, recovered(3))!, /no server logged/)
 })
 
 const epochs = (...history: Observation[]): string | undefined =>
@@ -233,7 +236,7 @@ test('commit-quorum: what is committed is durable on a majority of the voters', 
   const afterwards = [...start, syncs('server2', epoch + 1), member, delivered]
   assert.match(
     judged(commitQuorum, [...afterwards, cuts('server2', 0)])!,
-    /server2 truncates its log at 0 and had taken 1:1 as committed, but it is durable only on server1 of/,
+    /server2 truncates its log at 0 after treating 1:1 as committed, but it is durable only on server1 of/,
   )
   const spare = [...afterwards, syncs('server3', epoch + 1), cuts('server2', 0)]
   assert.equal(judged(commitQuorum, spare), undefined, 'two are left')

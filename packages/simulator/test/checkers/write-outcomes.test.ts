@@ -42,11 +42,11 @@ test('write-outcomes: what was never applied is no transaction, then and ever af
   const never = told({ xid: 7, state: 'neverApplied' })
   assert.equal(judge(recovered(0), happened(1, 6), never, happened(2, 8)), undefined)
   assert.match(judge(recovered(0), happened(1, 7), never)!, /but it is transaction 1/)
-  assert.match(judge(recovered(0), never, happened(1, 7))!, /and now it is the transaction 1/)
+  assert.match(judge(recovered(0), never, happened(1, 7))!, /but it is now transaction 1/)
   for (const err of [ErrorCode.SessionMoved, ErrorCode.SessionExpired, ErrorCode.BadArguments])
     assert.equal(judge(recovered(0), never, happened(1, 7, err)), undefined)
   const failed = happened(1, 7, ErrorCode.NoNode)
-  assert.match(judge(recovered(0), never, failed)!, /and now it is the transaction 1/)
+  assert.match(judge(recovered(0), never, failed)!, /but it is now transaction 1/)
 })
 
 test('write-outcomes: of a session that is over another one is told the same', () => {
@@ -59,7 +59,7 @@ test('write-outcomes: of a session that is over another one is told the same', (
   const never = ask({ xid: 7, state: 'neverApplied' })
   assert.equal(judge(recovered(0), happenedThere, ask(appliedAt(7, 1))), undefined)
   assert.match(judge(recovered(0), happenedThere, never)!, /but it is transaction 1/)
-  assert.match(judge(recovered(0), never, happenedThere)!, /and now it is the transaction 1/)
+  assert.match(judge(recovered(0), never, happenedThere)!, /but it is now transaction 1/)
   assert.equal(judge(recovered(0), never, happened(1, 7)), undefined)
 })
 

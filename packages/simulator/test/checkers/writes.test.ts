@@ -120,7 +120,10 @@ test('reply-order: replies come in the order of the requests, one for each', () 
   const asked = [invoked(1, setX), invoked(-2, ping)]
   const right = [...asked, replied(1, 1, setX), replied(-2, 1, ping)]
   assert.equal(verdict(new ReplyOrder(), right), undefined)
-  assert.match(verdict(new ReplyOrder(), [...asked, replied(-2, 1, ping)])!, /the reply to 1 was due/)
+  assert.match(
+    verdict(new ReplyOrder(), [...asked, replied(-2, 1, ping)])!,
+    /the reply to 1 was due/,
+  )
   assert.match(verdict(new ReplyOrder(), [...right, replied(1, 1, setX)])!, /none was due/)
 })
 

@@ -44,21 +44,9 @@ export function writeResults(
 export function renderTable(results: Readonly<Record<string, Result>>): string {
   const rows = allPlantedFaults.map((fault) => {
     const result = results[fault.name]
-    const cells =
-      result === undefined
-        ? ['', '', '', '']
-        : [
-            result.checker ?? '**not found**',
-            String(result.seedCount),
-            String(result.simulatedSeconds),
-            String(result.realSeconds),
-          ]
+    const checker = result === undefined ? '' : (result.checker ?? '**not found**')
     const jira = fault.jira === undefined ? '' : ` (${fault.jira})`
-    return `| \`${fault.name}\` | ${fault.explanation}${jira} | ${cells.join(' | ')} |`
+    return `| \`${fault.name}\` | ${fault.explanation}${jira} | ${checker} |`
   })
-  return [
-    '| fault | what goes wrong | found by | seeds | simulated s | real s |',
-    '|---|---|---|---:|---:|---:|',
-    ...rows,
-  ].join('\n')
+  return ['| Mutant | Bug | Detected by |', '|---|---|---|', ...rows].join('\n')
 }

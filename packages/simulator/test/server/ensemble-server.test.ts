@@ -33,7 +33,7 @@ test('an epoch that a flipped bit made is refused, and nobody takes it for the s
     livenessBoundMs: 4_000,
     faults: [flipsAnEpoch],
     trace: (line) => {
-      if (line.includes('refuses its disk')) refusals.push(line)
+      if (line.includes('refuses to start from its disk')) refusals.push(line)
     },
   })
   assert.equal(result.violation, undefined, reportRun(result))

@@ -47,7 +47,10 @@ test('every workload can be had by its name, and asks for something', () => {
     assert.ok(asked(workload, 200).length > 50, name)
   }
   assert.throws(() => createWorkload(random(), 'none such'), /workload "none such" does not exist/)
-  assert.throws(() => createWorkload(random(), 'reconfiguration'), /for these servers/)
+  assert.throws(
+    () => createWorkload(random(), 'reconfiguration'),
+    /does not apply to this topology/,
+  )
 })
 
 test('quotas: the limits are there before the first node below them', () => {

@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const broadcastFaults: readonly PlantedFault[] = [
   {
     name: 'minority-commits',
-    explanation: 'A leader commits what is on its own disk.',
+    explanation: 'A leader commits a proposal as soon as it is on its own disk.',
     edits: [
       {
         file: 'consensus/src/zab/broadcast.ts',
@@ -15,7 +15,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
   },
   {
     name: 'commits-out-of-order',
-    explanation: 'Of two proposals that can be committed a leader delivers the later one first.',
+    explanation: 'A leader delivers two committed proposals in reverse order.',
     edits: [
       {
         file: 'consensus/src/zab/proposal-window.ts',
@@ -34,7 +34,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
   {
     name: 'delivered-before-commit',
     explanation:
-      'A follower delivers a proposal, and answers its client, without waiting for the COMMIT.',
+      'A follower delivers a proposal and replies to its client without waiting for the COMMIT.',
     edits: [
       {
         file: 'consensus/src/zab/learned-history.ts',
@@ -47,7 +47,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
   },
   {
     name: 'one-quorum-while-reconfiguring',
-    explanation: 'A reconfiguration is committed by a quorum of the old membership alone.',
+    explanation: 'A quorum of the old configuration alone commits a reconfiguration.',
     edits: [
       {
         file: 'consensus/src/zab/broadcast.ts',
@@ -67,7 +67,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
     name: 'fast-forward-skipped',
     jira: 'ZOOKEEPER-2845',
     explanation:
-      'When a role ends, what is in the log and was not committed is counted as delivered and never applied.',
+      'When a role ends, logged but uncommitted transactions are marked as delivered and never applied.',
     edits: [
       {
         file: 'consensus/src/zab/zab-engine.ts',
@@ -78,7 +78,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
   },
   {
     name: 'forwarded-requests-reordered',
-    explanation: 'A follower hands some requests to its leader behind the one that comes next.',
+    explanation: 'A follower forwards some requests to its leader out of order.',
     edits: [
       {
         file: 'consensus/src/zab/learning-term.ts',

@@ -5,7 +5,7 @@ export const clientFaults: readonly PlantedFault[] = [
   {
     name: 'client-sends-writes-again',
     explanation:
-      'The client sends writes again that a lost connection left unanswered, and asks nobody.',
+      'After a connection loss, the client resends unanswered writes without asking for their outcome.',
     edits: [
       {
         file: 'client/src/call-queue.ts',
@@ -18,7 +18,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-denies-doubt',
-    explanation: 'The client says of a write that it was not carried out, when nobody knows.',
+    explanation: 'The client reports a write as not applied when its outcome is unknown.',
     edits: [
       {
         file: 'client/src/call.ts',
@@ -29,7 +29,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-loses-reads',
-    explanation: 'Reads that a lost connection left unanswered are forgotten.',
+    explanation: 'The client forgets the reads that a lost connection left unanswered.',
     edits: [
       {
         file: 'client/src/call-queue.ts',
@@ -41,7 +41,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-loses-watches',
-    explanation: 'The client does not set its watches again on a new connection.',
+    explanation: 'The client does not restore its watches on a new connection.',
     edits: [
       {
         file: 'client/src/session.ts',
@@ -53,7 +53,7 @@ export const clientFaults: readonly PlantedFault[] = [
   {
     name: 'client-takes-event-for-transaction',
     explanation:
-      'The client takes the first event of a transaction for all of them, and does not ask for the others on a new connection.',
+      'The client treats the first event of a transaction as the last, and misses the others after a reconnection.',
     edits: [
       {
         file: 'client/src/seen-zxids.ts',
@@ -64,7 +64,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-keeps-used-watches',
-    explanation: 'A watch that was told stays with the client.',
+    explanation: 'The client keeps a one-time watch after it has fired.',
     edits: [
       {
         file: 'client/src/watch-registry.ts',
@@ -78,7 +78,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-tells-events-late',
-    explanation: 'A listener is told of a change behind the reply that shows it.',
+    explanation: 'A listener is notified of a change after the reply that shows it.',
     edits: [
       {
         file: 'client/src/watch-calls.ts',
@@ -89,7 +89,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-expires-early',
-    explanation: 'The client gives its session up while servers still keep it.',
+    explanation: 'The client gives up its session while it is still valid on the servers.',
     edits: [
       {
         file: 'client/src/session-times.ts',
@@ -100,7 +100,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-never-expires',
-    explanation: 'The client never gives its session up unless a server says so.',
+    explanation: 'The client never gives up its session unless a server reports it as expired.',
     edits: [
       {
         file: 'client/src/session-times.ts',
@@ -111,7 +111,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-leaves-calls-open',
-    explanation: 'Calls that wait for a connection never return when the session ends.',
+    explanation: 'Calls that are waiting for a connection never settle when the session ends.',
     edits: [
       {
         file: 'client/src/call-queue.ts',
@@ -122,7 +122,7 @@ export const clientFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-stays-with-its-server',
-    explanation: 'The client tries the server again that it has just lost.',
+    explanation: 'The client retries the server that it has just lost.',
     edits: [
       {
         file: 'client/src/server-list.ts',

@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const durabilityFaults: readonly PlantedFault[] = [
   {
     name: 'ack-before-fsync',
-    explanation: 'A follower acknowledges a proposal when it is appended, not when it is durable.',
+    explanation: 'A follower acknowledges a proposal before it is durable.',
     edits: [
       {
         file: 'consensus/src/zab/learned-history.ts',
@@ -21,7 +21,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
   },
   {
     name: 'own-vote-before-fsync',
-    explanation: 'A leader counts its own log before the sync that covers the proposal is done.',
+    explanation: 'A leader counts its own log towards a commit before the fsync has completed.',
     edits: [
       {
         file: 'consensus/src/zab/broadcast.ts',
@@ -32,7 +32,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
   },
   {
     name: 'sync-reported-early',
-    explanation: 'The log says that a sync is done while it is under way.',
+    explanation: 'The log reports an fsync as complete while it is still in flight.',
     edits: [
       {
         file: 'log/src/log-file.ts',
@@ -46,7 +46,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
   },
   {
     name: 'append-forgotten',
-    explanation: 'One transaction in fifty does not come into the log.',
+    explanation: 'One transaction in fifty is not written to the log.',
     edits: [
       {
         file: 'replica/src/member/disk-history.ts',
@@ -58,7 +58,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
   {
     name: 'epoch-before-history',
     jira: 'ZOOKEEPER-4643',
-    explanation: 'At NEWLEADER a learner writes currentEpoch before its history is durable.',
+    explanation: 'At NEWLEADER, a learner writes currentEpoch before its history is durable.',
     // Harm is done when a learner loses its power between the two writes, its leader is gone before others have taken the epoch, and those
     // elect with the learner: it has the later epoch and the shorter log, wins, and cuts off what was committed. epochs-on-disk judges the
     // disk at every moment as if the power failed then, so it need not come to an election.
@@ -80,8 +80,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
   {
     name: 'newleader-acked-before-flush',
     jira: 'ZOOKEEPER-3911, ZOOKEEPER-4646',
-    explanation:
-      'A learner acknowledges NEWLEADER before the history that came with it is durable.',
+    explanation: 'A learner acknowledges NEWLEADER before the history that it received is durable.',
     edits: [
       {
         file: 'consensus/src/zab/learner.ts',
@@ -94,7 +93,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     name: 'newleader-ack-covers-proposals',
     jira: 'ZOOKEEPER-4685',
     explanation:
-      'A leader takes the ACK of NEWLEADER for one of all it has proposed while the learner was being synchronised.',
+      'A leader treats the ACK of NEWLEADER as acknowledging every proposal made during the synchronisation.',
     edits: [
       {
         file: 'consensus/src/zab/leader.ts',
@@ -107,7 +106,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     name: 'proposals-acked-before-newleader',
     jira: 'ZOOKEEPER-4685',
     explanation:
-      'A learner acknowledges proposals before NEWLEADER, and its leader takes that for the ACK of NEWLEADER.',
+      'A learner acknowledges proposals before NEWLEADER, and the leader mistakes that for the ACK of NEWLEADER.',
     // Our leader keeps what is acknowledged before NEWLEADER and goes on waiting for NEWLEADER's own ACK, so a learner that does this
     // harms nobody alone. Harm is done when a DIFF or the proposals behind it come in several pieces: the first sync acknowledges the first
     // piece, and the leader counts all of its history, and its epoch, as on that disk.
@@ -133,7 +132,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
   {
     name: 'recovered-but-not-synced',
     explanation:
-      'What a killed process wrote is read from the page cache at the next start and taken for durable.',
+      'After a process crash, recovery treats data that is only in the page cache as durable.',
     edits: [
       {
         file: 'log/src/torn-tail.ts',
@@ -145,7 +144,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
   {
     name: 'diskless-member-counts',
     explanation:
-      'A voter whose disk takes nothing comes to its leader as itself, and acknowledges what is in its memory only.',
+      'A voter with a full disk connects under its own ID and acknowledges proposals that it holds only in memory.',
     edits: [
       {
         file: 'consensus/src/zab/learner-introduction.ts',

@@ -5,7 +5,7 @@ export const epochFaults: readonly PlantedFault[] = [
   {
     name: 'accepted-epoch-not-written',
     jira: 'ZOOKEEPER-335, ZOOKEEPER-1081',
-    explanation: 'A learner promises an epoch and does not write the promise down.',
+    explanation: 'A learner accepts an epoch without storing it.',
     edits: [
       {
         file: 'consensus/src/zab/learner.ts',
@@ -17,7 +17,7 @@ export const epochFaults: readonly PlantedFault[] = [
   {
     name: 'epoch-reused',
     explanation:
-      'A leader takes the highest epoch that its learners have accepted, not the one after it.',
+      'A leader reuses the highest epoch that its learners have accepted instead of the next one.',
     edits: [
       {
         file: 'consensus/src/zab/discovery.ts',
@@ -44,11 +44,18 @@ export const epochFaults: readonly PlantedFault[] = [
   },
   {
     name: 'vote-ignores-zxid',
-    explanation: 'An election prefers the higher id to the longer history.',
+    explanation:
+      'The election prefers the higher ID to the longer history, and the leader does not fetch what it lacks.',
     edits: [
       {
         file: 'consensus/src/election/vote.ts',
         original: '  if (candidate.zxid !== current.zxid) return candidate.zxid > current.zxid\n',
+        planted: '',
+      },
+      // Otherwise the fetch would make up for the wrong choice.
+      {
+        file: 'consensus/src/zab/leader.ts',
+        original: '    this.#fetchIfNeeded()\n',
         planted: '',
       },
     ],
@@ -56,7 +63,7 @@ export const epochFaults: readonly PlantedFault[] = [
   {
     name: 'ahead-learner-accepted',
     explanation:
-      'An election prefers the higher id to the longer history, and a leader accepts learners whose history is beyond its own.',
+      'The election prefers the higher ID to the longer history, and the leader counts learners that are ahead of it.',
     edits: [
       {
         file: 'consensus/src/election/vote.ts',
@@ -84,7 +91,7 @@ export const epochFaults: readonly PlantedFault[] = [
   },
   {
     name: 'dead-leader-stays',
-    explanation: 'A leader without a quorum in step goes on leading.',
+    explanation: 'A leader keeps leading after it has lost its quorum.',
     edits: [
       {
         file: 'consensus/src/zab/leader.ts',
@@ -95,7 +102,7 @@ export const epochFaults: readonly PlantedFault[] = [
   },
   {
     name: 'silent-leader-kept',
-    explanation: 'A learner does not give a leader up that it hears nothing of.',
+    explanation: 'A learner never abandons a silent leader.',
     edits: [
       {
         file: 'consensus/src/zab/leader-silence.ts',

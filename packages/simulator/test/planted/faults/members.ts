@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 const barrierFaults: readonly PlantedFault[] = [
   {
     name: 'barrier-opened-by-one',
-    explanation: 'The first member opens a double barrier, however many are to enter.',
+    explanation: 'The first member opens a double barrier, whatever the required count.',
     edits: [
       {
         file: 'recipes/src/barrier/double-barrier.ts',
@@ -15,7 +15,7 @@ const barrierFaults: readonly PlantedFault[] = [
   },
   {
     name: 'barrier-left-alone',
-    explanation: 'Who leaves a double barrier does not wait for the others.',
+    explanation: 'A member leaves a double barrier without waiting for the others.',
     edits: [
       {
         file: 'recipes/src/barrier/double-barrier.ts',
@@ -26,7 +26,7 @@ const barrierFaults: readonly PlantedFault[] = [
   },
   {
     name: 'barrier-holds-nobody',
-    explanation: 'Who waits for a barrier looks whether it stands, and goes on in either case.',
+    explanation: 'A process that waits for a barrier continues whether or not the barrier is set.',
     edits: [
       {
         file: 'recipes/src/barrier/barrier.ts',
@@ -40,7 +40,7 @@ const barrierFaults: readonly PlantedFault[] = [
 const nodeFaults: readonly PlantedFault[] = [
   {
     name: 'closed-node-stays',
-    explanation: 'A node that is given up stays until its session ends.',
+    explanation: 'A closed persistent node remains until its session ends.',
     edits: [
       {
         file: 'recipes/src/node/persistent-node.ts',
@@ -65,7 +65,8 @@ const shareFaults: readonly PlantedFault[] = [
   },
   {
     name: 'shares-given-back-early',
-    explanation: 'A share is given back when the members change, though its owner still works.',
+    explanation:
+      'A share is released when the membership changes, while its owner is still working on it.',
     edits: [
       {
         file: 'recipes/src/group/set-partitioner.ts',
@@ -81,7 +82,7 @@ const shareFaults: readonly PlantedFault[] = [
 const configFaults: readonly PlantedFault[] = [
   {
     name: 'version-left-out',
-    explanation: 'A version of a configuration is written, and not put into its history.',
+    explanation: 'A configuration version is written but not added to the history.',
     edits: [
       {
         file: 'recipes/src/config/config.ts',
@@ -92,7 +93,7 @@ const configFaults: readonly PlantedFault[] = [
   },
   {
     name: 'config-falls-back',
-    explanation: 'While what a node holds is not valid, the first configuration holds again.',
+    explanation: 'An invalid value makes a configuration revert to its first value.',
     edits: [
       {
         file: 'recipes/src/config/config.ts',
@@ -105,7 +106,8 @@ const configFaults: readonly PlantedFault[] = [
 
 const multiLockFault: PlantedFault = {
   name: 'multi-lock-keeps-some',
-  explanation: 'Who cannot have all of several locks keeps those that it has.',
+  explanation:
+    'A multi-lock that cannot acquire all of its locks keeps those that it has acquired.',
   hasRecipes: true,
   edits: [
     {

@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const outcomeFaults: readonly PlantedFault[] = [
   {
     name: 'outcomes-without-fence',
-    explanation: 'A server says what became of a write while it may still be carried out.',
+    explanation: 'A server reports the outcome of a write that could still be executed.',
     edits: [
       {
         file: 'replica/src/outcome-handler.ts',
@@ -16,7 +16,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
   {
     name: 'ended-without-fence',
     explanation:
-      'A server says what became of a write of a lost session while the session may still live.',
+      'A server reports the outcome of a lost session’s write while that session may still be alive.',
     hasRecipes: true,
     edits: [
       {
@@ -29,7 +29,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
   {
     name: 'fence-passes-proposals',
     explanation:
-      'A leader says what became of a write when it knows that it leads, but not what becomes of its proposals.',
+      'A leader reports the outcome of a write after confirming its leadership, without waiting for its outstanding proposals.',
     hasRecipes: true,
     edits: [
       {
@@ -58,7 +58,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
   },
   {
     name: 'outcomes-forgotten',
-    explanation: 'A server takes a write whose outcome it has forgotten for one that never was.',
+    explanation: 'A server reports a write whose outcome it has forgotten as never applied.',
     hasRecipes: true,
     edits: [
       {
@@ -70,8 +70,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
   },
   {
     name: 'outcomes-not-recovered',
-    explanation:
-      'A server that starts from a snapshot believes that there were no writes before it.',
+    explanation: 'A server that starts from a snapshot assumes that there were no earlier writes.',
     hasRecipes: true,
     edits: [
       {
@@ -83,7 +82,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
   },
   {
     name: 'client-numbers-anew',
-    explanation: 'On each connection the client numbers its requests from 1.',
+    explanation: 'The client restarts its request numbers at 1 on each connection.',
     edits: [
       {
         file: 'client/src/session.ts',

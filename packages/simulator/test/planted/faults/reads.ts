@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const readFaults: readonly PlantedFault[] = [
   {
     name: 'sync-answered-by-follower',
-    explanation: 'A follower answers a sync by itself, without asking its leader.',
+    explanation: 'A follower answers a `sync` without asking its leader.',
     edits: [
       {
         file: 'replica/src/roles/learner-authority.ts',
@@ -17,7 +17,7 @@ export const readFaults: readonly PlantedFault[] = [
   {
     name: 'linearizable-read-unconfirmed',
     explanation:
-      'A leader answers syncs and linearizable reads without asking whether it still leads.',
+      'A leader answers `sync` calls and linearizable reads without confirming its leadership.',
     edits: [
       {
         file: 'replica/src/roles/leader-authority.ts',
@@ -33,7 +33,7 @@ export const readFaults: readonly PlantedFault[] = [
   },
   {
     name: 'confirmed-by-minority',
-    explanation: 'The first answer to a ping, or none at all, confirms a leadership.',
+    explanation: 'Leadership is confirmed without ping replies from a quorum.',
     edits: [
       {
         file: 'consensus/src/zab/leadership-confirmation.ts',
@@ -44,7 +44,7 @@ export const readFaults: readonly PlantedFault[] = [
   },
   {
     name: 'served-while-looking',
-    explanation: 'Clients are served on when the term has ended.',
+    explanation: 'A server keeps serving clients after its term has ended.',
     edits: [
       {
         file: 'replica/src/member/ensemble-member.ts',
@@ -57,7 +57,7 @@ export const readFaults: readonly PlantedFault[] = [
   },
   {
     name: 'read-overtakes-write',
-    explanation: 'A read is answered while a write before it on the same connection is under way.',
+    explanation: 'A read is answered while an earlier write on the same connection is in flight.',
     edits: [
       {
         file: 'replica/src/request-router.ts',
@@ -70,7 +70,8 @@ export const readFaults: readonly PlantedFault[] = [
   },
   {
     name: 'replies-out-of-order',
-    explanation: 'An answer that is ready goes out, whatever is asked for before it.',
+    explanation:
+      'A reply is sent as soon as it is ready, ahead of the replies to earlier requests.',
     edits: [
       {
         file: 'replica/src/reply-order.ts',

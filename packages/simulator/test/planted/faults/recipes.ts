@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 const lockFaults: readonly PlantedFault[] = [
   {
     name: 'front-by-name',
-    explanation: 'The front of the line is the first name, and not the smallest number.',
+    explanation: 'Lock contenders are ordered by name instead of by sequence number.',
     edits: [
       {
         file: 'recipes/src/lock/line.ts',
@@ -16,7 +16,7 @@ const lockFaults: readonly PlantedFault[] = [
   {
     name: 'granted-at-any-deletion',
     explanation:
-      'Who stands behind one that has left the line is granted the lock, and does not look who is before that one.',
+      'A contender takes the lock when its predecessor leaves, without checking for earlier contenders.',
     edits: [
       {
         file: 'recipes/src/lock/line.ts',
@@ -28,7 +28,7 @@ const lockFaults: readonly PlantedFault[] = [
   },
   {
     name: 'writer-passes-readers',
-    explanation: 'A writer waits for writers only.',
+    explanation: 'A writer waits only for other writers.',
     edits: [
       {
         file: 'recipes/src/lock/lock-names.ts',
@@ -41,7 +41,7 @@ const lockFaults: readonly PlantedFault[] = [
   },
   {
     name: 'semaphore-forgets-itself',
-    explanation: 'Who wants a lease counts those of the others only, and takes one too many.',
+    explanation: 'A contender does not count its own lease, so the semaphore grants one too many.',
     edits: [
       {
         file: 'recipes/src/lock/semaphore.ts',
@@ -52,7 +52,7 @@ const lockFaults: readonly PlantedFault[] = [
   },
   {
     name: 'lost-lock-guards',
-    explanation: 'A lock that was lost still lets its holder write, in a new session too.',
+    explanation: 'A lost lock still lets its holder write, even in a new session.',
     edits: [
       {
         file: 'recipes/src/lock/guarded-writer.ts',
@@ -68,7 +68,7 @@ const lockFaults: readonly PlantedFault[] = [
   },
   {
     name: 'token-of-session',
-    explanation: "The fencing token is the number of the session, and not of the lock's node.",
+    explanation: 'The fencing token is derived from the session instead of the lock’s node.',
     edits: [
       {
         file: 'recipes/src/lock/held-lock.ts',
@@ -79,7 +79,7 @@ const lockFaults: readonly PlantedFault[] = [
   },
   {
     name: 'reentrant-released-once',
-    explanation: 'A lock that was acquired twice is gone when it is given back once.',
+    explanation: 'A lock that was acquired twice is freed by the first release.',
     edits: [
       {
         file: 'recipes/src/lock/reentrant-mutex.ts',
@@ -90,7 +90,7 @@ const lockFaults: readonly PlantedFault[] = [
   },
   {
     name: 'downgrade-with-a-gap',
-    explanation: 'A writer gives its lock back before it stands in the line as a reader.',
+    explanation: 'A downgrading writer releases its lock before it has queued as a reader.',
     edits: [
       {
         file: 'recipes/src/lock/read-write-lock.ts',
@@ -109,7 +109,7 @@ const lockFaults: readonly PlantedFault[] = [
 const dataFaults: readonly PlantedFault[] = [
   {
     name: 'queue-takes-what-is-gone',
-    explanation: 'An item that somebody else has just taken is handed over all the same.',
+    explanation: 'A consumer receives an item that another consumer has just taken.',
     edits: [
       {
         file: 'recipes/src/queue/queue.ts',
@@ -120,7 +120,7 @@ const dataFaults: readonly PlantedFault[] = [
   },
   {
     name: 'consumed-item-stays',
-    explanation: 'An item that is consumed loses its lock, and stays in the queue.',
+    explanation: 'A consumed item is unlocked but stays in the queue.',
     edits: [
       {
         file: 'recipes/src/queue/locking-queue.ts',
@@ -131,7 +131,7 @@ const dataFaults: readonly PlantedFault[] = [
   },
   {
     name: 'counter-overwrites',
-    explanation: 'A counter is set whatever its version, over what others have counted.',
+    explanation: 'A counter is written without a version check, which overwrites other increments.',
     edits: [
       {
         file: 'recipes/src/counter/conditional-write.ts',
@@ -142,7 +142,8 @@ const dataFaults: readonly PlantedFault[] = [
   },
   {
     name: 'block-too-long',
-    explanation: 'Who takes a block of numbers gives out the first one of the next block, too.',
+    explanation:
+      'A process that reserves a block of numbers also hands out the first number of the next block.',
     edits: [
       {
         file: 'recipes/src/counter/cached-numbers.ts',
@@ -153,7 +154,7 @@ const dataFaults: readonly PlantedFault[] = [
   },
   {
     name: 'cache-exact-too-soon',
-    explanation: 'A copy is called exact while some of its nodes are still being read.',
+    explanation: 'A cache reports itself as exact while some of its nodes are still being read.',
     edits: [
       {
         file: 'recipes/src/cache/cache.ts',
@@ -164,7 +165,7 @@ const dataFaults: readonly PlantedFault[] = [
   },
   {
     name: 'cache-ignores-gaps',
-    explanation: 'A cache does not read again what may have changed while it had no connection.',
+    explanation: 'A cache does not reread what may have changed while it was disconnected.',
     edits: [
       {
         file: 'recipes/src/cache/cache.ts',

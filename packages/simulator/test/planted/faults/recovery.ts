@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const recoveryFaults: readonly PlantedFault[] = [
   {
     name: 'torn-record-accepted',
-    explanation: 'A record is read from the log whatever its checksum says.',
+    explanation: 'Log records are read without checking their checksums.',
     edits: [
       {
         file: 'log/src/log-file-reader.ts',
@@ -16,7 +16,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
   {
     name: 'zeros-over-records',
     explanation:
-      'Zeros are written ahead from where the last finished write ended, over a record that is under way.',
+      'Preallocation starts at the last completed write and overwrites a record in flight with zeros.',
     edits: [
       {
         file: 'log/src/log-file.ts',
@@ -27,8 +27,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
   },
   {
     name: 'zeros-end-the-log',
-    explanation:
-      'A log file whose records are followed by zeros ends the log, with other files behind it.',
+    explanation: 'Recovery stops at the zeros that end one log file and ignores the later files.',
     edits: [
       {
         file: 'log/src/txn-log-reader.ts',
@@ -40,7 +39,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
   },
   {
     name: 'snapshot-without-sessions',
-    explanation: 'A snapshot holds the ephemerals, but not the sessions that they belong to.',
+    explanation: 'A snapshot contains ephemeral nodes but not the sessions that own them.',
     edits: [
       {
         file: 'tree/src/snapshot-walk.ts',
@@ -54,7 +53,8 @@ export const recoveryFaults: readonly PlantedFault[] = [
   },
   {
     name: 'snapshot-of-two-moments',
-    explanation: 'Nodes that change while a snapshot is written come into it as they are later.',
+    explanation:
+      'Nodes that change while a snapshot is being written are stored in their later state.',
     edits: [
       {
         file: 'tree/src/tree-state.ts',
@@ -67,7 +67,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
     name: 'half-multi-in-snapshot',
     jira: 'ZOOKEEPER-3127',
     explanation:
-      'A snapshot that is begun between two operations of a multi counts as one behind it, and what it lacks is never replayed.',
+      'A snapshot that starts in the middle of a multi claims to include all of it, so the rest is never replayed.',
     // Apache's snapshots begin on a thread of their own. Ours begin between two turns, so one that is due waits here for the next multi.
     edits: [
       {
@@ -97,7 +97,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
   {
     name: 'pzxid-lowered-by-snapshot',
     jira: 'ZOOKEEPER-3125',
-    explanation: 'A parent that is loaded from a snapshot has the pzxid of its birth.',
+    explanation: 'Loading a snapshot resets a parent’s pzxid to its creation zxid.',
     edits: [
       {
         file: 'tree/src/store-loader.ts',
@@ -108,7 +108,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
   },
   {
     name: 'sequence-restarts-after-snapshot',
-    explanation: 'A parent that is loaded from a snapshot numbers its children from 0 again.',
+    explanation: 'Loading a snapshot resets a parent’s sequence counter to 0.',
     edits: [
       {
         file: 'tree/src/store-loader.ts',
@@ -119,7 +119,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
   },
   {
     name: 'quota-not-counted-at-load',
-    explanation: 'What a quota has used is not counted when a snapshot is loaded.',
+    explanation: 'Quota usage is not counted when a snapshot is loaded.',
     edits: [
       {
         file: 'tree/src/store-loader.ts',

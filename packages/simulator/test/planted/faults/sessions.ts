@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const sessionFaults: readonly PlantedFault[] = [
   {
     name: 'touches-not-carried',
-    explanation: 'A follower does not tell its leader which sessions it has heard of.',
+    explanation: 'A follower does not report session activity to its leader.',
     edits: [
       {
         file: 'replica/src/roles/learner-authority.ts',
@@ -15,7 +15,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   },
   {
     name: 'sessions-not-adopted',
-    explanation: 'A new leader knows nothing of the sessions that there are.',
+    explanation: 'A new leader does not track the existing sessions.',
     edits: [
       {
         file: 'replica/src/roles/leader-authority.ts',
@@ -26,7 +26,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   },
   {
     name: 'sessions-expire-at-failover',
-    explanation: 'A new leader lets sessions expire that were not heard of by it before it led.',
+    explanation: 'A new leader expires sessions that it had not heard from before it was elected.',
     edits: [
       {
         file: 'replica/src/roles/leader-authority.ts',
@@ -37,7 +37,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   },
   {
     name: 'sessions-never-expire',
-    explanation: 'A leader lets no session expire, and so no ephemeral of a client that is gone.',
+    explanation: 'A leader never expires a session, so the ephemeral nodes of dead clients remain.',
     edits: [
       {
         file: 'replica/src/roles/leader-authority.ts',
@@ -49,7 +49,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   },
   {
     name: 'session-moved-not-checked',
-    explanation: 'A write is carried out though its session has moved to another server.',
+    explanation: 'A write is executed although its session has moved to another server.',
     edits: [
       {
         file: 'replica/src/roles/leader-authority.ts',
@@ -61,7 +61,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   {
     name: 'closing-session-writes',
     explanation:
-      'A session may write while its end is under way, so that it leaves an ephemeral behind.',
+      'A session can write while it is being closed, which leaves an ephemeral node without an owner.',
     edits: [
       {
         file: 'replica/src/roles/leader-authority.ts',
@@ -73,7 +73,8 @@ export const sessionFaults: readonly PlantedFault[] = [
   },
   {
     name: 'dead-session-revalidated',
-    explanation: 'A leader tells a follower that every session is alive.',
+    explanation:
+      'A leader confirms every session that a follower asks about, including expired ones.',
     edits: [
       {
         file: 'replica/src/roles/leader-authority.ts',
@@ -84,7 +85,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   },
   {
     name: 'ephemerals-outlive-session',
-    explanation: 'The end of a session leaves its ephemerals in the tree.',
+    explanation: 'Closing a session does not delete its ephemeral nodes.',
     edits: [
       {
         file: 'tree/src/preparer.ts',
@@ -101,7 +102,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   {
     name: 'ephemerals-in-flight-missed',
     jira: 'ZOOKEEPER-3145',
-    explanation: 'The end of a session leaves an ephemeral whose creation was under way.',
+    explanation: 'Closing a session misses an ephemeral node whose creation is in flight.',
     edits: [
       {
         file: 'tree/src/preparer.ts',
@@ -117,7 +118,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   },
   {
     name: 'local-touch-forgotten',
-    explanation: 'A server does not note that it has heard of a local session.',
+    explanation: 'A server does not record the activity of a local session.',
     edits: [
       {
         file: 'replica/src/local-sessions.ts',
@@ -128,7 +129,7 @@ export const sessionFaults: readonly PlantedFault[] = [
   },
   {
     name: 'local-sessions-last',
-    explanation: 'No local session expires while nothing else is to be done.',
+    explanation: 'Local sessions do not expire while the server is idle.',
     edits: [
       {
         file: 'replica/src/local-sessions.ts',

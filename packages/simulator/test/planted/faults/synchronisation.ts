@@ -6,7 +6,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     name: 'diff-over-evicted',
     jira: 'ZOOKEEPER-4352',
     explanation:
-      'A leader believes that its window in memory reaches back further than it does, and sends a DIFF with a gap.',
+      'A leader overestimates how far back its in-memory window reaches and sends a DIFF with a gap.',
     edits: [
       {
         file: 'consensus/src/zab/proposal-window.ts',
@@ -24,7 +24,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     name: 'diff-without-disk-part',
     jira: 'ZOOKEEPER-2418',
     explanation:
-      'A leader sends what is in memory and leaves out what is in its log on disk before that.',
+      'A leader sends the transactions in memory but omits the earlier ones that are only on disk.',
     edits: [
       {
         file: 'consensus/src/zab/learner-sync.ts',
@@ -37,7 +37,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     name: 'gap-accepted',
     jira: 'ZOOKEEPER-4925',
     explanation:
-      'A leader sends a DIFF with a gap, and neither the learner nor its log minds that something is missing.',
+      'A leader sends a DIFF with a gap, and neither the learner nor its log detects it.',
     edits: [
       {
         file: 'consensus/src/zab/proposal-window.ts',
@@ -63,8 +63,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'outstanding-not-sent',
-    explanation:
-      'A learner that joins is not sent what was proposed before and is not yet committed.',
+    explanation: 'A joining learner is not sent the outstanding proposals.',
     edits: [
       {
         file: 'consensus/src/zab/learner-sync.ts',
@@ -76,8 +75,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'ahead-learner-not-truncated',
-    explanation:
-      'A learner that has more than the leader is sent an empty DIFF instead of a TRUNC.',
+    explanation: 'A learner that is ahead of the leader receives an empty DIFF instead of a TRUNC.',
     edits: [
       {
         file: 'consensus/src/zab/sync-plan.ts',
@@ -89,7 +87,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   {
     name: 'own-branch-not-truncated',
     explanation:
-      'A learner whose last transaction no leader has is sent a DIFF from there, and keeps it.',
+      'A learner whose last transaction is not in the leader’s history receives a DIFF and keeps that transaction.',
     edits: [
       {
         file: 'consensus/src/zab/sync-plan.ts',
@@ -106,11 +104,12 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   {
     name: 'memory-kept-after-trunc',
     jira: 'ZOOKEEPER-5094',
-    explanation: 'A TRUNC cuts the log, and the tree in memory stays as it was.',
+    explanation: 'A TRUNC truncates the log but leaves the in-memory tree unchanged.',
     edits: [
       {
         file: 'replica/src/member/disk-history.ts',
-        original: "if (error === undefined) return this.#load('truncated', () => finish(true))",
+        original:
+          "if (error === undefined) return this.#load('truncated', progressed, () => finish(true))",
         planted: `if (error === undefined) {
             this.#adopt(this.#tree, zxid, [])
             this.#options.observer?.loaded(this.#tree, 'truncated')
@@ -122,12 +121,17 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   {
     name: 'memory-kept-after-snap',
     jira: 'ZOOKEEPER-3642',
-    explanation: 'A SNAP replaces what is on disk, and the tree in memory stays as it was.',
+    explanation: 'A SNAP replaces the data on disk but leaves the in-memory tree unchanged.',
     edits: [
       {
         file: 'replica/src/member/disk-history.ts',
-        original: 'this.#loadReceived(state.temporary, state.zxid)',
-        planted: 'this.#tree',
+        original: 'const { temporary: path, zxid } = state\n',
+        planted: 'const { temporary: path, zxid } = state\n    const kept = this.#tree\n',
+      },
+      {
+        file: 'replica/src/member/disk-history.ts',
+        original: 'if (tree instanceof Error) return this.#fail(tree)\n',
+        planted: 'if (tree instanceof Error) return this.#fail(tree)\n        tree = kept\n',
       },
     ],
   },
@@ -135,7 +139,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     name: 'memory-kept-after-cut-snap',
     jira: 'ZOOKEEPER-3642',
     explanation:
-      'A SNAP is in memory only until NEWLEADER, and stays there when the connection is lost before that.',
+      'A SNAP is held only in memory until NEWLEADER, and stays there if the connection is lost first.',
     // As Apache's learners, which have it on disk with NEWLEADER. What is `onlyInMemory` is forgotten when another leader is followed
     // without that, and the state in memory is not. What follows a TRUNC was no better off (ZOOKEEPER-5094); but here it comes with
     // NEWLEADER, and nothing gets between them.
@@ -177,7 +181,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       },
       {
         file: 'replica/src/member/disk-history.ts',
-        original: '      adoptReceivedState(this.#options.disk, this.#directories, state, ',
+        original: '        adoptReceivedState(disk, this.#directories, state, ',
         planted:
           'this.onlyInMemory = { durable: this.#durableZxid, state, proposals: [] }\n;((done) => done())(',
       },
@@ -187,7 +191,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     name: 'old-log-kept-at-snap',
     jira: 'ZOOKEEPER-2846',
     explanation:
-      'The history from before a SNAP stays on disk, and its log is handed on with the hole that follows it.',
+      'The log from before a SNAP stays on disk and is later sent to learners, gap included.',
     // Harm is done when a server that was sent a SNAP leads before its snapshots make the older log go, and a learner comes whose last
     // transaction is in that log, or at its beginning: an empty server, or one that was away for longer than the leader had been.
     edits: [
@@ -215,7 +219,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'trunc-too-little',
-    explanation: 'A TRUNC leaves the first transaction that it is to drop.',
+    explanation: 'A TRUNC keeps the first transaction that it should drop.',
     edits: [
       {
         file: 'log/src/truncate-log.ts',
@@ -226,7 +230,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'trunc-too-much',
-    explanation: 'A TRUNC drops the last transaction that it is to leave.',
+    explanation: 'A TRUNC drops the last transaction that it should keep.',
     edits: [
       {
         file: 'log/src/truncate-log.ts',
@@ -243,7 +247,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     name: 'newer-snapshot-kept-at-trunc',
     jira: 'ZOOKEEPER-1549',
     explanation:
-      'A server takes a snapshot of what its log holds when it starts, and a TRUNC leaves a snapshot that holds what it is to drop.',
+      'A server takes a snapshot at startup, and a TRUNC keeps that snapshot although it contains dropped transactions.',
     // Our servers take snapshots of what is delivered, so that none holds what a TRUNC drops, but for those that are begun between two
     // terms. Apache's take one at their start, with what their log holds and nobody may ever commit. Harm is done when a leader crashes that
     // had proposed something to nobody but itself, takes such a snapshot when it is back, and is told to cut its log by the next leader.

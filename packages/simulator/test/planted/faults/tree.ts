@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const treeFaults: readonly PlantedFault[] = [
   {
     name: 'half-multi',
-    explanation: 'Of a multi that fails the operations before the one that failed are carried out.',
+    explanation: 'A failed multi applies the operations that precede the failing one.',
     edits: [
       {
         file: 'tree/src/txn-applier.ts',
@@ -15,8 +15,7 @@ export const treeFaults: readonly PlantedFault[] = [
   },
   {
     name: 'multi-not-rolled-back',
-    explanation:
-      'What a multi that fails would have changed is there for the checks of the next request.',
+    explanation: 'The changes of a failed multi remain visible to the checks of the next request.',
     edits: [
       {
         file: 'tree/src/preparer.ts',
@@ -27,7 +26,7 @@ export const treeFaults: readonly PlantedFault[] = [
   },
   {
     name: 'sequence-counts-children',
-    explanation: 'A sequential node gets the number of its siblings, so that numbers come again.',
+    explanation: 'A sequential node is numbered by the count of its siblings, so numbers repeat.',
     edits: [
       {
         file: 'tree/src/op-preparer.ts',
@@ -38,7 +37,7 @@ export const treeFaults: readonly PlantedFault[] = [
   },
   {
     name: 'version-not-checked',
-    explanation: 'setData does not compare the version.',
+    explanation: '`setData` does not check the version.',
     edits: [
       {
         file: 'tree/src/op-preparer.ts',
@@ -51,7 +50,7 @@ export const treeFaults: readonly PlantedFault[] = [
   {
     name: 'in-flight-not-seen',
     explanation:
-      'A leader checks a request against what is committed, and not against what is under way.',
+      'A leader checks a request against the committed state and ignores the transactions in flight.',
     edits: [
       {
         file: 'tree/src/pending-changes.ts',
@@ -62,8 +61,7 @@ export const treeFaults: readonly PlantedFault[] = [
   },
   {
     name: 'ttl-counts-from-birth',
-    explanation:
-      'A TTL node is removed when its time since its creation is over, however lately it was changed.',
+    explanation: 'A node’s TTL is counted from its creation instead of its last modification.',
     edits: [
       {
         file: 'replica/src/node-cleaner.ts',
@@ -74,7 +72,7 @@ export const treeFaults: readonly PlantedFault[] = [
   },
   {
     name: 'container-removed-in-use',
-    explanation: 'A container is removed though a child of it is about to be created.',
+    explanation: 'A container is deleted while the creation of a child is in flight.',
     edits: [
       {
         file: 'tree/src/preparer.ts',

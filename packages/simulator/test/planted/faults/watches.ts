@@ -4,7 +4,7 @@ import type { PlantedFault } from '../planted-fault.ts'
 export const watchFaults: readonly PlantedFault[] = [
   {
     name: 'watch-after-data',
-    explanation: 'An event leaves behind the replies that show its change.',
+    explanation: 'A watch event is sent after replies that already show the change.',
     edits: [
       {
         file: 'replica/src/client-connection.ts',
@@ -27,7 +27,8 @@ export const watchFaults: readonly PlantedFault[] = [
   },
   {
     name: 'watch-lost-at-reconnect',
-    explanation: 'A watch that is set again is not told of the change that came meanwhile.',
+    explanation:
+      'A watch that is restored after a reconnection misses a change made in the meantime.',
     edits: [
       {
         file: 'replica/src/watch-catch-up.ts',
@@ -39,7 +40,7 @@ export const watchFaults: readonly PlantedFault[] = [
   {
     name: 'child-watch-lost-at-reconnect',
     explanation:
-      'A watch for children that is set again is not told of children that came or went meanwhile.',
+      'A child watch that is restored after a reconnection misses children created or deleted in the meantime.',
     edits: [
       {
         file: 'replica/src/watch-catch-up.ts',
@@ -50,7 +51,7 @@ export const watchFaults: readonly PlantedFault[] = [
   },
   {
     name: 'watch-told-twice',
-    explanation: 'A watch that was told stays.',
+    explanation: 'A one-time watch stays registered after it has fired.',
     edits: [
       {
         file: 'tree/src/path-watches.ts',
@@ -62,7 +63,7 @@ export const watchFaults: readonly PlantedFault[] = [
   {
     name: 'recursive-watch-below-only',
     jira: 'ZOOKEEPER-4475',
-    explanation: 'A recursive watch is told of its children, and not of what is below them.',
+    explanation: 'A recursive watch fires for direct children but not for deeper descendants.',
     edits: [
       {
         file: 'tree/src/path-watches.ts',
