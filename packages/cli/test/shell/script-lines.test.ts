@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { it } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ScriptLine, scriptLines } from '../../src/shell/script-lines.ts'
 
 function linesOf(bytes: Buffer, chunkBytes: number, bytesMax?: number): Promise<ScriptLine[]> {

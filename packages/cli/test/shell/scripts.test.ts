@@ -31,6 +31,8 @@ async function runOn(server: TestServer, script: string | Buffer): Promise<Resul
   }
 }
 
+const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le')
+
 let server: TestServer
 before(async () => {
   server = await startServer({ settings: { 'jute.maxbuffer': 5_000_000 } })
@@ -39,7 +41,6 @@ after(() => server.close())
 
 describe('a script', () => {
   const clean = 'create -e /a "café 日本"\nget /a\n'
-  const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le')
   const forms: Readonly<Record<string, string | Buffer>> = {
     'CRLF line ends': clean.replaceAll('\n', '\r\n'),
     'CR line ends': clean.replaceAll('\n', '\r'),
