@@ -11,6 +11,7 @@ import {
 } from '@quorate/log'
 import { Tree, type TreeOptions } from '@quorate/tree'
 import type { ServerConfig } from './config/server-config.ts'
+import { describeDiskError } from './disk-full.ts'
 import { ExitCode } from './exit-code.ts'
 import { nativeDecompressor } from './native-gzip.ts'
 import { nativePlatform } from './native-platform.ts'
@@ -83,7 +84,7 @@ function yieldToEventLoop(log: LogSink | undefined): (load: PausedLoad) => void 
 }
 
 export function recoveryFailed(cause: unknown): ServerError {
-  const reason = cause instanceof Error ? cause.message : String(cause)
+  const reason = describeDiskError(cause)
   const message = `the server cannot start from its data directory: ${reason}`
   return new ServerError('RECOVERY_FAILED', ExitCode.dataDirectory, message, { cause })
 }

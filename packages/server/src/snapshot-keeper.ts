@@ -7,6 +7,7 @@
 import { type Disk, purge, SnapshotWriter, versionDirectory } from '@quorate/log'
 import type { SnapshotImage } from '@quorate/tree'
 import type { ServerConfig } from './config/server-config.ts'
+import { describeDiskError } from './disk-full.ts'
 import type { Machine } from './machine.ts'
 import { nativePlatform } from './native-platform.ts'
 import type { LogSink } from './server-log.ts'
@@ -68,7 +69,7 @@ export class SnapshotKeeper {
     this.#log.write({
       level: 'info',
       code: 'SNAPSHOT_WRITTEN',
-      message: `Wrote snapshot ${writer.path}.`,
+      message: `Wrote snapshot ${writer.path}`,
       fields: { bytes: writer.writtenBytes, durationMs: Math.round(durationMs) },
     })
   }
@@ -77,7 +78,7 @@ export class SnapshotKeeper {
     this.#log.write({
       level: 'error',
       code: 'SNAPSHOT_FAILED',
-      message: `Cannot write snapshot ${writer.path} (${error.message}). The server keeps running and the transaction log still holds all data. Fix the disk error.`,
+      message: `Cannot write snapshot ${writer.path} (${describeDiskError(error)}). The server keeps running and the transaction log still holds all data. Fix the disk error.`,
     })
   }
 

@@ -57,10 +57,11 @@ test('the snapshot and the log are both reloaded in slices after a truncation', 
   const kinds = new Set<string>()
   while (paused.length > 0) {
     assert.equal(outcome, undefined)
-    const { progress, resume } = paused.shift()!
+    const load = paused.shift()!
+    const { progress } = load
     assert.ok(progress.doneBytes > 0 && progress.doneBytes <= progress.totalBytes)
     kinds.add(/(\w+)\.\w+$/.exec(progress.file)![1])
-    resume()
+    load.resume()
   }
   assert.deepEqual([...kinds], ['snapshot', 'log'])
   assert.equal(outcome, true)
