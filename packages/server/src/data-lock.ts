@@ -147,7 +147,6 @@ export function lockDirectories(config: {
   const lock = (directory: string, create: boolean): void => {
     if ([...lockByDirectory.keys()].some((each) => isSameDirectory(each, directory))) return
     lockByDirectory.set(directory, DataLock.acquire(directory, { create }))
-    syncAncestors(directory)
   }
   const release = (): void => {
     for (const each of lockByDirectory.values()) each.release()
@@ -155,6 +154,9 @@ export function lockDirectories(config: {
   if (!config.createsDataDir) for (const each of directories) checkExists(each)
   try {
     for (const each of directories) lock(each, config.createsDataDir)
+    // Recovery creates `version-2` after this, so a directory that has one was made durable by an earlier start.
+    for (const each of new Set(directories))
+      if (!existsSync(versionDirectory(each))) syncAncestors(each)
     for (const each of directories) lockRedirected(each, (target) => lock(target, false))
   } catch (error) {
     release()

@@ -234,7 +234,7 @@ describe('Server', () => {
     )
     const { client } = await open(port)
     for (let i = 0; i < 5; i++) await client.create(`/n${i}`, 'data')
-    assert.match((await log.until('SNAPSHOT_WRITTEN')).message, /\.gz$/)
+    assert.match((await log.until('SNAPSHOT_WRITTEN')).message, /\.gz\.$/)
     await server.stop()
     const second = await start('gzip')
     const again = await open(second.port)

@@ -48,7 +48,8 @@ export class NodeConfigurationDisk implements ConfigurationDisk {
       const file = { close: () => closeDescriptor(descriptor) }
       handOver(
         (synced) => {
-          copyPermissions(path, descriptor)
+          // A backup takes the mode of its original, which may contain passwords.
+          copyPermissions(path.replace(/\.bak$/, ''), descriptor)
           writeFileSync(descriptor, bytes)
           syncDescriptor(descriptor, this.#mode, synced)
         },

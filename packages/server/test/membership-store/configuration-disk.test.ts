@@ -47,6 +47,13 @@ describe('the configuration on disk', () => {
     disk.remove(path, rethrow)
   })
 
+  it('gives a backup the permissions of its original', () => {
+    const path = join(root, 'zoo.cfg')
+    writeFileSync(path, 'ssl.keyStore.password=secret', { mode: 0o600 })
+    disk.replace(`${path}.bak`, disk.read(path)!, rethrow)
+    assert.equal(statSync(`${path}.bak`).mode & 0o777, 0o600)
+  })
+
   it('is not misled by what a write that was cut short left behind', () => {
     const path = join(root, 'two')
     writeFileSync(`${path}.tmp`, 'much longer than the new one')
