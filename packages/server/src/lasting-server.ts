@@ -186,6 +186,8 @@ export class LastingServer implements RunningServer {
         }
       })
       if ((await this.#hasRoom()) && (await this.#takesWrites())) return
+      // The checks see the shortage, so they will also see its end.
+      this.#lookIntervalMs = lookIntervalMs
     }
   }
 
@@ -203,6 +205,7 @@ export class LastingServer implements RunningServer {
   }
 
   #backOff(): void {
+    if (machineOf(this.#options).isFreeSpaceExact === true) return
     this.#lookIntervalMs = Math.min(2 * this.#lookIntervalMs, lookIntervalMsMax)
   }
 

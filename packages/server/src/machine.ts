@@ -30,6 +30,8 @@ export interface Machine {
   readonly configurationDisk: ConfigurationDisk
   /** Free space on the disk that holds the directory; 0 if it has no free inodes. */
   freeBytes(directory: string): Promise<number>
+  /** Whether `freeBytes` accounts for everything that can make a write fail, so that retries on a full disk need no back-off. */
+  readonly isFreeSpaceExact?: boolean
   /** Whether so many bytes can really be written in the directory, which a quota may prevent. Default: `freeBytes` decides. */
   canWrite?(directory: string, sizeBytes: number): Promise<boolean>
   /** Dials another member of the ensemble. */
