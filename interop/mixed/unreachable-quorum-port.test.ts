@@ -48,17 +48,22 @@ for (const [failure, ...voters] of cases)
     assert.ok(ensemble.members.some((member) => member.log().includes('LEADER_AVOIDED')))
     const leader = await ensemble.awaitLeader()
     assert.notEqual(leader, third)
+    const survivor = leader === first ? second : first
+    // Between Quorate servers, the survivor also misses the write and has to fetch it from server 3.
+    const mustFetch = !voters.includes('apache')
+    if (mustFetch) await survivor.kill()
     const writer = await RawSession.open(third.port)
     await create(writer, '/written')
     await writer.close()
 
     // Apache ZooKeeper keeps voting for itself, so a quorum that needs its vote cannot elect another server.
     if (third.kind === 'apache') return
-    const survivor = leader === first ? second : first
     await leader.kill()
+    if (mustFetch) await survivor.start()
     await survivor.awaitServing('leader')
+    assert.equal(survivor.log().includes('HISTORY_FETCHED'), mustFetch)
     await third.awaitServing('follower')
-    const reader = await RawSession.open(third.port)
+    const reader = await RawSession.open(survivor.port)
     await sync(reader)
     assert.ok(await isThere(reader, '/written'))
     await reader.close()

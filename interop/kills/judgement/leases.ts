@@ -7,7 +7,7 @@
  * A claim goes from a moment at which the process had been granted something to the last one at which it had not lost it yet. It reads
  * the clock before it looks, so that a stop in between makes a claim shorter, and never longer.
  */
-import { holdersMost } from '@quorate/simulator'
+import { holdersMax } from '@quorate/simulator'
 import type { Findings, Statement, Testimony } from './judgement.ts'
 
 interface Claim {
@@ -47,7 +47,7 @@ function claimsOf(statements: readonly Statement[]): readonly Claim[] {
       return made
     }
     if (word.type === 'granted' && word.lossPolicy === 'lease')
-      open.set(word.path, [claim(word.lock, holdersMost(word.lock, word.path))])
+      open.set(word.path, [claim(word.lock, holdersMax(word.lock, word.path))])
     else if (word.type === 'shareTaken')
       open.set(
         word.share,

@@ -1,4 +1,4 @@
-/** The public face of the consensus room. */
+/** The public API of the consensus package. */
 export * from './engine.ts'
 export * from './peer-link.ts'
 export * from './standalone.ts'

@@ -1,4 +1,4 @@
-/** The public face of the simulator room. */
+/** The public API of the simulator. */
 export type { Checker } from './checkers/checker.ts'
 export { standardCheckers } from './checkers/standard-checkers.ts'
 export { type FaultKind, faultKinds } from './faults/fault-counts.ts'
@@ -25,7 +25,7 @@ export {
 } from './simulation.ts'
 export { createEnsembleMember } from './server/ensemble-member-factory.ts'
 export { type DriverParts, StandaloneDriver } from './server/standalone-driver.ts'
-export type { Topology, TopologyWish } from './topology.ts'
+export type { Topology, TopologyOptions, TopologyWish } from './topology.ts'
 export { workloadNames } from './workload/mixed-workload.ts'
 
 // For runs with real processes, whose clients, histories and checkers are the simulation's.
@@ -66,7 +66,7 @@ export type { EndpointHandler } from './network/endpoint.ts'
 export type { DialHandler } from './network/network.ts'
 export { Prng } from './prng.ts'
 export { Scheduler } from './scheduler.ts'
-export { holdersMost } from './workload/contended.ts'
+export { holdersMax, holdersMost } from './workload/contended.ts'
 export { createWorkload } from './workload/mixed-workload.ts'
 export type { Workload } from './workload/workload.ts'
 export type { World } from './world.ts'

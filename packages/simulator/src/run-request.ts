@@ -8,12 +8,12 @@ import {
   type SimulationOptions,
   type SimulationResult,
 } from './simulation.ts'
-import type { TopologyWish } from './topology.ts'
+import type { TopologyOptions } from './topology.ts'
 
 /** What is undefined is as {@link simulationDefaults} says. */
 export interface RunRequest {
   readonly seed: number
-  readonly topology: TopologyWish
+  readonly topology: TopologyOptions
   readonly durationMs?: number | undefined
   /** Events under faults, at most. */
   readonly stepsMax?: number | undefined

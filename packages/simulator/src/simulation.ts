@@ -32,14 +32,14 @@ import type { EnsembleOperator } from './server/ensemble-server.ts'
 import { createFleet, type Fleet } from './server/fleet.ts'
 import { StandaloneDriver } from './server/standalone-driver.ts'
 import type { DriverFactory } from './server/standalone-server.ts'
-import { drawTopology, type Topology, type TopologyWish } from './topology.ts'
+import { drawTopology, type Topology, type TopologyOptions } from './topology.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
 import { usPerMs, type World } from './world.ts'
 
 export interface SimulationOptions extends ApplicationCounts {
   readonly seed: number
   /** What is not said is drawn from the seed. */
-  readonly topology: TopologyWish
+  readonly topology: TopologyOptions
   /** Virtual time under faults. */
   readonly durationMs: number
   /** Events under faults, if fewer; later phases have what they need. */

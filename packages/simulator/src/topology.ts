@@ -10,14 +10,17 @@ export interface Topology {
   readonly spareCount: number
 }
 
-export type TopologyWish = { readonly [K in keyof Topology]?: Topology[K] | undefined }
+export type TopologyOptions = { readonly [K in keyof Topology]?: Topology[K] | undefined }
+
+/** @deprecated Use {@link TopologyOptions}. */
+export type TopologyWish = TopologyOptions
 
 /** Three voters are what most ensembles have, and what shows most. */
 const voterCounts = [1, 3, 3, 3, 3, 5]
 const observerCounts = [0, 0, 1, 1, 2]
 const spareCounts = [0, 0, 1, 1, 2]
 
-export function drawTopology(random: Prng, wish: TopologyWish): Topology {
+export function drawTopology(random: Prng, wish: TopologyOptions): Topology {
   const drawn = {
     voterCount: random.pick(voterCounts),
     observerCount: random.pick(observerCounts),

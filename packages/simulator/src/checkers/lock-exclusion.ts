@@ -3,7 +3,7 @@ import type { Granted, HeldOn, Observation } from '../history/observation.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import { formatZxid } from '../history/txn-history.ts'
 import { effectiveBodies } from '../history/txn-steps.ts'
-import { holdersMost } from '../workload/contended.ts'
+import { holdersMax } from '../workload/contended.ts'
 import type { Checker } from './checker.ts'
 
 /** More of them than can still be there are not kept. */
@@ -65,7 +65,7 @@ export class LockExclusion implements Checker {
       (grant) => grant.zxid <= zxid && this.#committed.nodeAt(grant.path, zxid) !== undefined,
     )
     const holders = present.filter((writer) => !present.some((grant) => isHeir(grant, writer)))
-    const most = Math.min(...holders.map(({ path }) => holdersMost(lock, path)))
+    const most = Math.min(...holders.map(({ path }) => holdersMax(lock, path)))
     if (holders.length <= most) return undefined
     const names = holders.map(({ client, path }) => `${client} with ${path}`).join(' and ')
     return `${lock} is held at ${formatZxid(zxid)} by more than ${most}: ${names}`

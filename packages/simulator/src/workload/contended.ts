@@ -55,7 +55,10 @@ export function lockOfTokenPath(path: string): string | undefined {
 }
 
 /** How many may hold a lock together with one who holds it by this node. Infinity: others of its kind. */
-export function holdersMost(lock: string, nodePath: string): number {
+export function holdersMax(lock: string, nodePath: string): number {
   if (lock === 'semaphore') return leaseCount
   return nodePath.includes('__READ__') ? Infinity : 1
 }
+
+/** @deprecated Use {@link holdersMax}. */
+export const holdersMost: typeof holdersMax = holdersMax

@@ -81,7 +81,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     ],
   },
   {
-    name: 'client-numbers-anew',
+    name: 'client-restarts-xids',
     explanation: 'The client restarts its request numbers at 1 on each connection.',
     edits: [
       {
