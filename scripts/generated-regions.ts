@@ -2,6 +2,7 @@
 import { renderDecisionIndex } from './generate-adr-index.ts'
 import { renderConfiguration } from './generate-configuration.ts'
 import { renderErrors } from './generate-errors.ts'
+import { renderLogEvents } from './generate-log-events.ts'
 import { renderRooms } from './generate-rooms.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
@@ -10,4 +11,5 @@ export const generatedRegions: readonly GeneratedRegion[] = [
   { page: 'docs/adr/README.md', name: 'decisions', render: renderDecisionIndex },
   { page: 'docs/reference/configuration.md', name: 'keys', render: renderConfiguration },
   { page: 'docs/reference/errors.md', name: 'error codes', render: renderErrors },
+  { page: 'docs/reference/log-events.md', name: 'log codes', render: renderLogEvents },
 ]

@@ -1,6 +1,7 @@
 /** Checks of the repository as a whole: what no compiler or linter looks at. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { logCodes } from '@quorate/consensus'
 import { ErrorCode } from '@quorate/protocol'
 import { allErrorCodeFamilies } from '../generate-errors.ts'
 import { replaceRegion } from '../generated-region.ts'
@@ -18,9 +19,6 @@ const forbidden = [
   ['oxlint-', 'disable'],
   ['@ts-', 'ignore'],
 ].map((halves) => halves.join(''))
-
-/** Quoted capitals in the server room that name something else: environment variables. */
-const notEvents = ['SERVER_JVMFLAGS', 'ZOO_DATADIR_AUTOCREATE_DISABLE']
 
 const checkedFiles = [
   ...sourceFiles(),
@@ -84,20 +82,25 @@ test('every error number of the protocol is in the reference', () => {
   assert.deepEqual(missing, [])
 })
 
-test('every code of a log event is in the reference', () => {
-  const errorCodes = allErrorCodeFamilies().flatMap(({ entries }) =>
-    entries.map(({ code }) => code),
+// The compiler checks the other direction: it rejects a code that is not in the table.
+test('every code in the log code table is emitted somewhere', () => {
+  const serverSource = /^packages\/(protocol|log|consensus|replica|server|cli)\//
+  // Comments, comparisons and members of union types name a code without emitting it.
+  const mentions = /^\s*(?:\/\/|\/?\*).*|(?:[=!]==|\bcase|(?<!\|)\|)\s*'\w+'|'\w+'\s*\|(?!\|)/gm
+  const emitted = new Set(
+    sourceFiles()
+      .filter((file) => serverSource.test(file))
+      .flatMap(
+        (file) =>
+          readText(file)
+            .replaceAll(mentions, '')
+            .match(/(?<=')[A-Z][A-Z\d_]+(?=')/g) ?? [],
+      ),
   )
-  const known = new Set([...errorCodes, ...notEvents])
-  const reference = readText('docs/reference/log-events.md')
-  const missing = [
-    ...filesBelow('packages/server/src', '.ts'),
-    ...filesBelow('packages/replica/src', '.ts'),
-  ]
-    .flatMap((file) => [...readText(file).matchAll(/'([A-Z]+(?:_[A-Z]+)+)'/g)])
-    .map(([, code]) => code!)
-    .filter((code) => !known.has(code) && !reference.includes(`\`${code}\``))
-  assert.deepEqual(missing, [])
+  assert.deepEqual(
+    Object.keys(logCodes).filter((code) => !emitted.has(code)),
+    [],
+  )
 })
 
 test('every four-letter word is in the monitoring guide', () => {

@@ -1,5 +1,6 @@
 /** The public API of the consensus package. */
 export * from './engine.ts'
+export * from './log-codes/log-codes.ts'
 export * from './peer-link.ts'
 export * from './standalone.ts'
 export * from './quorum/hierarchical-quorums.ts'
