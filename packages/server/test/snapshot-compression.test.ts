@@ -12,7 +12,7 @@ import {
 import { encode, OpCode, openAcl, type SessionId, txn } from '@quorate/protocol'
 import { nativeDecompressor, nativePlatform, recoverTree, resolveConfig } from '@quorate/server'
 import { Tree } from '@quorate/tree'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { compressionOptions } from '../src/snapshot-compression.ts'
 
 const directory = '/data/version-2'
