@@ -56,7 +56,7 @@ function advance(
 ): void {
   const next = isSo() ? steps.next() : { done: false, value: isSo }
   if (next.done === true) return
-  const run = (): void => advance(targets, steps, next.value as () => boolean)
+  const run = (): void => advance(targets, steps, next.value)
   targets.world.scheduler.after(200, 'nemesis', 'continues the scenario', run)
 }
 
