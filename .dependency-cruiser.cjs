@@ -1,4 +1,4 @@
-// The layering rule: which room may import which. docs/architecture.md draws this table.
+// The layering rule: which package may import which. docs/architecture.md draws this table.
 const allow = {
   protocol: [],
   tree: ['protocol'],
@@ -12,21 +12,21 @@ const allow = {
   cli: ['protocol', 'tree', 'log', 'server', 'client', 'recipes', 'simulator', 'testkit'],
   testkit: ['protocol', 'tree', 'consensus', 'log', 'replica', 'server', 'client'],
 }
-const plain = 'protocol|tree|consensus|log|replica|client|recipes|simulator'
+const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|simulator'
 
 module.exports = {
   forbidden: [
     { name: 'no-circular', severity: 'error', from: {}, to: { circular: true } },
-    ...Object.entries(allow).map(([room, rooms]) => ({
-      name: `rooms:${room}`,
+    ...Object.entries(allow).map(([name, imports]) => ({
+      name: `packages:${name}`,
       severity: 'error',
-      from: { path: `^packages/${room}/src` },
-      to: { path: '^packages/', pathNot: `^packages/(${[room, ...rooms].join('|')})/` },
+      from: { path: `^packages/${name}/src` },
+      to: { path: '^packages/', pathNot: `^packages/(${[name, ...imports].join('|')})/` },
     })),
     {
-      name: 'plain-rooms-do-no-io',
+      name: 'no-io-in-io-free-packages',
       severity: 'error',
-      from: { path: `^packages/(${plain})/src`, pathNot: '/src/node/' },
+      from: { path: `^packages/(${ioFree})/src`, pathNot: '/src/node/' },
       to: { dependencyTypes: ['core', 'npm'], pathNot: '^packages/' },
     },
   ],

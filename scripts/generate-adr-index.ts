@@ -1,4 +1,4 @@
-/** The index of docs/adr out of the records' own titles and states. */
+/** Renders the index of docs/adr from each record's title and status. */
 import { filesBelow, readText } from './repository.ts'
 
 export interface DecisionRecord {

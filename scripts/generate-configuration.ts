@@ -1,4 +1,4 @@
-/** docs/reference/configuration.md out of the server room's table of keys. */
+/** Renders docs/reference/configuration.md from the server's table of keys. */
 import { type ConfigArea, type ConfigKey, configKeys, describeKind } from '@quorate/server'
 
 const titles: Readonly<Record<ConfigArea, string>> = {
@@ -21,11 +21,11 @@ export function renderConfiguration(): string {
         active.filter((key) => key.area === area),
       ),
     ),
-    '## Keys without effect in this version',
+    '## Keys without effect',
     '',
-    'They are read, so that a configuration for Apache ZooKeeper can be used as it is. What a value other than the default does: *note* writes an info line, *warn* a warning; *refuse* stops the start, because going on would be less safe than what was asked for. A standalone server only notes the keys of ensembles.',
+    'Quorate accepts these keys so that an existing `zoo.cfg` can be used unchanged. A value other than the default is logged at info level (*note*), is logged as a warning (*warn*), or prevents startup because ignoring it would be unsafe (*refuse*). On a standalone server, keys that apply to ensembles are only noted.',
     '',
-    '| key | default | on another value | why |',
+    '| key | default | other values | reason |',
     '|---|---|---|---|',
     ...inert.map(
       (key) =>

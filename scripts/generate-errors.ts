@@ -1,7 +1,7 @@
 /**
  * The tables of docs/reference/errors.md.
  *
- * A room that throws errors with stable codes exports their union as `type …ErrorCode` or `…ErrorName`; every member stands on its own
+ * A package that throws errors with stable codes exports their union as `type …ErrorCode` or `…ErrorName`; each member is on its own
  * line under a comment that says when it is thrown.
  */
 import { readText, sourceFiles } from './repository.ts'
@@ -38,7 +38,7 @@ export function renderErrors(): string {
       [
         `### ${name.replace(/(Code|Name)$/, '')}`,
         '',
-        `Thrown by [\`${file}\`](../../${file}) and its neighbours.`,
+        `Defined in [\`${file}\`](../../${file}).`,
         '',
         '| code | meaning |',
         '|---|---|',

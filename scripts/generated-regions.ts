@@ -3,11 +3,11 @@ import { renderDecisionIndex } from './generate-adr-index.ts'
 import { renderConfiguration } from './generate-configuration.ts'
 import { renderErrors } from './generate-errors.ts'
 import { renderLogEvents } from './generate-log-events.ts'
-import { renderRooms } from './generate-rooms.ts'
+import { renderPackages } from './generate-packages.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
 export const generatedRegions: readonly GeneratedRegion[] = [
-  { page: 'docs/architecture.md', name: 'rooms', render: renderRooms },
+  { page: 'docs/architecture.md', name: 'packages', render: renderPackages },
   { page: 'docs/adr/README.md', name: 'decisions', render: renderDecisionIndex },
   { page: 'docs/reference/configuration.md', name: 'keys', render: renderConfiguration },
   { page: 'docs/reference/errors.md', name: 'error codes', render: renderErrors },

@@ -1,17 +1,20 @@
-/** The repository as the scripts see it: where it stands, its rooms and their source files. Paths are relative to its root. */
+/** Lists and reads the packages and files of the repository. Paths are relative to its root. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 export const rootDirectory: string = dirname(dirname(fileURLToPath(import.meta.url)))
 
-/** Names of the rooms (`packages/…`), in alphabetical order. */
-export function roomNames(): readonly string[] {
+/** Names of the packages (`packages/…`), in alphabetical order. */
+export function packageNames(): readonly string[] {
   return readdirSync(join(rootDirectory, 'packages'), { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && exists(`packages/${entry.name}/package.json`))
     .map((entry) => entry.name)
     .toSorted()
 }
+
+/** @deprecated Use {@link packageNames}. */
+export const roomNames: typeof packageNames = packageNames
 
 /** Files below `directory` whose name ends with `suffix`, sorted; none when there is no such directory. */
 export function filesBelow(directory: string, suffix: string): readonly string[] {
@@ -25,9 +28,9 @@ export function filesBelow(directory: string, suffix: string): readonly string[]
     .toSorted()
 }
 
-/** The TypeScript sources of all rooms, without tests. */
+/** The TypeScript sources of all packages, without tests. */
 export function sourceFiles(): readonly string[] {
-  return roomNames().flatMap((room) => filesBelow(`packages/${room}/src`, '.ts'))
+  return packageNames().flatMap((name) => filesBelow(`packages/${name}/src`, '.ts'))
 }
 
 export function exists(path: string): boolean {
