@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { filesBelow, readText, roomNames, rootDirectory } from '../repository.ts'
+import { filesBelow, readText, packageNames, rootDirectory } from '../repository.ts'
 
 const timeout = 60_000
 
@@ -20,7 +20,7 @@ const pages = [
   'CHANGELOG.md',
   'CONTRIBUTING.md',
   'STYLE.md',
-  ...roomNames().map((room) => `packages/${room}/README.md`),
+  ...packageNames().map((name) => `packages/${name}/README.md`),
   ...filesBelow('docs', '.md'),
   ...['bench', 'examples', 'interop'].flatMap((folder) => filesBelow(folder, '.md')),
 ]
@@ -107,7 +107,7 @@ test('the example of a configuration runs', { timeout: 2 * timeout }, async () =
 async function runCode(code: string, address: string): Promise<void> {
   const text = code.replaceAll(documentedAddress, address)
   const args = ['--input-type=module-typescript', '--eval', text]
-  // From the root every room can be imported by its name, as it was built.
+  // From the root every package can be imported by its name, as it was built.
   const { stderr } = await promisify(execFile)(process.execPath, args, { cwd: rootDirectory })
   assert.equal(stderr, '')
 }

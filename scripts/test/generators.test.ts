@@ -39,9 +39,13 @@ test('a region is replaced and the rest of the page stays', () => {
 })
 
 test('a decision record needs a title and a status', () => {
-  const record = decisionRecord('docs/adr/0001-x.md', '# 0001 Rooms\n\nStatus: accepted\n')
-  assert.deepEqual(record, { file: 'docs/adr/0001-x.md', title: '0001 Rooms', status: 'accepted' })
-  assert.throws(() => decisionRecord('x.md', '# Rooms\n'), /lacks a title/)
+  const record = decisionRecord('docs/adr/0001-x.md', '# 0001 Packages\n\nStatus: accepted\n')
+  assert.deepEqual(record, {
+    file: 'docs/adr/0001-x.md',
+    title: '0001 Packages',
+    status: 'accepted',
+  })
+  assert.throws(() => decisionRecord('x.md', '# Packages\n'), /lacks a title/)
 })
 
 test('imports, exports and worker URLs name other files', () => {

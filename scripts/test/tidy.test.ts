@@ -7,7 +7,7 @@ import { allErrorCodeFamilies } from '../generate-errors.ts'
 import { replaceRegion } from '../generated-region.ts'
 import { generatedRegions } from '../generated-regions.ts'
 import { anchorsOf, brokenLinks } from '../markdown-links.ts'
-import { exists, filesBelow, readText, roomNames, sourceFiles } from '../repository.ts'
+import { exists, filesBelow, readText, packageNames, sourceFiles } from '../repository.ts'
 import { codeLineCount } from '../source-lines.ts'
 import { unreachedFiles } from '../source-graph.ts'
 
@@ -25,18 +25,18 @@ const checkedFiles = [
   ...filesBelow('scripts', '.ts'),
   ...filesBelow('bench', '.ts'),
 ]
-const testFiles = roomNames().flatMap((room) => filesBelow(`packages/${room}/test`, '.ts'))
+const testFiles = packageNames().flatMap((name) => filesBelow(`packages/${name}/test`, '.ts'))
 const pages = [
   'README.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',
   'STYLE.md',
   ...['docs', 'bench', 'examples', 'interop'].flatMap((folder) => filesBelow(folder, '.md')),
-  ...roomNames().map((room) => `packages/${room}/README.md`),
+  ...packageNames().map((name) => `packages/${name}/README.md`),
 ]
 
 test('every package has a README', () => {
-  const missing = roomNames().filter((room) => !exists(`packages/${room}/README.md`))
+  const missing = packageNames().filter((name) => !exists(`packages/${name}/README.md`))
   assert.deepEqual(missing, [])
 })
 
@@ -55,7 +55,7 @@ test('nothing is left to do in a comment, and no check is silenced', () => {
 
 test('every source file is reached from a public face or a command', () => {
   assert.deepEqual(
-    roomNames().flatMap((room) => unreachedFiles(room)),
+    packageNames().flatMap((name) => unreachedFiles(name)),
     [],
   )
 })
@@ -127,7 +127,10 @@ test('every command of quorate is in the reference', () => {
 })
 
 test('every dependency has its reason on the page', () => {
-  const manifests = ['package.json', ...roomNames().map((room) => `packages/${room}/package.json`)]
+  const manifests = [
+    'package.json',
+    ...packageNames().map((name) => `packages/${name}/package.json`),
+  ]
   const names = manifests.flatMap((manifest) => externalDependencies(readText(manifest)))
   const page = readText('docs/dependencies.md')
   assert.ok(names.includes('oxlint'))
