@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import {
   ConfigError,
   ExitCode,
+  type LogCode,
   type ResolvedConfig,
   resolveConfig,
   type RunningServer,
@@ -46,8 +47,9 @@ export async function run(args: readonly string[]): Promise<number> {
 }
 
 async function serve({ config, notices }: ResolvedConfig): Promise<number> {
-  const log = new ServerLog(config.logLevel)
-  for (const { level, code, message } of notices) log.write({ level, code, message })
+  const output = new ServerLog(config.logLevel)
+  for (const { level, code, message } of notices) output.write({ level, code, message })
+  const log: ServerLog<LogCode> = output
   const asked = stopSignal()
   process.on('SIGQUIT', () => reportQuit(log))
   let server: RunningServer
@@ -78,7 +80,7 @@ async function serve({ config, notices }: ResolvedConfig): Promise<number> {
 }
 
 /** The process ends soon after this, whatever still goes on in it. */
-async function flush(log: ServerLog, exitCode: number): Promise<void> {
+async function flush(log: ServerLog<LogCode>, exitCode: number): Promise<void> {
   setTimeout(() => exitAtOnce(exitCode), endsWithinMs).unref()
   await log.flush()
 }
@@ -102,14 +104,14 @@ function stopSignal(): Promise<string> {
 }
 
 /** Operators send SIGQUIT to Apache ZooKeeper to get a thread dump, and do not expect it to stop the server. */
-function reportQuit(log: ServerLog): void {
+function reportQuit(log: ServerLog<LogCode>): void {
   const message =
     'SIGQUIT was ignored. Quorate has no Java thread dump. To stop the server, send SIGTERM.'
   log.write({ level: 'warn', code: 'SIGNAL_IGNORED', message })
 }
 
 /** Nobody is served yet, and recovery may take long: the process ends as by kill -9, which the next start makes good. */
-async function leaveStart(signal: string, log: ServerLog): Promise<never> {
+async function leaveStart(signal: string, log: ServerLog<LogCode>): Promise<never> {
   const message = `Received ${signal} during startup. Stopping.`
   log.write({ level: 'info', code: 'SERVER_STOPPING', message })
   await flush(log, ExitCode.finished)
@@ -120,7 +122,7 @@ async function leaveStart(signal: string, log: ServerLog): Promise<never> {
 async function untilStopped(
   server: RunningServer,
   asked: Promise<string>,
-  log: ServerLog,
+  log: ServerLog<LogCode>,
 ): Promise<number> {
   const ended = await Promise.race([asked, server.failure])
   if (typeof ended === 'string') {

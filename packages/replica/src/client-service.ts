@@ -7,6 +7,7 @@
  * 2. Replies are gathered and leave once per chunk of input, per delivery and per turn, not one by one.
  * 3. Input that waited for a delivery is taken behind it, never within it.
  */
+import type { LogCode } from '@quorate/consensus'
 import {
   OpCode,
   Perms,
@@ -46,7 +47,7 @@ export interface ServicePorts {
   txnApplied(lengthBytes: number): void
   /** The answer to a reconfiguration has been made, and has not left yet. */
   reconfigAnswered?(connection: ClientConnection): void
-  report(report: ReplicaReport): void
+  report(report: ReplicaReport<LogCode>): void
 }
 
 /** What outlives a service: the next one goes on with it. */
@@ -280,7 +281,7 @@ export class ClientService<A extends Authority = Authority>
     this.#stats.recordAnswer(connection, request, this)
   }
 
-  drop(connection: ClientConnection, code: string, message: string): void {
+  drop(connection: ClientConnection, code: LogCode, message: string): void {
     if (connection.isClosed) return
     this.#ports.report({
       level: 'warn',
@@ -326,7 +327,7 @@ export class ClientService<A extends Authority = Authority>
     this.#stats.counters.stale_sessions_expired++
   }
 
-  report(report: ReplicaReport): void {
+  report(report: ReplicaReport<LogCode>): void {
     this.#ports.report(report)
   }
 

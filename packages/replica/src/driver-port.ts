@@ -25,16 +25,16 @@ export interface ClientLink {
 }
 
 /** Something worth a line in the log. */
-export interface ReplicaReport {
+export interface ReplicaReport<Code extends string = string> {
   readonly level: 'debug' | 'info' | 'warn' | 'error'
-  /** Stable, in the manner of SESSION_EXPIRED. */
-  readonly code: string
+  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
+  readonly code: Code
   /** What was found, what was expected, what to do. */
   readonly message: string
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
-export interface ReplicaDriver {
+export interface ReplicaDriver<Code extends string = string> {
   /** Puts a transaction at the end of the log. The bytes are valid until the sync that covers it is done. */
   append(zxid: Zxid, txn: Uint8Array): void
   /** Makes the log durable up to `upTo`, then calls `Replica.synced(upTo)`. One at a time. */
@@ -48,5 +48,5 @@ export interface ReplicaDriver {
   after?(delayMs: number, run: () => void): void
   /** Starts a new log file and writes the image to a snapshot file in slices. Asked for only while none is being written. */
   takeSnapshot(image: SnapshotImage): void
-  report(report: ReplicaReport): void
+  report(report: ReplicaReport<Code>): void
 }

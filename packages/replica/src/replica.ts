@@ -4,7 +4,7 @@
  *
  * The driver calls {@link Replica.advanceClock} before every event, so that one event has one time.
  */
-import { type ConsensusEngine, StandaloneEngine } from '@quorate/consensus'
+import { type ConsensusEngine, type LogCode, StandaloneEngine } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from './client-connection.ts'
@@ -18,7 +18,7 @@ import { SessionIds } from './session-ids.ts'
 import { type Replayed, SnapshotSchedule } from './snapshot-schedule.ts'
 
 export class Replica {
-  readonly #driver: ReplicaDriver
+  readonly #driver: ReplicaDriver<LogCode>
   readonly #tree: Tree
   readonly #engine: ConsensusEngine
   readonly #service: ClientService
@@ -63,7 +63,7 @@ export class Replica {
         requestTurnEnd: () => this.#requestTurnEnd(),
         after: (delayMs: number, run: () => void) => driver.after?.(delayMs, run),
         txnApplied: (lengthBytes: number) => this.#txnApplied(lengthBytes),
-        report: (report: ReplicaReport) => driver.report(report),
+        report: (report: ReplicaReport<LogCode>) => driver.report(report),
       },
       memory: this.#memory,
       now: start,

@@ -2,6 +2,7 @@
  * Takes a connection's requests one by one, in order, and sends each its way: read, write, sync, authentication. What may not
  * overtake a write of the same connection waits behind it.
  */
+import type { LogCode } from '@quorate/consensus'
 import {
   Capability,
   ErrorCode,
@@ -32,7 +33,7 @@ export interface RouterHost {
     request: { readonly type: number; readonly xid: number; readonly receivedAtMs: number },
   ): void
   /** The connection is no good any more. What was replied is still sent. */
-  drop(connection: ClientConnection, code: string, reason: string): void
+  drop(connection: ClientConnection, code: LogCode, reason: string): void
 }
 
 export class RequestRouter {

@@ -8,6 +8,7 @@
  * Compatibility: on a full disk or an exceeded quota, Quorate keeps serving reads and resumes writes when there is space. ZooKeeper
  * exits and must be restarted.
  */
+import type { LogCode } from '@quorate/consensus'
 import type { ServerConfig } from './config/server-config.ts'
 import type { Releasable } from './data-lock.ts'
 import { describeDiskError, isDiskFull } from './disk-full.ts'
@@ -50,6 +51,7 @@ const roomBytes = 4 * 1_048_576
 export class LastingServer implements RunningServer {
   readonly failure: Promise<ServerError>
   readonly #options: LastingServerOptions
+  readonly #log: LogSink<LogCode>
   readonly #lock: Releasable
   #server: RunningServer
   #isStopped = false
@@ -78,6 +80,7 @@ export class LastingServer implements RunningServer {
 
   private constructor(options: LastingServerOptions, lock: Releasable, server: RunningServer) {
     this.#options = options
+    this.#log = options.log
     this.#lock = lock
     this.#server = server
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
@@ -146,7 +149,7 @@ export class LastingServer implements RunningServer {
           continue
         }
         const { code, message } = error as ServerError
-        this.#options.log.write({ level: 'fatal', code, message })
+        this.#log.write({ level: 'fatal', code, message })
         return error as ServerError
       }
     }
@@ -223,8 +226,8 @@ export class LastingServer implements RunningServer {
     }
   }
 
-  #report(level: 'info' | 'error', code: string, message: string): void {
-    this.#options.log.write({ level, code, message })
+  #report(level: 'info' | 'error', code: LogCode, message: string): void {
+    this.#log.write({ level, code, message })
   }
 }
 

@@ -1,3 +1,4 @@
+import type { LogCode } from '@quorate/consensus'
 import type { LogLine, LogSink } from './server-log.ts'
 
 /** Lines of one code within one period that are written out. */
@@ -10,17 +11,17 @@ const codesMax = 1_000
  * Passes on a few lines of each code in a period and counts the others, so that clients cannot fill the disk by doing
  * the same wrong thing again and again.
  */
-export class RateLimitedLog implements LogSink {
-  readonly #sink: LogSink
+export class RateLimitedLog implements LogSink<LogCode> {
+  readonly #sink: LogSink<LogCode>
   readonly #nowMs: () => number
   readonly #periodsByCode = new Map<string, { startedAtMs: number; count: number }>()
 
-  constructor(sink: LogSink, nowMs: () => number) {
+  constructor(sink: LogSink<LogCode>, nowMs: () => number) {
     this.#sink = sink
     this.#nowMs = nowMs
   }
 
-  write(line: LogLine): void {
+  write(line: LogLine<LogCode>): void {
     const nowMs = this.#nowMs()
     const period = this.#periodsByCode.get(line.code)
     if (period !== undefined && nowMs - period.startedAtMs < periodMs) {

@@ -1,4 +1,5 @@
 /** The tree as the disk has it: the start of a server. */
+import type { LogCode } from '@quorate/consensus'
 import {
   type Disk,
   LoadProgressReporter,
@@ -75,7 +76,7 @@ export async function recoverTree(
   }
 }
 
-function yieldToEventLoop(log: LogSink | undefined): (load: PausedLoad) => void {
+function yieldToEventLoop(log: LogSink<LogCode> | undefined): (load: PausedLoad) => void {
   const progress = new LoadProgressReporter((event) => log?.write(event))
   return (load) => {
     progress.sliceLoaded(load.progress, performance.now())

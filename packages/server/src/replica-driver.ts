@@ -5,6 +5,7 @@
  * 2. A sync that failed is the end: nothing is acknowledged after it, and the server stops.
  * 3. After {@link ReplicaDriver.stop} the replica hears of nothing new but the end of the sync under way.
  */
+import type { LogCode } from '@quorate/consensus'
 import type { TxnLog } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import {
@@ -38,7 +39,7 @@ export interface ReplicaDriverOptions {
   /** The log takes nothing: only reads are served. */
   readonly isDiskless?: boolean
   readonly txnLog: TxnLog
-  readonly log: LogSink
+  readonly log: LogSink<LogCode>
   /** Writes the image and calls `ended`. */
   readonly takeSnapshot: (image: SnapshotImage, ended: () => void) => void
   readonly answerWord: ClientPortHandler<ClientConnection>['answer']
@@ -124,10 +125,12 @@ export class ReplicaDriver
     this.#options.takeSnapshot(image, () => this.replica.snapshotEnded())
   }
 
-  report(report: ReplicaReport): void
-  report(level: 'info' | 'warn', code: string, message: string): void
-  report(report: ReplicaReport | 'info' | 'warn', code = '', message = ''): void {
-    this.#options.log.write(typeof report === 'object' ? report : { level: report, code, message })
+  report(report: ReplicaReport<LogCode>): void
+  report(level: 'info' | 'warn', code: LogCode, message: string): void
+  report(report: ReplicaReport<LogCode> | 'info' | 'warn', code?: LogCode, message = ''): void {
+    this.#options.log.write(
+      typeof report === 'object' ? report : { level: report, code: code!, message },
+    )
   }
 
   // What happens.

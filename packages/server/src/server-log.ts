@@ -13,17 +13,17 @@ import { logText } from './log-text.ts'
 
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal'
 
-export interface LogLine {
+export interface LogLine<Code extends string = string> {
   readonly level: LogLevel
-  /** A stable identifier, such as SERVER_SERVING. */
-  readonly code: string
+  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
+  readonly code: Code
   readonly message: string
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
 /** Receives the server's log events. */
-export interface LogSink {
-  write(line: LogLine): void
+export interface LogSink<Code extends string = string> {
+  write(line: LogLine<Code>): void
 }
 
 const keptLinesMax = 1_000
@@ -32,7 +32,7 @@ const opensAfterMs = 1_000
 
 const require = createRequire(import.meta.url)
 
-export class ServerLog implements LogSink {
+export class ServerLog<Code extends string = string> implements LogSink<Code> {
   readonly #level: string
   readonly #isTerminal = isatty(1)
   #logger: Logger | undefined
@@ -43,7 +43,7 @@ export class ServerLog implements LogSink {
     this.#level = level
   }
 
-  write(line: LogLine): void {
+  write(line: LogLine<Code>): void {
     const time = Date.now()
     if (this.#isTerminal) this.open()
     if (this.#logger !== undefined) return emit(this.#logger, line, time)

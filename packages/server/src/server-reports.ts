@@ -1,4 +1,5 @@
 /** What a server of either kind says in its log of the machine it runs on and of its tree, and counts on the way. */
+import type { LogCode } from '@quorate/consensus'
 import type { TreeOptions } from '@quorate/tree'
 import type { LogSink } from './server-log.ts'
 import type { ServerMeters } from './server-meters.ts'
@@ -8,13 +9,13 @@ type Told<Name extends 'digestMismatched' | 'softQuotaExceeded'> = Parameters<
 >[0]
 
 export class ServerReports {
-  readonly #log: LogSink
+  readonly #log: LogSink<LogCode>
   readonly #meters: ServerMeters
   readonly #fsyncWarningMs: number
   #wasDirectRefused = false
 
   constructor(parts: {
-    readonly log: LogSink
+    readonly log: LogSink<LogCode>
     readonly meters: ServerMeters
     /** A sync that takes so long is worth a line. */
     readonly fsyncWarningMs: number

@@ -1,6 +1,7 @@
 /**
  * One running server: lock, recovery, replica and client port, put together in that order and taken apart in the other.
  */
+import type { LogCode } from '@quorate/consensus'
 import { TxnLog, versionDirectory } from '@quorate/log'
 import type { ClientConnection } from '@quorate/replica'
 import { ClientPort } from './client-port/client-port.ts'
@@ -47,7 +48,7 @@ interface Ground {
   /** Undefined: the directories are locked by somebody else. */
   readonly lock: Releasable | undefined
   readonly isDiskless: boolean
-  readonly log: LogSink
+  readonly log: LogSink<LogCode>
   readonly meters: ServerMeters
   readonly reports: ServerReports
   readonly recovered: RecoveredTree
@@ -57,7 +58,7 @@ export class Server implements RunningServer {
   /** Resolves with the error if the server stops because of a failure. */
   readonly failure: Promise<ServerError>
   readonly #config: ServerConfig
-  readonly #log: LogSink
+  readonly #log: LogSink<LogCode>
   readonly #lock: Releasable | undefined
   readonly #reports: ServerReports
   readonly #txnLog: TxnLog

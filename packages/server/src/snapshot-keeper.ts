@@ -4,6 +4,7 @@
  * Compatibility: a snapshot that cannot be written is logged and tried again when the next one is due, since all it holds
  * is in the log; Apache ZooKeeper stops with exit code 10.
  */
+import type { LogCode } from '@quorate/consensus'
 import { type Disk, purge, SnapshotWriter, versionDirectory } from '@quorate/log'
 import type { SnapshotImage } from '@quorate/tree'
 import type { ServerConfig } from './config/server-config.ts'
@@ -17,7 +18,7 @@ import { SnapshotJob } from './snapshot-job.ts'
 
 export class SnapshotKeeper {
   readonly #config: ServerConfig
-  readonly #log: LogSink
+  readonly #log: LogSink<LogCode>
   readonly #meters: ServerMeters
   /** Snapshots are large and nobody waits for them: their syncs never hold the loop. */
   readonly #disk: Disk
@@ -29,7 +30,7 @@ export class SnapshotKeeper {
   constructor(parts: {
     readonly config: ServerConfig
     readonly machine: Machine
-    readonly log: LogSink
+    readonly log: LogSink<LogCode>
     readonly meters: ServerMeters
   }) {
     this.#config = parts.config

@@ -2,13 +2,14 @@
  * The link of a client that has reconfigured the ensemble: nothing leaves, nor does it end, while a membership is on its way to the disk.
  * Who has the answer may retire the servers that it has removed, and a start from the old files would wait for them.
  */
+import type { LogCode } from '@quorate/consensus'
 import type { ClientLink } from '../driver-port.ts'
 import type { MemberDriver } from './member-driver.ts'
 
 /** Who asks for more behind its reconfiguration loses the connection. */
 const heldBytesMax = 16 * 1_048_576
 
-type Driver = Pick<MemberDriver, 'membershipWrites' | 'report'>
+type Driver = Pick<MemberDriver<LogCode>, 'membershipWrites' | 'report'>
 
 export class HeldLink implements ClientLink {
   readonly remoteAddress: string

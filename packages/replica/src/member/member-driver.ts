@@ -36,7 +36,7 @@ export interface TermObserver {
   termEnded(): void
 }
 
-export interface MemberDriver {
+export interface MemberDriver<Code extends string = string> {
   readonly termObserver?: TermObserver | undefined
   readonly historyObserver?: HistoryObserver | undefined
   /** Whole ms on a clock that is not tied to the time of day. */
@@ -68,7 +68,7 @@ export interface MemberDriver {
   writeSnapshot(image: SnapshotImage, ended: () => void): void
   /** Gives up the snapshot being written, if there is one; its `ended` is not called. */
   abortSnapshot(): void
-  report(report: ReplicaReport): void
+  report(report: ReplicaReport<Code>): void
   /** The member cannot go on: the server has to stop. */
   failed(error: Error): void
 }

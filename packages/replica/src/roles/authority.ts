@@ -2,7 +2,7 @@
  * What differs between a server that leads, one that learns from a leader and one that only reads: who decides about sessions
  * and what becomes of a write. All else (connections, reads, watches, counters) is the same for all of them: {@link ClientService}.
  */
-import type { Proposal } from '@quorate/consensus'
+import type { LogCode, Proposal } from '@quorate/consensus'
 import type { JuteReader, SessionId, Zxid } from '@quorate/protocol'
 import type { ClientConnection } from '../client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
@@ -75,7 +75,7 @@ export interface AuthorityHost {
   /** The session is unknown or over: say so and close. */
   refuse(connection: ClientConnection, id: SessionId): void
   /** The connection is no good any more. What was replied is still sent. */
-  drop(connection: ClientConnection, code: string, reason: string): void
+  drop(connection: ClientConnection, code: LogCode, reason: string): void
   connectionOf(id: SessionId): ClientConnection | undefined
   connections(): Iterable<ClientConnection>
   /** Whether it is this server that does not read the session's input, and not the peer that does not take its replies. */
@@ -86,5 +86,5 @@ export interface AuthorityHost {
   after(delayMs: number, run: () => void): void
   txnApplied(lengthBytes: number): void
   sessionExpired(): void
-  report(report: ReplicaReport): void
+  report(report: ReplicaReport<LogCode>): void
 }

@@ -2,6 +2,7 @@
  * Finds TTL nodes that may be ephemerals of server 255. Once a snapshot mentions no session of that server's run any more,
  * nothing in it distinguishes them from TTL nodes. Deleting them on a guess could lose data, so they are only reported.
  */
+import type { LogCode } from '@quorate/consensus'
 import { IntField, type Tree, ttlOf } from '@quorate/tree'
 import type { ReplicaReport } from '../driver-port.ts'
 
@@ -10,7 +11,10 @@ const uptimeMsMin = 1_000
 const sessionCountMax = 4_096
 const reportedPathsMax = 16
 
-export function suspectTtlNodesReport({ nodes, ttlNodes }: Tree): ReplicaReport | undefined {
+export function suspectTtlNodesReport({
+  nodes,
+  ttlNodes,
+}: Tree): ReplicaReport<LogCode> | undefined {
   const paths: string[] = []
   let count = 0
   for (const node of ttlNodes) {

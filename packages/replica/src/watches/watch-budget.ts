@@ -2,6 +2,7 @@
  * Bounds the memory of watches on long paths. A path need not exist to be watched and can be as long as a request, so a few thousand
  * watches could otherwise take gigabytes. Watches on paths of ordinary length are never refused.
  */
+import type { LogCode } from '@quorate/consensus'
 import type { WatchKind, WatchTable } from '@quorate/tree'
 import type { ClientConnection } from '../client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
@@ -11,8 +12,8 @@ const bytesMaxDefault = 256 * 1_048_576
 
 export interface WatchBudgetHost {
   watchRefused(): void
-  report(report: ReplicaReport): void
-  drop(connection: ClientConnection, code: string, reason: string): void
+  report(report: ReplicaReport<LogCode>): void
+  drop(connection: ClientConnection, code: LogCode, reason: string): void
 }
 
 export class WatchBudget {

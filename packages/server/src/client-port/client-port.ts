@@ -5,6 +5,7 @@
  * to a server that never answers it.
  */
 import { type AddressInfo, createServer, type Server } from 'node:net'
+import type { LogCode } from '@quorate/consensus'
 import { type SessionAttempt, TransientMap } from '@quorate/replica'
 import { hasDescriptorLeft, isForClients } from '../descriptor-reserve.ts'
 import { listeningHost } from '../listening-host.ts'
@@ -46,7 +47,7 @@ export interface ClientPortHandler<C> {
   disconnected(connection: C): void
   hasSession(connection: C): boolean
   answer(word: FourLetterWord, argument: Uint8Array): string
-  report(level: 'info' | 'warn', code: string, message: string): void
+  report(level: 'info' | 'warn', code: LogCode, message: string): void
 }
 
 /** What the port is bound to. */

@@ -2,6 +2,7 @@
  * What the first four bytes of a connection say of it. A client's first frame starts with its length, which is small;
  * everything else that arrives here by habit or by mistake reads as a length far above any limit.
  */
+import type { LogCode } from '@quorate/consensus'
 import { type FourLetterWord, telnetCloseCode, wordOf } from '../four-letter-words/word.ts'
 
 export type Greeting =
@@ -9,7 +10,7 @@ export type Greeting =
   | { readonly kind: 'word'; readonly word: FourLetterWord }
   | { readonly kind: 'telnetClose' }
   /** Another protocol, with the sentence for the log that says what to do. */
-  | { readonly kind: 'stranger'; readonly code: string; readonly advice: string }
+  | { readonly kind: 'stranger'; readonly code: LogCode; readonly advice: string }
 
 const frames: Greeting = { kind: 'frames' }
 const telnetClose: Greeting = { kind: 'telnetClose' }

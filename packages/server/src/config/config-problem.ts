@@ -43,10 +43,10 @@ export class ConfigError extends Error {
 }
 
 /** A finding that does not prevent the start. */
-export interface ConfigNotice {
+export interface ConfigNotice<Code extends string = string> {
   readonly level: 'info' | 'warn'
-  /** Stable. docs/reference/log-events.md lists the codes, which all start with `CONFIG_`. */
-  readonly code: string
+  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
+  readonly code: Code
   readonly message: string
 }
 

@@ -6,6 +6,7 @@
  * 3. If Apache ZooKeeper starts with the value, Quorate uses the nearest valid value or the default, with a warning.
  * 4. Anything else is an error, and so is an invalid value on the command line.
  */
+import type { LogCode } from '@quorate/consensus'
 import { apacheTolerates, apacheValueOf, isApacheProperty } from './apache-reading.ts'
 import type { ConfigNotice } from './config-problem.ts'
 import { type ConfigValue, parseValue } from './config-value.ts'
@@ -15,7 +16,7 @@ import { bareValue } from './value-decoration.ts'
 export interface Interpretation {
   /** Undefined: the default applies. */
   readonly value: ConfigValue | undefined
-  readonly notice?: ConfigNotice | undefined
+  readonly notice?: ConfigNotice<LogCode> | undefined
   /** Set if the server must not start. */
   readonly problem?: string
 }
@@ -49,7 +50,7 @@ export function interpret(setting: RawSetting): Interpretation {
   }
 }
 
-export function decorationNotice(setting: RawSetting, decoration: string): ConfigNotice {
+export function decorationNotice(setting: RawSetting, decoration: string): ConfigNotice<LogCode> {
   return warning(
     'CONFIG_VALUE_CLEANED',
     `${describeSetting(setting)} was read without ${decoration}, which Apache ZooKeeper treats as part of the value. Write the value alone.`,
@@ -65,7 +66,7 @@ function fallbackOf({ key, value: raw }: RawSetting): ConfigValue | undefined {
   return raisedKeys.has(name) || (name === 'jute.maxbuffer' && value > 0) ? kind.min : undefined
 }
 
-function differenceOf(setting: RawSetting, value: ConfigValue): ConfigNotice | undefined {
+function differenceOf(setting: RawSetting, value: ConfigValue): ConfigNotice<LogCode> | undefined {
   const { key, channel, apacheIgnores } = setting
   const found = describeSetting(setting)
   if (apacheIgnores !== undefined) {
@@ -86,6 +87,6 @@ function differenceOf(setting: RawSetting, value: ConfigValue): ConfigNotice | u
   )
 }
 
-function warning(code: string, message: string): ConfigNotice {
+function warning(code: LogCode, message: string): ConfigNotice<LogCode> {
   return { level: 'warn', code, message }
 }

@@ -5,6 +5,7 @@
  * 2. zoo.cfg, which overwrites system properties in Apache ZooKeeper too;
  * 3. the command line.
  */
+import type { LogCode } from '@quorate/consensus'
 import { whyApacheIgnoresLine } from './apache-reading.ts'
 import type { ConfigKey } from './config-key.ts'
 import { configKeys, findKey, findKeyOfProperty } from './config-keys.ts'
@@ -30,7 +31,7 @@ export interface EffectiveSetting {
 }
 
 export class Settings {
-  readonly notices: ConfigNotice[] = []
+  readonly notices: ConfigNotice<LogCode>[] = []
   /** Every assignment, in ascending order of precedence. */
   readonly #settingsByKey = new Map<ConfigKey, RawSetting[]>()
   /** The values that the server runs with, as text. */
@@ -126,13 +127,13 @@ export class Settings {
   }
 
   /** Adds a notice once, however often its key is read. */
-  notice({ level, code, message }: ConfigNotice): void {
+  notice({ level, code, message }: ConfigNotice<LogCode>): void {
     if (this.#messages.has(message)) return
     this.#messages.add(message)
     this.notices.push({ level, code, message: printable(message) })
   }
 
-  warn(code: string, message: string): void {
+  warn(code: LogCode, message: string): void {
     this.notice({ level: 'warn', code, message })
   }
 

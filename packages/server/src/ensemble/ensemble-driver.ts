@@ -9,9 +9,10 @@
 import type { NetConnectOpts, Socket } from 'node:net'
 import type {
   Appointment,
-  DialListener,
   Dialling,
+  DialListener,
   HostPort,
+  LogCode,
   Member,
   MembershipStore,
   PeerLink,
@@ -57,7 +58,7 @@ export interface EnsembleDriverOptions {
   readonly connectTimeoutMs: number
   /** Whether clients may stay with this server while it leads. */
   readonly leaderServes: boolean
-  readonly log: LogSink
+  readonly log: LogSink<LogCode>
   readonly historyObserver: HistoryObserver | undefined
   readonly writeSnapshot: (image: SnapshotImage, ended: () => void) => void
   readonly abortSnapshot: () => void
@@ -66,7 +67,7 @@ export interface EnsembleDriverOptions {
   readonly termStarted: (role: Role, epoch: number, leaderId: number) => void
   /** A connection to another server could not be made. */
   readonly dialFailed: (serverId: number, reason: string) => void
-  readonly createMember: (driver: MemberDriver) => EnsembleMember
+  readonly createMember: (driver: MemberDriver<LogCode>) => EnsembleMember
   /** The member can't go on. Told once. */
   readonly failed: (error: Error) => void
 }
@@ -207,12 +208,14 @@ export class EnsembleDriver
     this.#options.abortSnapshot()
   }
 
-  report(report: ReplicaReport): void
-  report(level: 'info' | 'warn', code: string, message: string): void
-  report(report: ReplicaReport | 'info' | 'warn', code = '', message = ''): void {
+  report(report: ReplicaReport<LogCode>): void
+  report(level: 'info' | 'warn', code: LogCode, message: string): void
+  report(report: ReplicaReport<LogCode> | 'info' | 'warn', code?: LogCode, message = ''): void {
     if (typeof report === 'object' && report.code === 'LEARNER_SYNC')
       this.meters.learnerSynchronised(report.fields?.['kind'])
-    this.#options.log.write(typeof report === 'object' ? report : { level: report, code, message })
+    this.#options.log.write(
+      typeof report === 'object' ? report : { level: report, code: code!, message },
+    )
   }
 
   failed(error: Error): void {

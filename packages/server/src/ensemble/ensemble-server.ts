@@ -2,7 +2,7 @@
  * One running member of an ensemble: membership, peer ports, client port, member, put together in that order and taken apart in the
  * other. Who starts it has locked its directories.
  */
-import type { Member, MembershipStore, Role } from '@quorate/consensus'
+import type { LogCode, Member, MembershipStore, Role } from '@quorate/consensus'
 import type { Disk, StepQueue } from '@quorate/log'
 import { ClientConnection, EnsembleMember, type EnsembleMemberOptions } from '@quorate/replica'
 import { ClientPort } from '../client-port/client-port.ts'
@@ -42,7 +42,7 @@ import { QuorumAlarm } from './quorum-alarm.ts'
 export interface EnsembleServerOptions {
   readonly config: ServerConfig
   readonly ensemble: EnsembleConfig
-  readonly log: LogSink
+  readonly log: LogSink<LogCode>
   /** Default: this one. */
   readonly machine?: Machine
   /** The disk takes nothing: it is only read, and the member observes from memory. */
@@ -65,7 +65,7 @@ export class EnsembleServer {
   readonly #ensemble: EnsembleConfig
   readonly #machine: Machine
   readonly #isDiskless: boolean
-  readonly #log: LogSink
+  readonly #log: LogSink<LogCode>
   readonly #meters: ServerMeters = new ServerMeters(monotonicMs())
   readonly #reports: ServerReports
   readonly #memberships: MembershipStore
@@ -339,7 +339,7 @@ export class EnsembleServer {
   }
 
   /** What the member says. */
-  #report(line: LogLine): void {
+  #report(line: LogLine<LogCode>): void {
     if (line.code === 'SNAPSHOT_SKIPPED') this.#snapshots.skipped(String(line.fields?.['file']))
     this.#log.write(line)
   }

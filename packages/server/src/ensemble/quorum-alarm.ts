@@ -1,5 +1,5 @@
 /** Warns periodically while a member is not part of a quorum, and names the voters that it cannot reach. */
-import type { Member, MembershipStore } from '@quorate/consensus'
+import type { LogCode, Member, MembershipStore } from '@quorate/consensus'
 import type { LogSink } from '../server-log.ts'
 
 /** An election normally takes well under a second. */
@@ -10,7 +10,7 @@ const intervalMsMax = 30_000
 export interface QuorumAlarmSources {
   readonly serverId: number
   readonly memberships: Pick<MembershipStore, 'committed'>
-  readonly log: LogSink
+  readonly log: LogSink<LogCode>
   /** When the last election message of a server arrived, on the monotonic clock. */
   readonly lastHeardAtMs: (serverId: number) => number | undefined
 }

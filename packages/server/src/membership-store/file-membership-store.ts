@@ -11,7 +11,7 @@
  * What cannot be written is reported, and holds in memory: the transaction that brought it is in the log, which tells it again
  * after a restart.
  */
-import type { Membership, MembershipStore } from '@quorate/consensus'
+import type { LogCode, Membership, MembershipStore } from '@quorate/consensus'
 import { type Done, inSteps, type Step, StepQueue } from '@quorate/log'
 import { ConfigError } from '../config/config-problem.ts'
 import { dynamicFileOf } from '../config/path-readings.ts'
@@ -32,7 +32,7 @@ import {
 import type { MembershipFiles } from './membership-files.ts'
 import { editZooCfg } from './zoo-cfg-edit.ts'
 
-type Report = (line: LogLine) => void
+type Report = (line: LogLine<LogCode>) => void
 
 export class FileMembershipStore implements MembershipStore {
   /** What is still on its way to the files. */
@@ -53,7 +53,7 @@ export class FileMembershipStore implements MembershipStore {
    */
   static open(
     files: MembershipFiles,
-    report: Report,
+    report: (line: LogLine) => void,
     disk: ConfigurationDisk = blockingConfigurationDisk,
   ): FileMembershipStore {
     const store = new FileMembershipStore(files, report, disk)

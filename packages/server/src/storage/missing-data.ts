@@ -8,6 +8,7 @@
  * the older or empty data without a message.
  */
 import { basename, dirname } from 'node:path'
+import type { LogCode } from '@quorate/consensus'
 import {
   type Disk,
   listLogs,
@@ -35,7 +36,10 @@ interface Findings extends Directories {
 }
 
 /** The warnings for these directories. Only reads, and leaves unreadable directories for recovery to report. */
-export function missingDataWarnings({ dataDir, dataLogDir }: Directories): readonly LogLine[] {
+export function missingDataWarnings({
+  dataDir,
+  dataLogDir,
+}: Directories): readonly LogLine<LogCode>[] {
   const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
   const marker = readLogMarker(dataDir)
   try {
@@ -53,7 +57,7 @@ export function missingDataWarnings({ dataDir, dataLogDir }: Directories): reado
   }
 }
 
-function logMissing(found: Findings): LogLine | undefined {
+function logMissing(found: Findings): LogLine<LogCode> | undefined {
   const sign = signOfMissingLog(found)
   if (sign === undefined) return undefined
   const { dataDir, dataLogDir } = found
@@ -81,7 +85,7 @@ function signOfMissingLog(found: Findings): string | undefined {
   return `dataDir has a snapshot, but ${directory} has no log file`
 }
 
-function dataMissing(found: Findings): LogLine | undefined {
+function dataMissing(found: Findings): LogLine<LogCode> | undefined {
   const { disk, dataDir, dataLogDir, marker, newestLogZxid } = found
   if (newestLogZxid !== undefined) return undefined
   const directory = versionDirectory(dataDir)
@@ -96,7 +100,7 @@ function dataMissing(found: Findings): LogLine | undefined {
   }
 }
 
-function dataElsewhere(found: Findings): LogLine | undefined {
+function dataElsewhere(found: Findings): LogLine<LogCode> | undefined {
   const { disk, dataDir, dataLogDir, newestSnapshot, newestLogZxid } = found
   const isEmpty = newestLogZxid === undefined && (newestSnapshot?.zxid ?? 0) === 0
   const own = [versionDirectory(dataDir), versionDirectory(dataLogDir)]

@@ -1,11 +1,16 @@
 /** The first step of a start: locks the directories and reports what is suspicious about them. */
+import type { LogCode } from '@quorate/consensus'
 import type { ServerConfig } from '../config/server-config.ts'
 import type { Releasable } from '../data-lock.ts'
 import type { Machine } from '../machine.ts'
 import type { LogSink } from '../server-log.ts'
 
 /** @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE */
-export function openDirectories(config: ServerConfig, machine: Machine, log: LogSink): Releasable {
+export function openDirectories(
+  config: ServerConfig,
+  machine: Machine,
+  log: LogSink<LogCode>,
+): Releasable {
   const lock = machine.lock(config)
   if (lock.isEnforced === false) {
     log.write({
@@ -14,6 +19,8 @@ export function openDirectories(config: ServerConfig, machine: Machine, log: Log
       message: `File locks are not available for dataDir (${config.dataDir}) or dataLogDir. A second server in another container or on another host would not be refused, and would corrupt the data. Use a file system with locks, or ensure that only one server uses these directories.`,
     })
   }
-  for (const line of machine.missingDataWarnings?.(config) ?? []) log.write(line)
+  // Another implementation of the machine may have codes of its own.
+  const anyCodes: LogSink = log
+  for (const line of machine.missingDataWarnings?.(config) ?? []) anyCodes.write(line)
   return lock
 }

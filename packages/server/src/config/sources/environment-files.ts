@@ -2,6 +2,7 @@
  * Evaluates the variable assignments in environment files such as java.env. No command is run, and no condition is evaluated.
  * Messages give line numbers and never quote a line, because these files contain passwords.
  */
+import type { LogCode } from '@quorate/consensus'
 import {
   ConfigError,
   type ConfigNotice,
@@ -35,7 +36,7 @@ export class EnvironmentFiles {
   readonly variables: ShellVariables
   /** The assignments to the option variables, in order. */
   readonly assignments: Assignment[] = []
-  readonly notices: ConfigNotice[] = []
+  readonly notices: ConfigNotice<LogCode>[] = []
   readonly #optionVariables: ReadonlySet<string>
   readonly #readFile: ReadFile
   #fileCount = 0

@@ -1,5 +1,6 @@
 /** Collects system properties from every place where the start scripts of ZooKeeper and Kafka, and the JVM itself, look for them. */
 import { dirname, join, resolve } from 'node:path'
+import type { LogCode } from '@quorate/consensus'
 import { ConfigError, type ConfigNotice, describeSource } from '../config-problem.ts'
 import {
   type OptionWord,
@@ -25,7 +26,7 @@ export interface FoundProperty extends SystemProperty {
 export interface JavaOptions {
   /** In ascending order of precedence. */
   readonly properties: readonly FoundProperty[]
-  readonly notices: readonly ConfigNotice[]
+  readonly notices: readonly ConfigNotice<LogCode>[]
 }
 
 /**
@@ -96,7 +97,7 @@ function environmentFilesIn(directory: string): readonly string[] {
   return [debian!, ...debianDefaults, ...apache]
 }
 
-function imageNotices(environment: Environment): readonly ConfigNotice[] {
+function imageNotices(environment: Environment): readonly ConfigNotice<LogCode>[] {
   const names = Object.keys(environment).filter((name) => imageVariable.test(name))
   if (names.length === 0) return []
   const message = `Quorate does not read the variables of ZooKeeper container images: ${names.toSorted().join(', ')}. Put these settings in zoo.cfg.`
@@ -104,7 +105,7 @@ function imageNotices(environment: Environment): readonly ConfigNotice[] {
 }
 
 class PropertyFinder {
-  readonly notices: ConfigNotice[] = []
+  readonly notices: ConfigNotice<LogCode>[] = []
   readonly #environment: Environment
   readonly #files: EnvironmentFiles
   readonly #readFile: ReadFile
