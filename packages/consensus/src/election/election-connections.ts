@@ -18,6 +18,7 @@ import {
   type Platform,
   purePlatform,
 } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type {
   Appointment,
   Clock,
@@ -363,7 +364,7 @@ export class ElectionConnections implements ElectionTransport {
     if (!this.#isMember(peer.id)) this.#peerById.delete(peer.id)
   }
 
-  #report(level: ZabReport['level'], code: string, message: string): void {
+  #report(level: ZabReport['level'], code: LogCode, message: string): void {
     this.#parameters.report({ level, code, message })
   }
 }

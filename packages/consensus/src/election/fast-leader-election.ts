@@ -13,6 +13,7 @@
  * by the discovery phase that follows. The round is in memory only.
  */
 import { type Notification, notificationVersion, noVote } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Appointment, Clock } from '../peer-link.ts'
 import { isFollower } from '../quorum/membership.ts'
 import type { ElectionTransport, MembershipStore, ZabReport } from '../zab/zab-ports.ts'
@@ -55,7 +56,7 @@ export class FastLeaderElection {
   readonly #transport: ElectionTransport
   readonly #clock: Clock
   readonly #host: ElectionHost
-  readonly #report: (report: ZabReport) => void
+  readonly #report: (report: ZabReport<LogCode>) => void
   readonly #answers: RecentAnswers
   /** Votes of this round. */
   readonly #votes = new VoteSet()

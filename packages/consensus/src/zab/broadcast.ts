@@ -6,6 +6,7 @@
  * 2. The own log counts like a follower's: once the sync that covers the transaction is done (never before).
  */
 import { encodeDesignatedLeader, PacketType, type Zxid } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Proposal } from '../engine.ts'
 import { type Membership, staysLeader } from '../quorum/membership.ts'
 import type { LearnerHandler } from './learner-handler.ts'
@@ -15,7 +16,7 @@ import type { ZabPorts } from './zab-ports.ts'
 
 export interface BroadcastParts {
   readonly serverId: number
-  readonly ports: ZabPorts
+  readonly ports: ZabPorts<LogCode>
   readonly window: ProposalWindow
   readonly logSync: LogSync
   readonly handlers: ReadonlySet<LearnerHandler>

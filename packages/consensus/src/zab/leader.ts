@@ -19,6 +19,7 @@ import {
   type SessionId,
   type Zxid,
 } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { ForwardedRequest, LeaderHost } from '../engine.ts'
 import type { PeerLink, PeerLinkListener } from '../peer-link.ts'
 import { jointQuorum } from '../quorum/joint-quorums.ts'
@@ -500,7 +501,7 @@ export class Leader implements HandlerOwner {
   }
 
   #end(
-    code: string,
+    code: LogCode,
     reason: string,
     next: Pick<RoleEnd, 'designatedLeader' | 'epochHeard' | 'givesWay'> = {},
   ): void {

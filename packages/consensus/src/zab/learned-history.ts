@@ -16,6 +16,7 @@ import {
   txnHeaderLength,
   type Zxid,
 } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Proposal } from '../engine.ts'
 import type { Membership } from '../quorum/membership.ts'
 import { membershipInNode, parseMembership } from '../quorum/parse-membership.ts'
@@ -34,7 +35,7 @@ export interface LearnedHistoryOwner {
    * What the leader sent can't be followed.
    * @param hasHole it leaves out something that this server lacks
    */
-  broken(code: string, reason: string, hasHole?: boolean): void
+  broken(code: LogCode, reason: string, hasHole?: boolean): void
 }
 
 export class LearnedHistory {

@@ -7,6 +7,7 @@
  *    something out: a leader of Apache's that has a hole in memory sends it again and again (ZOOKEEPER-4352, 4925).
  */
 import type { Zxid } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import { followHistory } from './history-membership.ts'
 import type { RoleParts } from './role-parts.ts'
 import type { StateReceiver } from './zab-ports.ts'
@@ -21,7 +22,7 @@ export interface LearnedStateOwner {
   release(): void
   /** Only a whole snapshot will do: {@link LearnedState.needsSnapshot}. */
   startAnew(): void
-  broken(code: string, reason: string): void
+  broken(code: LogCode, reason: string): void
   /** Tells the leader that this server is still loading its state. */
   keepAlive?(): void
 }
@@ -69,7 +70,7 @@ export class LearnedState {
    * may need this server to serve, and who asks so counts for no epoch.
    * @returns false: that was done before, and did not help
    */
-  fillHole(code: string, reason: string): boolean {
+  fillHole(code: LogCode, reason: string): boolean {
     if (this.#hadHole) return false
     this.#hadHole = true
     this.#needsSnapshot = true

@@ -3,6 +3,7 @@
  * master.
  */
 import { makeZxid, PacketType, type Zxid } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { LearnerHandler } from './learner-handler.ts'
 import type { LogSync } from './log-sync.ts'
 import type { ProposalWindow } from './proposal-window.ts'
@@ -11,7 +12,7 @@ import type { StateImage, ZabOptions, ZabPorts } from './zab-ports.ts'
 
 export interface LearnerSyncParts {
   readonly options: ZabOptions
-  readonly ports: ZabPorts
+  readonly ports: ZabPorts<LogCode>
   readonly window: ProposalWindow
   readonly logSync: LogSync
   readonly epoch: number

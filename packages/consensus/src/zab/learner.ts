@@ -18,6 +18,7 @@ import {
   purePlatform,
   type Zxid,
 } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Proposal } from '../engine.ts'
 import type { PeerLink, PeerLinkListener } from '../peer-link.ts'
 import { spreadMs } from './fleet-spread.ts'
@@ -579,7 +580,7 @@ export class Learner implements ChannelOwner {
     )
   }
 
-  #end(code: string, reason: string, designatedLeader?: number): void {
+  #end(code: LogCode, reason: string, designatedLeader?: number): void {
     if (this.#life.isOver) return
     this.#parts.ended({
       code,

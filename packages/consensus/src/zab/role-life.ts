@@ -2,11 +2,12 @@
  * The life of one role, from the election's decision to the next. Operations of the disk outlast a role that ends meanwhile: what
  * was to follow them does not happen, and the next role waits for them.
  */
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Appointment, Clock } from './zab-ports.ts'
 
 /** Why a role ended, and what comes next. */
 export interface RoleEnd {
-  readonly code: string
+  readonly code: LogCode
   readonly reason: string
   /** After a reconfiguration: who leads now, without an election. */
   readonly designatedLeader?: number

@@ -1,3 +1,4 @@
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Membership } from '../quorum/membership.ts'
 import type { LogSync } from './log-sync.ts'
 import type { ProposalWindow } from './proposal-window.ts'
@@ -7,7 +8,7 @@ import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 /** What a role is given by the engine, and tells it. */
 export interface RoleParts {
   readonly options: ZabOptions
-  readonly ports: ZabPorts
+  readonly ports: ZabPorts<LogCode>
   readonly window: ProposalWindow
   readonly logSync: LogSync
   /** An epoch that a leader has to go beyond, whoever reports to it. */

@@ -13,6 +13,7 @@ import {
   PacketType,
   type Zxid,
 } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import type { PeerLink, PeerLinkListener } from '../peer-link.ts'
 import { type HandlerOwner, LearnerHandler, type Welcome } from './learner-handler.ts'
 import type { RoleLife } from './role-life.ts'
@@ -25,7 +26,7 @@ const strangersMax = 64
 
 export interface ServedLearnersParts {
   readonly options: ZabOptions
-  readonly ports: ZabPorts
+  readonly ports: ZabPorts<LogCode>
   readonly owner: HandlerOwner
 }
 

@@ -6,6 +6,7 @@
  * 2. A membership that was proposed in a transaction which is not in this server's history does not count.
  */
 import type { Notification } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
 import { FastLeaderElection } from '../election/fast-leader-election.ts'
 import type { ElectionState, Vote } from '../election/vote.ts'
 import type { PeerLink, PeerLinkListener } from '../peer-link.ts'
@@ -28,7 +29,7 @@ const giveWayTicks = 2
 
 export class ZabEngine {
   readonly #options: ZabOptions
-  readonly #ports: ZabPorts
+  readonly #ports: ZabPorts<LogCode>
   readonly #window: ProposalWindow
   readonly #logSync: LogSync
   readonly #election: FastLeaderElection

@@ -119,15 +119,15 @@ export interface LearnerView {
   readonly isVoter: boolean
 }
 
-export interface ZabReport {
+export interface ZabReport<Code extends string = string> {
   readonly level: 'debug' | 'info' | 'warn' | 'error'
-  /** Stable, in the manner of LEARNER_LEFT. */
-  readonly code: string
+  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
+  readonly code: Code
   readonly message: string
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
-export interface ZabPorts {
+export interface ZabPorts<Code extends string = string> {
   readonly clock: Clock
   readonly history: ZabHistory
   readonly memberships: MembershipStore
@@ -137,7 +137,7 @@ export interface ZabPorts {
   dial(serverId: number, listener: DialListener): Dialling
   /** Connects to a server's observer master port. */
   dialMaster(serverId: number, listener: DialListener): Dialling
-  report(report: ZabReport): void
+  report(report: ZabReport<Code>): void
 }
 
 export interface ZabOptions {

@@ -13,9 +13,10 @@ import {
   ElectionConnections,
   type LeaderHost,
   type LeaderTerm,
-  type LearnerView,
   type LearnerHost,
   type LearnerTerm,
+  type LearnerView,
+  type LogCode,
   membershipInNode,
   type PeerLink,
   type PeerLinkListener,
@@ -78,7 +79,7 @@ const unknownAddress = { host: '0.0.0.0', port: 0 }
 
 export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
   readonly #options: EnsembleMemberOptions
-  readonly #driver: MemberDriver
+  readonly #driver: MemberDriver<LogCode>
   readonly #history: MemberHistory
   readonly #elections: ElectionConnections
   /** Undefined: its disk takes nothing. */
@@ -95,7 +96,8 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
   /** Since when there is neither leader nor role, ms. */
   #lookingSinceMs: number | undefined
 
-  constructor(options: EnsembleMemberOptions, driver: MemberDriver) {
+  constructor(options: EnsembleMemberOptions, anyDriver: MemberDriver) {
+    const driver: MemberDriver<LogCode> = anyDriver
     this.#options = options
     this.#driver = driver
     const { platform, serverId } = options.replica
@@ -167,7 +169,7 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
         host: this,
         dial: (serverId, listener) => this.#driver.dialQuorum(serverId, listener),
         dialMaster: (serverId, listener) => this.#driver.dialObserverMaster(serverId, listener),
-        report: (report) => this.#driver.report(report),
+        report: (report) => this.report(report),
       })
       this.#engine.start()
       done()
@@ -389,7 +391,9 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
   }
 
   report(report: Parameters<MemberDriver['report']>[0]): void {
-    this.#driver.report(report)
+    // A caller outside Quorate may have codes of its own.
+    const driver: MemberDriver = this.#driver
+    driver.report(report)
   }
 
   #serve<A extends Authority>(
@@ -499,7 +503,7 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
       },
       unreachable: (id) => this.#engine?.voterUnreachable(id),
       lost: (id) => this.#engine?.voterDisconnected(id),
-      report: (report) => driver.report(report),
+      report: (report) => this.report(report),
       platform,
     })
   }

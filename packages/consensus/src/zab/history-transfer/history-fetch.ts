@@ -8,6 +8,7 @@
  * 3. Nothing is acknowledged or committed. The role ends afterwards, and the server votes with its new history.
  */
 import { formatZxid, makeZxid, PacketType, purePlatform, type Zxid } from '@quorate/protocol'
+import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { parseMembership } from '../../quorum/parse-membership.ts'
 import { LearnedState } from '../learned-state.ts'
@@ -29,7 +30,7 @@ export interface HistoryFetchParts {
   readonly source: HistorySource
   /** The transfer has advanced, so the role may last another initLimit. */
   readonly progressed: () => void
-  readonly ended: (code: string, reason: string) => void
+  readonly ended: (code: LogCode, reason: string) => void
 }
 
 export class HistoryFetch {

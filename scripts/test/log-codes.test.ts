@@ -1,9 +1,10 @@
-/** The build type-checks this file: each expected error fails it if the line compiles. */
+/** This test is here because the build type-checks this folder. The build fails if a line with an expected error compiles. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logCodes } from '@quorate/consensus'
-import type { LogLine, LogSink } from '../src/index.ts'
-import { RateLimitedLog } from '../src/rate-limited-log.ts'
+import type { LogLine, LogSink } from '@quorate/server'
+import type { RoleEnd } from '../../packages/consensus/src/zab/role-life.ts'
+import { RateLimitedLog } from '../../packages/server/src/rate-limited-log.ts'
 
 test('a public sink accepts any code, but the server can write only codes of the table', () => {
   const lines: LogLine[] = []
@@ -18,5 +19,17 @@ test('a public sink accepts any code, but the server can write only codes of the
   assert.deepEqual(
     lines.map(({ code }) => code in logCodes),
     [false, true, false],
+  )
+})
+
+test('a role can end only with a code of the table', () => {
+  const ends: readonly RoleEnd[] = [
+    { code: 'LEADER_LOST', reason: '' },
+    // @ts-expect-error the code is not in the table
+    { code: 'LEADER_MISLAID', reason: '' },
+  ]
+  assert.deepEqual(
+    ends.map(({ code }) => code in logCodes),
+    [true, false],
   )
 })
