@@ -14,6 +14,8 @@ type Connect = Machine['connect']
 
 export class MemoryMachine implements Machine {
   readonly faults: DiskFaults = new DiskFaults()
+  /** A repaired disk always takes writes, so the server need not slow down its checks. */
+  readonly isFreeSpaceExact = true
   readonly connect: Connect
   readonly #disk = new MemoryDisk()
   readonly #configurationFiles = new Map<string, Uint8Array>()

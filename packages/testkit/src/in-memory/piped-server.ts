@@ -6,7 +6,7 @@
  * 2. While it is paused nothing enters it; what came meanwhile enters in its order afterwards, before any tick.
  * 3. A log that can't be written is the end: nothing is acknowledged after it.
  */
-import type { Clock, Link, LinkListener } from '@quorate/client/core'
+import type { Alarm, Clock, Link, LinkListener } from '@quorate/client/core'
 import { SnapshotWriter, TxnLog, versionDirectory, writeSnapshot } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import { Replica, type ReplicaDriver, type ReplicaReport } from '@quorate/replica'
@@ -47,6 +47,7 @@ export class PipedServer implements RunningServer, ReplicaDriver {
   readonly #txnLog: TxnLog
   readonly #replica: Replica
   readonly #pipes = new Set<Pipe>()
+  readonly #alarms = new Set<Alarm>()
   #pipeCount = 0
   #reportFailure: (error: ServerError) => void = () => {}
   #isStopped = false
@@ -181,6 +182,14 @@ export class PipedServer implements RunningServer, ReplicaDriver {
     )
   }
 
+  after(delayMs: number, run: () => void): void {
+    const alarm = this.#parts.clock.wakeAfter(delayMs, () => {
+      this.#alarms.delete(alarm)
+      if (!this.#isStopped) this.#enter(run)
+    })
+    this.#alarms.add(alarm)
+  }
+
   takeSnapshot(image: SnapshotImage): void {
     const { machine, config } = this.#parts
     this.#txnLog.roll()
@@ -222,7 +231,9 @@ export class PipedServer implements RunningServer, ReplicaDriver {
         if (!this.#isPaused && !this.#isStopped) this.#enter(() => this.#replica.ticked())
       })
     })
-    this.#stopTicking = () => alarm.cancel()
+    this.#stopTicking = () => {
+      for (const one of [alarm, ...this.#alarms]) one.cancel()
+    }
   }
 
   #breakPipes(): void {

@@ -205,3 +205,13 @@ test('a server starts at any fraction of a millisecond', limits, async () => {
   const zk = await server.client()
   assert.equal(await zk.get('/'), '')
 })
+
+test('the container cleaner keeps an interval that is shorter than a tick', async () => {
+  const settings = { tickTime: 2_000, 'znode.container.checkIntervalMs': 10 }
+  await using server = await startInMemoryServer({ settings })
+  const zk = await server.client()
+  await zk.create('/container', '', { container: true })
+  await zk.delete(await zk.create('/container/child'))
+  await server.advance(100)
+  assert.equal(await zk.exists('/container'), null)
+})
