@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { readText, rootDirectory, roomNames } from './repository.ts'
+import { readText, rootDirectory, packageNames } from './repository.ts'
 
 /** What a package says of itself, as far as anybody here asks. */
 export interface Manifest {
@@ -80,7 +80,7 @@ export async function installProject(project: Project): Promise<void> {
 }
 
 function withNeededRooms(rooms: readonly string[]): ReadonlyMap<string, Manifest> {
-  const all = roomNames().map((room) => ({ room, manifest: manifestOf(room) }))
+  const all = packageNames().map((room) => ({ room, manifest: manifestOf(room) }))
   const manifestByRoom = new Map<string, Manifest>()
   const waiting = [...rooms]
   for (const room of waiting) {
