@@ -13,9 +13,6 @@ export function packageNames(): readonly string[] {
     .toSorted()
 }
 
-/** @deprecated Use {@link packageNames}. */
-export const roomNames: typeof packageNames = packageNames
-
 /** Files below `directory` whose name ends with `suffix`, sorted; none when there is no such directory. */
 export function filesBelow(directory: string, suffix: string): readonly string[] {
   const absolute = join(rootDirectory, directory)
