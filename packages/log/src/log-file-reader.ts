@@ -100,7 +100,7 @@ export class LogFileReader {
       return this.#finish('the file ends inside a record')
     }
     const length = readInt32(chunks.bytes, chunks.position + 8)
-    if (length <= 0) return this.#finish(`a record has the length ${length}`)
+    if (length <= 0) return this.#finish(`a record has an invalid length of ${length}`)
     const span = frameLength + length
     if (span > remaining || !chunks.ensure(span)) {
       return this.#finish(`a record of ${span} bytes extends past the end of the file`)
@@ -146,7 +146,7 @@ export class LogFileReader {
       return
     }
     // The header is written together with the first records: lost sectors can take it along.
-    const tail = this.#judge('the header is not that of a log file')
+    const tail = this.#judge('the file does not have a valid log header')
     const isHeaderLost = chunks.bytes.subarray(0, logHeaderLength).every((byte) => byte === 0)
     if (!isHeaderLost || tail.kind === 'damaged' || tail.discardedBytes > unsyncedBytesMax) {
       throw new LogError(
@@ -170,14 +170,14 @@ export class LogFileReader {
     if (this.zxid < 0) {
       this.#refuse(
         'LOG_BAD_RECORD',
-        `a record of ${length} bytes holds no transaction with a zxid below epoch 2^21`,
+        `a record of ${length} bytes is not a valid transaction, or its epoch is 2^21 or more`,
       )
     }
     const type = txnType(chunks.bytes, start)
     if (!isKnownTxnType(type)) {
       this.#refuse(
         'LOG_UNKNOWN_TYPE',
-        `the transaction ${hex(this.zxid)} has the type ${type}, which this version does not know`,
+        `transaction ${hex(this.zxid)} has type ${type}, which this version does not support`,
       )
     }
   }

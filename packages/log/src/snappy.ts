@@ -50,9 +50,7 @@ export class SnappySource implements ByteSource {
     if (count === 0) return false
     const length = readInt32(prefix, 0)
     if (count < 4 || length <= 0 || length > blockBytesMax) {
-      throw this.#damaged(
-        `a block has the length ${length}; between 1 and ${blockBytesMax} is allowed`,
-      )
+      throw this.#damaged(`invalid block length ${length}; expected 1 to ${blockBytesMax}`)
     }
     const compressed = new Uint8Array(length)
     if (this.#take(compressed) !== length) throw this.#damaged('the file ends inside a block')

@@ -279,7 +279,7 @@ class SnapshotParser {
   /** −1 (a null vector) counts as none. */
   #readCount(what: string): number {
     const count = this.#readInt()
-    if (count < -1) this.#refuse(`the ${what} count is ${count}; 0 or more is allowed`)
+    if (count < -1) this.#refuse(`the ${what} count is ${count}; expected 0 or more`)
     return count
   }
 

@@ -191,7 +191,9 @@ export class StateStreamScanner {
   #takeTail(): Part {
     const length = outcomeLengthAt(this.#field, 8)
     if (length === undefined || length < 0 || length > sectionLengthMax)
-      this.#refuse(`the tail holds no section of 0 to ${sectionLengthMax} bytes`)
+      this.#refuse(
+        `the trailing section has an invalid length; expected 0 to ${sectionLengthMax} bytes`,
+      )
     this.#skip = length
     const head = this.#field.slice(8, 8 + outcomeHeadLength)
     const digest = { high: readInt32(this.#field, 0), low: readInt32(this.#field, 4) }
@@ -215,7 +217,7 @@ export class StateStreamScanner {
   /** −1 (a null vector) counts as none. */
   #count(at: number, what: string): number {
     const count = readInt32(this.#field, at)
-    if (count < -1) this.#refuse(`the ${what} count is ${count}; 0 or more is allowed`)
+    if (count < -1) this.#refuse(`the ${what} count is ${count}; expected 0 or more`)
     return Math.max(count, 0)
   }
 

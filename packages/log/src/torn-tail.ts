@@ -68,14 +68,14 @@ export function judgeTail(place: TailPlace): LogTail {
   const tail = { file: path, offset, discardedBytes: dataEnd - offset }
   if (dataEnd === offset) {
     return offset === size
-      ? { ...tail, kind: 'clean', reason: 'the file ends behind a record' }
+      ? { ...tail, kind: 'clean', reason: 'the file ends after a complete record' }
       : { ...tail, kind: 'padding', reason: 'only zeros follow' }
   }
   const next = findRecord(place, { from: behindBroken(place, dataEnd), dataEnd })
   const isUnexplained =
     dataEnd - offset > unsyncedBytesMax || isBitFlipped(place, next < 0 ? dataEnd : next)
   if (next < 0) return { ...tail, kind: 'torn', reason, isUnexplained }
-  const follows = `${reason}, and a whole record follows at byte ${next}`
+  const follows = `${reason}, and a complete record follows at byte ${next}`
   return !isUnexplained && hasLostSector(place, next)
     ? { ...tail, kind: 'torn', reason: `${follows}; sectors of the last write are missing` }
     : { ...tail, kind: 'damaged', reason: follows }

@@ -64,9 +64,13 @@ function findCut(options: TruncateLogOptions): Cut | undefined {
   const base = listSnapshots(disk, options.dataDirectory).find(
     (snapshot) => snapshot.zxid <= zxid && isPlausibleSnapshot(disk, snapshot),
   )
-  if (base === undefined) throw impossible(options, 'no snapshot is as old as that')
+  if (base === undefined) throw impossible(options, 'there is no snapshot at or before that zxid')
   const { cut, last } = readAround(options, base.zxid)
-  if (last !== zxid) throw impossible(options, `the last one before it is 0x${last.toString(16)}`)
+  if (last !== zxid)
+    throw impossible(
+      options,
+      `the log does not contain it, and the closest earlier zxid is 0x${last.toString(16)}`,
+    )
   return cut
 }
 
@@ -96,7 +100,7 @@ function readAround(
     }
   } catch (error) {
     if (!(error instanceof LogError) || error.code === 'LOG_TRUNCATE_IMPOSSIBLE') throw error
-    throw impossible(options, `the log can't be read: ${error.message}`, error)
+    throw impossible(options, `the log cannot be read: ${error.message}`, error)
   } finally {
     reader.close()
   }

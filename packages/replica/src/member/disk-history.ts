@@ -101,7 +101,7 @@ export class DiskHistory implements MemberHistory {
   #isLogClosing = false
   readonly #tasks: (() => void)[] = []
   #hasFailed = false
-  #logRests: (() => void) | undefined
+  #logIdle: (() => void) | undefined
 
   constructor(options: DiskHistoryOptions) {
     const { disk, platform, dataDirectory, logDirectory } = options
@@ -273,9 +273,14 @@ export class DiskHistory implements MemberHistory {
     this.#exclusively(() => this.#closeLog(done))
   }
 
-  whenLogRests(done: () => void): void {
-    if (this.#isSyncing || this.#isLogClosing) this.#logRests = done
+  whenLogIdle(done: () => void): void {
+    if (this.#isSyncing || this.#isLogClosing) this.#logIdle = done
     else done()
+  }
+
+  /** @deprecated Use {@link whenLogIdle}. */
+  whenLogRests(done: () => void): void {
+    this.whenLogIdle(done)
   }
 
   #newLog(): TxnLog {
@@ -338,7 +343,7 @@ export class DiskHistory implements MemberHistory {
 
   #leaveLog(): void {
     this.#log.leave()
-    this.#logRests?.()
+    this.#logIdle?.()
   }
 
   /** Loads what is on disk into a new tree and begins a new log after it. */
@@ -351,7 +356,8 @@ export class DiskHistory implements MemberHistory {
       { ...this.#options, ...this.#loads.pacing(progressed), target: loader },
       (error, recovery) => {
         if (this.#hasFailed) return
-        if (recovery === undefined) return this.#fail(error ?? new Error('nothing was recovered'))
+        if (recovery === undefined)
+          return this.#fail(error ?? new Error('recovery returned no data'))
         for (const report of recovery.reports) this.#options.reported?.(report)
         for (const { zxid, bytes } of loader.replayed)
           observer?.applied(zxid, bytes, 0, bytes.length, true)

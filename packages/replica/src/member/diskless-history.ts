@@ -59,7 +59,7 @@ export class DisklessHistory implements MemberHistory {
     const loader = new HistoryLoader(treeOptions, { recentCountMax, keepsAll })
     const options = { ...this.#options, ...this.#loads.pacing(), target: loader, settlesLog: false }
     recover(options, (error, recovery) => {
-      if (recovery === undefined) return this.#fail(error ?? new Error('nothing was recovered'))
+      if (recovery === undefined) return this.#fail(error ?? new Error('recovery returned no data'))
       for (const report of recovery.reports) this.#options.reported?.(report)
       for (const { zxid, bytes } of loader.replayed)
         observer?.applied(zxid, bytes, 0, bytes.length, true)
@@ -127,8 +127,13 @@ export class DisklessHistory implements MemberHistory {
     done()
   }
 
-  whenLogRests(done: () => void): void {
+  whenLogIdle(done: () => void): void {
     done()
+  }
+
+  /** @deprecated Use {@link whenLogIdle}. */
+  whenLogRests(done: () => void): void {
+    this.whenLogIdle(done)
   }
 
   #readEpochs(): void {

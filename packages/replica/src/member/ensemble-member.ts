@@ -189,9 +189,14 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     else this.#engine.stop(close)
   }
 
-  /** See {@link MemberHistory.whenLogRests}. */
+  /** See {@link MemberHistory.whenLogIdle}. */
+  whenLogIdle(done: () => void): void {
+    this.#history.whenLogIdle(done)
+  }
+
+  /** @deprecated Use {@link whenLogIdle}. */
   whenLogRests(done: () => void): void {
-    this.#history.whenLogRests(done)
+    this.whenLogIdle(done)
   }
 
   // What happens.

@@ -63,7 +63,7 @@ export class HeldLink implements ClientLink {
     this.#driver.report({
       level: 'warn',
       code: 'RECONFIG_REPLIES_EXCEEDED',
-      message: `${this.#heldBytes} bytes of replies to ${this.remoteAddress}:${this.remotePort} wait for its reconfiguration to be on the disk, and ${heldBytesMax} may; its connection is closed`,
+      message: `${this.#heldBytes} bytes of replies to ${this.remoteAddress}:${this.remotePort} are waiting for its reconfiguration to be written to disk, which exceeds the limit of ${heldBytesMax}. Closing the connection.`,
     })
     this.#link.close()
   }

@@ -9,6 +9,6 @@ export interface MemberHistory extends ZabHistory {
   start(done: () => void): void
   /** Calls `done` when what was appended is as durable as it will be. Nothing is to be called afterwards. */
   close(done: () => void): void
-  /** After a failure: calls `done` when no write is on its way to the log any more, so that another may recover it. */
-  whenLogRests(done: () => void): void
+  /** After a failure: calls `done` once no log write is in flight, so that another instance can recover the log. */
+  whenLogIdle(done: () => void): void
 }

@@ -392,7 +392,7 @@ export class EnsembleServer {
     await this.#sockets.closeAll()
     // A history that has failed, or has no disk, has not waited for them; and the next start reads these files.
     await new Promise<void>((resolve) => this.#membershipWrites.whenIdle(resolve))
-    await new Promise<void>((resolve) => this.#driver.member.whenLogRests(resolve))
+    await new Promise<void>((resolve) => this.#driver.member.whenLogIdle(resolve))
   }
 }
 

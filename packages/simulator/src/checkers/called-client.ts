@@ -104,14 +104,14 @@ export class CalledClient {
   dialled(server: string, atUs: number): string | undefined {
     const again = server === this.#lastServer && this.#servers.length > 1
     this.#lastServer = server
-    if (again) return this.#says(`dials ${server} twice in a row`)
+    if (again) return this.#says(`connects to ${server} twice in a row`)
     // With a connection it only looks for a server that is not read-only.
     if (this.#isOver || this.#isConnected) return undefined
     // A part of a reply counts as heard: but what is silent for two thirds of the timeout behind it is left.
     const silentMs = (atUs - this.#heardAtUs) / usPerMs
     return this.#hasSession && silentMs > this.#timeoutMs * 2 * (1 + clockTolerance)
       ? this.#says(
-          `dials ${server} after ${silentMs} ms of silence instead of giving up its session`,
+          `connects to ${server} after ${silentMs} ms of silence instead of giving up its session`,
         )
       : undefined
   }

@@ -41,7 +41,7 @@ export class NodeRemovals implements Checker {
     if (node === undefined) return `${told} which does not exist`
     if (node.childCount > 0) return `${told} which has ${node.childCount} children`
     if (node.owner === containerOwner)
-      return node.cversion > 0 ? undefined : `${told} a container that was never used`
+      return node.cversion > 0 ? undefined : `${told} which is a container that never had children`
     if (node.owner >> 56n !== 0xffn) return `${told} which is neither a container nor a TTL node`
     const ttlMs = Number(node.owner & ttlMask)
     const ageMs = time - node.mtime

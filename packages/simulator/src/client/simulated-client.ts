@@ -335,7 +335,7 @@ export class SimulatedClient implements ClientProcess {
     if (link.session !== undefined)
       this.#world.observe({ type: 'disconnected', ...this.#moment(link) })
     if (this.#isReadOnlySession) this.#forgetSession()
-    this.#later(this.#random.between(5, 200), 'dials again', () => this.#dial())
+    this.#later(this.#random.between(5, 200), 'reconnects', () => this.#dial())
   }
 
   #forgetSession(): void {

@@ -36,7 +36,7 @@ const remove = (path: string): TxnBody => ({ type: OpCode.delete, path })
 test('node-removals: a container goes when its last child is gone, and not before it had one', () => {
   const used = [container, createBody('/c/x'), remove('/c/x')]
   assert.equal(judged(nodeRemovals, txns(...used, removes('/c'))), undefined)
-  assert.match(judged(nodeRemovals, txns(container, removes('/c')))!, /never used/)
+  assert.match(judged(nodeRemovals, txns(container, removes('/c')))!, /never had children/)
   assert.match(judged(nodeRemovals, txns(...used.slice(0, 2), removes('/c')))!, /1 children/)
   assert.match(judged(nodeRemovals, txns(...used, removes('/d')))!, /does not exist/)
 })

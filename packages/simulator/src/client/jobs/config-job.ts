@@ -21,7 +21,7 @@ export const firstSetting: Setting = { id: 'first', after: null }
 export function parseSetting(value: unknown): Setting {
   const { id, after } = (value ?? {}) as Partial<Setting>
   if (typeof id !== 'string' || (after !== null && typeof after !== 'string'))
-    throw new TypeError('this is no setting')
+    throw new TypeError('not a valid setting')
   return { id, after }
 }
 
