@@ -20,29 +20,33 @@ async function awaitOutstanding(port: number): Promise<void> {
 }
 
 for (const kind of ['apache', 'quorate'] as const)
-  test(`the new owner gets its own answer, with ${kind} leading`, { timeout: 180_000 }, async () => {
-    await using disposables = new AsyncDisposableStack()
-    const options = mixedOptions({
-      voters: ['quorate', kind],
-      observers: ['quorate'],
-      configuration: ['syncLimit=30'],
-    })
-    const ensemble = await Ensemble.start(options, [1, 2])
-    disposables.defer(() => ensemble.dispose())
-    const [voter, leader, observer] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
-    await leader.awaitServing('leader')
-    const previous = await RawSession.open(leader.port)
-    disposables.defer(() => previous.abandon())
-    await voter.suspend()
-    sendCreate(previous, '/old', 0)
-    await awaitOutstanding(leader.port)
-    const { sessionId, password } = previous
-    const next = await RawSession.open(observer.port, { sessionId, password })
-    disposables.defer(() => next.abandon())
-    // With the container flag, which the observer forwards under another op code.
-    sendCreate(next, '/new', 4)
-    await awaitOutstanding(observer.port)
-    voter.resume()
-    const { err, body } = await next.reply()
-    assert.deepEqual([err, decode(pathRecord, body).path, body.length], [0, '/new', 8])
-  })
+  test(
+    `the new owner gets its own answer, with ${kind} leading`,
+    { timeout: 180_000 },
+    async () => {
+      await using disposables = new AsyncDisposableStack()
+      const options = mixedOptions({
+        voters: ['quorate', kind],
+        observers: ['quorate'],
+        configuration: ['syncLimit=30'],
+      })
+      const ensemble = await Ensemble.start(options, [1, 2])
+      disposables.defer(() => ensemble.dispose())
+      const [voter, leader, observer] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
+      await leader.awaitServing('leader')
+      const previous = await RawSession.open(leader.port)
+      disposables.defer(() => previous.abandon())
+      await voter.suspend()
+      sendCreate(previous, '/old', 0)
+      await awaitOutstanding(leader.port)
+      const { sessionId, password } = previous
+      const next = await RawSession.open(observer.port, { sessionId, password })
+      disposables.defer(() => next.abandon())
+      // With the container flag, which the observer forwards under another op code.
+      sendCreate(next, '/new', 4)
+      await awaitOutstanding(observer.port)
+      voter.resume()
+      const { err, body } = await next.reply()
+      assert.deepEqual([err, decode(pathRecord, body).path, body.length], [0, '/new', 8])
+    },
+  )

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { logCodes } from '@quorate/consensus'
 import type { LogLine, LogSink } from '@quorate/server'
 import type { RoleEnd } from '../../packages/consensus/src/zab/role-life.ts'
-import { RateLimitedLog } from '../../packages/server/src/rate-limited-log.ts'
+import { RateLimitedLog } from '../../packages/server/src/logging/rate-limited-log.ts'
 
 test('a public sink accepts any code, but the server can write only codes of the table', () => {
   const lines: LogLine[] = []

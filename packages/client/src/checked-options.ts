@@ -2,10 +2,10 @@
  * What is wrong with a client's options is said when it is made, by the option's name: on a connection it would be a failure
  * that nobody can explain.
  */
-import type { ClientCodec } from './codecs-by-path.ts'
+import type { ClientCodec } from './codecs/codecs-by-path.ts'
 import type { ClientOptions } from './options.ts'
-import type { SessionIdentity } from './session-state.ts'
-import { kindOf } from './value-kind.ts'
+import type { SessionIdentity } from './session/session-state.ts'
+import { kindOf } from './codecs/value-kind.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
 /** The protocol has 32 bits for them. */

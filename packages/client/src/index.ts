@@ -1,20 +1,20 @@
 /** The platform-independent client. It runs in any environment that implements `World`. */
-export { type CallOptions, callOptionsOf } from './call.ts'
-export type { AbortSignalLike } from './calls-by-signal.ts'
-export type { Change, ChangeListener, ChangeType } from './change.ts'
-export type { ClientCodec, CodecOption, CodecsByPath, ValueAt } from './codecs-by-path.ts'
-export type { Child } from './children-values.ts'
-export type { CreatedNode } from './create-calls.ts'
+export { type CallOptions, callOptionsOf } from './calls/call.ts'
+export type { AbortSignalLike } from './calls/calls-by-signal.ts'
+export type { Change, ChangeListener, ChangeType } from './watches/change.ts'
+export type { ClientCodec, CodecOption, CodecsByPath, ValueAt } from './codecs/codecs-by-path.ts'
+export type { Child } from './nodes/children-values.ts'
+export type { CreatedNode } from './nodes/create-calls.ts'
 export type {
   Change as ValueChange,
   UpdateCreateOptions,
   Updated,
   UpdateOptions,
-} from './update-calls.ts'
-export type { EnsembleConfig, EnsembleServer, PeerAddress } from './ensemble-config.ts'
-export type { Watched } from './one-shot-watch.ts'
-export type { ReadRequest, ReadResult, ReadResults } from './multi-read.ts'
-export type { Membership } from './membership-calls.ts'
+} from './nodes/update-calls.ts'
+export type { EnsembleConfig, EnsembleServer, PeerAddress } from './connection/ensemble-config.ts'
+export type { Watched } from './watches/one-shot-watch.ts'
+export type { ReadRequest, ReadResult, ReadResults } from './nodes/multi-read.ts'
+export type { Membership } from './nodes/membership-calls.ts'
 export type {
   AddWatchOptions,
   ClientOptions,
@@ -30,23 +30,23 @@ export type {
   WatchOptions,
   WatchStreamOptions,
 } from './options.ts'
-export { digestMd5, type DigestMd5Options } from './digest-md5.ts'
-export type { SaslExchange, SaslMechanism } from './sasl.ts'
-export type { UnkeptNode, UnrestoredNode } from './kept-ephemerals.ts'
-export type { SessionRenewal } from './renewal.ts'
-export { SessionLoss, type SessionLossReason } from './session-loss.ts'
-export type { SessionIdentity, SessionState, StateChange } from './session-state.ts'
-export { childPath } from './subtree.ts'
+export { digestMd5, type DigestMd5Options } from './auth/digest-md5.ts'
+export type { SaslExchange, SaslMechanism } from './auth/sasl.ts'
+export type { UnkeptNode, UnrestoredNode } from './session/kept-ephemerals.ts'
+export type { SessionRenewal } from './session/renewal.ts'
+export { SessionLoss, type SessionLossReason } from './session/session-loss.ts'
+export type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
+export { childPath } from './nodes/subtree.ts'
 export type { TracedCall, TracedConnection, TracedState, Tracer } from './tracer.ts'
-export { Transaction, type VersionOptions } from './transaction.ts'
+export { Transaction, type VersionOptions } from './nodes/transaction.ts'
 export {
   type CodecChoice,
   type Schema,
   type ValueCodec,
   valueCodecOf,
   type ValueOf,
-} from './value-codec.ts'
-export { type Gap, type WatchedChange, WatchStream } from './watch-stream.ts'
+} from './codecs/value-codec.ts'
+export { type Gap, type WatchedChange, WatchStream } from './watches/watch-stream.ts'
 export type {
   Alarm,
   Clock,

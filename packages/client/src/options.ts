@@ -1,12 +1,12 @@
 /** The options of a client and of its calls. */
-import type { ChangeListener } from './change.ts'
-import type { CallOptions } from './call.ts'
-import type { AbortSignalLike } from './calls-by-signal.ts'
-import type { CreateOptions as NodeOptions } from './create-options.ts'
-import type { SaslMechanism } from './sasl.ts'
-import type { SessionIdentity } from './session-state.ts'
-import type { VersionOptions } from './transaction.ts'
-import type { ClientCodec } from './codecs-by-path.ts'
+import type { ChangeListener } from './watches/change.ts'
+import type { CallOptions } from './calls/call.ts'
+import type { AbortSignalLike } from './calls/calls-by-signal.ts'
+import type { CreateOptions as NodeOptions } from './nodes/create-options.ts'
+import type { SaslMechanism } from './auth/sasl.ts'
+import type { SessionIdentity } from './session/session-state.ts'
+import type { VersionOptions } from './nodes/transaction.ts'
+import type { ClientCodec } from './codecs/codecs-by-path.ts'
 
 /** The options that each view of a session can set for itself. */
 export interface ViewOptions<C extends ClientCodec> {

@@ -1,7 +1,7 @@
 /** Hooks for tracing calls, connections and sessions. */
 import type { SessionId } from '@quorate/protocol'
-import type { StateChange } from './session-state.ts'
-import type { ServerAddress } from './server-address.ts'
+import type { StateChange } from './session/session-state.ts'
+import type { ServerAddress } from './connection/server-address.ts'
 import type { ZooKeeperError } from './zookeeper-error.ts'
 
 /** A request, as reported to a tracer. */

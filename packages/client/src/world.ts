@@ -1,6 +1,6 @@
 /** The interfaces through which the client reaches its environment. The Node.js implementations are in `node/`. */
 import type { Platform } from '@quorate/protocol'
-import type { ServerAddress } from './server-address.ts'
+import type { ServerAddress } from './connection/server-address.ts'
 import type { Tracer } from './tracer.ts'
 
 export type { ServerAddress }

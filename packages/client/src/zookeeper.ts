@@ -11,26 +11,26 @@ import {
   utf8Encode,
   type Zxid,
 } from '@quorate/protocol'
-import { type CallOptions, withResult } from './call.ts'
-import { Caller } from './caller.ts'
-import type { Change } from './change.ts'
+import { type CallOptions, withResult } from './calls/call.ts'
+import { Caller } from './calls/caller.ts'
+import type { Change } from './watches/change.ts'
 import { checkOptions } from './checked-options.ts'
-import { type Child, readChildren } from './children-values.ts'
+import { type Child, readChildren } from './nodes/children-values.ts'
 import {
   type ChildPath,
   type ClientCodec,
   type CodecOption,
   PathCodecs,
   type ValueAt,
-} from './codecs-by-path.ts'
-import { CreateCalls, type CreatedNode } from './create-calls.ts'
+} from './codecs/codecs-by-path.ts'
+import { CreateCalls, type CreatedNode } from './nodes/create-calls.ts'
 import { Emitter } from './emitter.ts'
-import type { KeptEphemerals } from './kept-ephemerals.ts'
-import { type Membership, readMembership, reconfigure } from './membership-calls.ts'
-import { type ReadRequest, type ReadResults, readOp, readResult } from './multi-read.ts'
-import { isViewOrigin, newSession, type ViewOrigin } from './new-session.ts'
-import type { Watched } from './one-shot-watch.ts'
-import * as operations from './operations.ts'
+import type { KeptEphemerals } from './session/kept-ephemerals.ts'
+import { type Membership, readMembership, reconfigure } from './nodes/membership-calls.ts'
+import { type ReadRequest, type ReadResults, readOp, readResult } from './nodes/multi-read.ts'
+import { isViewOrigin, newSession, type ViewOrigin } from './session/new-session.ts'
+import type { Watched } from './watches/one-shot-watch.ts'
+import * as operations from './calls/operations.ts'
 import type {
   AddWatchOptions,
   ClientOptions,
@@ -44,20 +44,20 @@ import type {
   WatchOptions,
   WatchStreamOptions,
 } from './options.ts'
-import type { Rebuild, SessionRenewal } from './renewal.ts'
-import type { Session } from './session.ts'
-import type { SessionIdentity, SessionState, StateChange } from './session-state.ts'
-import { removeSubtree, subtreeOf } from './subtree-calls.ts'
-import { Transaction } from './transaction.ts'
+import type { Rebuild, SessionRenewal } from './session/renewal.ts'
+import type { Session } from './session/session.ts'
+import type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
+import { removeSubtree, subtreeOf } from './nodes/subtree-calls.ts'
+import { Transaction } from './nodes/transaction.ts'
 import {
   type Change as ValueChange,
   update,
   type UpdateCreateOptions,
   type Updated,
   type UpdateOptions,
-} from './update-calls.ts'
-import { isWatched, WatchCalls } from './watch-calls.ts'
-import type { WatchStream } from './watch-stream.ts'
+} from './nodes/update-calls.ts'
+import { isWatched, WatchCalls } from './watches/watch-calls.ts'
+import type { WatchStream } from './watches/watch-stream.ts'
 import type { World } from './world.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 

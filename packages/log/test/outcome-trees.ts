@@ -1,7 +1,7 @@
 /** Trees that remember what became of a session's writes. */
 import { encode, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
-import { entriesOf } from '../../tree/test/outcome-entries.ts'
+import { entriesOf } from '../../tree/test/outcomes/outcome-entries.ts'
 
 export const session = 0x1234_5678_9abc_def0n as SessionId
 

@@ -7,15 +7,15 @@
 import { type ConsensusEngine, type LogCode, StandaloneEngine } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
-import type { ClientConnection } from './client-connection.ts'
+import type { ClientConnection } from './connection/client-connection.ts'
 import { ClientService, serviceMemory } from './client-service.ts'
 import type { ClientLink, ReplicaDriver, ReplicaReport } from './driver-port.ts'
-import type { ServerView, SessionsView, WatchesView } from './inspection.ts'
+import type { ServerView, SessionsView, WatchesView } from './monitoring/inspection.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import { FullDiskAuthority } from './roles/full-disk-authority.ts'
 import { LeaderAuthority } from './roles/leader-authority.ts'
-import { SessionIds } from './session-ids.ts'
-import { type Replayed, SnapshotSchedule } from './snapshot-schedule.ts'
+import { SessionIds } from './sessions/session-ids.ts'
+import { type Replayed, SnapshotSchedule } from './history/snapshot-schedule.ts'
 
 export class Replica {
   readonly #driver: ReplicaDriver<LogCode>

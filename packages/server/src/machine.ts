@@ -5,13 +5,13 @@
 import { statfs } from 'node:fs/promises'
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import type { Disk } from '@quorate/log'
-import { lockDirectories, type Releasable } from './data-lock.ts'
+import { lockDirectories, type Releasable } from './storage/data-lock.ts'
 import {
   type ConfigurationDisk,
   NodeConfigurationDisk,
 } from './membership-store/configuration-disk.ts'
-import { NodeDisk, type NodeDiskOptions } from './node-disk.ts'
-import type { LogLine } from './server-log.ts'
+import { NodeDisk, type NodeDiskOptions } from './disk/node-disk.ts'
+import type { LogLine } from './logging/server-log.ts'
 import type { Directories } from './storage/log-marker.ts'
 import { missingDataWarnings } from './storage/missing-data.ts'
 import { canWrite } from './storage/space-probe.ts'

@@ -21,15 +21,15 @@ import {
   type WatchesView,
 } from '@quorate/replica'
 import type { SnapshotImage, Tree } from '@quorate/tree'
-import type { ClientPortHandler } from './client-port/client-port.ts'
-import type { SocketLink } from './client-port/socket-link.ts'
-import { DigestHistory } from './digest-history.ts'
+import type { ClientPortHandler } from './network/client-port/client-port.ts'
+import type { SocketLink } from './network/client-port/socket-link.ts'
+import { DigestHistory } from './monitoring/digest-history.ts'
 import { MemberTimers } from './ensemble/member-timers.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
-import { monotonicMs } from './monotonic-ms.ts'
-import type { InspectedReplica } from './server-inspection.ts'
-import type { LogSink } from './server-log.ts'
-import { atTurnEnd } from './turn-end.ts'
+import { monotonicMs } from './event-loop/monotonic-ms.ts'
+import type { InspectedReplica } from './monitoring/server-inspection.ts'
+import type { LogSink } from './logging/server-log.ts'
+import { atTurnEnd } from './event-loop/turn-end.ts'
 
 export interface ReplicaDriverOptions {
   readonly replica: ReplicaOptions

@@ -1,4 +1,4 @@
-import type { LogLine, LogSink } from '../src/server-log.ts'
+import type { LogLine, LogSink } from '../src/logging/server-log.ts'
 
 /** Keeps what a server logs, and lets a test wait for a line. */
 export class LineLog implements LogSink {

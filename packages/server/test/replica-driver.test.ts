@@ -13,8 +13,8 @@ import {
 } from '@quorate/protocol'
 import { type ClientConnection, type ClientLink, replicaDefaults } from '@quorate/replica'
 import { Tree } from '@quorate/tree'
-import type { SocketLink } from '../src/client-port/socket-link.ts'
-import { nativePlatform } from '../src/native-platform.ts'
+import type { SocketLink } from '../src/network/client-port/socket-link.ts'
+import { nativePlatform } from '../src/platform/native-platform.ts'
 import { ReplicaDriver } from '../src/replica-driver.ts'
 
 /** A link that remembers what was written to it. */

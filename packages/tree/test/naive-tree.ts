@@ -4,7 +4,7 @@
  */
 import zlib from 'node:zlib'
 import { type Acl, ErrorCode, OpCode, Perms, utf8Encode } from '@quorate/protocol'
-import type { Identity } from '../src/identity.ts'
+import type { Identity } from '../src/acl/identity.ts'
 
 export interface NaiveNode {
   data: Uint8Array | null

@@ -23,9 +23,9 @@ import {
   utf8Encode,
 } from '@quorate/protocol'
 import { type DigestHalves, Tree } from '@quorate/tree'
-import { IntField, LongField } from '../src/node-store.ts'
-import type { Preparer } from '../src/preparer.ts'
-import type { PreparerOptions, RequestContext } from '../src/request-context.ts'
+import { IntField, LongField } from '../src/store/node-store.ts'
+import type { Preparer } from '../src/prepare/preparer.ts'
+import type { PreparerOptions, RequestContext } from '../src/prepare/request-context.ts'
 import type { NaiveContext, NaiveOp } from './naive-tree.ts'
 import { people, sessions, type Step } from './tree-steps.ts'
 

@@ -1,7 +1,7 @@
 /** Random requests of several sessions and people on few paths, for runs against a model. */
 import { type Acl, OpCode, Perms } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import type { Identity } from '../src/identity.ts'
+import type { Identity } from '../src/acl/identity.ts'
 import type { NaiveOp } from './naive-tree.ts'
 
 const anyone = { scheme: 'world', id: 'anyone' }

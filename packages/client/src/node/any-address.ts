@@ -5,7 +5,7 @@
  */
 import dns, { type LookupAddress } from 'node:dns'
 import type { LookupFunction, TcpNetConnectOpts } from 'node:net'
-import { shuffled } from '../server-list.ts'
+import { shuffled } from '../connection/server-list.ts'
 
 const lookupAnyAddress: LookupFunction = (host, options, found) =>
   dns.lookup(host, options, (error, addresses, family) =>

@@ -1,13 +1,13 @@
 /** The ZooKeeper client for Node.js, with TCP, TLS and SASL. */
 import { createHash, randomBytes } from 'node:crypto'
-import { digestMd5 } from '../digest-md5.ts'
+import { digestMd5 } from '../auth/digest-md5.ts'
 import {
   type ClientCodec,
   ZooKeeper as PlainZooKeeper,
   type ZooKeeperOptions as PlainOptions,
 } from '../index.ts'
-import type { SaslMechanism } from '../sasl.ts'
-import { kindOf } from '../value-kind.ts'
+import type { SaslMechanism } from '../auth/sasl.ts'
+import { kindOf } from '../codecs/value-kind.ts'
 import type { World } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 import { nodeWorld } from './node-world.ts'

@@ -25,8 +25,8 @@ import {
   type WatcherEvent,
   WatcherType,
 } from '@quorate/protocol'
-import { asOwn, Call, type Operation } from '../call.ts'
-import * as operations from '../operations.ts'
+import { asOwn, Call, type Operation } from '../calls/call.ts'
+import * as operations from '../calls/operations.ts'
 import { errorCodeOf, type ZooKeeperErrorCode } from '../zookeeper-error.ts'
 import type { WantedWatches, WatchIntent } from './watch-intent.ts'
 

@@ -20,8 +20,8 @@
 import { makeZxid, type Notification, noVote, PeerState } from '@quorate/protocol'
 import type { ElectionPart, FastLeaderElection, Membership, Vote } from '@quorate/consensus'
 import { isFollower } from '../../src/quorum/membership.ts'
-import { membershipOf, type MembershipShape } from '../election/election-membership.ts'
-import { ElectionWorld, type Message } from '../election/election-world.ts'
+import { membershipOf, type MembershipShape } from '../zab/election/election-membership.ts'
+import { ElectionWorld, type Message } from '../zab/election/election-world.ts'
 import type { TranscriptWorld } from './transcript.ts'
 
 type Command = (words: readonly string[]) => void

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { serverOfLearner, disklessIdOf } from '@quorate/consensus'
-import { membershipOf } from '../election/election-membership.ts'
+import { membershipOf } from './election/election-membership.ts'
 import { type ZabServer, ZabWorld } from './zab-world.ts'
 
 /** Three voters, of which the third, who would lead, has no disk. */

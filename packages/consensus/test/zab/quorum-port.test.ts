@@ -8,7 +8,7 @@ import {
   PacketType,
   writeQuorumPacket,
 } from '@quorate/protocol'
-import type { Leader } from '../../src/zab/leader.ts'
+import type { Leader } from '../../src/zab/leader/leader.ts'
 import { follow, type PeerByHand, RoleFixture, txnOf } from './role-fixture.ts'
 
 const disk = { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(makeZxid(1, 1))] }

@@ -22,9 +22,9 @@ import {
   writeQuorumPacket,
   type Zxid,
 } from '@quorate/protocol'
-import { Leader } from '../../src/zab/leader.ts'
-import { Learner } from '../../src/zab/learner.ts'
-import { MasterRotation } from '../../src/zab/master-rotation.ts'
+import { Leader } from '../../src/zab/leader/leader.ts'
+import { Learner } from '../../src/zab/learner/learner.ts'
+import { MasterRotation } from '../../src/zab/learner/master-rotation.ts'
 import { LogSync } from '../../src/zab/log-sync.ts'
 import { ProposalWindow } from '../../src/zab/proposal-window.ts'
 import type { RoleEnd } from '../../src/zab/role-life.ts'

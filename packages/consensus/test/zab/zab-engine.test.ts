@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { membershipOf } from '../election/election-membership.ts'
+import { membershipOf } from './election/election-membership.ts'
 import { textOf } from './text-txn.ts'
 import { type ZabServer, ZabWorld } from './zab-world.ts'
 

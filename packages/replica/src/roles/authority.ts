@@ -4,10 +4,10 @@
  */
 import type { LogCode, Proposal } from '@quorate/consensus'
 import type { JuteReader, SessionId, Zxid } from '@quorate/protocol'
-import type { ClientConnection } from '../client-connection.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
-import type { Session } from '../session-tracker.ts'
-import type { OrderedRequest } from '../write.ts'
+import type { Session } from '../sessions/session-tracker.ts'
+import type { OrderedRequest } from '../requests/write.ts'
 
 export interface Authority {
   /** Whether only reads are served, and only to clients that put up with it. */

@@ -7,9 +7,9 @@
  * Compatibility: an Apache server whose disk is full stops, and somebody has to start it again.
  */
 import { ErrorCode, type JuteReader, OpCode, type SessionId } from '@quorate/protocol'
-import type { ClientConnection } from '../client-connection.ts'
-import { Session } from '../session-tracker.ts'
-import type { OrderedRequest } from '../write.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import { Session } from '../sessions/session-tracker.ts'
+import type { OrderedRequest } from '../requests/write.ts'
 import { isWrite } from './write-types.ts'
 import { WritelessAuthority, type WritelessAuthorityParts } from './writeless-authority.ts'
 

@@ -1,7 +1,7 @@
 /** The deletions that a leader proposes by itself: ephemerals without a session, empty containers and expired TTL nodes. */
 import type { SessionId } from '@quorate/protocol'
 import { absent, IntField, type Tree } from '@quorate/tree'
-import { NodeCleaner } from '../node-cleaner.ts'
+import { NodeCleaner } from './node-cleaner.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { suspectTtlNodesReport } from '../sessions/suspect-ttl-nodes.ts'
 import type { AuthorityHost } from './authority.ts'

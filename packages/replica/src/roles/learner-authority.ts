@@ -27,16 +27,21 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { identitiesLength, RequestCheck, type Tree } from '@quorate/tree'
-import type { ClientConnection } from '../client-connection.ts'
-import { LocalSessions } from '../local-sessions.ts'
-import { Queue } from '../queue.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import { LocalSessions } from '../sessions/local-sessions.ts'
+import { Queue } from '../collections/queue.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
-import type { ReplyOrder } from '../reply-order.ts'
-import type { SessionIds } from '../session-ids.ts'
-import { Session } from '../session-tracker.ts'
-import { TransientMap } from '../transient-map.ts'
-import { replyWithResult } from '../txn-reply.ts'
-import { endedFenceCxid, fenceCxid, type OrderedRequest, takeoverFenceCxid } from '../write.ts'
+import type { ReplyOrder } from '../connection/reply-order.ts'
+import type { SessionIds } from '../sessions/session-ids.ts'
+import { Session } from '../sessions/session-tracker.ts'
+import { TransientMap } from '../collections/transient-map.ts'
+import { replyWithResult } from '../requests/txn-reply.ts'
+import {
+  endedFenceCxid,
+  fenceCxid,
+  type OrderedRequest,
+  takeoverFenceCxid,
+} from '../requests/write.ts'
 import type { Authority, AuthorityHost } from './authority.ts'
 import { Revalidations } from './revalidations.ts'
 import { isWrite, isWriteSince35 } from './write-types.ts'

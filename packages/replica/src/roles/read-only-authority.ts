@@ -6,8 +6,8 @@
  * ConnectRequest with a reply header that no client expects. Here the one switch is enough.
  */
 import { ErrorCode, type JuteReader, OpCode, type SessionId } from '@quorate/protocol'
-import type { ClientConnection } from '../client-connection.ts'
-import type { OrderedRequest } from '../write.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import type { OrderedRequest } from '../requests/write.ts'
 import { isWrite } from './write-types.ts'
 import { WritelessAuthority } from './writeless-authority.ts'
 

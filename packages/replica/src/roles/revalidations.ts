@@ -1,6 +1,6 @@
 /** Clients that have come with a session and wait for what the leader says of it; answers about one session come in order. */
 import type { SessionId } from '@quorate/protocol'
-import type { ClientConnection } from '../client-connection.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
 
 export interface Revalidation {
   readonly connection: ClientConnection

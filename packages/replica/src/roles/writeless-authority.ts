@@ -4,13 +4,13 @@
  */
 import { ErrorCode, type JuteReader, type SessionId } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
-import type { ClientConnection } from '../client-connection.ts'
-import { LocalSessions } from '../local-sessions.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import { LocalSessions } from '../sessions/local-sessions.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
-import type { ReplyOrder } from '../reply-order.ts'
-import type { SessionIds } from '../session-ids.ts'
-import type { Session } from '../session-tracker.ts'
-import type { OrderedRequest } from '../write.ts'
+import type { ReplyOrder } from '../connection/reply-order.ts'
+import type { SessionIds } from '../sessions/session-ids.ts'
+import type { Session } from '../sessions/session-tracker.ts'
+import type { OrderedRequest } from '../requests/write.ts'
 import type { Authority, AuthorityHost } from './authority.ts'
 
 export interface WritelessAuthorityParts {

@@ -4,7 +4,7 @@
  */
 import type { LogCode } from '@quorate/consensus'
 import type { WatchKind, WatchTable } from '@quorate/tree'
-import type { ClientConnection } from '../client-connection.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 

@@ -17,7 +17,7 @@ import { ClientService, serviceMemory, type ServicePorts } from '../../src/clien
 import { LeaderAuthority } from '../../src/roles/leader-authority.ts'
 import { LearnerAuthority } from '../../src/roles/learner-authority.ts'
 import { ReadOnlyAuthority } from '../../src/roles/read-only-authority.ts'
-import { SessionIds } from '../../src/session-ids.ts'
+import { SessionIds } from '../../src/sessions/session-ids.ts'
 import { type ClientWorld, TestClient } from '../replica-fixture.ts'
 
 /** One server: its tree outlives its terms. */

@@ -25,7 +25,7 @@ import {
   setDataRequest,
 } from '@quorate/protocol'
 import { outcomeBytesMax, outcomesPerSession } from '@quorate/tree'
-import { entriesOf } from '../../../tree/test/outcome-entries.ts'
+import { entriesOf } from '../../../tree/test/outcomes/outcome-entries.ts'
 import { create, createDefaults, noRecord, type TestClient } from '../replica-fixture.ts'
 import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
 

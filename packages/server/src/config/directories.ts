@@ -1,7 +1,7 @@
 /** Resolves `dataDir` and `dataLogDir`. If a line can name several directories, the one that holds the data is used. */
 import { isUtf8 } from 'node:buffer'
 import { existsSync, readdirSync } from 'node:fs'
-import { isSameDirectory } from '../same-directory.ts'
+import { isSameDirectory } from '../disk/same-directory.ts'
 import { ConfigError, describeSource } from './config-problem.ts'
 import { type PathReading, pathReadings, type PathReadings } from './path-readings.ts'
 import { describeSetting, type RawSetting } from './raw-setting.ts'

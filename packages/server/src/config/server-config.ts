@@ -1,5 +1,5 @@
 /** The configuration of one server, resolved and checked. Nothing behind this file reads text any more. */
-import type { ConnectionThrottleOptions } from '../client-port/connection-throttle.ts'
+import type { ConnectionThrottleOptions } from '../network/client-port/connection-throttle.ts'
 import { clientAddressOf, staticClientAddressOf } from './client-address.ts'
 import { ConfigError, type ConfigNotice, printable } from './config-problem.ts'
 import { directoriesOf } from './directories.ts'

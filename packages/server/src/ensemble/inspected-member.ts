@@ -7,7 +7,7 @@ import type {
   LeadingView,
   ServerMode,
 } from '../four-letter-words/inspected-server.ts'
-import type { InspectedReplica } from '../server-inspection.ts'
+import type { InspectedReplica } from '../monitoring/server-inspection.ts'
 import type { EnsembleDriver } from './ensemble-driver.ts'
 import type { MemberMeters } from './member-meters.ts'
 import type { ProposalSizes } from './proposal-sizes.ts'

@@ -1,6 +1,6 @@
 /** Timers that run behind the input that is there, and can be cancelled until then. */
 import type { Appointment } from '@quorate/consensus'
-import { runBehindInput } from '../behind-input.ts'
+import { runBehindInput } from '../event-loop/behind-input.ts'
 
 /** A timer that is later than this tells of a pause. */
 const stallMs = 100

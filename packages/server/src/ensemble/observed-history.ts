@@ -1,7 +1,7 @@
 /** What this server notes of its history, for the four-letter words. */
 import type { Zxid } from '@quorate/protocol'
 import type { HistoryObserver } from '@quorate/replica'
-import type { DigestHistory } from '../digest-history.ts'
+import type { DigestHistory } from '../monitoring/digest-history.ts'
 import type { ProposalSizes } from './proposal-sizes.ts'
 
 export class ObservedHistory implements HistoryObserver {

@@ -4,8 +4,8 @@
  */
 import type { HostPort, Member } from '@quorate/consensus'
 import type { ClientConnection } from '@quorate/replica'
-import type { BoundAddress, ClientPort } from '../client-port/client-port.ts'
-import type { PeerPort } from '../peer-ports/peer-port.ts'
+import type { BoundAddress, ClientPort } from '../network/client-port/client-port.ts'
+import type { PeerPort } from '../network/peer-ports/peer-port.ts'
 
 export interface OwnPortsParts {
   readonly election: PeerPort

@@ -1,6 +1,6 @@
 /** Warns periodically while a member is not part of a quorum, and names the voters that it cannot reach. */
 import type { LogCode, Member, MembershipStore } from '@quorate/consensus'
-import type { LogSink } from '../server-log.ts'
+import type { LogSink } from '../logging/server-log.ts'
 
 /** An election normally takes well under a second. */
 const firstWarningAfterMs = 5_000

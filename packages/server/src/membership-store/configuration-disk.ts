@@ -11,9 +11,9 @@ import {
 } from 'node:fs'
 import { dirname } from 'node:path'
 import { closing, type Done, handOver, inSteps } from '@quorate/log'
-import { closeDescriptor, withDescriptor } from '../descriptor-reserve.ts'
-import { syncNames } from '../durable-directory.ts'
-import { syncDescriptor, type SyncMode } from '../sync-mode.ts'
+import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
+import { syncNames } from '../disk/durable-directory.ts'
+import { syncDescriptor, type SyncMode } from '../disk/sync-mode.ts'
 
 /** What a {@link FileMembershipStore} needs of a disk. A change is durable when `done` is called, maybe before the call returns. */
 export interface ConfigurationDisk {

@@ -10,7 +10,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { logName, parseLogName, versionDirectory } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
-import { withDescriptor } from '../descriptor-reserve.ts'
+import { withDescriptor } from '../network/descriptor-reserve.ts'
 
 export interface Directories {
   readonly dataDir: string

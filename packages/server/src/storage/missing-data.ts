@@ -21,8 +21,8 @@ import {
   versionDirectory,
 } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
-import { NodeDisk } from '../node-disk.ts'
-import type { LogLine } from '../server-log.ts'
+import { NodeDisk } from '../disk/node-disk.ts'
+import type { LogLine } from '../logging/server-log.ts'
 import { type Directories, type LogMarker, readLogMarker } from './log-marker.ts'
 
 /** How many entries of a directory are searched for misplaced data. */

@@ -1,9 +1,9 @@
 /** The first step of a start: locks the directories and reports what is suspicious about them. */
 import type { LogCode } from '@quorate/consensus'
 import type { ServerConfig } from '../config/server-config.ts'
-import type { Releasable } from '../data-lock.ts'
+import type { Releasable } from './data-lock.ts'
 import type { Machine } from '../machine.ts'
-import type { LogSink } from '../server-log.ts'
+import type { LogSink } from '../logging/server-log.ts'
 
 /** @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE */
 export function openDirectories(

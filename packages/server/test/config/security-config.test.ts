@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { digestId } from '@quorate/protocol'
 import { ConfigError } from '../../src/config/config-problem.ts'
-import { replicaOptionsOf } from '../../src/server-options.ts'
+import { replicaOptionsOf } from '../../src/lifecycle/server-options.ts'
 import { resolveLines, warningsOf } from './config-fixture.ts'
 
 const superDigest = 'DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU='

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, it } from 'node:test'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
-import { startServer } from '../../src/start-server.ts'
+import { startServer } from '../../src/lifecycle/start-server.ts'
 import { freePorts } from '../free-ports.ts'
 import { LineLog } from '../line-log.ts'
 

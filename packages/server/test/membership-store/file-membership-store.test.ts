@@ -4,7 +4,7 @@ import { type Membership, parseMembership } from '@quorate/consensus'
 import * as fc from 'fast-check'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { FileMembershipStore } from '../../src/membership-store/file-membership-store.ts'
-import type { LogLine } from '../../src/server-log.ts'
+import type { LogLine } from '../../src/logging/server-log.ts'
 import { MemoryConfigurationDisk } from './memory-configuration-disk.ts'
 
 const zooCfg = '/c/zoo.cfg'

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { OpCode, type SessionId, type TxnBody, utf8Encode } from '@quorate/protocol'
-import { FencingTokens } from '../../src/checkers/fencing-tokens.ts'
-import { LockExclusion } from '../../src/checkers/lock-exclusion.ts'
-import { LockLeftovers } from '../../src/checkers/lock-leftovers.ts'
+import { FencingTokens } from '../../src/checkers/recipes/fencing-tokens.ts'
+import { LockExclusion } from '../../src/checkers/recipes/lock-exclusion.ts'
+import { LockLeftovers } from '../../src/checkers/recipes/lock-leftovers.ts'
 import type { Observation } from '../../src/history/observation.ts'
 import { contendedRoot, tokenPath } from '../../src/workload/contended.ts'
 import {

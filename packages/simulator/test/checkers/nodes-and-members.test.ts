@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ErrorCode, OpCode, openAcl, type TxnBody, utf8Encode } from '@quorate/protocol'
-import { Memberships } from '../../src/checkers/memberships.ts'
+import { Memberships } from '../../src/checkers/consensus/memberships.ts'
 import { NodeRemovals } from '../../src/checkers/node-removals.ts'
 import { QuotaLimits } from '../../src/checkers/quota-limits.ts'
 import type { Observation } from '../../src/history/observation.ts'

@@ -12,7 +12,7 @@ import {
   type TxnBody,
 } from '@quorate/protocol'
 import { type Checker, isRead } from '../../src/checkers/checker.ts'
-import { TotalOrder } from '../../src/checkers/total-order.ts'
+import { TotalOrder } from '../../src/checkers/consensus/total-order.ts'
 import type { Answer, Operation } from '../../src/client/operation.ts'
 import type {
   Applied,

@@ -23,7 +23,7 @@ test('what is planted names only values that are there', () => {
 })
 
 test('a fault that takes a type for a value, or names what nobody declares, is found out', () => {
-  const [file, original] = ['log/src/purge.ts', 'export function purge(']
+  const [file, original] = ['log/src/recovery/purge.ts', 'export function purge(']
   const faults = [
     ['type', 'new Disk()'],
     ['nobody', 'nobody()'],
@@ -40,14 +40,14 @@ test('the names of the faults are all different', () => {
 })
 
 test('a fault whose place has changed is refused', () => {
-  const file = 'log/src/purge.ts'
+  const file = 'log/src/recovery/purge.ts'
   const edit = { file, original: 'no such text', planted: '' }
   const fault = { name: 'stale', explanation: '', edits: [edit] }
   assert.throws(() => plant(fault, file, textOf(file)), /must be there once/)
 })
 
 test('a fault that makes no program of a file is refused', () => {
-  const file = 'log/src/purge.ts'
+  const file = 'log/src/recovery/purge.ts'
   const edit = { file, original: 'export function purge(', planted: 'export function (purge(' }
   const fault = { name: 'broken', explanation: '', edits: [edit] }
   assert.throws(() => plant(fault, file, textOf(file)))

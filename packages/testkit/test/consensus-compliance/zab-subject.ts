@@ -8,7 +8,7 @@ import type {
   ZabOptions,
 } from '@quorate/consensus'
 import type { EngineEnsemble, EngineHost, EngineUnderTest, EnsemblePlan } from '@quorate/testkit'
-import { membershipOf } from '../../../consensus/test/election/election-membership.ts'
+import { membershipOf } from '../../../consensus/test/zab/election/election-membership.ts'
 import { type Completion, MemoryHistory } from '../../../consensus/test/zab/memory-history.ts'
 import { ZabServer, ZabWorld } from '../../../consensus/test/zab/zab-world.ts'
 

@@ -3,8 +3,8 @@
  * MarshallingError where it dereferences one, so the result depends on the order of its steps (PrepRequestProcessor.fixupACL).
  */
 import { ErrorCode } from '@quorate/protocol'
-import { aclSchemes, fixAcl } from '../acl-check.ts'
-import type { Identity } from '../identity.ts'
+import { aclSchemes, fixAcl } from './acl-check.ts'
+import type { Identity } from './identity.ts'
 
 /** An ACL entry as the client sent it. */
 export interface RequestedEntry {

@@ -3,8 +3,8 @@
  * from 0 in the last 16 bits of the id, so each session that the snapshot mentions proves that the lower numbers were issued too.
  */
 import { sessionIdHigh, sessionIdLow } from '@quorate/protocol'
-import { ttlOf } from '../node-owner.ts'
-import type { TreeState } from '../tree-state.ts'
+import { ttlOf } from '../store/node-owner.ts'
+import type { TreeState } from '../store/tree-state.ts'
 
 const idsPerStart = 65_536
 /** No server starts within a second of its machine. Below this are the short TTLs that applications do use. */

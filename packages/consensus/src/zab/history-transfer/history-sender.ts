@@ -1,7 +1,7 @@
 /** A learner's answer to FETCHHISTORY: a snapshot of its whole history, then its currentEpoch and last seen configuration. */
 import { makeZxid, PacketType, purePlatform } from '@quorate/protocol'
 import type { Appointment } from '../../peer-link.ts'
-import { LearnerFeed } from '../learner-feed.ts'
+import { LearnerFeed } from '../leader/learner-feed.ts'
 import type { PacketChannel } from '../packet-channel.ts'
 import type { RoleParts } from '../role-parts.ts'
 

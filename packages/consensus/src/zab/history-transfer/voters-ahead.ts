@@ -3,7 +3,7 @@
  * other voters form a quorum, they are truncated like any late learner; otherwise the most recent history is fetched.
  */
 import type { QuorumSystem } from '../../quorum/quorum-system.ts'
-import type { LearnerHandler } from '../learner-handler.ts'
+import type { LearnerHandler } from '../leader/learner-handler.ts'
 import type { ZabOptions } from '../zab-ports.ts'
 import type { HistorySource } from './history-fetch.ts'
 

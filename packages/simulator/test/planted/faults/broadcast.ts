@@ -7,7 +7,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
     explanation: 'A leader commits a proposal as soon as it is on its own disk.',
     edits: [
       {
-        file: 'consensus/src/zab/broadcast.ts',
+        file: 'consensus/src/zab/leader/broadcast.ts',
         original: '    if (!committed.quorums.isQuorum(isIn)) return false\n    const pending',
         planted: '    if (!isIn(this.#parts.serverId)) return false\n    const pending',
       },
@@ -37,7 +37,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
       'A follower delivers a proposal and replies to its client without waiting for the COMMIT.',
     edits: [
       {
-        file: 'consensus/src/zab/learned-history.ts',
+        file: 'consensus/src/zab/learner/learned-history.ts',
         original: 'ports.history.append(window.push(zxid, bytes, start, end))\n',
         planted: `ports.history.append(window.push(zxid, bytes, start, end))
     while (window.head !== undefined) this.#owner.deliver(window.deliverNext())
@@ -50,13 +50,13 @@ export const broadcastFaults: readonly PlantedFault[] = [
     explanation: 'A quorum of the old configuration alone commits a reconfiguration.',
     edits: [
       {
-        file: 'consensus/src/zab/broadcast.ts',
+        file: 'consensus/src/zab/leader/broadcast.ts',
         original:
           'return pending === undefined || zxid < pending.zxid || pending.membership.quorums.isQuorum(isIn)',
         planted: 'return true',
       },
       {
-        file: 'consensus/src/zab/leading-term.ts',
+        file: 'consensus/src/zab/leader/leading-term.ts',
         original:
           '    if (!plan.membership.quorums.isQuorum(isInStep)) return ErrorCode.NewConfigNoQuorum\n',
         planted: '',
@@ -81,7 +81,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
     explanation: 'A follower forwards some requests to its leader out of order.',
     edits: [
       {
-        file: 'consensus/src/zab/learning-term.ts',
+        file: 'consensus/src/zab/learner/learning-term.ts',
         original: '    writeRequestPacket(channel.writer, sent, identities)\n',
         planted: `    const late = (this as any).late
     ;(this as any).late = late === undefined && request.cxid % 8 === 3 ? sent : undefined
@@ -91,7 +91,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'consensus/src/zab/learning-term.ts',
+        file: 'consensus/src/zab/learner/learning-term.ts',
         original: '    this.#parts.turnEnded()\n',
         planted: `    const late = (this as any).late
     ;(this as any).late = undefined

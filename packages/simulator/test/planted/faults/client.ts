@@ -8,7 +8,7 @@ export const clientFaults: readonly PlantedFault[] = [
       'After a connection loss, the client resends unanswered writes without asking for their outcome.',
     edits: [
       {
-        file: 'client/src/call-queue.ts',
+        file: 'client/src/calls/call-queue.ts',
         original: `this.#isHeld = false
     const unresolved = unresolvedWrites(this.#calls)`,
         planted: `this.#isHeld = false
@@ -21,7 +21,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'The client reports a write as not applied when its outcome is unknown.',
     edits: [
       {
-        file: 'client/src/call.ts',
+        file: 'client/src/calls/call.ts',
         original: "isWrite && this.wasSent ? 'unknown' : 'no'",
         planted: "'no' as const",
       },
@@ -32,7 +32,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'The client forgets the reads that a lost connection left unanswered.',
     edits: [
       {
-        file: 'client/src/call-queue.ts',
+        file: 'client/src/calls/call-queue.ts',
         original: 'if (isKept(call)) this.#add(call)',
         planted:
           'if (!call.operation.isWrite) continue\n      else if (isKept(call)) this.#add(call)',
@@ -44,7 +44,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'The client does not restore its watches on a new connection.',
     edits: [
       {
-        file: 'client/src/session.ts',
+        file: 'client/src/session/session.ts',
         original: 'connection.sendWatches(request)',
         planted: 'void request',
       },
@@ -56,7 +56,7 @@ export const clientFaults: readonly PlantedFault[] = [
       'The client treats the first event of a transaction as the last, and misses the others after a reconnection.',
     edits: [
       {
-        file: 'client/src/seen-zxids.ts',
+        file: 'client/src/session/seen-zxids.ts',
         original: 'if (zxid - 1 > this.#complete) this.#complete = zxid - 1',
         planted: 'if (zxid > this.#complete) this.#complete = zxid',
       },
@@ -67,7 +67,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'The client keeps a one-time watch after it has fired.',
     edits: [
       {
-        file: 'client/src/watch-registry.ts',
+        file: 'client/src/watches/watch-registry.ts',
         original: `      collect(this.#tables[kind].get(path), found)
       this.#tables[kind].delete(path)
 `,
@@ -81,7 +81,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'A listener is notified of a change after the reply that shows it.',
     edits: [
       {
-        file: 'client/src/watch-calls.ts',
+        file: 'client/src/watches/watch-calls.ts',
         original: 'for (const listener of listeners) defer(() => listener(change))',
         planted: 'for (const listener of listeners) defer(() => defer(() => listener(change)))',
       },
@@ -92,7 +92,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'The client gives up its session while it is still valid on the servers.',
     edits: [
       {
-        file: 'client/src/session-times.ts',
+        file: 'client/src/session/session-times.ts',
         original: 'return this.lastHeardAtMs + (this.timeoutMs * 4) / 3',
         planted: 'return this.lastHeardAtMs + this.timeoutMs',
       },
@@ -103,7 +103,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'The client never gives up its session unless a server reports it as expired.',
     edits: [
       {
-        file: 'client/src/session-times.ts',
+        file: 'client/src/session/session-times.ts',
         original: 'return this.lastHeardAtMs + (this.timeoutMs * 4) / 3',
         planted: 'return Infinity',
       },
@@ -114,7 +114,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'Calls that are waiting for a connection never settle when the session ends.',
     edits: [
       {
-        file: 'client/src/call-queue.ts',
+        file: 'client/src/calls/call-queue.ts',
         original: 'for (const call of this.#calls) call.fail(code, cause)',
         planted: '',
       },
@@ -125,7 +125,7 @@ export const clientFaults: readonly PlantedFault[] = [
     explanation: 'The client retries the server that it has just lost.',
     edits: [
       {
-        file: 'client/src/server-list.ts',
+        file: 'client/src/connection/server-list.ts',
         original: 'this.#next = (this.#next + 1) % this.#servers.length',
         planted: '',
       },

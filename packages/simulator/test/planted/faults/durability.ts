@@ -7,12 +7,12 @@ export const durabilityFaults: readonly PlantedFault[] = [
     explanation: 'A follower acknowledges a proposal before it is durable.',
     edits: [
       {
-        file: 'consensus/src/zab/learned-history.ts',
+        file: 'consensus/src/zab/learner/learned-history.ts',
         original: 'const { durable } = this.#parts.logSync',
         planted: 'const durable = this.#parts.window.lastZxid',
       },
       {
-        file: 'consensus/src/zab/learned-history.ts',
+        file: 'consensus/src/zab/learner/learned-history.ts',
         original: 'ports.history.append(window.push(zxid, bytes, start, end))\n',
         planted:
           'ports.history.append(window.push(zxid, bytes, start, end))\n    this.#acknowledge()\n',
@@ -24,7 +24,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     explanation: 'A leader counts its own log towards a commit before the fsync has completed.',
     edits: [
       {
-        file: 'consensus/src/zab/broadcast.ts',
+        file: 'consensus/src/zab/leader/broadcast.ts',
         original: 'return this.#parts.logSync.durable',
         planted: 'return this.#parts.window.lastZxid',
       },
@@ -35,7 +35,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     explanation: 'The log reports an fsync as complete while it is still in flight.',
     edits: [
       {
-        file: 'log/src/log-file.ts',
+        file: 'log/src/txn-log/log-file.ts',
         original: 'if (this.#isSyncForced) handOver((handed) => this.#file.sync(handed), done)',
         planted: `if (this.#isSyncForced) {
       handOver((handed) => this.#file.sync(handed), () => {})
@@ -49,7 +49,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     explanation: 'One transaction in fifty is not written to the log.',
     edits: [
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original: 'this.#log.append(zxid, bytes)',
         planted: 'if (zxid % 50 !== 0) this.#log.append(zxid, bytes)',
       },
@@ -64,12 +64,12 @@ export const durabilityFaults: readonly PlantedFault[] = [
     // disk at every moment as if the power failed then, so it need not come to an election.
     edits: [
       {
-        file: 'consensus/src/zab/learner.ts',
+        file: 'consensus/src/zab/learner/learner.ts',
         original: '(done) => logSync.flush(done),',
         planted: "(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),",
       },
       {
-        file: 'consensus/src/zab/learner.ts',
+        file: 'consensus/src/zab/learner/learner.ts',
         original: `(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),
           () => this.#acceptLeader(),`,
         planted: `(done) => logSync.flush(done),
@@ -83,7 +83,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     explanation: 'A learner acknowledges NEWLEADER before the history that it received is durable.',
     edits: [
       {
-        file: 'consensus/src/zab/learner.ts',
+        file: 'consensus/src/zab/learner/learner.ts',
         original: '(done) => logSync.flush(done),',
         planted: '(done) => done(),',
       },
@@ -96,7 +96,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
       'A leader treats the ACK of NEWLEADER as acknowledging every proposal made during the synchronisation.',
     edits: [
       {
-        file: 'consensus/src/zab/leader.ts',
+        file: 'consensus/src/zab/leader/leader.ts',
         original: 'handler.ackedZxid = Math.max(handler.ackedZxid, handler.syncedTo)',
         planted: 'handler.ackedZxid = this.#parts.window.lastZxid',
       },
@@ -112,17 +112,17 @@ export const durabilityFaults: readonly PlantedFault[] = [
     // piece, and the leader counts all of its history, and its epoch, as on that disk.
     edits: [
       {
-        file: 'consensus/src/zab/learner-handler.ts',
+        file: 'consensus/src/zab/leader/learner-handler.ts',
         original: '    if (counterOf(zxid) !== 0) return this.#takeAck(zxid)\n',
         planted: '',
       },
       {
-        file: 'consensus/src/zab/leader.ts',
+        file: 'consensus/src/zab/leader/leader.ts',
         original: 'if (zxid !== makeZxid(this.#epoch, 0))',
         planted: 'if (false)',
       },
       {
-        file: 'consensus/src/zab/learned-history.ts',
+        file: 'consensus/src/zab/learner/learned-history.ts',
         original: 'ports.history.append(window.push(zxid, bytes, start, end))\n',
         planted:
           'this.#ackedZxid ??= last\n    ports.history.append(window.push(zxid, bytes, start, end))\n',
@@ -135,7 +135,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
       'After a process crash, recovery treats data that is only in the page cache as durable.',
     edits: [
       {
-        file: 'log/src/torn-tail.ts',
+        file: 'log/src/txn-log/torn-tail.ts',
         original: 'rewrite(file, tail.offset, handed)',
         planted: 'handed()',
       },
@@ -147,17 +147,17 @@ export const durabilityFaults: readonly PlantedFault[] = [
       'A voter with a full disk connects under its own ID and acknowledges proposals that it holds only in memory.',
     edits: [
       {
-        file: 'consensus/src/zab/learner-introduction.ts',
+        file: 'consensus/src/zab/learner/learner-introduction.ts',
         original: 'const type = isObserver ?',
         planted: 'const type = isObserver && !isDiskless ?',
       },
       {
-        file: 'consensus/src/zab/learner-introduction.ts',
+        file: 'consensus/src/zab/learner/learner-introduction.ts',
         original: 'serverId: isDiskless ? disklessIdOf(serverId) : serverId,',
         planted: 'serverId,',
       },
       {
-        file: 'consensus/src/zab/learner.ts',
+        file: 'consensus/src/zab/learner/learner.ts',
         original: 'if (!isObserver) this.#channel?.send(PacketType.ack, zxid)',
         planted:
           'if (!isObserver || parts.options.isDiskless) this.#channel?.send(PacketType.ack, zxid)',

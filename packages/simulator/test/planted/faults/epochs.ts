@@ -8,7 +8,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A learner accepts an epoch without storing it.',
     edits: [
       {
-        file: 'consensus/src/zab/learner.ts',
+        file: 'consensus/src/zab/learner/learner.ts',
         original: "(done) => history.writeEpoch('acceptedEpoch', this.#epoch, done),",
         planted: '(done) => done(),',
       },
@@ -20,12 +20,12 @@ export const epochFaults: readonly PlantedFault[] = [
       'A leader reuses the highest epoch that its learners have accepted instead of the next one.',
     edits: [
       {
-        file: 'consensus/src/zab/discovery.ts',
+        file: 'consensus/src/zab/leader/discovery.ts',
         original: 'this.#epoch = this.#highest + 1',
         planted: 'this.#epoch = Math.max(this.#highest, this.#parts.acceptedEpoch, 1)',
       },
       {
-        file: 'consensus/src/zab/learner.ts',
+        file: 'consensus/src/zab/learner/learner.ts',
         original: 'if (this.#epoch <= accepted) return this.#acceptEpoch(-1)',
         planted: 'if (this.#epoch <= accepted) return this.#acceptEpoch(history.currentEpoch)',
       },
@@ -36,7 +36,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A learner acknowledges NEWLEADER without writing currentEpoch.',
     edits: [
       {
-        file: 'consensus/src/zab/learner.ts',
+        file: 'consensus/src/zab/learner/learner.ts',
         original: "(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),",
         planted: '(done) => done(),',
       },
@@ -48,13 +48,13 @@ export const epochFaults: readonly PlantedFault[] = [
       'The election prefers the higher ID to the longer history, and the leader does not fetch what it lacks.',
     edits: [
       {
-        file: 'consensus/src/election/vote.ts',
+        file: 'consensus/src/zab/election/vote.ts',
         original: '  if (candidate.zxid !== current.zxid) return candidate.zxid > current.zxid\n',
         planted: '',
       },
       // Otherwise the fetch would make up for the wrong choice.
       {
-        file: 'consensus/src/zab/leader.ts',
+        file: 'consensus/src/zab/leader/leader.ts',
         original: '    this.#fetchIfNeeded()\n',
         planted: '',
       },
@@ -66,12 +66,12 @@ export const epochFaults: readonly PlantedFault[] = [
       'The election prefers the higher ID to the longer history, and the leader counts learners that are ahead of it.',
     edits: [
       {
-        file: 'consensus/src/election/vote.ts',
+        file: 'consensus/src/zab/election/vote.ts',
         original: '  if (candidate.zxid !== current.zxid) return candidate.zxid > current.zxid\n',
         planted: '',
       },
       {
-        file: 'consensus/src/zab/discovery.ts',
+        file: 'consensus/src/zab/leader/discovery.ts',
         original: '    if (isAhead) return false\n',
         planted: '',
       },
@@ -82,7 +82,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A leader serves as soon as its epoch is agreed, before a quorum has its history.',
     edits: [
       {
-        file: 'consensus/src/zab/leader.ts',
+        file: 'consensus/src/zab/leader/leader.ts',
         original:
           'if (this.#quorums.isQuorum((serverId) => inStep.has(serverId))) this.#establish()',
         planted: 'this.#establish()',
@@ -94,7 +94,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A leader keeps leading after it has lost its quorum.',
     edits: [
       {
-        file: 'consensus/src/zab/leader.ts',
+        file: 'consensus/src/zab/leader/leader.ts',
         original: "this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync')",
         planted: 'return',
       },
@@ -105,7 +105,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A learner never abandons a silent leader.',
     edits: [
       {
-        file: 'consensus/src/zab/leader-silence.ts',
+        file: 'consensus/src/zab/learner/leader-silence.ts',
         original: 'if (leftMs <= 0) lasted(limitMs)',
         planted: 'if (leftMs <= 0) return',
       },

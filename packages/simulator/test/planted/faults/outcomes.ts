@@ -7,7 +7,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     explanation: 'A server reports the outcome of a write that could still be executed.',
     edits: [
       {
-        file: 'replica/src/outcome-handler.ts',
+        file: 'replica/src/requests/outcome-handler.ts',
         original: 'this.#authority.fence(request, (err) => {',
         planted: '[ErrorCode.Ok].forEach((err) => {',
       },
@@ -20,7 +20,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     hasRecipes: true,
     edits: [
       {
-        file: 'replica/src/outcome-handler.ts',
+        file: 'replica/src/requests/outcome-handler.ts',
         original: 'this.#authority.fenceEnded(request, id, (isOver) => {',
         planted: '[true].forEach((isOver) => {',
       },
@@ -39,7 +39,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
       },
       // Of itself a confirmation waits for what was proposed before it, and would be as good a fence.
       {
-        file: 'consensus/src/zab/leading-term.ts',
+        file: 'consensus/src/zab/leader/leading-term.ts',
         original: `confirmLeadership(confirmed: () => void): void {
     if (this.#parts.life.isOver) return
     this.#parts.confirmation.ask(confirmed)`,
@@ -48,7 +48,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     this.#parts.confirmation.ask(confirmed, after)`,
       },
       {
-        file: 'consensus/src/zab/leadership-confirmation.ts',
+        file: 'consensus/src/zab/leader/leadership-confirmation.ts',
         original: `ask(confirmed: () => void): void {
     this.#asked.push({ after: this.#parts.lastProposed(), confirmed })`,
         planted: `ask(confirmed: () => void, after = this.#parts.lastProposed()): void {
@@ -62,7 +62,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     hasRecipes: true,
     edits: [
       {
-        file: 'tree/src/outcome-table.ts',
+        file: 'tree/src/outcomes/outcome-table.ts',
         original: "floor <= after ? { type: 'neverApplied' } : { type: 'unknown' }",
         planted: "{ type: 'neverApplied' }",
       },
@@ -74,7 +74,7 @@ export const outcomeFaults: readonly PlantedFault[] = [
     hasRecipes: true,
     edits: [
       {
-        file: 'tree/src/store-loader.ts',
+        file: 'tree/src/snapshot/store-loader.ts',
         original: 'this.#outcomes.beginWithout(zxid)',
         planted: 'this.#outcomes.beginWithout(0)',
       },
@@ -85,11 +85,15 @@ export const outcomeFaults: readonly PlantedFault[] = [
     explanation: 'The client restarts its request numbers at 1 on each connection.',
     edits: [
       {
-        file: 'client/src/session.ts',
+        file: 'client/src/session/session.ts',
         original: 'new Connection(link, this.#world, this.#xids, options, {',
         planted: 'new Connection(link, this.#world, new XidSequence(), options, {',
       },
-      { file: 'client/src/session.ts', original: '  type XidSequence,', planted: '  XidSequence,' },
+      {
+        file: 'client/src/session/session.ts',
+        original: '  type XidSequence,',
+        planted: '  XidSequence,',
+      },
     ],
   },
 ]

@@ -36,7 +36,7 @@ export const readFaults: readonly PlantedFault[] = [
     explanation: 'Leadership is confirmed without ping replies from a quorum.',
     edits: [
       {
-        file: 'consensus/src/zab/leadership-confirmation.ts',
+        file: 'consensus/src/zab/leader/leadership-confirmation.ts',
         original: '    if (!isConfirmed) {\n',
         planted: '    if (false) {\n',
       },
@@ -60,7 +60,7 @@ export const readFaults: readonly PlantedFault[] = [
     explanation: 'A read is answered while an earlier write on the same connection is in flight.',
     edits: [
       {
-        file: 'replica/src/request-router.ts',
+        file: 'replica/src/requests/request-router.ts',
         original: `} else if (connection.writesSubmitted === connection.writesAnswered) {
       this.#answer(connection, bytes, start, end, connection.receivedAtMs)`,
         planted: `} else if (true) {
@@ -74,14 +74,14 @@ export const readFaults: readonly PlantedFault[] = [
       'A reply is sent as soon as it is ready, ahead of the replies to earlier requests.',
     edits: [
       {
-        file: 'replica/src/reply-order.ts',
+        file: 'replica/src/connection/reply-order.ts',
         original: `else if (request.ordinal === connection.writesAnswered + 1) {
       connection.endReply()`,
         planted: `else if (true) {
       connection.endReply()`,
       },
       {
-        file: 'replica/src/reply-order.ts',
+        file: 'replica/src/connection/reply-order.ts',
         original: `else if (request.ordinal === connection.writesAnswered + 1) {
       answer()`,
         planted: `else if (true) {

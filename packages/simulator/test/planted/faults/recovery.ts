@@ -7,7 +7,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
     explanation: 'Log records are read without checking their checksums.',
     edits: [
       {
-        file: 'log/src/log-file-reader.ts',
+        file: 'log/src/txn-log/log-file-reader.ts',
         original: 'if (!isFrameValid(chunks.bytes, chunks.position, length, this.#platform)) {',
         planted: 'if (false) {',
       },
@@ -19,7 +19,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
       'Preallocation starts at the last completed write and overwrites a record in flight with zeros.',
     edits: [
       {
-        file: 'log/src/log-file.ts',
+        file: 'log/src/txn-log/log-file.ts',
         original: '    this.#zerosFrom = this.#size\n',
         planted: '    this.#zerosFrom = this.#position\n',
       },
@@ -30,7 +30,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
     explanation: 'Recovery stops at the zeros that end one log file and ignores the later files.',
     edits: [
       {
-        file: 'log/src/txn-log-reader.ts',
+        file: 'log/src/txn-log/txn-log-reader.ts',
         original: "    if (tail.kind === 'damaged') {",
         planted: `    if (tail.kind === 'padding') this.#fileIndex = this.#files.length
     if (tail.kind === 'damaged') {`,
@@ -42,7 +42,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
     explanation: 'A snapshot contains ephemeral nodes but not the sessions that own them.',
     edits: [
       {
-        file: 'tree/src/snapshot-walk.ts',
+        file: 'tree/src/snapshot/snapshot-walk.ts',
         original: `    head.writeInt(timeoutMsBySession.size)
     for (const [session, timeoutMs] of timeoutMsBySession) {`,
         planted: `    head.writeInt(0)
@@ -57,7 +57,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
       'Nodes that change while a snapshot is being written are stored in their later state.',
     edits: [
       {
-        file: 'tree/src/tree-state.ts',
+        file: 'tree/src/store/tree-state.ts',
         original: '    this.walk?.writeAhead(node)\n',
         planted: '',
       },
@@ -71,7 +71,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
     // Apache's snapshots begin on a thread of their own. Ours begin between two turns, so one that is due waits here for the next multi.
     edits: [
       {
-        file: 'tree/src/txn-applier.ts',
+        file: 'tree/src/apply/txn-applier.ts',
         original: '      if (!hasFailed) this.#applyOp(moment, -1)\n',
         planted: `      if (!hasFailed) {
         this.#applyOp(moment, -1)
@@ -81,7 +81,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'replica/src/member/member-snapshots.ts',
+        file: 'replica/src/history/member-snapshots.ts',
         original: '    if (this.#schedule.isDueAfter(lengthBytes)) this.#isDue = true\n',
         planted: `    if (!this.#schedule.isDueAfter(lengthBytes)) return
     const { watches } = this.#history.tree
@@ -100,7 +100,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
     explanation: 'Loading a snapshot resets a parent’s pzxid to its creation zxid.',
     edits: [
       {
-        file: 'tree/src/store-loader.ts',
+        file: 'tree/src/snapshot/store-loader.ts',
         original: '    nodes.setLong(node, LongField.pzxid, readLong(bytes, statAt + 52))\n',
         planted: '',
       },
@@ -111,7 +111,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
     explanation: 'Loading a snapshot resets a parent’s sequence counter to 0.',
     edits: [
       {
-        file: 'tree/src/store-loader.ts',
+        file: 'tree/src/snapshot/store-loader.ts',
         original: '    nodes.setInt(node, IntField.cversion, readInt32(bytes, statAt + 36))\n',
         planted: '',
       },
@@ -122,7 +122,7 @@ export const recoveryFaults: readonly PlantedFault[] = [
     explanation: 'Quota usage is not counted when a snapshot is loaded.',
     edits: [
       {
-        file: 'tree/src/store-loader.ts',
+        file: 'tree/src/snapshot/store-loader.ts',
         original: '    this.#quotas.rebuild()\n',
         planted: '',
       },

@@ -88,12 +88,12 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'Closing a session does not delete its ephemeral nodes.',
     edits: [
       {
-        file: 'tree/src/preparer.ts',
+        file: 'tree/src/prepare/preparer.ts',
         original: '    const paths = this.#ephemeralPaths(context)\n',
         planted: '    const paths: Uint8Array[] = []\n',
       },
       {
-        file: 'tree/src/txn-applier.ts',
+        file: 'tree/src/apply/txn-applier.ts',
         original: 'for (const node of Array.from(state.ephemeralsOf(session))) {',
         planted: 'for (const node of []) {',
       },
@@ -105,12 +105,12 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'Closing a session misses an ephemeral node whose creation is in flight.',
     edits: [
       {
-        file: 'tree/src/preparer.ts',
+        file: 'tree/src/prepare/preparer.ts',
         original: 'for (const pending of this.#changes.edited()) {',
         planted: 'for (const pending of []) {',
       },
       {
-        file: 'tree/src/txn-applier.ts',
+        file: 'tree/src/apply/txn-applier.ts',
         original: 'for (const node of Array.from(state.ephemeralsOf(session))) {',
         planted: 'for (const node of []) {',
       },
@@ -121,7 +121,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'A server does not record the activity of a local session.',
     edits: [
       {
-        file: 'replica/src/local-sessions.ts',
+        file: 'replica/src/sessions/local-sessions.ts',
         original: '    this.#sessions.touch(session, this.#host.nowMs)\n',
         planted: '',
       },
@@ -132,7 +132,7 @@ export const sessionFaults: readonly PlantedFault[] = [
     explanation: 'Local sessions do not expire while the server is idle.',
     edits: [
       {
-        file: 'replica/src/local-sessions.ts',
+        file: 'replica/src/sessions/local-sessions.ts',
         original: '  ticked(): void {\n    this.#expiry.run(this.#host.nowMs)\n',
         planted: '  ticked(): void {\n',
       },

@@ -14,7 +14,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
         planted: '',
       },
       {
-        file: 'consensus/src/zab/sync-plan.ts',
+        file: 'consensus/src/zab/leader/sync-plan.ts',
         original: 'if (peer === window.floor || window.has(peer))',
         planted: 'if (epochOf(peer) === epochOf(max) || window.has(peer))',
       },
@@ -27,7 +27,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       'A leader sends the transactions in memory but omits the earlier ones that are only on disk.',
     edits: [
       {
-        file: 'consensus/src/zab/learner-sync.ts',
+        file: 'consensus/src/zab/leader/learner-sync.ts',
         original: "handler.feed.begin({ kind: 'log', reader, last })",
         planted: "handler.feed.begin({ kind: 'log', reader, last: plan.sendAfter })",
       },
@@ -45,17 +45,17 @@ export const synchronisationFaults: readonly PlantedFault[] = [
         planted: '',
       },
       {
-        file: 'consensus/src/zab/sync-plan.ts',
+        file: 'consensus/src/zab/leader/sync-plan.ts',
         original: 'if (peer === window.floor || window.has(peer))',
         planted: 'if (epochOf(peer) === epochOf(max) || window.has(peer))',
       },
       {
-        file: 'consensus/src/zab/learned-history.ts',
+        file: 'consensus/src/zab/learner/learned-history.ts',
         original: 'if (!isNext || start < 0)',
         planted: 'if (start < 0)',
       },
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original: 'if (zxid > this.#lastZxid && !isSuccessor(this.#lastZxid, zxid)) {',
         planted: 'if (false) {',
       },
@@ -66,7 +66,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     explanation: 'A joining learner is not sent the outstanding proposals.',
     edits: [
       {
-        file: 'consensus/src/zab/learner-sync.ts',
+        file: 'consensus/src/zab/leader/learner-sync.ts',
         original:
           'for (const { zxid, bytes } of window.outstanding()) handler.sendProposal(zxid, bytes)',
         planted: 'for (const { zxid, bytes } of []) handler.sendProposal(zxid, bytes)',
@@ -78,7 +78,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     explanation: 'A learner that is ahead of the leader receives an empty DIFF instead of a TRUNC.',
     edits: [
       {
-        file: 'consensus/src/zab/sync-plan.ts',
+        file: 'consensus/src/zab/leader/sync-plan.ts',
         original: "{ kind: 'trunc', zxid: max, sendAfter: max }",
         planted: "{ kind: 'diff', zxid: max, sendAfter: max }",
       },
@@ -90,12 +90,12 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       'A learner whose last transaction is not in the leader’s history receives a DIFF and keeps that transaction.',
     edits: [
       {
-        file: 'consensus/src/zab/sync-plan.ts',
+        file: 'consensus/src/zab/leader/sync-plan.ts',
         original: "return { kind: 'trunc', zxid: before, sendAfter: before }",
         planted: "return { kind: 'diff', zxid: max, sendAfter: peer }",
       },
       {
-        file: 'consensus/src/zab/sync-plan.ts',
+        file: 'consensus/src/zab/leader/sync-plan.ts',
         original: 'if (before === undefined || !(isWithinEpoch || checksCuts)) return snap',
         planted: '',
       },
@@ -107,7 +107,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     explanation: 'A TRUNC truncates the log but leaves the in-memory tree unchanged.',
     edits: [
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original:
           "if (error === undefined) return this.#load('truncated', progressed, () => finish(true))",
         planted: `if (error === undefined) {
@@ -124,12 +124,12 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     explanation: 'A SNAP replaces the data on disk but leaves the in-memory tree unchanged.',
     edits: [
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original: 'const { temporary: path, zxid } = state\n',
         planted: 'const { temporary: path, zxid } = state\n    const kept = this.#tree\n',
       },
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original: 'if (tree instanceof Error) return this.#fail(tree)\n',
         planted: 'if (tree instanceof Error) return this.#fail(tree)\n        tree = kept\n',
       },
@@ -145,19 +145,19 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     // NEWLEADER, and nothing gets between them.
     edits: [
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original: '      this.#log.append(zxid, bytes)\n',
         planted: `      if (this.onlyInMemory === undefined) this.#log.append(zxid, bytes)
       else this.onlyInMemory.proposals.push(proposal)
 `,
       },
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original: 'const upTo = this.#lastZxid\n',
         planted: 'const upTo = this.onlyInMemory?.durable ?? this.#lastZxid\n',
       },
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original:
           '    this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))\n',
         planted: `    const { onlyInMemory } = this
@@ -173,14 +173,14 @@ export const synchronisationFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'consensus/src/zab/learned-state.ts',
+        file: 'consensus/src/zab/learner/learned-state.ts',
         original: '    this.#owner = owner\n',
         planted: `    this.#owner = owner
     parts.ports.history.onlyInMemory = undefined
 `,
       },
       {
-        file: 'replica/src/member/disk-history.ts',
+        file: 'replica/src/history/disk-history.ts',
         original: '        adoptReceivedState(disk, this.#directories, state, ',
         planted:
           'this.onlyInMemory = { durable: this.#durableZxid, state, proposals: [] }\n;((done) => done())(',
@@ -196,22 +196,22 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     // transaction is in that log, or at its beginning: an empty server, or one that was away for longer than the leader had been.
     edits: [
       {
-        file: 'log/src/received-state.ts',
+        file: 'log/src/transfer/received-state.ts',
         original: 'listSnapshots(disk, dataDirectory)',
         planted: 'listSnapshots(disk, dataDirectory).filter((it) => it.zxid >= received.zxid)',
       },
       {
-        file: 'log/src/received-state.ts',
+        file: 'log/src/transfer/received-state.ts',
         original: 'listLogs(disk, logDirectory).toReversed()',
         planted: '[]',
       },
       {
-        file: 'log/src/txn-log-reader.ts',
+        file: 'log/src/txn-log/txn-log-reader.ts',
         original: 'if (this.#isFirst && !isSuccessor(before, file.zxid))',
         planted: 'if (false)',
       },
       {
-        file: 'replica/src/member/history-log-reader.ts',
+        file: 'replica/src/history/history-log-reader.ts',
         original: 'return this.#reader.next() && this.#isNext(this.#reader.zxid)',
         planted: 'return this.#reader.next()',
       },
@@ -222,7 +222,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     explanation: 'A TRUNC keeps the first transaction that it should drop.',
     edits: [
       {
-        file: 'log/src/truncate-log.ts',
+        file: 'log/src/txn-log/truncate-log.ts',
         original: 'else cut ??= reader.place',
         planted: 'else if (before > options.zxid) cut ??= reader.place',
       },
@@ -233,7 +233,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     explanation: 'A TRUNC drops the last transaction that it should keep.',
     edits: [
       {
-        file: 'log/src/truncate-log.ts',
+        file: 'log/src/txn-log/truncate-log.ts',
         original: 'if (reader.zxid <= options.zxid) last = reader.zxid\n',
         planted: `if (reader.zxid <= options.zxid) {
         last = reader.zxid
@@ -253,7 +253,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     // had proposed something to nobody but itself, takes such a snapshot when it is back, and is told to cut its log by the next leader.
     edits: [
       {
-        file: 'replica/src/member/member-snapshots.ts',
+        file: 'replica/src/history/member-snapshots.ts',
         original: 'this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)\n',
         planted: `this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)
     this.#isDue = this.#history.replayed.replayedCount > 0
@@ -261,7 +261,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'log/src/truncate-log.ts',
+        file: 'log/src/txn-log/truncate-log.ts',
         original: '.filter((snapshot) => snapshot.zxid > zxid)',
         planted: '.filter(() => false)',
       },

@@ -7,7 +7,7 @@ export const treeFaults: readonly PlantedFault[] = [
     explanation: 'A failed multi applies the operations that precede the failing one.',
     edits: [
       {
-        file: 'tree/src/txn-applier.ts',
+        file: 'tree/src/apply/txn-applier.ts',
         original: 'if (!hasFailed) this.#applyOp(moment, -1)',
         planted: 'if (!hasFailed || type !== OpCode.error) this.#applyOp(moment, -1)',
       },
@@ -18,7 +18,7 @@ export const treeFaults: readonly PlantedFault[] = [
     explanation: 'The changes of a failed multi remain visible to the checks of the next request.',
     edits: [
       {
-        file: 'tree/src/preparer.ts',
+        file: 'tree/src/prepare/preparer.ts',
         original: 'else this.#changes.rollBackMulti()\n    return failure',
         planted: 'else this.#changes.endMulti()\n    return failure',
       },
@@ -29,7 +29,7 @@ export const treeFaults: readonly PlantedFault[] = [
     explanation: 'A sequential node is numbered by the count of its siblings, so numbers repeat.',
     edits: [
       {
-        file: 'tree/src/op-preparer.ts',
+        file: 'tree/src/prepare/op-preparer.ts',
         original: 'this.#sequential.of(request, parent.cversion)',
         planted: 'this.#sequential.of(request, parent.childCount)',
       },
@@ -40,7 +40,7 @@ export const treeFaults: readonly PlantedFault[] = [
     explanation: '`setData` does not check the version.',
     edits: [
       {
-        file: 'tree/src/op-preparer.ts',
+        file: 'tree/src/prepare/op-preparer.ts',
         original: `    if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
     const { digester } = this.#state`,
         planted: '    const { digester } = this.#state',
@@ -53,7 +53,7 @@ export const treeFaults: readonly PlantedFault[] = [
       'A leader checks a request against the committed state and ignores the transactions in flight.',
     edits: [
       {
-        file: 'tree/src/pending-changes.ts',
+        file: 'tree/src/prepare/pending-changes.ts',
         original: '    if (pending !== undefined) return pending.exists ? pending : undefined\n',
         planted: '',
       },
@@ -64,7 +64,7 @@ export const treeFaults: readonly PlantedFault[] = [
     explanation: 'A node’s TTL is counted from its creation instead of its last modification.',
     edits: [
       {
-        file: 'replica/src/node-cleaner.ts',
+        file: 'replica/src/roles/node-cleaner.ts',
         original: 'wallMs - nodes.long(node, LongField.mtime) > ttlMs',
         planted: 'wallMs - nodes.long(node, LongField.ctime) > ttlMs',
       },
@@ -75,12 +75,12 @@ export const treeFaults: readonly PlantedFault[] = [
     explanation: 'A container is deleted while the creation of a child is in flight.',
     edits: [
       {
-        file: 'tree/src/preparer.ts',
+        file: 'tree/src/prepare/preparer.ts',
         original: 'else if (node.childCount > 0) err = ErrorCode.NotEmpty',
         planted: 'else if (node.childCount > 1e9) err = ErrorCode.NotEmpty',
       },
       {
-        file: 'replica/src/write-pipeline.ts',
+        file: 'replica/src/requests/write-pipeline.ts',
         original: '    if (this.#preparer.isChanging(path)) return\n',
         planted: '',
       },

@@ -7,7 +7,7 @@ export const watchFaults: readonly PlantedFault[] = [
     explanation: 'A watch event is sent after replies that already show the change.',
     edits: [
       {
-        file: 'replica/src/client-connection.ts',
+        file: 'replica/src/connection/client-connection.ts',
         original: '    this.sendEvent({ type, zxid }, bytes, start, end)\n',
         planted: `    const path = bytes.slice(start, end)
     ;((this as any).late ??= []).push(() => this.sendEvent({ type, zxid }, path, 0, path.length))
@@ -15,7 +15,7 @@ export const watchFaults: readonly PlantedFault[] = [
 `,
       },
       {
-        file: 'replica/src/client-connection.ts',
+        file: 'replica/src/connection/client-connection.ts',
         original: '  flush(): void {\n',
         planted: `  flush(): void {
     const late = (this as any).late ?? []
@@ -31,7 +31,7 @@ export const watchFaults: readonly PlantedFault[] = [
       'A watch that is restored after a reconnection misses a change made in the meantime.',
     edits: [
       {
-        file: 'replica/src/watch-catch-up.ts',
+        file: 'replica/src/watches/watch-catch-up.ts',
         original: 'else if (nodes.long(node, LongField.mzxid) > relativeZxid)',
         planted: 'else if (false)',
       },
@@ -43,7 +43,7 @@ export const watchFaults: readonly PlantedFault[] = [
       'A child watch that is restored after a reconnection misses children created or deleted in the meantime.',
     edits: [
       {
-        file: 'replica/src/watch-catch-up.ts',
+        file: 'replica/src/watches/watch-catch-up.ts',
         original: 'else if (nodes.long(node, LongField.pzxid) > relativeZxid)',
         planted: 'else if (false)',
       },
@@ -54,7 +54,7 @@ export const watchFaults: readonly PlantedFault[] = [
     explanation: 'A one-time watch stays registered after it has fired.',
     edits: [
       {
-        file: 'tree/src/path-watches.ts',
+        file: 'tree/src/watches/path-watches.ts',
         original: '      this.#takeModes(watch, WatchMode.standard)\n',
         planted: '',
       },
@@ -66,7 +66,7 @@ export const watchFaults: readonly PlantedFault[] = [
     explanation: 'A recursive watch fires for direct children but not for deeper descendants.',
     edits: [
       {
-        file: 'tree/src/path-watches.ts',
+        file: 'tree/src/watches/path-watches.ts',
         original: 'if (ancestor !== undefined) fired = addRecursive(ancestor, fired)',
         planted:
           'if (ancestor !== undefined && bytes.indexOf(slash, ancestorEnd + 1) === -1) fired = addRecursive(ancestor, fired)',

@@ -1,0 +1,301 @@
+/** Every request of the protocol as an {@link Operation}: what to send, and what the reply means. Paths are the server's. */
+import {
+  addWatchRequest,
+  AddWatchMode,
+  type Acl,
+  type ClientInfo,
+  type Codec,
+  create2Response,
+  CreateMode,
+  createRequest,
+  createTtlRequest,
+  type Decoded,
+  getAclResponse,
+  getAllChildrenNumberResponse,
+  getChildren2Response,
+  getChildrenResponse,
+  getDataResponse,
+  getEphemeralsRequest,
+  getEphemeralsResponse,
+  hasTtl,
+  type JuteReader,
+  type MultiOp,
+  multiRequest,
+  multiResponse,
+  type MultiResult,
+  OpCode,
+  opName,
+  pathRecord,
+  pathVersionRequest,
+  pathWatchRequest,
+  type ReconfigRequest,
+  reconfigRequest,
+  setAclRequest,
+  setDataRequest,
+  type Stat,
+  statResponse,
+  type WatcherType,
+  watchTypeRequest,
+  whoAmIResponse,
+} from '@quorate/protocol'
+import type { Operation } from './call.ts'
+import { ZooKeeperError } from '../zookeeper-error.ts'
+
+/** A node by the path that the server knows, and by the one that the caller wrote. */
+export interface NodePath {
+  readonly server: string
+  readonly client: string
+}
+
+export interface CreateArguments {
+  readonly data: Uint8Array | null
+  readonly acl: readonly Acl[]
+  readonly mode: CreateMode
+  /** Time to live in ms, for the modes that have one. */
+  readonly ttl: number
+}
+
+/** Who keeps watches that a request sets or takes away. */
+export type WatchKeeper = Pick<Operation<unknown>, 'answered' | 'ended' | 'watch'>
+
+const empty: Codec<void> = { encode() {}, decode() {} }
+
+const none: Codec<null> = { encode() {}, decode: () => null }
+
+export function create(path: NodePath, requested: CreateArguments): Operation<string> {
+  const { type, ...request } = createBody(path, requested)
+  if (type === OpCode.create) return write(type, path, [createRequest, request], pathOf(pathRecord))
+  return write(type, path, createRecord(type, request), pathOf(create2Response))
+}
+
+export function createWithStat(
+  path: NodePath,
+  requested: CreateArguments,
+): Operation<{ readonly path: string; readonly stat: Stat }> {
+  const { type, ...request } = createBody(path, requested)
+  const statType = type === OpCode.create ? OpCode.create2 : type
+  return write(statType, path, createRecord(statType, request), create2Response)
+}
+
+/** A create as it stands inside a multi, too. */
+export function createBody(
+  path: NodePath,
+  { data, acl, mode, ttl }: CreateArguments,
+): MultiOp & { readonly type: 1 | 19 | 21 } {
+  const request = { path: path.server, data, acl, flags: mode }
+  if (hasTtl(mode)) return { type: OpCode.createTTL, ...request, ttl }
+  if (mode === CreateMode.container) return { type: OpCode.createContainer, ...request }
+  return { type: OpCode.create, ...request }
+}
+
+export function remove(path: NodePath, version: number): Operation<void> {
+  const request = { path: path.server, version: checkedVersion(path, version) }
+  return write(OpCode.delete, path, [pathVersionRequest, request], empty)
+}
+
+/**
+ * The version that a change depends on. Callers without types may hand over nothing but that, as to other clients: passed over, it would
+ * make a change of whatever is there.
+ */
+export function versionOf(options: { readonly version?: number } | number): number {
+  return typeof options === 'object' ? (options.version ?? -1) : options
+}
+
+/**
+ * Versions have 32 bits on the wire: NaN, as of a text that is no number, would be sent as 0, the version of a new node.
+ * @throws ZooKeeperError BadArguments
+ */
+export function checkedVersion({ client: path }: NodePath, version: number): number {
+  if (version === (version | 0)) return version
+  const message = `The version for ${path} must be a 32-bit integer, but is ${version}. Use -1 to match any version.`
+  throw new ZooKeeperError('BadArguments', { path, message })
+}
+
+export function exists(
+  path: NodePath,
+  watch: boolean,
+  keeper?: WatchKeeper,
+): Operation<Stat | null> {
+  return {
+    ...read(OpCode.exists, path, [pathWatchRequest, { path: path.server, watch }], stat, keeper),
+    answerOf: (code) => (code === 'NoNode' ? { value: null } : undefined),
+  }
+}
+
+export function getData(
+  path: NodePath,
+  watch: boolean,
+  keeper?: WatchKeeper,
+): Operation<Decoded<typeof getDataResponse>> {
+  const request = [pathWatchRequest, { path: path.server, watch }] as const
+  return read(OpCode.getData, path, request, getDataResponse, keeper)
+}
+
+/** As {@link getData}, for those who do not want the Stat: it is the larger part of decoding a small value. */
+export function getValue<T>(
+  path: NodePath,
+  watch: boolean,
+  decode: (data: Uint8Array | null) => T,
+  keeper?: WatchKeeper,
+): Operation<T> {
+  const request = [pathWatchRequest, { path: path.server, watch }] as const
+  const value = { decode: (reader: JuteReader) => decode(reader.readBuffer()) }
+  return read(OpCode.getData, path, request, value, keeper)
+}
+
+export function setData(path: NodePath, data: Uint8Array | null, version: number): Operation<Stat> {
+  const request = { path: path.server, data, version: checkedVersion(path, version) }
+  return write(OpCode.setData, path, [setDataRequest, request], stat)
+}
+
+export function getChildren(
+  path: NodePath,
+  watch: boolean,
+  keeper?: WatchKeeper,
+): Operation<readonly string[]> {
+  const request = [pathWatchRequest, { path: path.server, watch }] as const
+  return read(OpCode.getChildren, path, request, children, keeper)
+}
+
+export function getChildrenWithStat(
+  path: NodePath,
+  watch: boolean,
+  keeper?: WatchKeeper,
+): Operation<Decoded<typeof getChildren2Response>> {
+  const request = [pathWatchRequest, { path: path.server, watch }] as const
+  return read(OpCode.getChildren2, path, request, getChildren2Response, keeper)
+}
+
+export function getAcl(path: NodePath): Operation<Decoded<typeof getAclResponse>> {
+  return read(OpCode.getACL, path, [pathRecord, { path: path.server }], getAclResponse)
+}
+
+export function setAcl(path: NodePath, acl: readonly Acl[], version: number): Operation<Stat> {
+  const request = { path: path.server, acl, version: checkedVersion(path, version) }
+  return write(OpCode.setACL, path, [setAclRequest, request], stat)
+}
+
+export function sync(path: NodePath): Operation<void> {
+  return read(OpCode.sync, path, [pathRecord, { path: path.server }], empty)
+}
+
+export function getEphemerals(prefix: NodePath): Operation<readonly string[]> {
+  const request = [getEphemeralsRequest, { prefixPath: prefix.server }] as const
+  return read(OpCode.getEphemerals, prefix, request, ephemerals)
+}
+
+export function getAllChildrenNumber(path: NodePath): Operation<number> {
+  const request = [pathRecord, { path: path.server }] as const
+  return read(OpCode.getAllChildrenNumber, path, request, totalNumber)
+}
+
+export function whoAmI(): Operation<readonly ClientInfo[]> {
+  return read(OpCode.whoAmI, undefined, [none, null], clientInfo)
+}
+
+export function addWatch(
+  path: NodePath,
+  isRecursive: boolean,
+  keeper: WatchKeeper,
+): Operation<void> {
+  const mode = isRecursive ? AddWatchMode.persistentRecursive : AddWatchMode.persistent
+  const request = [addWatchRequest, { path: path.server, mode }] as const
+  return read(OpCode.addWatch, path, request, empty, keeper)
+}
+
+export function removeWatches(
+  path: NodePath,
+  type: WatcherType,
+  keeper: WatchKeeper,
+): Operation<void> {
+  const request = [watchTypeRequest, { path: path.server, type }] as const
+  return read(OpCode.removeWatches, path, request, empty, keeper)
+}
+
+export function checkWatches(path: NodePath, type: WatcherType): Operation<void> {
+  return read(OpCode.checkWatches, path, [watchTypeRequest, { path: path.server, type }], empty)
+}
+
+export function multi(ops: readonly MultiOp[]): Operation<readonly MultiResult[]> {
+  return write(OpCode.multi, undefined, [multiRequest, ops], multiResults)
+}
+
+export function multiRead(ops: readonly MultiOp[]): Operation<readonly MultiResult[]> {
+  return read(OpCode.multiRead, undefined, [multiRequest, ops], multiResults)
+}
+
+export function reconfig(
+  config: NodePath,
+  request: ReconfigRequest,
+): Operation<Decoded<typeof getDataResponse>> {
+  return write(OpCode.reconfig, config, [reconfigRequest, request], getDataResponse)
+}
+
+type Decoder<T> = Pick<Codec<T>, 'decode'>
+
+const stat = map(statResponse, (response) => response.stat)
+const children = map(getChildrenResponse, (response) => response.children)
+const ephemerals = map(getEphemeralsResponse, (response) => response.ephemerals)
+const totalNumber = map(getAllChildrenNumberResponse, (response) => response.totalNumber)
+const clientInfo = map(whoAmIResponse, (response) => response.clientInfo)
+const multiResults: Decoder<readonly MultiResult[]> = multiResponse
+
+function pathOf(decoder: Decoder<{ readonly path: string }>): Decoder<string> {
+  return map(decoder, (response) => response.path)
+}
+
+function map<T, U>(decoder: Decoder<T>, change: (value: T) => U): Decoder<U> {
+  return { decode: (reader: JuteReader) => change(decoder.decode(reader)) }
+}
+
+function createRecord(
+  type: number,
+  request: Omit<MultiOp & { readonly type: 1 | 19 | 21 }, 'type'>,
+): readonly [Codec<unknown>, unknown] {
+  const codec = type === OpCode.createTTL ? createTtlRequest : createRequest
+  return [codec, request]
+}
+
+/** A request that is sent at most once. */
+function write<R, T>(
+  type: number,
+  path: NodePath | undefined,
+  request: readonly [Codec<R>, R],
+  response: Decoder<T>,
+): Operation<T> {
+  return { ...operation(type, path, request, response), isWrite: true }
+}
+
+/** A request that may be sent again when its answer was lost. */
+function read<R, T>(
+  type: number,
+  path: NodePath | undefined,
+  request: readonly [Codec<R>, R],
+  response: Decoder<T>,
+  keeper?: WatchKeeper,
+): Operation<T> {
+  const base = operation(type, path, request, response)
+  return keeper === undefined ? base : { ...base, ...keeper }
+}
+
+function operation<R, T>(
+  type: number,
+  path: NodePath | undefined,
+  [codec, record]: readonly [Codec<R>, R],
+  response: Decoder<T>,
+): Operation<T> {
+  return {
+    name: opName(type) ?? String(type),
+    type,
+    path: path?.client,
+    serverPath: path?.server,
+    isWrite: false,
+    write: (writer) => codec.encode(writer, record),
+    read: (reader) => response.decode(reader),
+  }
+}
+
+/** A request without a body, as those that begin and end what a connection may do. */
+export function headerOnly(name: string, type: number): Operation<void> {
+  return { name, type, path: undefined, isWrite: true, write() {}, read() {} }
+}

@@ -1,0 +1,59 @@
+/** `host1:port1,host2:port2/chroot`: where the servers are, and the node that this client sees as its root. */
+import { pathProblem } from '@quorate/protocol'
+import { kindOf } from '../codecs/value-kind.ts'
+import type { ServerAddress } from '../world.ts'
+import { ZooKeeperError } from '../zookeeper-error.ts'
+
+export interface ConnectString {
+  readonly servers: readonly ServerAddress[]
+  /** A path, or '' for none. */
+  readonly chroot: string
+}
+
+export const portDefault = 2181
+
+/** @throws ZooKeeperError BadArguments for what is no text, or when it lists no server, a bad port or a bad chroot */
+export function parseConnectString(text: string): ConnectString {
+  if (typeof text !== 'string') throw noText(text)
+  const slash = text.indexOf('/')
+  const hosts = slash < 0 ? text : text.slice(0, slash)
+  const chroot = slash < 0 || slash === text.length - 1 ? '' : text.slice(slash)
+  if (chroot !== '') {
+    const problem = pathProblem(chroot)
+    if (problem !== undefined)
+      throw invalid(text, `the chroot ${chroot} is not a valid path: ${problem}`)
+  }
+  const servers = hosts
+    .split(',')
+    .map((host) => host.trim())
+    .filter((host) => host !== '')
+    .map((host) => parseServer(text, host))
+  if (servers.length === 0) throw invalid(text, 'it names no server')
+  return { servers, chroot }
+}
+
+/** Names may be of any script; what is no letter, digit, dot, dash or underscore is a slip, such as `host;2181`. */
+const serverPattern = /^(?:\[([\da-f:.]+(?:%[\w.-]+)?)\]|([\p{L}\p{M}\p{N}_.-]+))(?::(\d+))?$/iu
+
+/** A host name, an IPv4 address or an IPv6 address in brackets, with or without a port. */
+function parseServer(text: string, server: string): ServerAddress {
+  const match = serverPattern.exec(server)
+  if (match === null)
+    throw invalid(text, `"${server}" does not have the form host, host:port or [ipv6]:port`)
+  const port = match[3] === undefined ? portDefault : Number(match[3])
+  if (port < 1 || port > 65_535)
+    throw invalid(text, `the port ${port} is outside the range 1 to 65535`)
+  return { host: match[1] ?? match[2]!, port }
+}
+
+function noText(found: unknown): ZooKeeperError {
+  return new ZooKeeperError('BadArguments', {
+    message: `The connect string must be a string such as host1:2181,host2:2181/chroot, but is ${kindOf(found)}. Check for an unset environment variable.`,
+  })
+}
+
+function invalid(text: string, why: string): ZooKeeperError {
+  return new ZooKeeperError('BadArguments', {
+    message: `Invalid connect string "${text}": ${why}. Use the form host1:2181,host2:2181/chroot.`,
+  })
+}

@@ -1,0 +1,204 @@
+/**
+ * Changes a node by what it holds: reads it, asks the caller for the new value, and writes that if nobody has written
+ * since; otherwise all again.
+ *
+ * A write whose answer was lost is not repeated blindly. The version tells in most cases that it was not made, and then
+ * the loop goes on; where it may have been made, the caller is told so.
+ */
+import { bytesEqual, type Stat } from '@quorate/protocol'
+import { CallBudget, backOffMs } from '../calls/call-budget.ts'
+import type { CallOptions } from '../calls/call.ts'
+import type { Caller } from '../calls/caller.ts'
+import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
+import { CreateCalls } from './create-calls.ts'
+import type { CreateOptions as NodeOptions } from './create-options.ts'
+import * as operations from '../calls/operations.ts'
+import type { NodePath } from '../calls/operations.ts'
+import type { Follower } from '../session/shared-session.ts'
+import { inDoubt, ZooKeeperError } from '../zookeeper-error.ts'
+
+/** The options of `update`. */
+export interface UpdateOptions extends CallOptions {
+  /** The maximum number of attempts when other clients write between the read and the write. Default: 20. */
+  readonly triesMax?: number
+}
+
+/** How `update` creates a node that does not exist. */
+export type UpdateCreateOptions = Omit<NodeOptions, 'sequential'> & {
+  /** Also creates any missing ancestors. */
+  readonly createParents?: boolean
+}
+
+/** Computes a node's new value from its current value and Stat. Returns undefined to leave the node unchanged. */
+export type Change<Value, Read, ReadStat> = (
+  value: Read,
+  stat: ReadStat,
+) => Value | undefined | Promise<Value | undefined>
+
+/** The value and Stat of a node after `update`. */
+export interface Updated<Value> {
+  readonly value: Value
+  readonly stat: Stat
+}
+
+type Options = UpdateOptions &
+  CodecOption<ClientCodec> & { readonly create?: boolean | UpdateCreateOptions }
+
+const triesMaxDefault = 20
+
+export interface UpdateParts {
+  readonly caller: Caller
+  readonly codecs: PathCodecs
+}
+
+export async function update(
+  parts: UpdateParts,
+  path: string,
+  change: Change<unknown, unknown, Stat | undefined>,
+  options: Options,
+): Promise<Updated<unknown>> {
+  return parts.caller.inSteps((caller) =>
+    new Update({ ...parts, caller }, path, options).run(change),
+  )
+}
+
+class Update {
+  readonly #parts: UpdateParts
+  readonly #node: NodePath
+  readonly #options: Options
+  readonly #budget: CallBudget
+  readonly #creates: CreateCalls
+
+  /** @throws ZooKeeperError BadArguments for what is no path */
+  constructor(parts: UpdateParts, path: string, options: Options) {
+    const { caller } = parts
+    this.#parts = parts
+    this.#creates = new CreateCalls(caller, parts.codecs)
+    this.#node = caller.chroot.resolve(path)
+    this.#options = options
+    this.#budget = new CallBudget(caller.shared.world.clock, caller.limited(options))
+  }
+
+  async run(change: Change<unknown, unknown, Stat | undefined>): Promise<Updated<unknown>> {
+    const { triesMax = triesMaxDefault } = this.#options
+    const path = this.#node.client
+    for (let tries = 1; ; tries++) {
+      const present = await this.#read()
+      const value = await this.#changed(change, present)
+      if (value === undefined) return present ?? this.#nothingToLeave()
+      const stat =
+        present === undefined ? await this.#create(value) : await this.#set(value, present.stat)
+      if (stat !== undefined) return { value, stat }
+      if (tries >= triesMax) throw this.#tooBusy(tries)
+      const { random } = this.#parts.caller.shared.world
+      await this.#budget.pause(backOffMs(random, tries), { op: 'update', path })
+    }
+  }
+
+  /** What the caller's function gives. It may never settle, and neither the limits nor the end of the session wait for it. */
+  async #changed(
+    change: Change<unknown, unknown, Stat | undefined>,
+    present: Updated<unknown> | undefined,
+  ): Promise<unknown> {
+    const { followers } = this.#parts.caller.shared
+    const whole = { op: 'update', path: this.#node.client }
+    const ended = Promise.withResolvers<never>()
+    const follower: Follower = {
+      pushGap() {},
+      finish: ({ code, cause } = new ZooKeeperError('Closed')) =>
+        ended.reject(new ZooKeeperError(code, { ...whole, cause })),
+    }
+    followers.add(follower)
+    try {
+      const value = Promise.resolve(change(present?.value, present?.stat))
+      return await this.#budget.join(Promise.race([value, ended.promise]), whole)
+    } finally {
+      followers.delete(follower)
+    }
+  }
+
+  /** Undefined if there is no node, and one is to be created. */
+  async #read(): Promise<Updated<unknown> | undefined> {
+    const { caller, codecs } = this.#parts
+    const path = this.#node.client
+    try {
+      const { data, stat } = await caller.call(this.#budget.limits, () =>
+        operations.getData(this.#node, false),
+      )
+      return { value: codecs.decode(path, data, this.#options.codec), stat }
+    } catch (error) {
+      if (this.#options.create && isCode(error, 'NoNode')) return undefined
+      throw error
+    }
+  }
+
+  /** Undefined if somebody else has created the node. */
+  async #create(value: unknown): Promise<Stat | undefined> {
+    const { create, codec } = this.#options
+    const wanted = typeof create === 'object' ? create : {}
+    const coded = codec === undefined ? {} : { codec }
+    try {
+      const limits = this.#budget.limits
+      const created = await this.#creates.createWithStat(this.#node.client, value, {
+        ...wanted,
+        ...coded,
+        ...limits,
+      })
+      return created.stat
+    } catch (error) {
+      if (isCode(error, 'NodeExists')) return undefined
+      throw error
+    }
+  }
+
+  /** Undefined if somebody else has written, or the node is gone. */
+  async #set(value: unknown, read: Stat): Promise<Stat | undefined> {
+    const { caller, codecs } = this.#parts
+    const data = codecs.encode(this.#node.client, value, this.#options.codec)
+    try {
+      return await caller.set(this.#node, data, read.version, this.#budget.limits)
+    } catch (error) {
+      if (isCode(error, 'BadVersion')) return undefined
+      if (isCode(error, 'NoNode') && this.#options.create) return undefined
+      if (!isCode(error, 'ConnectionLoss') || error.applied === 'no') throw error
+      if (await this.#mayHaveWritten(data, read)) throw error
+      return undefined
+    }
+  }
+
+  /**
+   * Whether a write with this version may have been made. It was not if the version is the same behind a sync, which
+   * whatever was under way comes before, and if the next version holds something else.
+   */
+  async #mayHaveWritten(data: Uint8Array | null, read: Stat): Promise<boolean> {
+    const { caller } = this.#parts
+    try {
+      const [, now] = await Promise.all([
+        caller.call(this.#budget.limits, () => operations.sync(this.#node)),
+        caller.call(this.#budget.limits, () => operations.getData(this.#node, false)),
+      ])
+      if (now.stat.czxid !== read.czxid) return true
+      if (now.stat.version === read.version) return false
+      return now.stat.version !== read.version + 1 || bytesEqual(now.data ?? none, data ?? none)
+    } catch (error) {
+      if (isCode(error, 'NoNode')) return true
+      throw inDoubt(error, { op: 'setData', path: this.#node.client })
+    }
+  }
+
+  #nothingToLeave(): never {
+    throw new ZooKeeperError('NoNode', { op: 'update', path: this.#node.client })
+  }
+
+  #tooBusy(tries: number): ZooKeeperError {
+    const path = this.#node.client
+    const message = `Other clients changed ${path} during each of ${tries} attempts to update it. Raise triesMax, or reduce the number of concurrent writers.`
+    return new ZooKeeperError('BadVersion', { op: 'update', path, message })
+  }
+}
+
+const none = new Uint8Array(0)
+
+function isCode(error: unknown, code: ZooKeeperError['code']): error is ZooKeeperError {
+  return error instanceof ZooKeeperError && error.code === code
+}

@@ -1,0 +1,32 @@
+/** What a session tells whoever traces the client: its calls and its connections, with its id. */
+import type { Call } from '../calls/call.ts'
+import type { ServerAddress } from '../connection/server-address.ts'
+import type { SessionClaim } from './session-claim.ts'
+import type { TracedConnection, Tracer } from '../tracer.ts'
+
+export class SessionTrace {
+  readonly #tracer: Tracer | undefined
+  readonly #claim: SessionClaim
+
+  constructor(tracer: Tracer | undefined, claim: SessionClaim) {
+    this.#tracer = tracer
+    this.#claim = claim
+  }
+
+  /** @param server the one of the present connection */
+  called(call: Call, server: ServerAddress | undefined): void {
+    if (!this.#tracer?.isActive) return
+    const { name: op, path } = call.operation
+    const sessionId = this.#claim.identity?.id
+    call.onSettled(this.#tracer.callStarted({ op, path, sessionId, server }))
+  }
+
+  connectionChanged(type: TracedConnection['type'], server: ServerAddress, cause?: unknown): void {
+    this.#tracer?.connectionChanged({
+      type,
+      server,
+      sessionId: this.#claim.identity?.id,
+      ...(cause === undefined ? {} : { cause }),
+    })
+  }
+}

@@ -1,0 +1,347 @@
+/**
+ * One session and what all views of it share: the watches, the streams, and the news of its state. When a session is
+ * lost, and it is asked for, a new one takes its place here.
+ *
+ * An event is told to each view once, by the path that the view sees, and to those of its listeners that waited for it.
+ */
+import type { WatcherEvent, WatcherType, Zxid } from '@quorate/protocol'
+import type { CallOptions } from '../calls/call.ts'
+import { CallBudget } from '../calls/call-budget.ts'
+import { type ChangeListener, type ChangeType, changeType } from '../watches/change.ts'
+import { XidSequence } from '../connection/connection.ts'
+import { defer, Emitter } from '../emitter.ts'
+import { callsFinished } from './farewell.ts'
+import { KeptEphemerals } from './kept-ephemerals.ts'
+import { giveUpLastWrites, settleLastWrites } from '../calls/last-writes.ts'
+import { OpenCalls } from '../calls/open-calls.ts'
+import { Pauses } from '../connection/pauses.ts'
+import { type Rebuild, rebuilt, renew, type SessionRenewal } from './renewal.ts'
+import { SeenZxids } from './seen-zxids.ts'
+import { ServerList } from '../connection/server-list.ts'
+import { Session } from './session.ts'
+import type { SessionOptions, SessionStart } from './session-parts.ts'
+import type { SessionIdentity, SessionState, StateChange } from './session-state.ts'
+import type { LastWrites } from '../calls/unresolved-writes.ts'
+import { WatchRegistry } from '../watches/watch-registry.ts'
+import type { Alarm, ServerAddress, World } from '../world.ts'
+import { messageOf, ZooKeeperError } from '../zookeeper-error.ts'
+
+/** A view that watches: it is told by the server's path. */
+export interface WatchingView {
+  changed(
+    type: ChangeType,
+    serverPath: string,
+    zxid: Zxid | undefined,
+    listeners: readonly ChangeListener[],
+  ): void
+}
+
+/** A listener and the view that it belongs to. */
+export interface Watcher {
+  readonly view: WatchingView
+  readonly listener: ChangeListener
+}
+
+/** Somebody who waits for changes. */
+export interface Follower {
+  /** There was a time without a connection, in which persistent watches saw nothing. */
+  pushGap(): void
+  /** No change will come any more: because of the error, or because the client was closed. */
+  finish(error?: ZooKeeperError): void
+}
+
+export interface SharedEvents {
+  readonly state: StateChange
+  readonly unreachable: ZooKeeperError
+  readonly renewed: SessionRenewal
+}
+
+const patienceMs = 2_000
+
+export class SharedSession {
+  readonly world: World
+  readonly servers: ServerList
+  readonly watches: WatchRegistry<Watcher> = new WatchRegistry<Watcher>()
+  readonly followers: Set<Follower> = new Set<Follower>()
+  readonly events: Emitter<SharedEvents> = new Emitter()
+  readonly kept: KeptEphemerals = new KeptEphemerals()
+  readonly openCalls: OpenCalls = new OpenCalls()
+  /** Servers before 3.5 can't, and close the connection of a client that asks for it. */
+  canRemoveWatches = true
+  readonly #xids = new XidSequence()
+  readonly #pauses: Pauses
+  readonly #options: SessionOptions
+  readonly #rebuild: Rebuild | undefined
+  #session: Session
+  /** Calls are let finish, and no new ones are taken. */
+  #isClosing = false
+  /** Nobody waits for anything any more. */
+  #isLeaving = false
+  #wasConnected = false
+  /** Rings when the first connection is long in coming. */
+  #patience: Alarm | undefined
+  #hasComplained = false
+  #isRenewing = false
+  #connecting: PromiseWithResolvers<boolean> | undefined
+  #rebuilding: Promise<void> = Promise.resolve()
+  /** In which the application's hook works now. */
+  #hookedSession: Session | undefined
+  /** Those of lost sessions that a server is being asked about. */
+  readonly #lastWrites: Set<LastWrites> = new Set<LastWrites>()
+  /** Asks about them where no new session takes the place of a lost one. */
+  #asker: Session | undefined
+
+  /** @param rebuild what to do with a new session; without it the first one that is lost is the last */
+  constructor(
+    options: SessionOptions,
+    servers: readonly ServerAddress[],
+    world: World,
+    rebuild: Rebuild | undefined,
+  ) {
+    this.world = world
+    this.#pauses = new Pauses(world.clock)
+    this.servers = new ServerList(servers, world.random)
+    this.#options = options
+    this.#rebuild = rebuild
+    this.#session = this.#start(options, {
+      credentials: [],
+      seen: new SeenZxids(),
+      followsAnother: false,
+    })
+  }
+
+  /** The present session; with renewal another one from the moment on at which one is lost. */
+  get session(): Session {
+    return this.#session
+  }
+
+  /** Whether a lost session is replaced. */
+  get isRenewed(): boolean {
+    return this.#rebuild !== undefined && !this.#isClosing
+  }
+
+  /** Whether there is a session, or another one is to take the place of one that was lost. */
+  get hasSession(): boolean {
+    return this.#session.identity !== undefined || this.#isRenewing
+  }
+
+  /** Whether the client closes, and only what was begun before may go on. */
+  get isFinishing(): boolean {
+    return this.#isClosing && !this.#isLeaving
+  }
+
+  /** Lets the calls finish that were made before, and ends the session. See {@link callsFinished} for how long that takes. */
+  async close(options: CallOptions): Promise<void> {
+    const budget = new CallBudget(this.world.clock, options)
+    if (!this.openCalls.isEmpty) await this.#finishCalls(options)
+    await this.#leave(budget.limits)
+  }
+
+  /** @see Session.handOver */
+  async handOver(options: CallOptions): Promise<SessionIdentity | undefined> {
+    const budget = new CallBudget(this.world.clock, options)
+    if (!this.openCalls.isEmpty) await this.#finishCalls(options)
+    this.#isClosing = this.#isLeaving = true
+    const identity = await this.#session.handOver(budget.limits)
+    this.#pauses.end()
+    return identity
+  }
+
+  #finishCalls(options: CallOptions): Promise<void> {
+    this.#isClosing = true
+    const { openCalls, world, session } = this
+    const { timeoutMs, state } = session
+    const onState = (listener: (now: SessionState) => void): (() => void) =>
+      this.events.on('state', (change) => listener(change.state))
+    return callsFinished({ clock: world.clock, openCalls, timeoutMs, state, onState }, options)
+  }
+
+  async #leave(options: CallOptions, cause?: unknown): Promise<void> {
+    this.#isClosing = this.#isLeaving = true
+    await Promise.all([this.#session.close(options, cause), this.#asker?.close(options)])
+    for (const last of this.#lastWrites) giveUpLastWrites(last)
+    this.#pauses.end()
+  }
+
+  /** The server has removed these watches. */
+  forgetWatches(serverPath: string, type: WatcherType): void {
+    for (const [removed, watchers] of this.watches.remove(serverPath, type))
+      tell(removed, serverPath, undefined, watchers)
+  }
+
+  #start(
+    options: SessionOptions,
+    before: Pick<SessionStart, 'credentials' | 'seen' | 'followsAnother'>,
+  ): Session {
+    const { servers, openCalls } = this
+    const start = { ...before, servers, openCalls, xids: this.#xids }
+    const session: Session = new Session(options, start, this.world, this.watches, {
+      stateChanged: (change) => this.#stateChanged(change),
+      // The loss is told before another session is made to ask.
+      leftWrites: (last) => defer(() => void this.#settle(last)),
+      // The hook that works in a lost session would go on in the next one, which has a hook of its own, if its reads were answered there.
+      heir: () =>
+        session === this.#session || session === this.#hookedSession ? undefined : this.#session,
+      notified: (event, zxid) => this.#notified(event, zxid),
+    })
+    return session
+  }
+
+  async #settle(last: LastWrites): Promise<void> {
+    if (this.#isLeaving) return giveUpLastWrites(last)
+    if (!this.isRenewed) this.#asker = this.#startAsker()
+    this.#lastWrites.add(last)
+    await settleLastWrites(last, {
+      session: () => this.#askingSession(),
+      serverCount: () => this.servers.size,
+      clock: this.world.clock,
+      pauses: this.#pauses,
+    })
+    this.#lastWrites.delete(last)
+    await this.#asker?.close()
+  }
+
+  #askingSession(): Session {
+    if (this.#asker?.state === 'expired' && !this.#isLeaving) this.#asker = this.#startAsker()
+    return this.#asker ?? this.#session
+  }
+
+  /** A session that nobody is told of. */
+  #startAsker(): Session {
+    const { credentials } = this.#session
+    const options = { ...this.#options, identity: undefined, acceptsReadOnly: false }
+    const seen = new SeenZxids(this.#session.seen)
+    // What is asked of it is nothing that a client that closes would wait for.
+    const openCalls = new OpenCalls()
+    const { servers } = this
+    const start = { servers, xids: this.#xids, credentials, seen, openCalls, followsAnother: true }
+    const watches = new WatchRegistry<Watcher>()
+    return new Session(options, start, this.world, watches, {
+      stateChanged() {},
+      leftWrites: giveUpLastWrites,
+      heir: () => undefined,
+      notified() {},
+    })
+  }
+
+  #notified(event: WatcherEvent, zxid: Zxid | undefined): void {
+    const type = changeType(event.type)
+    const watchers = this.watches.fire(event.type, event.path)
+    if (type !== undefined) tell(type, event.path, zxid, watchers)
+  }
+
+  #stateChanged(change: StateChange): void {
+    this.events.emit('state', change)
+    this.world.tracer?.stateChanged({ ...change, sessionId: this.#session.identity?.id })
+    this.#patience?.cancel()
+    switch (change.state) {
+      case 'connecting':
+        if (!this.#wasConnected && !this.#hasComplained)
+          this.#patience = this.world.clock.wakeAfter(patienceMs, () => this.#complain())
+        return
+      case 'connected':
+        if (this.#wasConnected)
+          for (const follower of this.followers) defer(() => follower.pushGap())
+        this.#wasConnected = true
+        this.#connecting?.resolve(true)
+        return
+      case 'idle':
+        // A new client waits for its next call, but one that had a session goes on: its nodes and watches are wanted.
+        if (this.#wasConnected || this.#isRenewing) defer(() => this.#session.open())
+        return
+      case 'expired':
+        this.#connecting?.resolve(false)
+        if (this.isRenewed) this.#renew(change.cause)
+        else this.#endFollowers(new ZooKeeperError('SessionExpired', { cause: change.cause }))
+        return
+      case 'closed':
+        this.#connecting?.resolve(false)
+        this.#endFollowers()
+        return
+      default:
+    }
+  }
+
+  /** A wrong address looks like a slow server until the calls give up: it is said early, and once. */
+  #complain(): void {
+    this.#hasComplained = true
+    const cause = this.#session.whyNoServer()
+    const why = cause instanceof Error ? messageOf(cause) : String(cause)
+    const error = new ZooKeeperError('ConnectionLoss', {
+      message: `No ZooKeeper server was reached within ${patienceMs / 1000} s. The client keeps trying. Cause: ${why}.`,
+      cause,
+    })
+    if (this.events.isHeard('unreachable')) this.events.emit('unreachable', error)
+    else this.world.warn?.(error)
+  }
+
+  /** Runs inside the end of the lost session: calls that are made from now on go to the new one. */
+  #renew(cause: unknown): void {
+    const { identity, credentials, seen } = this.#session
+    if (identity === undefined) return
+    const before = { credentials, seen, followsAnother: true }
+    const session = this.#start({ ...this.#options, identity: undefined }, before)
+    this.#session = session
+    this.#isRenewing = true
+    this.#connecting = Promise.withResolvers<boolean>()
+    const renewed = renew({
+      lost: { id: identity.id, cause },
+      session,
+      connected: this.#connecting.promise,
+      kept: this.kept,
+      pauses: this.#pauses,
+    })
+    this.#rebuilding = this.#finishRenewal(this.#rebuilding, renewed, session)
+  }
+
+  /** One hook at a time: the one before sees that its session is over, and ends. */
+  async #finishRenewal(
+    before: Promise<void>,
+    renewed: Promise<SessionRenewal | undefined>,
+    session: Session,
+  ): Promise<void> {
+    const renewal = await renewed
+    await before
+    if (renewal === undefined || session !== this.#session) return
+    this.#isRenewing = false
+    try {
+      const { random } = this.world
+      const hook = (): Promise<void> => this.#runHook(renewal, session)
+      await rebuilt(hook, { session, random, pauses: this.#pauses })
+      if (session === this.#session && this.isRenewed) this.events.emit('renewed', renewal)
+    } catch (error) {
+      // Half of what the application needs is worse than nothing: its ephemerals would say that all is well. Who closes has a hook that is
+      // refused its next call, and other calls to let finish.
+      if (session === this.#session && !this.#isClosing) await this.#leave({}, error)
+    }
+  }
+
+  async #runHook(renewal: SessionRenewal, session: Session): Promise<void> {
+    this.#hookedSession = session
+    try {
+      await this.#rebuild?.(renewal)
+    } finally {
+      this.#hookedSession = undefined
+    }
+  }
+
+  #endFollowers(error?: ZooKeeperError): void {
+    for (const follower of this.followers) defer(() => follower.finish(error))
+    this.followers.clear()
+  }
+}
+
+function tell(
+  type: ChangeType,
+  serverPath: string,
+  zxid: Zxid | undefined,
+  watchers: Iterable<Watcher>,
+): void {
+  const listenersByView = new Map<WatchingView, ChangeListener[]>()
+  for (const { view, listener } of watchers) {
+    const listeners = listenersByView.get(view)
+    if (listeners === undefined) listenersByView.set(view, [listener])
+    else listeners.push(listener)
+  }
+  for (const [view, listeners] of listenersByView) view.changed(type, serverPath, zxid, listeners)
+}

@@ -1,0 +1,127 @@
+/**
+ * The changes that a persistent watch tells, as an async iterable.
+ *
+ * A stream that its reader is too slow for, and one whose connection was lost, cannot say what was missed. It says so
+ * with a `gap`: read again what you keep of the node.
+ */
+import type { Change } from './change.ts'
+import type { ZooKeeperError } from '../zookeeper-error.ts'
+
+/**
+ * Changes may have been missed, so read the watched nodes again. A stream reports a gap after a reconnection, and when its consumer falls
+ * more than 10,000 changes behind.
+ */
+export interface Gap {
+  readonly type: 'gap'
+  readonly path: string
+}
+
+/** An item of a {@link WatchStream}. */
+export type WatchedChange = Change | Gap
+
+/** So many changes wait for a slow reader; with one more they all become a gap. */
+const waitingMax = 10_000
+
+interface Reader {
+  resolve(result: IteratorResult<WatchedChange, undefined>): void
+  reject(error: ZooKeeperError): void
+}
+
+/**
+ * The changes of a persistent watch, as an async iterable. The watch is removed when the iteration ends or the stream is disposed of. The
+ * stream ends when the client is closed, and throws `SessionExpired` if the session expires and is not renewed.
+ */
+export class WatchStream
+  implements
+    AsyncIterableIterator<WatchedChange, undefined, undefined>,
+    AsyncDisposable,
+    Disposable
+{
+  readonly #path: string
+  readonly #unwatch: () => Promise<void>
+  readonly #ended: () => void
+  #waiting: WatchedChange[] = []
+  #readers: Reader[] = []
+  #end: { readonly error: ZooKeeperError | undefined } | undefined
+
+  /**
+   * Streams are created by `ZooKeeper.watch`.
+   * @param unwatch removes the watch; called once, when the consumer stops
+   * @param ended called once when the stream ends for any reason, before `unwatch`
+   */
+  constructor(path: string, unwatch: () => Promise<void>, ended: () => void = () => {}) {
+    this.#path = path
+    this.#unwatch = unwatch
+    this.#ended = ended
+  }
+
+  /** Queues a change for the consumer. The client calls this method. */
+  push(change: WatchedChange): void {
+    if (this.#end !== undefined) return
+    const reader = this.#readers.shift()
+    if (reader !== undefined) reader.resolve({ done: false, value: change })
+    else if (this.#waiting.length < waitingMax) this.#waiting.push(change)
+    else this.#waiting = [{ type: 'gap', path: this.#path }]
+  }
+
+  /** Queues a {@link Gap} for the consumer. The client calls this method. */
+  pushGap(): void {
+    this.push({ type: 'gap', path: this.#path })
+  }
+
+  /** Ends the stream. The consumer receives the queued changes and then the error, if there is one. The client calls this method. */
+  finish(error?: ZooKeeperError): void {
+    if (this.#end !== undefined) return
+    this.#end = { error }
+    this.#ended()
+    const readers = this.#readers
+    this.#readers = []
+    for (const reader of readers) this.#settle(reader)
+  }
+
+  /** Waits for the next change. */
+  next(): Promise<IteratorResult<WatchedChange, undefined>> {
+    return new Promise((resolve, reject) => {
+      const reader = { resolve, reject }
+      const change = this.#waiting.shift()
+      if (change !== undefined) resolve({ done: false, value: change })
+      else if (this.#end === undefined) this.#readers.push(reader)
+      else this.#settle(reader)
+    })
+  }
+
+  /** Ends the stream, discards the queued changes and removes the watch. */
+  async return(): Promise<IteratorResult<WatchedChange, undefined>> {
+    this.#waiting = []
+    if (this.#end === undefined) {
+      this.finish()
+      await this.#unwatch()
+    }
+    return { done: true, value: undefined }
+  }
+
+  /** Ends the stream at the end of an `await using` scope. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return()
+  }
+
+  /** Ends the stream at the end of a `using` scope, without waiting for the server to remove the watch. */
+  [Symbol.dispose](): void {
+    void this.return()
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this
+  }
+
+  /** The error is told once; afterwards the stream is merely over. */
+  #settle(reader: Reader): void {
+    const error = this.#end?.error
+    if (error === undefined) {
+      reader.resolve({ done: true, value: undefined })
+    } else {
+      this.#end = { error: undefined }
+      reader.reject(error)
+    }
+  }
+}

@@ -1,0 +1,220 @@
+/** How a client takes its leave: of the session, or of the object alone. */
+import assert from 'node:assert/strict'
+import { getEventListeners } from 'node:events'
+import { beforeEach, describe, it } from 'node:test'
+import { ErrorCode, OpCode } from '@quorate/protocol'
+import { ZooKeeper } from '../../src/index.ts'
+import { FakeWorld } from '../support/fake-world.ts'
+import { dataBody, pathBody, statBody } from '../support/records.ts'
+import { settled } from '../support/settled.ts'
+
+const timeout = 30_000
+
+let world: FakeWorld
+let zk: ZooKeeper
+
+beforeEach(() => {
+  world = new FakeWorld()
+  zk = new ZooKeeper('a:1,b:2,c:3', { timeout }, world)
+})
+
+async function connected(): Promise<void> {
+  zk.connect()
+  world.lastLink.accept()
+  await world.settle()
+}
+
+/** The server's turn: whatever was asked has worked. */
+async function answerAll(): Promise<void> {
+  await world.settle()
+  for (const { xid } of world.lastLink.requests())
+    world.lastLink.reply(xid, { body: new Uint8Array(4) })
+  await world.settle()
+}
+
+/** The server answers the create that is open. Returns what it is asked then. */
+async function createAnswered(): Promise<ReturnType<FakeWorld['lastLink']['requests']>[number]> {
+  await world.settle()
+  const [create] = world.lastLink.requests()
+  world.lastLink.reply(create.xid, { body: pathBody('/a') })
+  await world.settle()
+  return world.lastLink.requests()[0]
+}
+
+async function readTwice(client: ZooKeeper): Promise<void> {
+  await client.exists('/a')
+  await client.exists('/b')
+}
+
+describe('closing', () => {
+  it('waits for the answers that are due, and tells the server', async () => {
+    await connected()
+    const create = zk.create('/a')
+    const closed = zk.close()
+    await assert.rejects(zk.get('/a'), { code: 'Closed' })
+    const last = await createAnswered()
+    assert.equal(last.type, OpCode.closeSession)
+    world.lastLink.reply(last.xid)
+    await closed
+    assert.equal(await create, '/a')
+    assert.equal(zk.state, 'closed')
+    assert.ok(world.lastLink.isClosed)
+    assert.equal(world.alarmCount, 0)
+  })
+
+  it('ends when the server is gone meanwhile', async () => {
+    await connected()
+    const set = settled(zk.set('/a', 'x'))
+    const closed = zk.close()
+    await world.settle()
+    world.lastLink.break()
+    await closed
+    assert.equal(zk.state, 'closed')
+    assert.equal(set.error?.code, 'ConnectionLoss')
+    assert.equal(world.alarmCount, 0, 'nothing keeps the process')
+  })
+
+  it('ends a stream', async () => {
+    await connected()
+    const stream = zk.watch('/a')
+    const next = stream.next()
+    const closed = zk.close()
+    await answerAll()
+    await answerAll()
+    await closed
+    assert.deepEqual(await next, { done: true, value: undefined })
+  })
+
+  it('lets go of the signal of a stream, which may live as long as the process', async () => {
+    await connected()
+    const { signal } = new AbortController()
+    const refused = zk.watch('no path', { signal })
+    await assert.rejects(refused.next(), { code: 'BadArguments' })
+    zk.watch('/a', { signal })
+    const closed = zk.close()
+    await answerAll()
+    await closed
+    assert.deepEqual(getEventListeners(signal, 'abort'), [])
+  })
+
+  it('rejects the calls that get no connection for a third of the timeout', async () => {
+    const get = settled(zk.get('/a'))
+    const closed = zk[Symbol.asyncDispose]()
+    await world.advance(timeout / 3 - 1)
+    assert.equal('error' in get, false)
+    await world.advance(1)
+    await closed
+    assert.equal(get.error?.code, 'Closed')
+    assert.ok(world.lastLink.isClosed)
+    assert.equal(world.alarmCount, 0)
+  })
+
+  it('does not wait for what nobody waits for', async () => {
+    const stream = zk.watch('/a')
+    await zk.close()
+    assert.deepEqual(await stream.next(), { done: true, value: undefined })
+  })
+
+  it('is done at once where that is wanted', async () => {
+    const get = settled(zk.get('/a'))
+    const patient = zk.close()
+    const closed = zk.close({ deadlineMs: 0 })
+    await world.advance(0)
+    await Promise.all([patient, closed])
+    assert.equal(get.error?.code, 'Closed')
+  })
+
+  it('is done at once where that is wanted later, while a silent server is to answer', async () => {
+    await connected()
+    const patient = zk.close()
+    await world.settle()
+    const closed = settled(zk.close({ deadlineMs: 0 }))
+    await world.advance(0)
+    assert.ok('value' in closed)
+    await patient
+    assert.equal(world.alarmCount, 0)
+  })
+
+  it('lets a call finish that was made before there was a connection', async () => {
+    const create = zk.create('/a', 'x')
+    const closed = zk.close()
+    world.lastLink.accept()
+    await world.settle()
+    const [request] = world.lastLink.requests()
+    world.lastLink.reply(request.xid, { body: pathBody('/a') })
+    assert.equal(await create, '/a')
+    await answerAll()
+    await closed
+  })
+
+  it('lets a call finish over a lost connection', async () => {
+    await connected()
+    const get = zk.get('/a')
+    const closed = zk.close()
+    await world.settle()
+    world.lastLink.break()
+    await world.advance(100)
+    world.lastLink.accept()
+    await world.settle()
+    const [request] = world.lastLink.requests()
+    world.lastLink.reply(request.xid, { body: dataBody('x') })
+    assert.equal(await get, 'x')
+    await answerAll()
+    await closed
+  })
+
+  it('lets calls finish with all their steps though the hook of a renewal is refused its next one', async () => {
+    zk = new ZooKeeper('a:1', { timeout, onExpired: readTwice }, world)
+    await connected()
+    await world.loseSession()
+    world.lastLink.accept({ id: 2n })
+    await world.settle()
+    const created = zk.create('/c/d', '', { createParents: true })
+    const closed = zk.close()
+    await world.settle()
+    const [exists, create] = world.lastLink.requests()
+    world.lastLink.reply(exists.xid, { body: statBody })
+    await world.settle()
+    world.lastLink.reply(create.xid, { err: ErrorCode.NoNode })
+    for (const path of ['/c', '/c/d']) {
+      await world.settle()
+      const [next] = world.lastLink.requests()
+      assert.equal(next?.type, OpCode.create)
+      world.lastLink.reply(next.xid, { body: pathBody(path) })
+    }
+    assert.equal(await created, '/c/d')
+    await answerAll()
+    await closed
+  })
+
+  it('does nothing to a client that was never used', async () => {
+    await zk.close()
+    assert.equal(world.links.length, 0)
+    assert.equal(zk.state, 'closed')
+  })
+})
+
+describe('handing over', () => {
+  it('waits for the answers that are due, and leaves the session alive', async () => {
+    await connected()
+    const create = zk.create('/a')
+    const handed = zk.handOver()
+    await assert.rejects(zk.get('/a'), { code: 'Closed' })
+    const last = await createAnswered()
+    world.lastLink.reply(last.xid, { body: statBody })
+    const { id, password } = await handed
+    assert.deepEqual([id, [...password]], [0x1234n, Array.from({ length: 16 }, () => 7)])
+    assert.equal(await create, '/a')
+    assert.equal(zk.state, 'closed')
+    assert.ok(world.lastLink.isClosed)
+    assert.equal(world.alarmCount, 0)
+  })
+
+  it('works between two connections, and not without a session', async () => {
+    await assert.rejects(new ZooKeeper('a', {}, world).handOver(), { code: 'Closed' })
+    await connected()
+    world.lastLink.break()
+    assert.equal((await zk.handOver()).id, 0x1234n)
+    await assert.rejects(zk.get('/a'), { code: 'Closed' })
+  })
+})

@@ -1,0 +1,196 @@
+/** Kept ephemeral nodes that are written or deleted just when the session is lost, or while they are put back. */
+import assert from 'node:assert/strict'
+import { beforeEach, describe, it } from 'node:test'
+import {
+  createRequest,
+  encode,
+  ErrorCode,
+  type MultiOp,
+  multiRequest,
+  type OutcomeAnswer,
+  outcomesRequest,
+  outcomesResponse,
+  OpCode,
+  OutcomeState,
+  saslToken,
+  statResponse,
+} from '@quorate/protocol'
+import { type SaslExchange, type SessionRenewal, ZooKeeper } from '../../src/index.ts'
+import { FakeWorld, type Reply, type SeenRequest } from '../support/fake-world.ts'
+import { pathBody, someStat, statBody } from '../support/records.ts'
+import { settled } from '../support/settled.ts'
+
+const saslAnswer = encode(saslToken, { token: new Uint8Array(0) })
+const outcomes = { writesMax: 256, zxid: 100 }
+
+let world: FakeWorld
+let zk: ZooKeeper
+let renewals: SessionRenewal[]
+
+beforeEach(async () => {
+  world = new FakeWorld()
+  renewals = []
+  zk = new ZooKeeper('a:1', { onExpired: 'renew' }, world)
+  zk.on('renewed', (renewal) => renewals.push(renewal))
+  const created = zk.create('/k', 'first', { ephemeral: true, keep: true })
+  world.lastLink.accept({ id: 1n, outcomes })
+  await answered(OpCode.create, { body: pathBody('/k') })
+  await created
+})
+
+async function answered(type: number, reply: Reply): Promise<SeenRequest> {
+  await world.settle()
+  const request = world.lastLink.requests().find((one) => one.type === type)
+  assert.ok(request !== undefined)
+  world.lastLink.reply(request.xid, reply)
+  await world.settle()
+  return request
+}
+
+/** The server forgets the session, and gives another one. */
+async function renewed(id = 2n): Promise<void> {
+  await world.settle()
+  await world.loseSession()
+  world.lastLink.accept({ id, outcomes })
+  await world.settle()
+}
+
+/** Answers what was asked, in its order. */
+async function answerEach(...replies: readonly Reply[]): Promise<void> {
+  await world.settle()
+  const requests = world.lastLink.requests()
+  assert.equal(requests.length, replies.length)
+  for (const [at, { xid }] of requests.entries()) world.lastLink.reply(xid, replies[at])
+  await world.settle()
+}
+
+/** What another session is told of the only write that was left. */
+function outcome(answer: Omit<OutcomeAnswer, 'xid'>, question: SeenRequest): Reply {
+  const [{ xid }] = question.body(outcomesRequest).questions
+  return { body: encode(outcomesResponse, [{ ...answer, xid }]) }
+}
+
+const applied = { state: OutcomeState.applied, zxid: 101, err: 0, body: null }
+
+function dataOf(op: MultiOp | { readonly data: Uint8Array | null } | undefined): string {
+  return op !== undefined && 'data' in op && op.data !== null ? Buffer.from(op.data).toString() : ''
+}
+
+describe('a kept ephemeral node', () => {
+  it('does not come back when its deletion, lost with the session, is found to have been made', async () => {
+    const deleted = settled(zk.delete('/k'))
+    await renewed()
+    const requests = world.lastLink.requests()
+    assert.deepEqual(
+      requests.map(({ type }) => type),
+      [OpCode.outcomes],
+    )
+    world.lastLink.reply(requests[0].xid, outcome(applied, requests[0]))
+    await world.advance(1000)
+    assert.ok('value' in deleted)
+    assert.deepEqual(world.lastLink.requests(), [])
+    assert.deepEqual(renewals[0]?.unrestored, [])
+  })
+
+  it('comes back with the value whose write was lost with the session, and had been made', async () => {
+    const set = settled(zk.set('/k', 'second'))
+    await renewed()
+    const question = world.lastLink.requests().find(({ type }) => type === OpCode.outcomes)
+    assert.ok(question !== undefined)
+    world.lastLink.reply(question.xid, outcome({ ...applied, body: statBody }, question))
+    const created = await answered(OpCode.create, { body: pathBody('/k') })
+    assert.ok('value' in set)
+    assert.equal(dataOf(created.body(createRequest)), 'second')
+  })
+
+  for (const err of [ErrorCode.Ok, ErrorCode.NoNode])
+    it(`stays away when this client deletes it while it is put back (${err})`, async () => {
+      await renewed()
+      const deleted = settled(zk.delete('/k'))
+      await answerEach({ err: ErrorCode.NodeExists }, { err })
+      await answerEach({ err: ErrorCode.NoNode })
+      assert.equal(deleted.error?.code, err === ErrorCode.Ok ? undefined : 'NoNode')
+      await world.advance(1000)
+      assert.deepEqual(world.lastLink.requests(), [])
+      assert.deepEqual(renewals[0]?.unrestored, [])
+    })
+
+  it('replaces its predecessor with the value that this client writes while it is put back', async () => {
+    await renewed()
+    void settled(zk.set('/k', 'second'))
+    await answerEach({ err: ErrorCode.NodeExists }, { body: statBody })
+    await answerEach({ body: encode(statResponse, { stat: { ...someStat, ephemeralOwner: 1n } }) })
+    const [replacement] = world.lastLink.requests()
+    assert.equal(replacement.type, OpCode.multi)
+    assert.equal(dataOf(replacement.body(multiRequest)[1]), 'second')
+  })
+
+  it('replaces what a session before the last one left, too', async () => {
+    await renewed()
+    await renewed(3n)
+    await answered(OpCode.create, { err: ErrorCode.NodeExists })
+    const stat = { ...someStat, ephemeralOwner: 1n }
+    await answered(OpCode.exists, { body: encode(statResponse, { stat }) })
+    assert.deepEqual(
+      world.lastLink.requests().map(({ type }) => type),
+      [OpCode.multi],
+    )
+  })
+
+  it('is given up when a node stands in its place that this client may not look at', async () => {
+    await renewed()
+    await answerEach({ err: ErrorCode.NodeExists })
+    await answerEach({ err: ErrorCode.NoAuth })
+    assert.deepEqual(
+      renewals[0]?.unrestored.map(({ path, error }) => [path, error.code]),
+      [['/k', 'NodeExists']],
+    )
+  })
+
+  it('comes back though the first server that is asked refuses its client', async () => {
+    const answers = [true, false, true]
+    const sasl = (): SaslExchange => ({
+      answer() {
+        if (!answers.shift()) throw new Error('the server does no SASL')
+        return undefined
+      },
+    })
+    const other = new ZooKeeper('a:1,b:1', { onExpired: 'renew', sasl }, world)
+    other.on('renewed', (renewal) => renewals.push(renewal))
+    const created = other.create('/k', 'x', { ephemeral: true, keep: true })
+    world.lastLink.accept({ id: 3n })
+    await answered(OpCode.sasl, { body: saslAnswer })
+    await answered(OpCode.create, { body: pathBody('/k') })
+    await created
+    await world.loseSession()
+    for (let i = 0; i < 2; i++) {
+      world.lastLink.accept({ id: 4n })
+      await answered(OpCode.sasl, { body: saslAnswer })
+      await world.advance(100)
+    }
+    await answered(OpCode.create, { body: pathBody('/k') })
+    assert.deepEqual(renewals[0]?.unrestored, [])
+  })
+
+  it('waits for a server that takes changes', async () => {
+    const other = new ZooKeeper('a:1', { onExpired: 'renew', readOnly: true }, world)
+    other.on('renewed', (renewal) => renewals.push(renewal))
+    const created = other.create('/k', 'x', { ephemeral: true, keep: true })
+    world.lastLink.accept({ id: 3n })
+    await answered(OpCode.create, { body: pathBody('/k') })
+    await created
+    await world.loseSession()
+    // Without a quorum there is a session that this server alone knows, and no change.
+    world.lastLink.accept({ id: 4n, readOnly: true })
+    await answerEach({ err: ErrorCode.NotReadOnly })
+    world.lastLink.break()
+    await world.advance(100)
+    world.lastLink.accept({ id: 5n })
+    await world.advance(100)
+    await answered(OpCode.create, { body: pathBody('/k') })
+    assert.deepEqual(
+      renewals.map(({ sessionId, unrestored }) => [sessionId, unrestored]),
+      [[5n, []]],
+    )
+  })
+})

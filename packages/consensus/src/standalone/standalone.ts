@@ -1,0 +1,90 @@
+/**
+ * The engine of a server without peers: its own disk is the quorum, and it leads for ever.
+ *
+ * 1. A proposal is delivered after the sync that covers it, never before.
+ * 2. One sync is under way at a time; what is appended during it shares the next (group commit).
+ */
+import { epochOf, ErrorCode, type Zxid } from '@quorate/protocol'
+import type { ConsensusEffects, ConsensusEngine, Proposal } from '../engine.ts'
+import { ProposalMemory } from '../proposal-memory.ts'
+
+export class StandaloneEngine implements ConsensusEngine {
+  readonly role = 'leading'
+  readonly #effects: ConsensusEffects
+  readonly #undelivered: Proposal[] = []
+  /** Who waits for a confirmation, in the order of the zxids that must have been delivered. */
+  readonly #confirmations: { readonly after: Zxid; readonly confirmed: () => void }[] = []
+  readonly #memory = new ProposalMemory()
+  #lastZxid: Zxid
+  #deliveredZxid: Zxid = -1
+  #isSyncing = false
+
+  /** @param lastZxid the last zxid recovered from disk */
+  constructor(lastZxid: Zxid, effects: ConsensusEffects) {
+    this.#lastZxid = lastZxid
+    this.#effects = effects
+  }
+
+  get epoch(): number {
+    return epochOf(this.#lastZxid)
+  }
+
+  get lastZxid(): Zxid {
+    return this.#lastZxid
+  }
+
+  /** As in Apache's standalone server the counter carries into the epoch: there is nobody to elect an epoch with. */
+  nextZxid(): Zxid {
+    return this.#lastZxid + 1
+  }
+
+  submit({ zxid, bytes }: Proposal): void {
+    if (zxid !== this.nextZxid())
+      throw new Error(`a proposal has zxid ${zxid}; expected ${this.nextZxid()}`)
+    const proposal = { zxid, bytes: this.#memory.copy(zxid, bytes, 0, bytes.length) }
+    this.#lastZxid = zxid
+    this.#undelivered.push(proposal)
+    this.#effects.append(proposal)
+  }
+
+  turnEnded(): void {
+    this.#memory.turnEnded(this.#deliveredZxid, false)
+    if (this.#isSyncing || this.#undelivered.length === 0) return
+    this.#isSyncing = true
+    this.#effects.sync(this.#lastZxid)
+  }
+
+  synced(upTo: Zxid): void {
+    this.#isSyncing = false
+    const waiting = this.#confirmations
+    let confirmedCount = 0
+    let count = 0
+    while (count < this.#undelivered.length && this.#undelivered[count]!.zxid <= upTo) {
+      const proposal = this.#undelivered[count++]!
+      this.#effects.deliver(proposal)
+      this.#deliveredZxid = proposal.zxid
+      // Before what comes behind: who waits sees the state that it has waited for.
+      while (
+        waiting[confirmedCount] !== undefined &&
+        waiting[confirmedCount]!.after <= proposal.zxid
+      )
+        waiting[confirmedCount++]!.confirmed()
+    }
+    this.#undelivered.splice(0, count)
+    waiting.splice(0, confirmedCount)
+  }
+
+  confirmLeadership(confirmed: () => void): void {
+    if (this.#undelivered.length === 0) confirmed()
+    else this.#confirmations.push({ after: this.#lastZxid, confirmed })
+  }
+
+  /** There are no learners to answer. */
+  answerSync(): void {}
+
+  answerRevalidation(): void {}
+
+  planReconfiguration(): number {
+    return ErrorCode.Unimplemented
+  }
+}

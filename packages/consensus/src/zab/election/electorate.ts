@@ -1,0 +1,47 @@
+/**
+ * Who votes, as of now: the voters of the membership in force and of the one about to be.
+ *
+ * 1. A set decides only when it is a quorum of the membership in force and, when a newer one was proposed, of that one too.
+ */
+import type { MembershipStore } from '../zab-ports.ts'
+
+export class Electorate {
+  readonly #memberships: MembershipStore
+
+  constructor(memberships: MembershipStore) {
+    this.#memberships = memberships
+  }
+
+  isVoter(serverId: number): boolean {
+    const { committed, lastSeen } = this.#memberships
+    return committed.quorums.isVoter(serverId) || lastSeen.quorums.isVoter(serverId)
+  }
+
+  isActiveVoter(serverId: number): boolean {
+    return this.#memberships.committed.quorums.isVoter(serverId)
+  }
+
+  get hasPendingMembership(): boolean {
+    return this.#memberships.lastSeen.version > this.#memberships.committed.version
+  }
+
+  /** Everybody that a vote is sent to. */
+  get voterIds(): readonly number[] {
+    const { committed, lastSeen } = this.#memberships
+    const ids = committed.quorums.voterIds
+    if (lastSeen === committed) return ids
+    const added = lastSeen.quorums.voterIds.filter((id) => !committed.quorums.isVoter(id))
+    return added.length === 0 ? ids : [...ids, ...added]
+  }
+
+  isQuorum(servers: ReadonlySet<number>): boolean {
+    if (!this.isActiveQuorum(servers)) return false
+    const { quorums } = this.#memberships.lastSeen
+    return !this.hasPendingMembership || quorums.isQuorum((serverId) => servers.has(serverId))
+  }
+
+  /** Whether the servers are a quorum of the active configuration, whatever is pending. */
+  isActiveQuorum(servers: ReadonlySet<number>): boolean {
+    return this.#memberships.committed.quorums.isQuorum((serverId) => servers.has(serverId))
+  }
+}

@@ -1,0 +1,211 @@
+/**
+ * What a learner is sent, in one order: first the long part of its synchronisation (an image of the state, or the log on disk),
+ * in slices and no faster than the learner takes it; then the packets that were queued meanwhile, likewise; then each packet as it comes.
+ *
+ * 1. The queue holds references to proposals, not copies: a learner that takes long costs what its packets' bytes are, once
+ *    for all learners.
+ * 2. It is bounded: who falls too far behind has to start again.
+ * 3. While the link takes it, each turn sends more than twice what was queued since the last one: no load keeps a learner from catching up.
+ */
+import { PacketType, type Zxid } from '@quorate/protocol'
+import type { Proposal } from '../../engine.ts'
+import type { PacketChannel } from '../packet-channel.ts'
+import type { ProposalReader, StateImage } from '../zab-ports.ts'
+
+interface Queued {
+  readonly type: number
+  readonly zxid: Zxid
+  readonly data: Uint8Array | undefined
+}
+
+export type LongPart =
+  /** `hasTail`: the learner takes what stands behind the image. */
+  | { readonly kind: 'image'; readonly image: StateImage; readonly hasTail: boolean }
+  /** Transactions up to and with `last` are sent as PROPOSAL and COMMIT. */
+  | { readonly kind: 'log'; readonly reader: ProposalReader; readonly last: Zxid }
+
+/** Bytes on their way to a learner above which a long part waits. */
+const inFlightBytesMax = 1_048_576
+const sliceBytes = 65_536
+/** What a queued packet takes of the heap beside its data, roughly. */
+const entryBytes = 128
+/** Behind a SNAP's stream: proof that the learner has read all of it. */
+const signature = 'BenWasHere'
+
+export interface FeedParts {
+  readonly channel: PacketChannel
+  readonly queueBytesMax: number
+  /** Calls `run` when others had their turn. */
+  readonly later: (run: () => void) => void
+  /** The log on disk has a gap where none may be: the learner must start again. */
+  readonly broken: () => void
+}
+
+export class LearnerFeed {
+  readonly #channel: PacketChannel
+  readonly #queueBytesMax: number
+  #long: LongPart | undefined
+  /** Set while a long part is awaited: an image that cannot be opened yet. */
+  #isWaiting = false
+  /** The image has been sent, and its tail has not. */
+  #isAtTail = false
+  #queue: Queued[] = []
+  /** Where the rest of the queue begins. */
+  #queueStart = 0
+  #queuedBytes = 0
+  #hadGap = false
+  readonly #later: (run: () => void) => void
+  /** The next slice has its turn already. */
+  #isNextDue = false
+  readonly #broken: () => void
+
+  constructor({ channel, queueBytesMax, later, broken }: FeedParts) {
+    this.#channel = channel
+    this.#queueBytesMax = queueBytesMax
+    this.#later = later
+    this.#broken = broken
+  }
+
+  /** Whether packets go straight to the learner. */
+  get isLive(): boolean {
+    return this.#long === undefined && !this.#isWaiting && this.#queue.length === 0
+  }
+
+  /** The log on disk ended before the window began. */
+  get hadGap(): boolean {
+    return this.#hadGap
+  }
+
+  /** More waits for the learner than may. */
+  get isOverfull(): boolean {
+    return this.#queuedBytes + this.#channel.queuedBytes > this.#queueBytesMax
+  }
+
+  send(type: number, zxid: Zxid, data?: Uint8Array): void {
+    if (this.isLive) return this.#channel.send(type, zxid, data)
+    this.#queue.push({ type, zxid, data })
+    this.#queuedBytes += weightOf(data)
+  }
+
+  /** See {@link PacketChannel.sendCommit}. */
+  sendCumulativeCommit(zxid: Zxid): void {
+    if (this.isLive) this.#channel.sendCommit(zxid)
+    else if (this.#queue.at(-1)?.type !== PacketType.commit) this.send(PacketType.commit, zxid)
+    else this.#queue[this.#queue.length - 1] = { type: PacketType.commit, zxid, data: undefined }
+  }
+
+  sendCommitted({ zxid, bytes }: Proposal): void {
+    this.send(PacketType.proposal, zxid, bytes)
+    this.send(PacketType.commit, zxid)
+  }
+
+  /** What is sent from here on waits for {@link begin}. */
+  awaitLongPart(): void {
+    this.#isWaiting = true
+  }
+
+  /** Sends the long part before everything that was queued. */
+  begin(long: LongPart): void {
+    this.#isWaiting = false
+    this.#long = long
+    this.#takeTurn(1)
+  }
+
+  /** The link has drained: there may be room for more of the long part. */
+  drained(): void {
+    if (!this.#isNextDue) this.#takeTurn(1)
+  }
+
+  /** No more slices than that: a kernel may take many at once, while everybody else waits for this server. */
+  #takeTurn(sliceCount: number): void {
+    if (this.#isWaiting || this.isLive) return
+    for (let slice = 0; slice < sliceCount; slice++) {
+      // The link tells when it has drained, but only if it was the link that held them.
+      if (this.#channel.queuedBytes >= inFlightBytesMax) this.#channel.flush()
+      if (this.#channel.queuedBytes >= inFlightBytesMax) return
+      if (!this.#sendSlice()) return this.#broken()
+      if (this.isLive) return
+      this.#channel.flush()
+    }
+    const queuedBytes = this.#queuedBytes
+    this.#isNextDue = true
+    this.#later(() => {
+      this.#isNextDue = false
+      this.#takeTurn(slicesAfter(this.#queuedBytes - queuedBytes))
+    })
+  }
+
+  /** @returns false: the log has a gap */
+  #sendSlice(): boolean {
+    const until = this.#channel.queuedBytes + sliceBytes
+    for (let long = this.#long; long !== undefined; long = this.#long) {
+      const outcome = long.kind === 'image' ? this.#sendImage(long) : this.#sendLog(long, until)
+      if (outcome === 'broken') return false
+      if (outcome === 'done') this.#long = undefined
+      if (this.#channel.queuedBytes >= until) return true
+    }
+    this.#sendQueued(until)
+    return true
+  }
+
+  /** The learner is gone. */
+  close(): void {
+    if (this.#long?.kind === 'image') this.#long.image.close()
+    else this.#long?.reader.close()
+    this.#long = undefined
+    this.#queue = []
+  }
+
+  #sendImage({ image, hasTail }: LongPart & { readonly kind: 'image' }): 'more' | 'done' {
+    const writer = this.#channel.writer
+    if (!this.#isAtTail && image.writeNext(writer, sliceBytes)) return 'more'
+    this.#isAtTail = true
+    if (hasTail && image.writeNextOfTail?.(writer, sliceBytes)) return 'more'
+    image.close()
+    writer.writeString(signature)
+    return 'done'
+  }
+
+  #sendLog(
+    { reader, last }: { readonly reader: ProposalReader; readonly last: Zxid },
+    until: number,
+  ): 'more' | 'done' | 'broken' {
+    while (reader.zxid < last) {
+      if (!reader.next()) {
+        reader.close()
+        this.#long = undefined
+        this.#hadGap = true
+        return 'broken'
+      }
+      // Where the window begins with an epoch, the zxid before it is none of a transaction: this one comes from the window.
+      if (reader.zxid > last) break
+      this.#channel.send(PacketType.proposal, reader.zxid, reader.bytes, reader.start, reader.end)
+      this.#channel.send(PacketType.commit, reader.zxid)
+      if (this.#channel.queuedBytes > until && reader.zxid < last) return 'more'
+    }
+    reader.close()
+    return 'done'
+  }
+
+  #sendQueued(until: number): void {
+    const channel = this.#channel
+    while (this.#queueStart < this.#queue.length && channel.queuedBytes < until) {
+      const { type, zxid, data } = this.#queue[this.#queueStart++]!
+      channel.send(type, zxid, data)
+      this.#queuedBytes -= weightOf(data)
+    }
+    // Not at each one: that would move all of them every time.
+    if (this.#queueStart * 2 < this.#queue.length) return
+    this.#queue = this.#queue.slice(this.#queueStart)
+    this.#queueStart = 0
+  }
+}
+
+function weightOf(data: Uint8Array | undefined): number {
+  return entryBytes + (data?.length ?? 0)
+}
+
+/** How many slices a turn has when this much was queued since the last one. While nobody writes, no write waits behind a second one. */
+function slicesAfter(queuedBytes: number): number {
+  return queuedBytes === 0 ? 2 : 1 + Math.floor((2 * queuedBytes) / sliceBytes)
+}

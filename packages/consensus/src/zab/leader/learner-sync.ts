@@ -1,0 +1,173 @@
+/**
+ * Carries out the plan for one learner: from what it has to this server's history, up to NEWLEADER. The server leads, or is an observer
+ * master.
+ */
+import { makeZxid, PacketType, type Zxid } from '@quorate/protocol'
+import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { LearnerHandler } from './learner-handler.ts'
+import type { LogSync } from '../log-sync.ts'
+import type { ProposalWindow } from '../proposal-window.ts'
+import { planSync, type SyncPlan } from './sync-plan.ts'
+import type { StateImage, ZabOptions, ZabPorts } from '../zab-ports.ts'
+
+export interface LearnerSyncParts {
+  readonly options: ZabOptions
+  readonly ports: ZabPorts<LogCode>
+  readonly window: ProposalWindow
+  readonly logSync: LogSync
+  readonly epoch: number
+  /** Whether a quorum has all that the epoch begins with. */
+  readonly isEstablished: () => boolean
+  /** Sent with NEWLEADER. */
+  readonly membershipText: () => Uint8Array
+}
+
+export class LearnerSync {
+  readonly #parts: LearnerSyncParts
+  /** Learners that the log on disk did not reach for, as it ended before the window: they get snapshots. */
+  readonly #withoutLog = new Set<number>()
+
+  constructor(parts: LearnerSyncParts) {
+    this.#parts = parts
+  }
+
+  /** Queues everything that the learner lacks, and NEWLEADER; what is proposed and committed from here on follows it. */
+  begin(handler: LearnerHandler): void {
+    const { options, ports, window } = this.#parts
+    const plan = planSync({
+      peerLastZxid: handler.peerLastZxid,
+      window,
+      isSnapshotForced: options.forceSnapshotSync,
+      checksCuts: handler.isOurs,
+      isDiskAllowed: this.#isDiskAllowed(handler),
+    })
+    switch (plan.kind) {
+      case 'diff':
+      case 'trunc':
+        this.#report(handler, plan)
+        return this.#sendFromWindow(handler, plan)
+      case 'diff-from-disk':
+        return this.#sendFromDisk(handler, plan)
+      case 'snap':
+        this.#report(handler, plan)
+        if (!this.#isTooEarly(handler)) return this.#sendSnapshot(handler)
+        ports.clock.after(options.tickTimeMs, () => this.#sendSnapshot(handler))
+    }
+  }
+
+  /** The log on disk had a gap for this learner, who will come again. */
+  logHadGap(serverId: number): void {
+    this.#withoutLog.add(serverId)
+  }
+
+  #isDiskAllowed({ serverId, peerLastZxid: after }: LearnerHandler): boolean {
+    const { snapshotSizeFactor } = this.#parts.options
+    // Who has nothing gets the state, not all that ever happened.
+    if (snapshotSizeFactor < 0 || after <= 0 || this.#withoutLog.has(serverId)) return false
+    // The others may have committed more than the window keeps while one sync of this server was under way.
+    if (this.#parts.logSync.durable < this.#parts.window.floor) return false
+    const { snapshotBytes, logBytes } = this.#parts.ports.history.sizesAfter(after)
+    const limitBytes = Math.floor(snapshotBytes * snapshotSizeFactor)
+    return limitBytes === 0 || logBytes <= limitBytes
+  }
+
+  #sendFromWindow(
+    handler: LearnerHandler,
+    plan: SyncPlan & { readonly kind: 'diff' | 'trunc' },
+  ): void {
+    const type = plan.kind === 'diff' ? PacketType.diff : PacketType.trunc
+    handler.feed.send(type, plan.zxid)
+    this.#sendRest(handler, plan.sendAfter)
+  }
+
+  #sendFromDisk(
+    handler: LearnerHandler,
+    plan: SyncPlan & { readonly kind: 'diff-from-disk' },
+  ): void {
+    const { ports, window } = this.#parts
+    const reader = ports.history.readAfter(plan.sendAfter)
+    this.#report(handler, reader === undefined ? { kind: 'snap' } : plan)
+    if (reader === undefined) return this.#sendSnapshot(handler)
+    handler.feed.send(PacketType.diff, plan.zxid)
+    const last = window.floor
+    handler.feed.awaitLongPart()
+    this.#sendRest(handler, last)
+    handler.feed.begin({ kind: 'log', reader, last })
+  }
+
+  /** In a moment there may be a better zxid for its snapshot, see {@link #zxidOf}. No longer: the leader may need it to be established. */
+  #isTooEarly({ isOurs, peerLastZxid }: LearnerHandler): boolean {
+    const { window, isEstablished } = this.#parts
+    return !isOurs && peerLastZxid > window.lastDelivered && !isEstablished()
+  }
+
+  #sendSnapshot(handler: LearnerHandler): void {
+    if (handler.isGone) return
+    // Until the image is there the learner gets nothing: the image has it all.
+    handler.phase = 'awaits-sync'
+    const opening = this.#parts.ports.history.openImage((image) => {
+      handler.cancelImage = undefined
+      if (handler.isGone) image.close()
+      else this.#sendImage(handler, image)
+    })
+    if (handler.phase === 'awaits-sync' && !handler.isGone)
+      handler.cancelImage = () => opening.cancel()
+  }
+
+  #sendImage(handler: LearnerHandler, image: StateImage): void {
+    handler.feed.send(PacketType.snap, this.#zxidOf(image, handler))
+    handler.feed.awaitLongPart()
+    this.#sendRest(handler, image.zxid)
+    handler.feed.begin({ kind: 'image', image, hasTail: handler.takesOutcomes })
+  }
+
+  /**
+   * A learner of Apache's keeps the log that it had, and at its next start applies what that has behind the snapshot. If it had more than
+   * there is here, the snapshot is of the start of this epoch, which comes behind all that; an Apache leader's is so, too. As long as another
+   * leader may begin with something else, that would say too much.
+   */
+  #zxidOf({ zxid }: StateImage, { isOurs, peerLastZxid }: LearnerHandler): Zxid {
+    const { epoch, isEstablished } = this.#parts
+    return isOurs || peerLastZxid <= zxid || !isEstablished()
+      ? zxid
+      : Math.max(zxid, makeZxid(epoch, 0))
+  }
+
+  /**
+   * Compatibility: an Apache leader sends what is outstanding before NEWLEADER to everybody. Apache's followers up to 3.9.2 forget it there,
+   * break down at its COMMIT, and come again to the same (ZOOKEEPER-4394); here they get it behind NEWLEADER.
+   */
+  #sendRest(handler: LearnerHandler, after: Zxid): void {
+    const { window, epoch } = this.#parts
+    for (const proposal of window.deliveredAfter(after)) handler.feed.sendCommitted(proposal)
+    handler.syncedTo = window.lastDelivered
+    handler.beginPhase('syncing')
+    if (handler.isOurs) this.#sendOutstanding(handler)
+    handler.feed.send(PacketType.newLeader, makeZxid(epoch, 0), this.#parts.membershipText())
+    if (!handler.isOurs) this.#sendOutstanding(handler)
+  }
+
+  #sendOutstanding(handler: LearnerHandler): void {
+    const { window } = this.#parts
+    if (!handler.isObserver)
+      for (const { zxid, bytes } of window.outstanding()) handler.sendProposal(zxid, bytes)
+  }
+
+  #report({ serverId, peerLastZxid }: LearnerHandler, plan: SyncPlan): void {
+    const { kind } = plan
+    const { lastDelivered, outstandingCount } = this.#parts.window
+    this.#parts.ports.report({
+      level: 'info',
+      code: 'LEARNER_SYNC',
+      message: `synchronising server ${serverId} from zxid 0x${peerLastZxid.toString(16)} using ${kind}`,
+      fields: {
+        serverId,
+        kind,
+        peerLastZxid,
+        lastDelivered,
+        outstandingCount,
+        ...(plan.kind === 'snap' ? {} : { zxid: plan.zxid }),
+      },
+    })
+  }
+}

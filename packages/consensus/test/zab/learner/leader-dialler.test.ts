@@ -1,0 +1,89 @@
+/** How long a learner waits for a leader that does not lead. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { makeZxid } from '@quorate/protocol'
+import { LeaderDialler } from '../../../src/zab/learner/leader-dialler.ts'
+import { MasterRotation } from '../../../src/zab/learner/master-rotation.ts'
+import { RoleLife } from '../../../src/zab/role-life.ts'
+import { membershipOf } from '../election/election-membership.ts'
+import { acceptEpoch, RoleFixture } from '../role-fixture.ts'
+import { ZabWorld } from '../zab-world.ts'
+
+const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
+
+/** A learner whose leader closes each connection after so long, without a word. */
+function turnAway(keptMs: number): { fixture: RoleFixture; endedAtMs: number } {
+  const fixture = new RoleFixture({ disk: inEpoch1, options: { tickTimeMs: 2_000 } })
+  fixture.learn()
+  for (let i = 0; !fixture.isOver && i < 100; i++) {
+    fixture.advance(keptMs)
+    fixture.peers.at(-1)!.listener!.closed('the peer closed the connection')
+    // Until it comes again, if it does.
+    if (!fixture.isOver) fixture.advance(100)
+  }
+  return { fixture, endedAtMs: fixture.nowMs }
+}
+
+test('a learner that is turned away at once comes again for about a second', () => {
+  const { fixture, endedAtMs } = turnAway(0)
+  assert.equal(fixture.end?.code, 'LEADER_UNREACHABLE')
+  assert.equal(fixture.peers.length, 15)
+  assert.ok(endedAtMs >= 1_000 && endedAtMs <= 2_000, `${endedAtMs} ms`)
+})
+
+test('a learner that is kept waiting before it is turned away looks for a leader again after five seconds', () => {
+  // It came again fifteen times, each kept for five seconds by a server that looked for a leader and needed its vote.
+  const { fixture, endedAtMs } = turnAway(5_000)
+  assert.equal(fixture.end?.code, 'LEADER_UNREACHABLE')
+  assert.equal(endedAtMs, 5_000)
+  assert.equal(turnAway(900).fixture.peers.length, 6)
+})
+
+test('a learner that waits for its leader looks for one again when the leader does', () => {
+  const fixture = new RoleFixture({ disk: inEpoch1 })
+  fixture.learn()
+  fixture.leaderLeft()
+  assert.equal(fixture.end?.code, 'LEADER_LEFT')
+})
+
+test('a learner that has an epoch is told by its connection when its leader is gone', () => {
+  const fixture = new RoleFixture({ disk: inEpoch1 })
+  const leader = fixture.learn()
+  acceptEpoch(fixture, leader, makeZxid(2, 0))
+  fixture.leaderLeft()
+  assert.equal(fixture.isOver, false)
+})
+
+test('an observer whose masters can’t be reached comes to its leader soon', () => {
+  // Something drops what is sent to their port for observers, so that each attempt takes as long as it may.
+  const world = new ZabWorld()
+  const clock = {
+    get nowMs() {
+      return world.nowMs
+    },
+    after: (delayMs: number, run: () => void) => world.after(delayMs, run),
+  }
+  const committed = membershipOf({ voters: [1, 2, 3] })
+  const memberships = { committed, lastSeen: committed, setCommitted() {}, setLastSeen() {} }
+  let isLeaderDialled = false
+  const dialler = new LeaderDialler(
+    {
+      ports: {
+        clock,
+        dial: () => {
+          isLeaderDialled = true
+          return { cancel() {} }
+        },
+        dialMaster: (_id, owner) => world.after(5_000, () => owner.failed('nobody answers')),
+      },
+      life: new RoleLife(clock),
+      leaderId: 3,
+      masters: new MasterRotation(4, memberships),
+      leaderDelayMs: 0,
+      tickTimeMs: 2_000,
+    },
+    { opened: () => assert.fail('nobody is there'), failed: () => assert.fail('it gives up') },
+  )
+  dialler.dial()
+  world.runUntil(() => isLeaderDialled, 6_000)
+})

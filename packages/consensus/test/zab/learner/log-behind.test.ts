@@ -1,0 +1,70 @@
+/** Servers whose own disk is far behind what the others have committed. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { makeZxid, PacketType } from '@quorate/protocol'
+import {
+  acceptEpoch,
+  follow,
+  type PeerByHand,
+  RoleFixture,
+  serveLearner,
+  txnOf,
+} from '../role-fixture.ts'
+import { textTxn } from '../text-txn.ts'
+
+const lastZxid = makeZxid(1, 1)
+const epochZxid = makeZxid(2, 0)
+const disk = { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(lastZxid)] }
+const megabyte = 'x'.repeat(1_000_000)
+
+function observer(): { readonly fixture: RoleFixture; readonly leader: PeerByHand } {
+  const fixture = new RoleFixture({ disk, options: { learnerQueueBytesMax: 12_000_000 } })
+  const leader = fixture.learn(true)
+  acceptEpoch(fixture, leader, epochZxid)
+  return { fixture, leader }
+}
+
+function inform(fixture: RoleFixture, leader: PeerByHand, counter: number): void {
+  leader.send(PacketType.inform, epochZxid + counter, textTxn(epochZxid + counter, megabyte))
+  fixture.endTurn()
+}
+
+test('a learner that catches up takes no more while megabytes wait for its disk', () => {
+  const { fixture, leader } = observer()
+  leader.send(PacketType.diff, lastZxid)
+  for (let counter = 1; counter <= 30; counter++) inform(fixture, leader, counter)
+  assert.equal(fixture.history.lastZxid, epochZxid + 9)
+  fixture.completeAll()
+  assert.equal(fixture.history.durableZxid, epochZxid + 30)
+  assert.equal(fixture.history.applied.length, 31)
+})
+
+test('an observer serves while its disk keeps up, and leaves when too much waits for it', () => {
+  const { fixture, leader } = observer()
+  serveLearner(fixture, leader, { lastZxid, epochZxid })
+  for (let counter = 1; counter <= 31; counter++) {
+    inform(fixture, leader, counter)
+    if (counter <= 20) fixture.completeAll()
+  }
+  assert.equal(fixture.isOver, false)
+  inform(fixture, leader, 32)
+  assert.equal(fixture.end?.code, 'LOG_BEHIND')
+})
+
+test('a leader begins no DIFF from a log that ends before its window begins', () => {
+  const fixture = new RoleFixture({ disk, options: { commitLogCount: 1 } })
+  const leader = fixture.lead()
+  const followers = [2, 3].map((id) => follow(fixture, leader, { id, lastZxid, epoch: 1 }))
+  for (const peer of followers) peer.send(PacketType.ack, epochZxid)
+  for (let count = 0; count < 5; count++) {
+    const zxid = fixture.term!.nextZxid()
+    fixture.term!.submit(txnOf(zxid))
+    for (const peer of followers) peer.send(PacketType.ack, zxid)
+    fixture.endTurn()
+  }
+  assert.equal(fixture.delivered.length, 5)
+  // Its sync never ends.
+  fixture.operations.length = 0
+  const { packets, isClosed } = follow(fixture, leader, { id: 3, lastZxid, epoch: 1 })
+  assert.deepEqual([packets[1], isClosed], ['SNAP 2:5', false])
+})

@@ -1,0 +1,299 @@
+/**
+ * How a server finds its state again: the newest snapshot that is whole, then the log after it.
+ *
+ * 1. What was recovered is durable before `done`, if that is wanted: a record that a killed process wrote without a sync may sit in
+ *    the page cache only, and may not vanish after others have seen it.
+ * 2. Nothing is skipped: a hole, damage, or a missing file refuses the start with the place and what to do.
+ * 3. An older snapshot is taken only when the log reaches from it to the zxid of each newer one that failed; what the newer one
+ *    held is then all there.
+ *
+ * Compatibility: Apache falls back to an older snapshot without asking whether the log in between is complete, ends silently
+ * at a damaged end marker in the middle of the log, and doesn't sync what it recovers.
+ */
+import { counterOf, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import type { TreeLoader } from '@quorate/tree'
+import type { Decompressor } from '../snapshot/compression.ts'
+import {
+  listLogs,
+  listSnapshots,
+  type SnapshotFile,
+  versionDirectory,
+} from '../disk/data-directories.ts'
+import type { Disk, Done } from '../disk/disk.ts'
+import { asError, LogError } from '../log-error.ts'
+import { finishReceivedState } from '../transfer/received-state.ts'
+import {
+  loadInSlices,
+  type LoadPacing,
+  loadSliceBytesDefault,
+  type SlicedLoad,
+} from './sliced-load.ts'
+import {
+  isPlausibleSnapshot,
+  readSnapshotInSlices,
+  type SnapshotSections,
+} from '../snapshot/snapshot-reader.ts'
+import { inSteps } from '../disk/steps.ts'
+import { type LogTail, settleTail } from '../txn-log/torn-tail.ts'
+import { TxnLogReader } from '../txn-log/txn-log-reader.ts'
+
+/** Where the recovered state goes. */
+export interface RecoveryTarget {
+  /** A loader of an empty tree; asked for anew for every snapshot that is tried. What an earlier one loaded is of no use. */
+  newLoader(): TreeLoader
+  /** A transaction after the snapshot, in zxid order; `bytes[start, end)` is valid during the call. */
+  replay(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
+}
+
+export interface RecoveryOptions extends LoadPacing {
+  readonly disk: Disk
+  /** dataDir; its snapshots are in its folder version-2. */
+  readonly dataDirectory: string
+  /** dataLogDir; the same as dataDir when there is none. */
+  readonly logDirectory: string
+  readonly target: RecoveryTarget
+  readonly platform?: Platform
+  readonly decompressor?: Decompressor
+  /** `snapshot.trust.empty`: replay logs without any snapshot into an empty tree. */
+  readonly trustsEmptySnapshot?: boolean
+  /** Whether what was recovered is to be durable: it need not be for who promises nothing. Default true. */
+  readonly settlesLog?: boolean
+}
+
+/** Something that was not as it should be and could be dealt with. */
+export interface RecoveryReport {
+  /** `snapshotFailed`: an older one was taken. `tailCut`: the remains of an unacknowledged write were removed. */
+  readonly type: 'snapshotFailed' | 'tailCut'
+  readonly file: string
+  readonly offset: number | undefined
+  readonly reason: string
+}
+
+export interface Recovery {
+  /** undefined: there is none yet (a first start: the caller writes snapshot.0 before anything else). */
+  readonly snapshotZxid: Zxid | undefined
+  readonly sections: SnapshotSections | undefined
+  /** The last transaction that is in the recovered state; 0 when there is none. */
+  readonly lastZxid: Zxid
+  readonly replayedCount: number
+  /** Length of what was replayed, without the framing of the log. */
+  readonly replayedBytes: number
+  readonly reports: readonly RecoveryReport[]
+}
+
+export type RecoveryDone = (error: Error | undefined, recovery?: Recovery) => void
+
+/** More that fail are not a coincidence. */
+const snapshotsTriedMax = 100
+
+/** Loads and replays, makes durable what it found, and calls `done`, maybe before it returns. */
+export function recover(options: RecoveryOptions, done: RecoveryDone): void {
+  new RecoveryRun(options).run(done)
+}
+
+class RecoveryRun {
+  readonly #options: RecoveryOptions
+  readonly #data: string
+  readonly #log: string
+  readonly #reports: RecoveryReport[] = []
+  /** Snapshots that failed, the newest first. */
+  readonly #failed: SnapshotFile[] = []
+  #tails: readonly LogTail[] = []
+  #replayedCount = 0
+  #replayedBytes = 0
+  #recovery: Recovery | undefined
+
+  constructor(options: RecoveryOptions) {
+    this.#options = options
+    this.#data = versionDirectory(options.dataDirectory)
+    this.#log = versionDirectory(options.logDirectory)
+  }
+
+  run(done: RecoveryDone): void {
+    inSteps(
+      [
+        (next) => this.#settleDirectories(next),
+        (next) => this.#finishReceivedState(next),
+        (next) => this.#recover(next),
+        (next) => this.#settleTails(next),
+      ],
+      (error) => (error === undefined ? done(undefined, this.#recovery) : done(error)),
+    )
+  }
+
+  /** A killed process may never have synced what it made, renamed and removed: a start relies on that, and removes what it replaces. */
+  #settleDirectories(done: Done): void {
+    const { disk, dataDirectory, logDirectory } = this.#options
+    disk.makeDirectory(this.#data)
+    disk.makeDirectory(this.#log)
+    const directories = [...new Set([dataDirectory, logDirectory, this.#data, this.#log])]
+    inSteps(
+      directories.map((directory) => (next) => disk.syncNames(directory, next)),
+      done,
+    )
+  }
+
+  #finishReceivedState(done: Done): void {
+    if (this.#data !== this.#log) this.#refuseMixedDirectories()
+    const directories = { dataDirectory: this.#data, logDirectory: this.#log }
+    finishReceivedState(this.#options.disk, directories, done)
+  }
+
+  #recover(done: Done): void {
+    this.#removeLeftovers()
+    loadInSlices(this.#loadState(), this.#options, done)
+  }
+
+  *#loadState(): SlicedLoad<void> {
+    const loaded = yield* this.#loadNewest()
+    const reader = yield* this.#replay(loaded?.snapshot.zxid ?? 0)
+    this.#recovery = {
+      snapshotZxid: loaded?.snapshot.zxid,
+      sections: loaded?.sections,
+      lastZxid: reader.zxid,
+      replayedCount: this.#replayedCount,
+      replayedBytes: this.#replayedBytes,
+      reports: this.#reports,
+    }
+    this.#tails = reader.tails
+  }
+
+  #settleTails(done: Done): void {
+    const tails = this.#options.settlesLog === false ? [] : this.#tails
+    const last = tails.at(-1)
+    if (last?.kind === 'torn') this.#reports.push({ type: 'tailCut', ...last })
+    // All of them: an Apache server that was killed may have synced neither its last file nor the one before.
+    inSteps(
+      tails.map((tail) => (next) => settleTail(this.#options.disk, this.#log, tail, next)),
+      done,
+    )
+  }
+
+  /** ZOOKEEPER-2967: with two directories, files in the wrong one mean that the configuration changed without them. */
+  #refuseMixedDirectories(): void {
+    const [log] = listLogs(this.#options.disk, this.#data)
+    if (log !== undefined) {
+      throw new LogError(
+        'LOG_IN_SNAPSHOT_DIRECTORY',
+        `dataLogDir is ${this.#options.logDirectory}, but this log file is in dataDir; move the log files to ${this.#log}`,
+        { file: log.path },
+      )
+    }
+    const [snapshot] = listSnapshots(this.#options.disk, this.#log)
+    if (snapshot !== undefined) {
+      throw new LogError(
+        'SNAPSHOT_IN_LOG_DIRECTORY',
+        `dataDir is ${this.#options.dataDirectory}, but this snapshot is in dataLogDir; move the snapshots to ${this.#data}`,
+        { file: snapshot.path },
+      )
+    }
+  }
+
+  /** Snapshots that a crash interrupted. */
+  #removeLeftovers(): void {
+    for (const name of this.#options.disk.list(this.#data)) {
+      if (name.startsWith('snapshot.') && name.endsWith('.tmp')) {
+        this.#options.disk.remove(`${this.#data}/${name}`)
+      }
+    }
+  }
+
+  *#loadNewest(): SlicedLoad<
+    { readonly snapshot: SnapshotFile; readonly sections: SnapshotSections } | undefined
+  > {
+    const snapshots = listSnapshots(this.#options.disk, this.#data)
+    for (const snapshot of snapshots.slice(0, snapshotsTriedMax)) {
+      const sections = yield* this.#load(snapshot)
+      if (sections !== undefined) return { snapshot, sections }
+    }
+    const [failed] = this.#failed
+    if (failed !== undefined) {
+      throw new LogError(
+        'SNAPSHOT_NONE_USABLE',
+        `none of the ${this.#reports.length} snapshots can be loaded (${this.#reports[0]!.reason}). Restore the newest one from a backup or, in an ensemble, empty this server's data directories so that it resynchronises`,
+        { file: failed.path },
+      )
+    }
+    const [log] = listLogs(this.#options.disk, this.#log)
+    if (log !== undefined && this.#options.trustsEmptySnapshot !== true) {
+      throw new LogError(
+        'LOG_WITHOUT_SNAPSHOT',
+        `there are log files but no snapshot in ${this.#data}; restore it, or set snapshot.trust.empty=true once if there never was one`,
+        { file: log.path },
+      )
+    }
+    return undefined
+  }
+
+  *#load(snapshot: SnapshotFile): SlicedLoad<SnapshotSections | undefined> {
+    const { disk, target, platform, decompressor, loadSliceBytes } = this.#options
+    try {
+      if (!isPlausibleSnapshot(disk, snapshot)) {
+        throw new LogError('SNAPSHOT_DAMAGED', 'the file does not start or end like a snapshot', {
+          file: snapshot.path,
+        })
+      }
+      const loader = target.newLoader()
+      return yield* readSnapshotInSlices({
+        loadSliceBytes,
+        disk,
+        snapshot,
+        loader,
+        decompressor,
+        platform: platform ?? purePlatform,
+      })
+    } catch (error) {
+      this.#failed.push(snapshot)
+      const { message } = asError(error)
+      const offset = error instanceof LogError ? error.offset : undefined
+      this.#reports.push({ type: 'snapshotFailed', file: snapshot.path, offset, reason: message })
+      return undefined
+    }
+  }
+
+  *#replay(after: Zxid): SlicedLoad<TxnLogReader> {
+    const { disk, platform, loadSliceBytes = loadSliceBytesDefault } = this.#options
+    const directory = this.#log
+    const reader = new TxnLogReader({
+      disk,
+      directory,
+      after,
+      platform: platform ?? purePlatform,
+    })
+    try {
+      while (this.#replaySlice(reader, loadSliceBytes)) yield reader.progress
+    } finally {
+      reader.close()
+    }
+    this.#refuseHole(reader.zxid, Infinity)
+    return reader
+  }
+
+  /** @returns whether there may be more transactions */
+  #replaySlice(reader: TxnLogReader, sliceBytes: number): boolean {
+    const { target } = this.#options
+    for (const sliceEnd = this.#replayedBytes + sliceBytes; this.#replayedBytes < sliceEnd;) {
+      const before = reader.zxid
+      if (!reader.next()) return false
+      this.#refuseHole(before, reader.zxid)
+      target.replay(reader.zxid, reader.bytes, reader.start, reader.end)
+      this.#replayedCount++
+      this.#replayedBytes += reader.end - reader.start
+    }
+    return true
+  }
+
+  /** Where an epoch ends can't be seen in the log: only a snapshot tells that there was more of it. (A zero is no transaction's.) */
+  #refuseHole(before: Zxid, next: Zxid): void {
+    const lost = this.#failed.find(
+      ({ zxid }) => before < zxid && zxid < next && (counterOf(zxid) !== 0 || next === Infinity),
+    )
+    if (lost === undefined) return
+    const reason = this.#reports.find(({ file }) => file === lost.path)!.reason
+    throw new LogError(
+      'SNAPSHOT_NONE_USABLE',
+      `the snapshot at zxid 0x${lost.zxid.toString(16)} cannot be loaded (${reason}), and the log lacks the transactions between 0x${before.toString(16)} and that zxid. Restore the snapshot from a backup or, in an ensemble, empty this server's data directories so that it resynchronises`,
+      { file: lost.path },
+    )
+  }
+}

@@ -1,0 +1,310 @@
+/**
+ * Reads a snapshot into a tree, on raw bytes: a node becomes no object and no string on its way.
+ *
+ * A snapshot of which any seal doesn't match is never served: the loader's `finish` is called after the last seal.
+ */
+import {
+  type Acl,
+  type Platform,
+  purePlatform,
+  readInt32,
+  readLong,
+  readSessionId,
+  statPersistedLength,
+  type Zxid,
+} from '@quorate/protocol'
+import type { DigestHalves, TreeLoader } from '@quorate/tree'
+import { chunkBytesDefault, ChunkReader } from '../disk/chunk-reader.ts'
+import type { Decompressor } from './compression.ts'
+import type { SnapshotFile } from '../disk/data-directories.ts'
+import type { Disk } from '../disk/disk.ts'
+import { asError, LogError, type LogErrorCode } from '../log-error.ts'
+import { isOutcomeSection, readOutcomeHead, readOutcomes } from './outcome-section.ts'
+import {
+  loadAtOnce,
+  type LoadProgress,
+  loadSliceBytesDefault,
+  type SlicedLoad,
+} from '../recovery/sliced-load.ts'
+import { isSnappyMagic } from './snappy.ts'
+import {
+  digestSectionLength,
+  isEnd,
+  isSeal,
+  isSnapshotHeader,
+  sealLength,
+  snapshotDigestVersion,
+  snapshotHeaderLength,
+  zxidSectionLength,
+} from './snapshot-format.ts'
+import { SnapshotSource } from './snapshot-source.ts'
+
+export interface ReadSnapshotOptions {
+  readonly disk: Disk
+  readonly snapshot: SnapshotFile
+  /** Of an empty tree. */
+  readonly loader: TreeLoader
+  readonly platform?: Platform
+  /** Without one a gz snapshot is refused. */
+  readonly decompressor?: Decompressor | undefined
+  /** Uncompressed bytes in a slice; see {@link readSnapshotInSlices}. */
+  readonly loadSliceBytes?: number | undefined
+}
+
+/** What a snapshot says beyond the tree. */
+export interface SnapshotSections {
+  /** The tree's digest at a zxid (for Apache's fuzzy snapshots one behind the file's name); undefined when none is known. */
+  readonly digest: { readonly zxid: Zxid; readonly halves: DigestHalves } | undefined
+  readonly lastZxid: Zxid | undefined
+}
+
+const checkBytes = 16
+
+/** Whether the file may be a whole snapshot, judged by its first or last bytes as Apache does. */
+export function isPlausibleSnapshot(disk: Disk, snapshot: SnapshotFile): boolean {
+  const file = disk.openForRead(snapshot.path)
+  try {
+    const size = file.size()
+    if (size < 10) return false
+    const bytes = new Uint8Array(checkBytes)
+    if (snapshot.compression === 'none') {
+      return file.read(bytes, 0, 5, size - 5) === 5 && isEnd(bytes, 0)
+    }
+    file.read(bytes, 0, 8, 0)
+    if (snapshot.compression === 'gz') return bytes[0] === 0x1f && bytes[1] === 0x8b
+    return isSnappyMagic(bytes)
+  } finally {
+    file.close()
+  }
+}
+
+/**
+ * Feeds the loader and finishes it at the zxid in the file's name.
+ * @param progressed called after each slice
+ * @throws LogError SNAPSHOT_DAMAGED, SNAPSHOT_SEAL, SNAPSHOT_COMPRESSION, SNAPSHOT_REFUSED; the tree must then be discarded
+ */
+export function readSnapshot(
+  options: ReadSnapshotOptions,
+  progressed?: (progress: LoadProgress) => void,
+): SnapshotSections {
+  return loadAtOnce(readSnapshotInSlices(options), progressed)
+}
+
+/** Like {@link readSnapshot}, but stops after every `loadSliceBytes` of nodes. */
+export function* readSnapshotInSlices(options: ReadSnapshotOptions): SlicedLoad<SnapshotSections> {
+  const { disk, snapshot, loader } = options
+  const source = new SnapshotSource(disk, snapshot, options.decompressor)
+  try {
+    const chunks = new ChunkReader(source, {
+      platform: options.platform ?? purePlatform,
+      chunkBytes: Math.min(chunkBytesDefault, source.fileBytes + 1),
+    })
+    const parser = new SnapshotParser(chunks, options)
+    parser.readHead()
+    while (parser.readNodes(options.loadSliceBytes ?? loadSliceBytesDefault)) yield source.progress
+    const sections = parser.readTail()
+    loader.finish(snapshot.zxid, sections.digest?.zxid)
+    return sections
+  } catch (error) {
+    if (error instanceof LogError) throw error
+    throw new LogError('SNAPSHOT_REFUSED', `cannot load the snapshot: ${asError(error).message}`, {
+      file: snapshot.path,
+      cause: error,
+    })
+  } finally {
+    source.close()
+  }
+}
+
+/** No length has an upper limit here: whatever a server once accepted must load again, whatever `jute.maxbuffer` is now. */
+class SnapshotParser {
+  readonly #chunks: ChunkReader
+  readonly #path: string
+  readonly #loader: TreeLoader
+  readonly #platform: Platform
+
+  constructor(chunks: ChunkReader, options: ReadSnapshotOptions) {
+    this.#platform = options.platform ?? purePlatform
+    this.#chunks = chunks
+    this.#path = options.snapshot.path
+    this.#loader = options.loader
+  }
+
+  /** Reads everything before the nodes. */
+  readHead(): void {
+    this.#need(snapshotHeaderLength)
+    if (!isSnapshotHeader(this.#chunks.bytes, this.#chunks.position)) {
+      this.#refuse('the file does not start with "ZKSN"')
+    }
+    this.#chunks.position += snapshotHeaderLength
+    this.#readSessions()
+    this.#readAcls()
+  }
+
+  /** Reads everything after the nodes. */
+  readTail(): SnapshotSections {
+    this.#readSeal()
+    return this.#readSections()
+  }
+
+  #readSessions(): void {
+    for (let count = this.#readCount('session'); count > 0; count--) {
+      this.#need(12)
+      const { bytes, position } = this.#chunks
+      this.#chunks.position += 12
+      this.#loader.addSession(readSessionId(bytes, position), readInt32(bytes, position + 8))
+    }
+  }
+
+  #readAcls(): void {
+    for (let count = this.#readCount('ACL'); count > 0; count--) {
+      const aclId = this.#readLong()
+      const acl: Acl[] = []
+      for (let entries = this.#readCount('ACL entry'); entries > 0; entries--) {
+        const perms = this.#readInt()
+        acl.push({ perms, id: { scheme: this.#readString(), id: this.#readString() } })
+      }
+      this.#loader.addAcl(aclId, acl)
+    }
+  }
+
+  /**
+   * Reads about `sliceBytes` of nodes: ustring path · buffer data · long aclId · StatPersisted, until the path is "/".
+   * @returns whether there may be more nodes
+   */
+  readNodes(sliceBytes: number): boolean {
+    const chunks = this.#chunks
+    for (const sliceEnd = chunks.offset + sliceBytes; chunks.offset < sliceEnd;) {
+      this.#need(5)
+      if (isEnd(chunks.bytes, chunks.position)) {
+        chunks.position += 5
+        return false
+      }
+      const pathLength = this.#lengthAt(0, 'path')
+      if (pathLength < 0) this.#refuse('a path is null')
+      this.#need(8 + pathLength)
+      const dataLength = this.#lengthAt(4 + pathLength, 'data')
+      const length = 8 + pathLength + Math.max(dataLength, 0) + 8 + statPersistedLength
+      this.#need(length)
+      const pathStart = chunks.position + 4
+      const dataStart = pathStart + pathLength + 4
+      const dataEnd = dataStart + Math.max(dataLength, 0)
+      this.#loader.addNode(
+        chunks.bytes,
+        pathStart,
+        pathStart + pathLength,
+        dataLength < 0 ? -1 : dataStart,
+        dataLength < 0 ? -1 : dataEnd,
+        readLong(chunks.bytes, dataEnd),
+        dataEnd + 8,
+      )
+      chunks.position += length
+    }
+    return true
+  }
+
+  #readSections(): SnapshotSections {
+    const chunks = this.#chunks
+    let digest: SnapshotSections['digest']
+    let lastZxid: Zxid | undefined
+    while (chunks.ensure(1)) {
+      if (lastZxid === undefined && this.#isSealAt(zxidSectionLength)) {
+        lastZxid = readLong(chunks.bytes, chunks.position)
+        chunks.position += zxidSectionLength
+      } else if (digest === undefined && this.#isSealAt(digestSectionLength)) {
+        digest = this.#takeDigest()
+      } else if (isOutcomeSection(chunks)) this.#readOutcomes()
+      else this.#skipUnknown()
+      this.#readSeal()
+    }
+    return { digest, lastZxid }
+  }
+
+  #takeDigest(): SnapshotSections['digest'] {
+    const { bytes, position } = this.#chunks
+    this.#chunks.position += digestSectionLength
+    const zxid = readLong(bytes, position)
+    if (zxid === 0 || readInt32(bytes, position + 8) !== snapshotDigestVersion) return undefined
+    const halves = { high: readInt32(bytes, position + 12), low: readInt32(bytes, position + 16) }
+    return { zxid, halves }
+  }
+
+  #readOutcomes(): void {
+    const { bounds, entriesLength } = readOutcomeHead(this.#chunks)
+    const entries = readOutcomes(this.#chunks, entriesLength, (length) => this.#need(length))
+    this.#loader.loadOutcomes?.(bounds, entries)
+    // Those that nobody wanted are passed over.
+    while (entries.next().done !== true);
+  }
+
+  /** Sections of other versions (an older digest, say) are passed over, up to the seal at the file's end. */
+  #skipUnknown(): void {
+    const chunks = this.#chunks
+    while (chunks.ensure(sealLength + 1)) chunks.position += chunks.available - sealLength
+  }
+
+  #isSealAt(distance: number): boolean {
+    const chunks = this.#chunks
+    if (!chunks.ensure(distance + sealLength)) return false
+    const { bytes, position } = chunks
+    const end = position + distance
+    const checksum = this.#platform.adler32(chunks.checksum(), bytes, position, end)
+    return isSeal(bytes, end, checksum)
+  }
+
+  #readSeal(): void {
+    if (!this.#isSealAt(0)) {
+      this.#refuse(
+        'the checksum does not match the bytes before it; the file is damaged',
+        'SNAPSHOT_SEAL',
+      )
+    }
+    this.#chunks.position += sealLength
+  }
+
+  #readInt(): number {
+    this.#need(4)
+    const at = this.#chunks.position
+    this.#chunks.position += 4
+    return readInt32(this.#chunks.bytes, at)
+  }
+
+  #readLong(): number {
+    this.#need(8)
+    const at = this.#chunks.position
+    this.#chunks.position += 8
+    return readLong(this.#chunks.bytes, at)
+  }
+
+  /** −1 (a null vector) counts as none. */
+  #readCount(what: string): number {
+    const count = this.#readInt()
+    if (count < -1) this.#refuse(`the ${what} count is ${count}; expected 0 or more`)
+    return count
+  }
+
+  #readString(): string {
+    this.#need(4)
+    const length = Math.max(this.#lengthAt(0, 'ACL string'), 0)
+    this.#need(4 + length)
+    const start = this.#chunks.position + 4
+    this.#chunks.position = start + length
+    return this.#platform.utf8Decode(this.#chunks.bytes, start, start + length)
+  }
+
+  #lengthAt(distance: number, what: string): number {
+    const length = readInt32(this.#chunks.bytes, this.#chunks.position + distance)
+    if (length < -1)
+      this.#refuse(`the length of a ${what} is ${length}; expected -1 (null) or more`)
+    return length
+  }
+
+  #need(length: number): void {
+    if (length === Infinity || !this.#chunks.ensure(length))
+      this.#refuse(`the file ends inside a field of ${length} bytes`)
+  }
+
+  #refuse(message: string, code: LogErrorCode = 'SNAPSHOT_DAMAGED'): never {
+    throw new LogError(code, message, { file: this.#path, offset: this.#chunks.offset })
+  }
+}

@@ -1,0 +1,89 @@
+import { type Codec, int, long, longBits, record, zxid } from '../jute/codec.ts'
+import type { Zxid } from '../txn/zxid.ts'
+
+/** The metadata of a node, as clients see it. */
+export interface Stat {
+  /** The transaction that created the node. */
+  readonly czxid: Zxid
+  /** The transaction that last set the node's data. */
+  readonly mzxid: Zxid
+  /** When the node was created, in ms since 1970. */
+  readonly ctime: number
+  /** When the node's data was last set, in ms since 1970. */
+  readonly mtime: number
+  /** The number of changes to the data. */
+  readonly version: number
+  /** The number of times that a child was created or deleted. */
+  readonly cversion: number
+  /** The number of changes to the ACL. */
+  readonly aversion: number
+  /** The session that owns an ephemeral node. It is 0 for all other nodes, including containers and TTL nodes. */
+  readonly ephemeralOwner: bigint
+  /** The length of the data in bytes. */
+  readonly dataLength: number
+  /** The number of direct children. */
+  readonly numChildren: number
+  /** The transaction that last created or deleted a child. */
+  readonly pzxid: Zxid
+}
+
+/** By hand: it is in most replies, and a record that is made name by name costs several times as much. */
+export const stat: Codec<Stat> = {
+  encode(writer, value) {
+    writer.writeLong(value.czxid)
+    writer.writeLong(value.mzxid)
+    writer.writeLong(value.ctime)
+    writer.writeLong(value.mtime)
+    writer.writeInt(value.version)
+    writer.writeInt(value.cversion)
+    writer.writeInt(value.aversion)
+    writer.writeLongBits(value.ephemeralOwner)
+    writer.writeInt(value.dataLength)
+    writer.writeInt(value.numChildren)
+    writer.writeLong(value.pzxid)
+  },
+  decode: (reader) => ({
+    czxid: reader.readLong(),
+    mzxid: reader.readLong(),
+    ctime: reader.readLong(),
+    mtime: reader.readLong(),
+    version: reader.readInt(),
+    cversion: reader.readInt(),
+    aversion: reader.readInt(),
+    ephemeralOwner: reader.readLongBits(),
+    dataLength: reader.readInt(),
+    numChildren: reader.readInt(),
+    pzxid: reader.readLong(),
+  }),
+}
+
+/** Bytes of a Stat on the wire. */
+export const statLength = 68
+
+/** A znode's metadata on disk; 60 bytes. Its cversion is the stored counter of creates, not what clients see. */
+export interface StatPersisted {
+  readonly czxid: Zxid
+  readonly mzxid: Zxid
+  readonly ctime: number
+  readonly mtime: number
+  readonly version: number
+  readonly cversion: number
+  readonly aversion: number
+  readonly ephemeralOwner: bigint
+  readonly pzxid: Zxid
+}
+
+export const statPersisted: Codec<StatPersisted> = record({
+  czxid: zxid,
+  mzxid: zxid,
+  ctime: long,
+  mtime: long,
+  version: int,
+  cversion: int,
+  aversion: int,
+  ephemeralOwner: longBits,
+  pzxid: zxid,
+})
+
+/** Bytes of a StatPersisted. */
+export const statPersistedLength = 60

@@ -1,0 +1,416 @@
+/**
+ * Answers what needs no transaction, from the local tree: reads, watches, whoAmI, ping. Each request gets its reply in the same
+ * call. The order of the checks is observable and follows FinalRequestProcessor.
+ */
+import {
+  aclList,
+  AddWatchMode,
+  ErrorCode,
+  JuteError,
+  type JuteReader,
+  type JuteWriter,
+  OpCode,
+  Perms,
+  readInt32,
+  statLength,
+  WatcherType,
+  writeMultiHeader,
+  Xid,
+} from '@quorate/protocol'
+import { absent, IntField, isAllowed, maskDigests, type Tree } from '@quorate/tree'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import { catchUpWatches } from '../watches/watch-catch-up.ts'
+import type { WatchBudget } from '../watches/watch-budget.ts'
+
+/** What the reads need to know of the server besides its tree. */
+export interface ReadOptions {
+  readonly skipAcl: boolean
+  readonly queuedReplyBytesMax: number
+}
+
+export class ReadHandler {
+  readonly #tree: Tree
+  readonly #options: ReadOptions
+  readonly #budget: WatchBudget
+
+  constructor(tree: Tree, options: ReadOptions, budget: WatchBudget) {
+    this.#budget = budget
+    this.#tree = tree
+    this.#options = options
+  }
+
+  /**
+   * @param reader stands behind the header
+   * @returns false when the type is none that is answered here; nothing was done then
+   */
+  answer(connection: ClientConnection, xid: number, type: number, reader: JuteReader): boolean {
+    if (!isRead(type)) return false
+    if (type === OpCode.setWatches || type === OpCode.setWatches2) {
+      // The events of the catch-up go out before the reply does.
+      const err = this.#setWatches(connection, type, reader)
+      connection.reply(xid, this.#tree.lastZxid, err)
+      return true
+    }
+    const replyXid = type === OpCode.ping ? Xid.ping : xid
+    const out = connection.beginReply(replyXid, this.#tree.lastZxid, ErrorCode.Ok)
+    const start = out.position
+    const err = this.#body(connection, type, reader, out)
+    const bodyBytes = out.position - start
+    if (err !== ErrorCode.Ok) connection.failReply(err)
+    else if (bodyBytes > this.#options.queuedReplyBytesMax) {
+      connection.largeReplies.count++
+      connection.largeReplies.bytes += bodyBytes
+    }
+    connection.endReply()
+    return true
+  }
+
+  /**
+   * About how long the answer to a request will be, if it may be long, as the tree is now.
+   * @param reader stands behind the header
+   */
+  expectedBytes(type: number, { bytes, position, end }: JuteReader): number {
+    if (type !== OpCode.multiRead) return this.#expectedBytesAt(type, bytes, position, end)
+    let sum = 0
+    // Of each read a header of nine bytes, the path with its length, and whether to watch; a header that says so ends them.
+    for (let at = position; at + 13 <= end && bytes[at + 4] === 0;) {
+      sum += this.#expectedBytesAt(readInt32(bytes, at), bytes, at + 9, end)
+      at += 14 + Math.max(0, readInt32(bytes, at + 9))
+    }
+    return sum
+  }
+
+  #expectedBytesAt(type: number, bytes: Uint8Array, position: number, end: number): number {
+    const isList = type === OpCode.getChildren || type === OpCode.getChildren2
+    if (!isList && type !== OpCode.getData) return 0
+    const start = position + 4
+    const length = start > end ? -1 : readInt32(bytes, position)
+    if (length < 0 || length > end - start) return 0
+    const { nodes } = this.#tree
+    const node = nodes.find(bytes, start, start + length)
+    if (node === absent) return 0
+    return isList ? this.#listBytes(node) : Math.max(0, nodes.int(node, IntField.dataLength))
+  }
+
+  /** Estimates the size of a list of children from its first and its last name. */
+  #listBytes(node: number): number {
+    const { nodes } = this.#tree
+    const count = nodes.int(node, IntField.childCount)
+    if (count === 0) return 0
+    const pathBytes = Math.max(
+      nodes.int(nodes.int(node, IntField.firstChild), IntField.pathLength),
+      nodes.int(nodes.int(node, IntField.lastChild), IntField.pathLength),
+    )
+    return count * Math.max(childBytes, 4 + pathBytes - nodes.int(node, IntField.pathLength))
+  }
+
+  /** Writes the body of a reply and returns its error code; what cannot be decoded is answered as such. */
+  #body(connection: ClientConnection, type: number, reader: JuteReader, out: JuteWriter): number {
+    try {
+      return this.#read(connection, type, reader, out)
+    } catch (error) {
+      if (error instanceof JuteError) return ErrorCode.MarshallingError
+      throw error
+    }
+  }
+
+  #read(connection: ClientConnection, type: number, reader: JuteReader, out: JuteWriter): number {
+    switch (type) {
+      case OpCode.getData:
+        return this.#getData(connection, reader, out)
+      case OpCode.exists:
+        return this.#exists(connection, reader, out)
+      case OpCode.getChildren:
+        return this.#getChildren(connection, reader, out, false)
+      case OpCode.getChildren2:
+        return this.#getChildren(connection, reader, out, true)
+      case OpCode.getACL:
+        return this.#getAcl(connection, reader, out)
+      case OpCode.multiRead:
+        return this.#multiRead(connection, reader, out)
+      case OpCode.getAllChildrenNumber:
+        return this.#getAllChildrenNumber(connection, reader, out)
+      case OpCode.getEphemerals:
+        return this.#getEphemerals(connection, reader, out)
+      case OpCode.addWatch:
+        return this.#addWatch(connection, reader, out)
+      case OpCode.checkWatches:
+        return this.#watches(connection, reader, false)
+      case OpCode.removeWatches:
+        return this.#watches(connection, reader, true)
+      case OpCode.whoAmI:
+        return this.#whoAmI(connection, out)
+      default:
+        return ErrorCode.Ok
+    }
+  }
+
+  #setWatches(connection: ClientConnection, type: number, reader: JuteReader): number {
+    try {
+      const parts = { tree: this.#tree, budget: this.#budget }
+      catchUpWatches(parts, connection, reader, type === OpCode.setWatches2)
+      return ErrorCode.Ok
+    } catch (error) {
+      if (error instanceof JuteError) return ErrorCode.MarshallingError
+      throw error
+    }
+  }
+
+  #getData(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
+    const start = requiredPath(reader)
+    const end = reader.position
+    const isWatched = reader.readBoolean()
+    const node = this.#tree.nodes.find(reader.bytes, start, end)
+    const err = this.#readError(connection, node, Perms.read)
+    if (err !== ErrorCode.Ok) return err
+    if (isWatched && !this.#budget.add('data', reader.bytes, start, end, connection))
+      return ErrorCode.SystemError
+    this.#writeData(node, out)
+    this.#writeStat(node, out)
+    return ErrorCode.Ok
+  }
+
+  #exists(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
+    const start = requiredPath(reader)
+    const end = reader.position
+    const isWatched = reader.readBoolean()
+    const { bytes } = reader
+    if (bytes.subarray(start, end).includes(0)) return ErrorCode.BadArguments
+    const node = this.#tree.nodes.find(bytes, start, end)
+    if (node !== absent && !this.#isAllowed(connection, node, Perms.read)) return ErrorCode.NoAuth
+    // A node that does not exist can be waited for.
+    if (isWatched && !this.#budget.add('data', bytes, start, end, connection))
+      return ErrorCode.SystemError
+    if (node === absent) return ErrorCode.NoNode
+    this.#writeStat(node, out)
+    return ErrorCode.Ok
+  }
+
+  #getChildren(
+    connection: ClientConnection,
+    reader: JuteReader,
+    out: JuteWriter,
+    hasStat: boolean,
+  ): number {
+    const start = requiredPath(reader)
+    const end = reader.position
+    const isWatched = reader.readBoolean()
+    const node = this.#tree.nodes.find(reader.bytes, start, end)
+    const err = this.#readError(connection, node, Perms.read)
+    if (err !== ErrorCode.Ok) return err
+    if (isWatched && !this.#budget.add('child', reader.bytes, start, end, connection))
+      return ErrorCode.SystemError
+    this.#writeChildren(node, out)
+    if (hasStat) this.#writeStat(node, out)
+    return ErrorCode.Ok
+  }
+
+  #getAcl(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
+    const start = requiredPath(reader)
+    const node = this.#tree.nodes.find(reader.bytes, start, reader.position)
+    const err = this.#readError(connection, node, Perms.read | Perms.admin)
+    if (err !== ErrorCode.Ok) return err
+    if (this.#isAllowed(connection, node, Perms.admin)) this.#tree.writeAcl(node, out)
+    else aclList.encode(out, maskDigests(this.#tree.acl(node)))
+    this.#writeStat(node, out)
+    return ErrorCode.Ok
+  }
+
+  #getAllChildrenNumber(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
+    const start = requiredPath(reader)
+    const node = this.#tree.nodes.find(reader.bytes, start, reader.position)
+    const err = this.#readError(connection, node, Perms.read)
+    if (err !== ErrorCode.Ok) return err
+    // Apache's table has the root twice, and the empty path counts both.
+    const alias = reader.position === start ? 1 : 0
+    out.writeInt(this.#tree.nodes.int(node, IntField.descendantCount) + alias)
+    return ErrorCode.Ok
+  }
+
+  #getEphemerals(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
+    const prefix = reader.readString() ?? ''
+    const isEverything = prefix.trim() === '' || prefix === '/'
+    const { nodes, ephemeralsBySession } = this.#tree
+    const paths: string[] = []
+    for (const node of ephemeralsBySession.get(connection.sessionId) ?? []) {
+      const path = nodes.pathText(node)
+      if (isEverything || path.startsWith(prefix)) paths.push(path)
+    }
+    // The order is free; scripts that were written against Apache's table tend to see the newest first.
+    out.writeInt(paths.length)
+    for (const path of paths.toReversed()) out.writeString(path)
+    return ErrorCode.Ok
+  }
+
+  /** Each operation answers for itself: an error of one does not stop the next. No watches are left. */
+  #multiRead(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
+    const start = out.position
+    for (;;) {
+      const type = reader.readInt()
+      const isDone = reader.readBoolean()
+      reader.readInt()
+      if (isDone) break
+      // Compatibility: a multiRead fails with SystemError if the results before its last operation exceed 128 MiB. Apache ZooKeeper has
+      // no limit, so one request can exhaust its memory.
+      if (out.position - start > multiReadBytesMax) return ErrorCode.SystemError
+      if (type !== OpCode.getData && type !== OpCode.getChildren) {
+        throw new JuteError(
+          'JUTE_UNKNOWN_TYPE',
+          `invalid operation type ${type} in a multiRead; expected getData or getChildren`,
+        )
+      }
+      const pathStart = requiredPath(reader)
+      const end = reader.position
+      reader.readBoolean()
+      const node = this.#tree.nodes.find(reader.bytes, pathStart, end)
+      const err = this.#readError(connection, node, Perms.read)
+      if (err !== ErrorCode.Ok) {
+        writeMultiHeader(out, OpCode.error, false, err)
+        out.writeInt(err)
+        continue
+      }
+      writeMultiHeader(out, type, false, ErrorCode.Ok)
+      if (type === OpCode.getChildren) this.#writeChildren(node, out)
+      else {
+        this.#writeData(node, out)
+        this.#writeStat(node, out)
+      }
+    }
+    writeMultiHeader(out, -1, true, -1)
+    return ErrorCode.Ok
+  }
+
+  #addWatch(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
+    // Compatibility: Apache takes a null path, and leaks the socket when that connection ends; it is refused here.
+    const start = requiredPath(reader)
+    const end = reader.position
+    const mode = reader.readInt()
+    if (mode !== AddWatchMode.persistent && mode !== AddWatchMode.persistentRecursive)
+      return ErrorCode.MarshallingError
+    const kind = mode === AddWatchMode.persistent ? 'persistent' : 'recursive'
+    if (!this.#budget.add(kind, reader.bytes, start, end, connection)) return ErrorCode.SystemError
+    out.writeInt(ErrorCode.Ok)
+    return ErrorCode.Ok
+  }
+
+  /** Compatibility: checkWatches of Apache 3.8 also finds watches of other connections; only its own count here. */
+  #watches(connection: ClientConnection, reader: JuteReader, isRemoval: boolean): number {
+    const start = requiredPath(reader)
+    const end = reader.position
+    const type = reader.readInt()
+    if (!isWatcherType(type)) return ErrorCode.MarshallingError
+    const { watches } = this.#tree
+    const isFound = isRemoval
+      ? watches.remove(reader.bytes, start, end, connection, type)
+      : watches.has(reader.bytes, start, end, connection, type)
+    return isFound ? ErrorCode.Ok : ErrorCode.NoWatcher
+  }
+
+  #whoAmI(connection: ClientConnection, out: JuteWriter): number {
+    out.writeInt(connection.identities.length)
+    for (const { scheme, id } of connection.identities) {
+      out.writeString(scheme)
+      out.writeString(scheme === 'digest' ? id.split(':', 1)[0]! : id)
+    }
+    return ErrorCode.Ok
+  }
+
+  #readError(connection: ClientConnection, node: number, perms: number): number {
+    if (node === absent) return ErrorCode.NoNode
+    return this.#isAllowed(connection, node, perms) ? ErrorCode.Ok : ErrorCode.NoAuth
+  }
+
+  #isAllowed(connection: ClientConnection, node: number, perms: number): boolean {
+    const aclId = this.#tree.nodes.int(node, IntField.aclId)
+    if ((this.#tree.openPerms(aclId) & perms) !== 0 || this.#options.skipAcl) return true
+    return isAllowed(this.#tree.aclById(aclId), perms, connection.identities)
+  }
+
+  #writeData(node: number, out: JuteWriter): void {
+    const { nodes } = this.#tree
+    const length = nodes.int(node, IntField.dataLength)
+    if (length < 0) {
+      out.writeInt(-1)
+      return
+    }
+    const at = nodes.dataOffset(node)
+    out.writeSpan(nodes.dataChunk(node), at, at + length)
+  }
+
+  #writeStat(node: number, out: JuteWriter): void {
+    const at = out.reserve(statLength)
+    this.#tree.writeStat(node, out.bytes, at)
+  }
+
+  #writeChildren(node: number, out: JuteWriter): void {
+    const { nodes } = this.#tree
+    out.writeInt(nodes.int(node, IntField.childCount))
+    // Of "/" the name follows one byte, of "/a" it follows the path and a slash.
+    const parentLength = nodes.int(node, IntField.pathLength)
+    const nameAt = parentLength === 1 ? 1 : parentLength + 1
+    for (
+      let child = nodes.int(node, IntField.firstChild);
+      child !== absent;
+      child = nodes.int(child, IntField.nextSibling)
+    ) {
+      const at = nodes.pathOffset(child)
+      out.writeSpan(nodes.pathChunk(child), at + nameAt, at + nodes.int(child, IntField.pathLength))
+    }
+  }
+}
+
+/** Steps over the path and returns where it starts; it ends at the reader's position. */
+function requiredPath(reader: JuteReader): number {
+  const length = reader.skipBuffer()
+  if (length < 0) throw new JuteError('JUTE_NULL', 'the path of a request is null')
+  return reader.position - length
+}
+
+/** The smallest estimate for a name in a list of children. */
+const childBytes = 32
+/** A multiRead performs no further operation once its reply has this size. */
+const multiReadBytesMax = 128 * 1_048_576
+
+function isRead(type: number): boolean {
+  switch (type) {
+    case OpCode.getData:
+    case OpCode.exists:
+    case OpCode.ping:
+    case OpCode.getChildren:
+    case OpCode.getChildren2:
+    case OpCode.getACL:
+    case OpCode.multiRead:
+    case OpCode.getAllChildrenNumber:
+    case OpCode.getEphemerals:
+    case OpCode.addWatch:
+    case OpCode.checkWatches:
+    case OpCode.removeWatches:
+    case OpCode.whoAmI:
+    case OpCode.setWatches:
+    case OpCode.setWatches2:
+      return true
+    default:
+      return false
+  }
+}
+
+/** Whether it is a read of znodes, which a client may ask for linearizably. */
+export function isDataRead(type: number): boolean {
+  switch (type) {
+    case OpCode.getData:
+    case OpCode.exists:
+    case OpCode.getChildren:
+    case OpCode.getChildren2:
+    case OpCode.getACL:
+    case OpCode.multiRead:
+    case OpCode.getAllChildrenNumber:
+    case OpCode.getEphemerals:
+      return true
+    default:
+      return false
+  }
+}
+
+function isWatcherType(type: number): type is WatcherType {
+  return type >= WatcherType.children && type <= WatcherType.persistentRecursive
+}

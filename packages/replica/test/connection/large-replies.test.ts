@@ -1,0 +1,205 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  addWatchRequest,
+  Capability,
+  type Codec,
+  createRequest,
+  ErrorCode,
+  JuteWriter,
+  multiRequest,
+  openAcl,
+  OpCode,
+  pathWatchRequest,
+  setDataRequest,
+} from '@quorate/protocol'
+import type { ReplicaOptions } from '@quorate/replica'
+import {
+  create,
+  createDefaults,
+  joined,
+  type Reply,
+  setData,
+  type TestClient,
+  TestReplica,
+} from '../replica-fixture.ts'
+
+const large = new Uint8Array(1_000_000)
+
+function worldWithLargeNode(): TestReplica {
+  const world = new TestReplica()
+  const client = world.connectedClient()
+  client.ask(OpCode.create, createRequest, { path: '/l', data: large, acl: openAcl, flags: 0 })
+  return world
+}
+
+test('a burst of large reads stops being served until its peer has taken some', () => {
+  const world = worldWithLargeNode()
+  const client = world.connectedClient()
+  const burst = new JuteWriter()
+  for (let i = 0; i < 300; i++) {
+    const at = burst.reserve(4)
+    burst.writeInt(i + 1)
+    burst.writeInt(OpCode.getData)
+    pathWatchRequest.encode(burst, { path: '/l', watch: false })
+    const end = burst.position
+    burst.position = at
+    burst.writeInt(end - at - 4)
+    burst.position = end
+  }
+  client.isStuck = true
+  world.receive(client, burst.copy())
+  assert.equal(client.isClosed, false, 'a client that is merely slow is not cut off')
+  assert.ok(client.queuedBytes < 8_000_000, `${client.queuedBytes} bytes wait for the peer`)
+  let answered = client.takeReplies().length
+  for (let turn = 0; turn < 400 && answered < 300; turn++) {
+    client.queuedBytes = 0
+    world.replica.drained(client.connection)
+    world.endTurn()
+    answered += client.takeReplies().length
+  }
+  assert.equal(answered, 300)
+})
+
+test('a multiRead whose answer would be endless is refused', () => {
+  const world = worldWithLargeNode()
+  const client = world.connectedClient()
+  const reads = Array.from({ length: 200 }, () => ({
+    type: 4 as const,
+    path: '/l',
+    watch: false,
+  }))
+  const reply = client.ask(OpCode.multiRead, multiRequest, reads)
+  assert.deepEqual([reply.err, reply.body.length], [ErrorCode.SystemError, 0])
+})
+
+test('a write behind long answers goes to the disk as soon as its client has taken them', () => {
+  const world = worldWithLargeNode()
+  const client = world.connectedClient()
+  const write = (path: string): Uint8Array =>
+    client.frame(OpCode.create, createRequest, { path, ...createDefaults })
+  const reads = Array.from({ length: 8 }, () =>
+    client.frame(OpCode.getData, pathWatchRequest, { path: '/l', watch: false }),
+  )
+  client.isStuck = true
+  world.isDiskImmediate = false
+  client.sendRaw(joined(write('/a'), ...reads, write('/b')))
+  world.completeSync()
+  assert.equal(world.isSyncing, false)
+  client.drain()
+  assert.equal(world.isSyncing, true)
+})
+
+/** The limits are scaled down: a list of 100 children has some 1.1 MB. */
+const smallLimits = {
+  queuedReplyBytesMax: 50_000,
+  queuedBytesMax: 800_000,
+  queuedBytesTotalMax: 2_500_000,
+}
+const listRequest = { path: '/pile', watch: false }
+
+function worldWithLongList(options: Partial<ReplicaOptions> = {}): TestReplica {
+  const world = new TestReplica({ ...smallLimits, ...options })
+  const client = world.connectedClient()
+  create(client, '/pile')
+  for (let i = 0; i < 100; i++) create(client, `/pile/${i}`.padEnd(11_006, 'x'))
+  return world
+}
+
+function askForList(world: TestReplica): TestClient {
+  const client = world.connectedClient()
+  client.isStuck = true
+  client.send(OpCode.getChildren, pathWatchRequest, listRequest)
+  return client
+}
+
+const linearizableList: Codec<typeof listRequest> = {
+  encode(writer, request) {
+    writer.writeInt(OpCode.getChildren)
+    pathWatchRequest.encode(writer, request)
+  },
+  decode: () => assert.fail('requests are not decoded here'),
+}
+const listFrame = (client: TestClient): Uint8Array =>
+  client.frame(OpCode.getChildren, pathWatchRequest, listRequest)
+const writeFrame = (client: TestClient): Uint8Array =>
+  client.frame(OpCode.setData, setDataRequest, { path: '/', data: null, version: -1 })
+const linearizableFrame = (client: TestClient): Uint8Array =>
+  client.frame(OpCode.linearizableRead, linearizableList, listRequest)
+
+for (const [name, round] of [
+  ['reads', [listFrame]],
+  ['reads between writes', [writeFrame, listFrame]],
+  ['linearizable reads between writes', [writeFrame, linearizableFrame, linearizableFrame]],
+] as const)
+  test(`pipelined ${name} with replies above the output limit are sent one at a time`, () => {
+    const world = worldWithLongList()
+    const client = world.client()
+    client.connect({ capabilities: Capability.linearizableReads })
+    world.isDiskImmediate = false
+    client.isStuck = true
+    const frames = Array.from({ length: 5 }, () => round.map((frame) => frame(client))).flat()
+    client.sendRaw(joined(...frames))
+    const replies: Reply[] = []
+    for (let turn = 0; turn < 100 && replies.length < frames.length; turn++) {
+      if (world.isSyncing) world.completeSync()
+      assert.equal(client.isClosed, false)
+      assert.ok(client.queuedBytes < 1_200_000, `${client.queuedBytes} bytes are queued`)
+      replies.push(...client.takeReplies())
+      client.queuedBytes = 0
+      world.drained(client)
+    }
+    assert.deepEqual(
+      replies.map(({ xid, err }) => [xid, err]),
+      frames.map((_, i) => [i + 1, ErrorCode.Ok]),
+    )
+  })
+
+test('a slow reader keeps its session while it reads, and a stalled one expires', () => {
+  const world = worldWithLongList()
+  const [slow, stalled] = [askForList(world), askForList(world)]
+  for (let second = 0; second < 60; second++) {
+    slow.queuedBytes -= 1_000
+    world.advance(1_000)
+  }
+  assert.deepEqual([slow.isClosed, stalled.isClosed], [false, true])
+})
+
+test('at the total limit, a stalled client is disconnected before one that reads', () => {
+  const world = worldWithLongList()
+  const [stalled, reading] = [askForList(world), askForList(world)]
+  stalled.queuedBytes -= 20_000
+  world.advance(1_000)
+  reading.queuedBytes -= 1_000
+  world.advance(1_000)
+  const late = askForList(world)
+  assert.deepEqual([stalled.isClosed, reading.isClosed, late.isClosed], [true, false, false])
+})
+
+test('one reply may exceed the total limit, but only one', () => {
+  const world = worldWithLongList({ queuedBytesTotalMax: 1_000_000 })
+  const first = askForList(world)
+  assert.equal(first.isClosed, false)
+  const second = askForList(world)
+  assert.equal([first, second].filter(({ isClosed }) => isClosed).length, 1)
+})
+
+test('events for a client that does not read its large reply are still bounded', () => {
+  const world = worldWithLongList()
+  const [client, writer] = [world.connectedClient(), world.connectedClient()]
+  client.ask(OpCode.addWatch, addWatchRequest, { path: '/pile', mode: 1 })
+  client.isStuck = true
+  client.sendRaw(listFrame(client))
+  assert.equal(client.isClosed, false)
+  for (let i = 0; i < 100; i++) setData(writer, '/pile/0'.padEnd(11_006, 'x'), 'changed')
+  assert.equal(client.isClosed, true)
+  assert.ok(client.queuedBytes < 1_920_000, `${client.queuedBytes} bytes are queued`)
+})
+
+test('a multiRead may answer with more than 64 MiB', () => {
+  const client = worldWithLargeNode().connectedClient()
+  const read = { type: OpCode.getData, path: '/l', watch: false }
+  const reads = Array.from({ length: 70 }, () => read)
+  const { err, body } = client.ask(OpCode.multiRead, multiRequest, reads)
+  assert.deepEqual([err, body.length > 70_000_000], [ErrorCode.Ok, true])
+})

@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { JuteWriter, purePlatform } from '@quorate/protocol'
+import { ReplyBuffers } from '../../src/connection/reply-buffers.ts'
+
+test('replies that outgrow their buffers stay whole, and go through the same ones each time', () => {
+  const buffers = new ReplyBuffers()
+  const seen = new Set<Uint8Array>()
+  for (let round = 1; round <= 10; round++) {
+    const out = new JuteWriter(0, purePlatform, buffers)
+    for (let i = 0; i < 100; i++) {
+      out.writeBytes(new Uint8Array(1_000).fill(round))
+      seen.add(out.bytes)
+    }
+    assert.deepEqual(out.written(), new Uint8Array(100_000).fill(round))
+    buffers.give(out.bytes)
+  }
+  assert.equal(seen.size, 3)
+})

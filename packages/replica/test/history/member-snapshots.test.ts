@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type Disk, MemoryDisk, SnapshotWriter, writeSnapshot } from '@quorate/log'
+import { makeZxid } from '@quorate/protocol'
+import { replicaDefaults } from '@quorate/replica'
+import type { SnapshotImage } from '@quorate/tree'
+import { MemberSnapshots } from '../../src/history/member-snapshots.ts'
+import { folder, proposals, range, started, type TestHistory } from './disk-history-fixture.ts'
+
+/** A disk for snapshots that is quick, and one for the log whose syncs wait. */
+class SlowLog {
+  readonly memory = new MemoryDisk()
+  readonly disk: Disk
+  isSlow = false
+  readonly #waiting: (() => void)[] = []
+
+  constructor() {
+    const { memory } = this
+    this.disk = {
+      openForRead: (path) => memory.openForRead(path),
+      list: (directory) => memory.list(directory),
+      makeDirectory: (path) => memory.makeDirectory(path),
+      rename: (from, to) => memory.rename(from, to),
+      remove: (path) => memory.remove(path),
+      syncNames: (path, done) => memory.syncNames(path, done),
+      openForWrite: (path, options) => {
+        const file = memory.openForWrite(path, options)
+        const sync: typeof file.sync = (done) => {
+          if (this.isSlow && path.includes('/log.')) this.#waiting.push(() => file.sync(done))
+          else file.sync(done)
+        }
+        return { ...file, sync }
+      },
+    }
+  }
+
+  catchUp(): void {
+    this.isSlow = false
+    for (const sync of this.#waiting.splice(0)) sync()
+  }
+}
+
+function snapshotsOf({ history }: TestHistory, disk: Disk): MemberSnapshots {
+  const driver = {
+    writeSnapshot: (image: SnapshotImage, ended: () => void) =>
+      writeSnapshot(new SnapshotWriter(disk, folder, image), ended),
+    abortSnapshot: () => {},
+  }
+  const options = { ...replicaDefaults, snapCount: 2, random: () => 0 }
+  return new MemberSnapshots(options, driver, history)
+}
+
+/** A member that has applied 1:1 to 1:4, of which its own log has only 1:1 and 1:2 on its disk; a snapshot is due. */
+function lagging(historyChanges: (snapshots: MemberSnapshots) => void = () => {}): {
+  slow: SlowLog
+  member: TestHistory
+  snapshots: MemberSnapshots
+} {
+  const slow = new SlowLog()
+  let snapshots: MemberSnapshots | undefined
+  const abortSnapshot = (): void => {
+    if (snapshots !== undefined) historyChanges(snapshots)
+  }
+  const member = started(slow.disk, { abortSnapshot })
+  snapshots = snapshotsOf(member, slow.disk)
+  const all = proposals(1, range(1, 4))
+  member.log(all.slice(0, 2))
+  slow.isSlow = true
+  for (const one of all.slice(2)) member.history.append(one)
+  member.history.sync(() => {})
+  for (const one of all.slice(2)) {
+    // A quorum of others has them.
+    member.history.apply(one)
+    snapshots.txnApplied(one.bytes.length)
+  }
+  snapshots.takeDue()
+  return { slow, member, snapshots }
+}
+
+test('no snapshot is there before the log has all that it holds', () => {
+  // After a power failure the log went on behind the snapshot, with a hole that nobody could see where another epoch began there.
+  const { slow } = lagging()
+  slow.memory.crash()
+  const { history } = started(slow.memory)
+  assert.equal(history.lastZxid, makeZxid(1, 2))
+})
+
+test('a snapshot is written as soon as the log has caught up', () => {
+  const { slow } = lagging()
+  slow.catchUp()
+  assert.ok(slow.memory.list(folder).includes('snapshot.100000004'))
+})
+
+test('a snapshot that waits for the log is given up with the history that it is of', () => {
+  const { slow, member, snapshots } = lagging()
+  snapshots.abort()
+  slow.catchUp()
+  assert.ok(!slow.memory.list(folder).includes('snapshot.100000004'))
+  let isOpen = false
+  member.history.openImage((image) => {
+    isOpen = true
+    image.close()
+  })
+  assert.ok(isOpen, 'its image is closed')
+})
+
+test('no snapshot brings back what is being dropped, though one is due before the tree has gone', () => {
+  const { slow, member, snapshots } = lagging((history) => {
+    history.abort()
+    // A turn that ends before the log is closed.
+    history.takeDue()
+  })
+  for (const { zxid, bytes } of proposals(1, range(5, 8))) {
+    member.history.append({ zxid, bytes })
+    member.history.apply({ zxid, bytes })
+    snapshots.txnApplied(bytes.length)
+  }
+  member.history.truncate(makeZxid(1, 2), (isDone) => assert.ok(isDone))
+  slow.catchUp()
+  assert.equal(member.history.lastZxid, makeZxid(1, 2))
+  assert.deepEqual(
+    slow.memory.list(folder).filter((name) => name.startsWith('snapshot.')),
+    ['snapshot.0'],
+  )
+})

@@ -1,0 +1,222 @@
+/**
+ * A log file that is written past the page cache (ADR 19). A write goes into a buffer; a sync is one system call, which takes the
+ * buffer's blocks to the device and returns when they are durable (O_DIRECT and O_DSYNC).
+ *
+ * 1. The block in which the data end is kept, and written again with what follows, as the page cache would do.
+ * 2. The file is whole blocks long: it may end in more zeros than were written.
+ * 3. Zeros that are written ahead are only counted. So they may come while a sync has the buffer, and nothing else may.
+ */
+import { constants, ftruncateSync, openSync, write, writeSync } from 'node:fs'
+import {
+  type DiskFile,
+  type Done,
+  handOver,
+  preallocationStep,
+  unsyncedBytesMax,
+} from '@quorate/log'
+import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
+import { isDiskFull } from './disk-full.ts'
+import type { SyncMode, SyncOptions } from './sync-mode.ts'
+
+/** What positions, lengths and addresses are multiples of. A device that wants more refuses, and gets the page cache. */
+const blockBytes = 4_096
+/** A buffer that has grown beyond this gives the rest back when writes are smaller again. */
+const bufferBytesKept = 2 * 1_048_576
+const zeros = Buffer.alloc(preallocationStep)
+const durableWrites = constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC
+
+export interface DirectFileOptions extends SyncOptions {
+  /** Told of each file that goes through the page cache after all. */
+  readonly onDirectRefused?: (path: string) => void
+}
+
+export class DirectFile implements DiskFile {
+  readonly #path: string
+  readonly #options: DirectFileOptions
+  #descriptor: number
+  #isDirect = true
+  /** One that can be resized has pages of its own, and so the alignment that Node has no way to ask for. */
+  readonly #buffer = new ArrayBuffer(0, { maxByteLength: 2 * unsyncedBytesMax })
+  /** The file from the start of a block to the end of its data. */
+  readonly #tail = new Uint8Array(this.#buffer)
+  #tailPosition = 0
+  #tailLength = 0
+  #size = 0
+  #sizeOnDisk = 0
+  #isSyncing = false
+  #closesAfterSync = false
+
+  /** @returns a new file; undefined where the system, or the file system, has no direct writes */
+  static create(path: string, options: DirectFileOptions): DirectFile | undefined {
+    // Elsewhere O_DSYNC need not empty the cache of the drive.
+    if (process.platform !== 'linux') return undefined
+    try {
+      return new DirectFile(path, options)
+    } catch (error) {
+      if (!isRefusal(error)) throw error
+      options.onDirectRefused?.(path)
+      return undefined
+    }
+  }
+
+  private constructor(path: string, options: DirectFileOptions) {
+    this.#path = path
+    this.#options = options
+    this.#descriptor = this.#open(durableWrites | constants.O_DIRECT)
+  }
+
+  size(): number {
+    return this.#size
+  }
+
+  read(): never {
+    throw new Error(`${this.#path} is open only for appending. Open it for reading instead.`)
+  }
+
+  write(source: Uint8Array, start: number, end: number, position: number, done: Done): void {
+    const at = position - this.#tailPosition
+    if (at < this.#tailLength)
+      throw new Error(
+        `A write at offset ${position} would overwrite data in the append-only file ${this.#path}.`,
+      )
+    const bytes = source.subarray(start, end)
+    if (!isWrittenAhead(bytes)) {
+      if (this.#isSyncing)
+        throw new Error(`Data was written to ${this.#path} while its fsync was in flight.`)
+      this.#makeRoom(at + bytes.length)
+      this.#tail.fill(0, this.#tailLength, at).set(bytes, at)
+      this.#tailLength = at + bytes.length
+    }
+    this.#size = Math.max(this.#size, position + bytes.length)
+    done()
+  }
+
+  sync(done: Done): void {
+    const startedAtMs = performance.now()
+    this.#isSyncing = true
+    handOver(
+      (written) => this.#writeTail(written),
+      (error) => {
+        this.#isSyncing = false
+        this.#options.onSynced?.(performance.now() - startedAtMs)
+        if (this.#closesAfterSync) this.close()
+        done(error)
+      },
+    )
+  }
+
+  /** Takes zeros off the end, by whole blocks: to cut within one the system would have to read it first. */
+  truncate(size: number): void {
+    this.#size = size
+    if (wholeBlocks(size) >= this.#sizeOnDisk) return
+    this.#sizeOnDisk = wholeBlocks(size)
+    ftruncateSync(this.#descriptor, this.#sizeOnDisk)
+  }
+
+  /** Waits for a sync on another thread, which has descriptor and buffer. */
+  close(): void {
+    this.#closesAfterSync = this.#isSyncing
+    if (this.#isSyncing) return
+    this.#buffer.resize(0)
+    closeDescriptor(this.#descriptor)
+  }
+
+  /** Zeros for which the disk has no room are done without: the data may fit where earlier ones are. */
+  #writeTail(done: Done): void {
+    const dataLength = wholeBlocks(this.#tailLength)
+    const grows = this.#size > this.#sizeOnDisk
+    const length = grows ? wholeBlocks(this.#size - this.#tailPosition) : dataLength
+    this.#writeBlocks(length, (error) => {
+      if (length > dataLength && isDiskFull(error)) this.#writeBlocks(dataLength, done)
+      else done(error)
+    })
+  }
+
+  #writeBlocks(length: number, done: Done): void {
+    this.#makeRoom(length)
+    this.#tail.fill(0, this.#tailLength, length)
+    this.#writeOut(0, length, (error) => {
+      if (error === undefined) this.#keepLastBlock(length)
+      done(error)
+    })
+  }
+
+  #writeOut(start: number, end: number, done: Done): void {
+    if (start === end) return done()
+    const span = { offset: start, length: end - start, position: this.#tailPosition + start }
+    const mode = this.#options.chooseSyncMode()
+    writeSome({ descriptor: this.#descriptor, bytes: this.#tail, span, mode }, (error, count) => {
+      if (error === null) return this.#writeOut(start + count, end, done)
+      if (!this.#isDirect || !isRefusal(error)) return done(error)
+      handOver((handed) => {
+        this.#goThroughCache()
+        this.#writeOut(start, end, handed)
+      }, done)
+    })
+  }
+
+  /** Writes stay durable when they return. */
+  #goThroughCache(): void {
+    const direct = this.#descriptor
+    this.#descriptor = this.#open(durableWrites & ~constants.O_CREAT)
+    this.#isDirect = false
+    closeDescriptor(direct)
+    this.#options.onDirectRefused?.(this.#path)
+  }
+
+  #keepLastBlock(writtenBytes: number): void {
+    this.#sizeOnDisk = Math.max(this.#sizeOnDisk, this.#tailPosition + writtenBytes)
+    const fullBytes = this.#tailLength - (this.#tailLength % blockBytes)
+    this.#tail.copyWithin(0, fullBytes, this.#tailLength)
+    this.#tailPosition += fullBytes
+    this.#tailLength -= fullBytes
+    if (writtenBytes <= bufferBytesKept && this.#buffer.byteLength > bufferBytesKept)
+      this.#buffer.resize(bufferBytesKept)
+  }
+
+  #makeRoom(length: number): void {
+    if (length > this.#buffer.byteLength) this.#buffer.resize(wholeBlocks(length))
+  }
+
+  #open(flags: number): number {
+    return withDescriptor(() => openSync(this.#path, flags, 0o644))
+  }
+}
+
+interface Writing {
+  readonly descriptor: number
+  readonly bytes: Uint8Array
+  readonly span: { readonly offset: number; readonly length: number; readonly position: number }
+  readonly mode: SyncMode
+}
+
+/** One system call, which may take less than all. */
+function writeSome(
+  { descriptor, bytes, span: { offset, length, position }, mode }: Writing,
+  done: (error: Error | null, count: number) => void,
+): void {
+  if (mode === 'threaded') return write(descriptor, bytes, offset, length, position, done)
+  let count: number
+  try {
+    count = writeSync(descriptor, bytes, offset, length, position)
+  } catch (error) {
+    return done(error as Error, 0)
+  }
+  done(null, count)
+}
+
+/** How the system says that it has no direct writes here, or none so aligned. */
+function isRefusal(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'EINVAL'
+}
+
+function wholeBlocks(bytes: number): number {
+  return Math.ceil(bytes / blockBytes) * blockBytes
+}
+
+/** More zeros than a step are the inside of a huge record. */
+function isWrittenAhead(bytes: Uint8Array): boolean {
+  return (
+    bytes.length <= zeros.length && zeros.compare(bytes, 0, bytes.length, 0, bytes.length) === 0
+  )
+}

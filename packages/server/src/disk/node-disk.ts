@@ -1,0 +1,165 @@
+/** The log room's disk on real files. */
+import {
+  constants,
+  fdatasync,
+  fdatasyncSync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  readdirSync,
+  readSync,
+  renameSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs'
+import type { Disk, DiskFile, Done, WriteOptions } from '@quorate/log'
+import {
+  closeDescriptor,
+  reserveDescriptors,
+  withDescriptor,
+} from '../network/descriptor-reserve.ts'
+import { DirectFile, type DirectFileOptions } from './direct-file.ts'
+import { makeDurableDirectory, syncNames } from './durable-directory.ts'
+
+export interface NodeDiskOptions extends DirectFileOptions {
+  /** Whether log files are written past the page cache, where that can be done. */
+  readonly isLogDirect?: boolean
+  /** Called after a file was opened for writing, renamed to this path, or removed. */
+  readonly onFileChanged?: (path: string) => void
+}
+
+export class NodeDisk implements Disk {
+  readonly #options: NodeDiskOptions
+
+  constructor(options: NodeDiskOptions) {
+    this.#options = options
+    reserveDescriptors()
+  }
+
+  openForRead(path: string): DiskFile {
+    return this.#open(path, constants.O_RDONLY)
+  }
+
+  openForWrite(path: string, options: WriteOptions): DiskFile {
+    const file = this.#openForWrite(path, options)
+    this.#options.onFileChanged?.(path)
+    return file
+  }
+
+  #openForWrite(path: string, options: WriteOptions): DiskFile {
+    if (options.isSyncedLog === true && this.#options.isLogDirect === true) {
+      const file = DirectFile.create(path, this.#options)
+      if (file !== undefined) return file
+    }
+    const flags = constants.O_RDWR | constants.O_CREAT | (options.truncate ? constants.O_TRUNC : 0)
+    return this.#open(path, flags)
+  }
+
+  #open(path: string, flags: number): DiskFile {
+    const descriptor = withDescriptor(() => openSync(path, flags, 0o644))
+    return new NodeDiskFile(descriptor, this.#options)
+  }
+
+  list(directory: string): readonly string[] {
+    try {
+      return withDescriptor(() => readdirSync(directory))
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
+      throw error
+    }
+  }
+
+  makeDirectory(path: string): void {
+    makeDurableDirectory(path)
+  }
+
+  rename(from: string, to: string): void {
+    renameSync(from, to)
+    this.#options.onFileChanged?.(to)
+  }
+
+  remove(path: string): void {
+    unlinkSync(path)
+    this.#options.onFileChanged?.(path)
+  }
+
+  syncNames(directory: string, done: Done): void {
+    syncNames(directory, this.#options.chooseSyncMode(), done)
+  }
+}
+
+class NodeDiskFile implements DiskFile {
+  readonly #descriptor: number
+  readonly #options: NodeDiskOptions
+  #closesAfterSync = false
+  #isSyncing = false
+
+  constructor(descriptor: number, options: NodeDiskOptions) {
+    this.#descriptor = descriptor
+    this.#options = options
+  }
+
+  size(): number {
+    return fstatSync(this.#descriptor).size
+  }
+
+  read(target: Uint8Array, start: number, end: number, position: number): number {
+    let at = start
+    while (at < end) {
+      const count = readSync(this.#descriptor, target, at, end - at, position + at - start)
+      if (count === 0) break
+      at += count
+    }
+    return at - start
+  }
+
+  /** Into the page cache, which is a copy of memory: faster than handing the write to a thread and being told of its end. */
+  write(source: Uint8Array, start: number, end: number, position: number, done: Done): void {
+    try {
+      let at = start
+      while (at < end) {
+        at += writeSync(this.#descriptor, source, at, end - at, position + at - start)
+      }
+    } catch (error) {
+      done(error as Error)
+      return
+    }
+    done()
+  }
+
+  sync(done: Done): void {
+    const startedAtMs = performance.now()
+    if (this.#options.chooseSyncMode() === 'blocking') {
+      this.#syncBlocking(startedAtMs, done)
+      return
+    }
+    this.#isSyncing = true
+    fdatasync(this.#descriptor, (error) => {
+      this.#isSyncing = false
+      this.#options.onSynced?.(performance.now() - startedAtMs)
+      if (this.#closesAfterSync) closeDescriptor(this.#descriptor)
+      done(error ?? undefined)
+    })
+  }
+
+  #syncBlocking(startedAtMs: number, done: Done): void {
+    try {
+      fdatasyncSync(this.#descriptor)
+    } catch (error) {
+      done(error as Error)
+      return
+    }
+    this.#options.onSynced?.(performance.now() - startedAtMs)
+    done()
+  }
+
+  truncate(size: number): void {
+    ftruncateSync(this.#descriptor, size)
+  }
+
+  /** Waits for a sync on another thread: the system could give its descriptor to another file meanwhile. */
+  close(): void {
+    if (this.#isSyncing) this.#closesAfterSync = true
+    else closeDescriptor(this.#descriptor)
+  }
+}

@@ -1,0 +1,241 @@
+/**
+ * A server that outlives a full disk: when its log can't be written for want of room it goes on without its disk, and begins anew on
+ * it when there is some. A member of an ensemble observes meanwhile; a server alone serves reads.
+ *
+ * 1. The directories stay locked all the time: there is no room for another lock.
+ * 2. What can't go on without the disk either waits for room, and serves nobody meanwhile.
+ *
+ * Compatibility: on a full disk or an exceeded quota, Quorate keeps serving reads and resumes writes when there is space. ZooKeeper
+ * exits and must be restarted.
+ */
+import type { LogCode } from '@quorate/consensus'
+import type { ServerConfig } from '../config/server-config.ts'
+import type { Releasable } from '../storage/data-lock.ts'
+import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
+import type { ServerMode } from '../four-letter-words/inspected-server.ts'
+import { type Machine, thisMachine } from '../machine.ts'
+import type { RunningServer } from './running-server.ts'
+import type { ServerError } from './server-error.ts'
+import type { LogSink } from '../logging/server-log.ts'
+import { anchoredConfig } from '../storage/anchored-config.ts'
+import { openDirectories } from '../storage/open-directories.ts'
+
+export interface LastingServerOptions {
+  readonly config: ServerConfig
+  readonly log: LogSink
+  /** Default: this one. */
+  readonly machine?: Machine
+  /** Wakes it after so many ms; returns what cancels that. Default: by the real clock. */
+  readonly wakeAfter?: (delayMs: number, wake: () => void) => () => void
+  /**
+   * Starts it, in directories that are locked; with `isDiskless` the disk is only read.
+   * @throws ServerError; nothing is left running then
+   */
+  readonly begin: (how: {
+    readonly config: ServerConfig
+    readonly isDiskless: boolean
+  }) => Promise<RunningServer>
+  /** What its log says besides. */
+  readonly texts: { readonly diskFull: string; readonly diskHasRoom: string }
+}
+
+/** Between two checks of the free space, ms. */
+const lookIntervalMs = 1_000
+/** The limit of that interval, which doubles whenever writes resume and fail again. */
+const lookIntervalMsMax = 16_000
+/** A disk that is full again this soon after writes resumed had no real space. */
+const relapseWithinMs = 30_000
+/** The free space that writes need before they resume, in addition to `preAllocSize`. */
+const roomBytes = 4 * 1_048_576
+
+export class LastingServer implements RunningServer {
+  readonly failure: Promise<ServerError>
+  readonly #options: LastingServerOptions
+  readonly #log: LogSink<LogCode>
+  readonly #lock: Releasable
+  #server: RunningServer
+  #isStopped = false
+  #lookIntervalMs = lookIntervalMs
+  #resumedAtMs = -Infinity
+  /** Settled when no server is being started any more. */
+  #beginning: Promise<unknown> = Promise.resolve()
+  /** Settled when no test file is being written. */
+  #probing: Promise<unknown> = Promise.resolve()
+  /** Ends the wait for room early. */
+  #wake: () => void = () => {}
+  #reportFailure: (error: ServerError) => void = () => {}
+
+  /** @throws ServerError; nothing is left running or locked then */
+  static async start(given: LastingServerOptions): Promise<LastingServer> {
+    const options = { ...given, config: anchoredConfig(given.config) }
+    const { config, begin, log } = options
+    const lock = openDirectories(config, machineOf(options), log)
+    try {
+      return new LastingServer(options, lock, await begin({ config, isDiskless: false }))
+    } catch (error) {
+      lock.release()
+      throw error
+    }
+  }
+
+  private constructor(options: LastingServerOptions, lock: Releasable, server: RunningServer) {
+    this.#options = options
+    this.#log = options.log
+    this.#lock = lock
+    this.#server = server
+    this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
+    void this.#live()
+  }
+
+  get address(): string {
+    return this.#server.address
+  }
+
+  get port(): number {
+    return this.#server.port
+  }
+
+  get mode(): ServerMode | undefined {
+    return this.#server.mode
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.#wake()
+    await this.#beginning
+    await this.#server.stop()
+    await this.#probing
+    this.#lock.release()
+  }
+
+  async halt(): Promise<void> {
+    this.#isStopped = true
+    void this.#server.halt()
+    await this.stop()
+  }
+
+  async #live(): Promise<void> {
+    let error = await this.#server.failure
+    while (isDiskFull(error)) {
+      const failure = await this.#outlastFullDisk()
+      if (this.#isStopped) return
+      error = failure ?? (await this.#server.failure)
+    }
+    this.#reportFailure(error)
+    await this.#server.stop()
+    this.#lock.release()
+  }
+
+  /** @returns why it could not come back, unless the disk is full again */
+  async #outlastFullDisk(): Promise<ServerError | undefined> {
+    const { texts } = this.#options
+    this.#report('error', 'DISK_FULL', texts.diskFull)
+    if (performance.now() - this.#resumedAtMs < relapseWithinMs) this.#backOff()
+    else this.#lookIntervalMs = lookIntervalMs
+    for (;;) {
+      await this.#server.stop()
+      await this.#goOnWithoutDisk()
+      await this.#untilThereIsRoom()
+      await this.#server.stop()
+      if (this.#isStopped) return undefined
+      try {
+        await this.#begin({ isDiskless: false })
+        this.#resumedAtMs = performance.now()
+        this.#report('info', 'DISK_HAS_ROOM', texts.diskHasRoom)
+        return undefined
+      } catch (error) {
+        if (isDiskFull(error)) {
+          this.#backOff()
+          continue
+        }
+        const { code, message } = error as ServerError
+        this.#log.write({ level: 'fatal', code, message })
+        return error as ServerError
+      }
+    }
+  }
+
+  async #goOnWithoutDisk(): Promise<void> {
+    try {
+      await this.#begin({ isDiskless: true })
+    } catch (error) {
+      this.#report(
+        'error',
+        'DISKLESS_FAILED',
+        `The server cannot serve clients while its disk is full, and waits for free space: ${describeDiskError(error)}`,
+      )
+    }
+  }
+
+  async #begin({ isDiskless }: { readonly isDiskless: boolean }): Promise<void> {
+    if (this.#isStopped) return
+    // Clients look for it where it was last: a reconfiguration may have moved it.
+    const { address: clientAddress, port: clientPort } = this.#server
+    const config = { ...this.#options.config, clientAddress, clientPort }
+    const beginning = this.#options.begin({ config, isDiskless })
+    this.#beginning = beginning.catch(() => {})
+    this.#server = await beginning
+    if (this.#isStopped) await this.#server.stop()
+  }
+
+  async #untilThereIsRoom(): Promise<void> {
+    const { wakeAfter = wakeInRealTime } = this.#options
+    while (!this.#isStopped) {
+      await new Promise<void>((resolve) => {
+        const cancel = wakeAfter(this.#lookIntervalMs, resolve)
+        this.#wake = () => {
+          cancel()
+          resolve()
+        }
+      })
+      if ((await this.#hasRoom()) && (await this.#takesWrites())) return
+      // The checks see the shortage, so they will also see its end.
+      this.#lookIntervalMs = lookIntervalMs
+    }
+  }
+
+  /** The server stays in service during this test, whereas a failed restart would disconnect every client. */
+  async #takesWrites(): Promise<boolean> {
+    const { dataDir, dataLogDir } = this.#options.config
+    const machine = machineOf(this.#options)
+    for (const directory of new Set([dataLogDir, dataDir])) {
+      if (this.#isStopped || machine.canWrite === undefined) break
+      const probing = machine.canWrite(directory, roomBytes)
+      this.#probing = probing
+      if (!(await probing)) return false
+    }
+    return true
+  }
+
+  #backOff(): void {
+    if (machineOf(this.#options).isFreeSpaceExact === true) return
+    this.#lookIntervalMs = Math.min(2 * this.#lookIntervalMs, lookIntervalMsMax)
+  }
+
+  async #hasRoom(): Promise<boolean> {
+    const { dataDir, dataLogDir, preAllocBytes } = this.#options.config
+    const machine = machineOf(this.#options)
+    try {
+      return (
+        (await machine.freeBytes(dataLogDir)) >= preAllocBytes + roomBytes &&
+        (await machine.freeBytes(dataDir)) >= roomBytes
+      )
+    } catch {
+      // A disk that does not say so has none to count on, and the server goes on without it.
+      return false
+    }
+  }
+
+  #report(level: 'info' | 'error', code: LogCode, message: string): void {
+    this.#log.write({ level, code, message })
+  }
+}
+
+function wakeInRealTime(delayMs: number, wake: () => void): () => void {
+  const timer = setTimeout(wake, delayMs)
+  return () => clearTimeout(timer)
+}
+
+function machineOf({ machine = thisMachine }: LastingServerOptions): Machine {
+  return machine
+}

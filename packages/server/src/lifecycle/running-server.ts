@@ -1,0 +1,17 @@
+/** A running server, either standalone or an ensemble member. */
+import type { ServerMode } from '../four-letter-words/inspected-server.ts'
+import type { ServerError } from './server-error.ts'
+
+export interface RunningServer {
+  /** The address and port that the client port is bound to. */
+  readonly address: string
+  readonly port: number
+  /** Resolves with the error if the server stops because of a failure. */
+  readonly failure: Promise<ServerError>
+  /** The role in which it serves clients; undefined while it serves none. */
+  readonly mode: ServerMode | undefined
+  /** Stops accepting connections, finishes the requests in flight, and closes all sockets and files. */
+  stop(): Promise<void>
+  /** Drops all connections at once, discarding unsent output, and then stops. To peers this looks like a killed process. */
+  halt(): Promise<void>
+}

@@ -1,0 +1,52 @@
+/** Either kind of server, as the configuration wants it. */
+import { EnsembleServer } from '../ensemble/ensemble-server.ts'
+import { LastingServer, type LastingServerOptions } from './lasting-server.ts'
+import type { RunningServer } from './running-server.ts'
+import { Server, type ServerOptions } from '../server.ts'
+
+/** {@link LastingServer} locks the directories of a server that is started this way. */
+export type StartOptions = Pick<ServerOptions, 'config' | 'log' | 'machine'>
+
+const textsOfServer = {
+  diskFull:
+    'The disk is full or its quota is exceeded. The server serves reads and refuses writes with NotReadOnly. Free some disk space; writes then resume automatically.',
+  diskHasRoom: 'The disk has free space again. Writes have resumed.',
+}
+
+const textsOfMember = {
+  diskFull:
+    'The disk is full or its quota is exceeded. This member has stopped voting. Free some disk space; it then rejoins automatically.',
+  diskHasRoom: 'The disk has free space again. This member is rejoining the ensemble.',
+}
+
+/**
+ * Starts a standalone server that the caller assembles in `begin`. Like any server, it keeps running on a full disk.
+ * @throws ServerError; nothing is left running or locked
+ */
+export async function startStandaloneServer(
+  options: Omit<LastingServerOptions, 'texts'>,
+): Promise<RunningServer> {
+  return await LastingServer.start({ ...options, texts: textsOfServer })
+}
+
+/**
+ * Starts the server that the configuration describes. When this resolves, a standalone server is serving clients, and an ensemble
+ * member has begun leader election.
+ * @throws ServerError; nothing is left running or locked
+ */
+export async function startServer(options: StartOptions): Promise<RunningServer> {
+  return options.config.ensemble === undefined
+    ? await startStandaloneServer({
+        ...options,
+        begin: (how) => Server.start({ ...options, ...how, isLocked: true }),
+      })
+    : await LastingServer.start({
+        ...options,
+        texts: textsOfMember,
+        begin: (how) =>
+          EnsembleServer.start({ ...options, ...how, ensemble: how.config.ensemble! }),
+      })
+}
+
+/** @deprecated Use {@link startStandaloneServer}. */
+export const startServerAlone: typeof startStandaloneServer = startStandaloneServer

@@ -1,0 +1,85 @@
+/**
+ * The server's log on standard output: one line per event, each with a stable `code`. Lines are JSON, or text on a terminal.
+ *
+ * pino takes as long to load as the rest of the server takes to start, so it is loaded shortly after the port has opened. Earlier lines
+ * are buffered with their times, up to a limit. On a terminal it is loaded with the first line, because a person is waiting.
+ */
+import { createRequire } from 'node:module'
+import { isatty, WriteStream } from 'node:tty'
+import type { Logger } from 'pino'
+import { withReserve } from '../network/descriptor-reserve.ts'
+import { LogOutput } from './log-output.ts'
+import { logText } from '../log-text.ts'
+
+export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal'
+
+export interface LogLine<Code extends string = string> {
+  readonly level: LogLevel
+  /** A stable identifier. Quorate itself uses only the codes of `LogCode`. */
+  readonly code: Code
+  readonly message: string
+  readonly fields?: Readonly<Record<string, unknown>>
+}
+
+/** Receives the server's log events. */
+export interface LogSink<Code extends string = string> {
+  write(line: LogLine<Code>): void
+}
+
+const keptLinesMax = 1_000
+/** A program that embeds a server need not open the log, and a slow start still reports what it is waiting for. */
+const opensAfterMs = 1_000
+
+const require = createRequire(import.meta.url)
+
+export class ServerLog<Code extends string = string> implements LogSink<Code> {
+  readonly #level: string
+  readonly #isTerminal = isatty(1)
+  #logger: Logger | undefined
+  #kept: (LogLine & { readonly time: number })[] = []
+
+  /** @param level the least severe level that is written, or `silent` */
+  constructor(level: string) {
+    this.#level = level
+  }
+
+  write(line: LogLine<Code>): void {
+    const time = Date.now()
+    if (this.#isTerminal) this.open()
+    if (this.#logger !== undefined) return emit(this.#logger, line, time)
+    if (this.#kept.length === 0) setTimeout(() => this.open(), opensAfterMs).unref()
+    if (this.#kept.length < keptLinesMax) this.#kept.push({ ...line, time })
+  }
+
+  /** Loads pino and writes the buffered lines. This happens automatically one second after the first line. */
+  open(): void {
+    if (this.#logger !== undefined) return
+    // Within one turn: clients that waited for the server may have taken all descriptors by now, and would take these.
+    const { destination, pino } = withReserve(() => require('pino') as typeof import('pino'))
+    // Not the destination itself, of which pino asks more for a fatal line: it would overtake those that are being written.
+    const stream = new LogOutput(
+      destination({ fd: 1, sync: false }),
+      this.#isTerminal ? textFormat() : undefined,
+    )
+    const logger = pino({ level: this.#level, timestamp: false }, stream)
+    this.#logger = logger
+    for (const line of this.#kept) emit(logger, line, line.time)
+    this.#kept = []
+  }
+
+  /** Resolves when everything written so far has left the process. */
+  async flush(): Promise<void> {
+    this.open()
+    await new Promise<void>((resolve) => this.#logger!.flush(() => resolve()))
+  }
+}
+
+function textFormat(): (json: string) => string {
+  // Not through process.stdout: creating that stream takes a file descriptor, and there may be none left.
+  const hasColors = WriteStream.prototype.hasColors(2 ** 4, process.env)
+  return (json) => logText(json, { hasColors })
+}
+
+function emit(logger: Logger, line: LogLine, time: number): void {
+  logger[line.level]({ time, code: line.code, ...line.fields }, line.message)
+}

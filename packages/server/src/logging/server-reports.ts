@@ -1,0 +1,70 @@
+/** What a server of either kind says in its log of the machine it runs on and of its tree, and counts on the way. */
+import type { LogCode } from '@quorate/consensus'
+import type { TreeOptions } from '@quorate/tree'
+import type { LogSink } from './server-log.ts'
+import type { ServerMeters } from '../monitoring/server-meters.ts'
+
+type Told<Name extends 'digestMismatched' | 'softQuotaExceeded'> = Parameters<
+  NonNullable<TreeOptions[Name]>
+>[0]
+
+export class ServerReports {
+  readonly #log: LogSink<LogCode>
+  readonly #meters: ServerMeters
+  readonly #fsyncWarningMs: number
+  #wasDirectRefused = false
+
+  constructor(parts: {
+    readonly log: LogSink<LogCode>
+    readonly meters: ServerMeters
+    /** A sync that takes so long is worth a line. */
+    readonly fsyncWarningMs: number
+  }) {
+    this.#log = parts.log
+    this.#meters = parts.meters
+    this.#fsyncWarningMs = parts.fsyncWarningMs
+  }
+
+  stalled(lateMs: number): void {
+    const message = `The process stalled for ${Math.round(lateMs)} ms. Input received during the stall is processed before any session expires.`
+    this.#log.write({ level: 'warn', code: 'PROCESS_STALLED', message })
+  }
+
+  synced(durationMs: number): void {
+    this.#meters.syncTime.record(durationMs)
+    if (durationMs < this.#fsyncWarningMs) return
+    const message = `An fsync of the transaction log took ${Math.round(durationMs)} ms, which delays writes. Put the log on a dedicated device (dataLogDir).`
+    this.#log.write({ level: 'warn', code: 'FSYNC_SLOW', message })
+  }
+
+  directRefused(path: string): void {
+    if (this.#wasDirectRefused) return
+    this.#wasDirectRefused = true
+    const message = `The file system does not support direct writes to ${path}. The log uses the page cache instead, which is equally durable. Set quorate.directLog=false to skip the attempt.`
+    this.#log.write({ level: 'info', code: 'LOG_NOT_DIRECT', message })
+  }
+
+  recovered(
+    dataDir: string,
+    figures: { readonly lastZxid: number; readonly replayedCount?: number },
+  ): void {
+    const lastZxid = `0x${figures.lastZxid.toString(16)}`
+    this.#log.write({
+      level: 'info',
+      code: 'RECOVERED',
+      message: `Loaded the data in ${dataDir}.`,
+      fields: { ...figures, lastZxid, durationMs: this.#meters.recoveryMs },
+    })
+  }
+
+  digestMismatched({ zxid, expected, found }: Told<'digestMismatched'>): void {
+    this.#meters.digestMismatchCount++
+    const message = `Digest mismatch after zxid 0x${zxid.toString(16)}: the data tree has ${found}, but the transaction records ${expected}. The data of this server, or of the server that wrote the transaction, is corrupt. Compare it with a backup, or with the other servers (four-letter word hash).`
+    this.#log.write({ level: 'error', code: 'DIGEST_MISMATCH', message })
+  }
+
+  softQuotaExceeded({ path, limits, use }: Told<'softQuotaExceeded'>): void {
+    const message = `The subtree ${path} has ${use}, which exceeds its soft quota of ${limits}. Writes are still accepted.`
+    this.#log.write({ level: 'warn', code: 'SOFT_QUOTA_EXCEEDED', message })
+  }
+}

@@ -1,0 +1,170 @@
+/** One client's socket: sniffs its first bytes, then hands everything to the replica. */
+import { readInt32 } from '@quorate/protocol'
+import type { ClientLink } from '@quorate/replica'
+import { argumentLength, type FourLetterWord } from '../../four-letter-words/word.ts'
+import type { ClientSocket, SocketListener } from '../sockets/client-socket.ts'
+import { type Greeting, greetingOf } from './first-bytes.ts'
+
+/** What a link asks of the port it belongs to. `C` is the replica's connection. */
+export interface LinkOwner<C> {
+  readonly juteMaxBuffer: number
+  /** Of all links, each of which adds its own. */
+  receivedBytes: number
+  connected(link: SocketLink<C>): C | undefined
+  received(connection: C, bytes: Uint8Array, start: number, end: number): void
+  isWhitelisted(word: FourLetterWord): boolean
+  answer(word: FourLetterWord, argument: Uint8Array): string
+  reportStranger(link: SocketLink<C>, greeting: Extract<Greeting, { kind: 'stranger' }>): void
+  drained(connection: C): void
+  closing(link: SocketLink<C>): void
+  closed(link: SocketLink<C>): void
+}
+
+const longestOpening = 4 + 8
+/** Who has left more than this unread is not waited for when the connection ends. */
+const unsentBytesMax = 16 * 1_048_576
+
+export class SocketLink<C> implements ClientLink, SocketListener {
+  readonly remoteAddress: string
+  readonly remotePort: number
+  /** When the socket was accepted, on the monotonic clock. */
+  readonly acceptedAtMs: number = performance.now()
+  /** Its place among the links that its port has had, from 1. */
+  readonly ordinal: number
+  /** When {@link close} was called, on the same clock. */
+  closingSinceMs: number | undefined
+  /** The replica's connection, as soon as the first bytes look like a frame. */
+  connection: C | undefined
+  /** Whether a four-letter word was received: one packet, for `cons`. */
+  isWord = false
+  isReading = true
+  /** Whether it counts for the limits of connections. */
+  isCounted = true
+  isClosing = false
+  readonly #socket: ClientSocket
+  readonly #owner: LinkOwner<C>
+  /** The first bytes while they are too few to tell what they are. */
+  readonly #opening = new Uint8Array(longestOpening)
+  #openingLength = 0
+
+  constructor(
+    socket: ClientSocket,
+    owner: LinkOwner<C>,
+    peer: { readonly address: string; readonly port: number; readonly ordinal: number },
+  ) {
+    this.#socket = socket
+    this.#owner = owner
+    this.remoteAddress = peer.address
+    this.remotePort = peer.port
+    this.ordinal = peer.ordinal
+  }
+
+  get queuedBytes(): number {
+    return this.#socket.queuedBytes
+  }
+
+  received(bytes: Uint8Array, end: number): void {
+    this.#owner.receivedBytes += end
+    this.#receive(bytes, 0, end)
+  }
+
+  drained(): void {
+    if (this.connection !== undefined) this.#owner.drained(this.connection)
+  }
+
+  closed(): void {
+    this.isClosing = true
+    this.#owner.closed(this)
+  }
+
+  #receive(bytes: Uint8Array, start: number, end: number): void {
+    if (this.isClosing) return
+    if (this.connection !== undefined) this.#owner.received(this.connection, bytes, start, end)
+    else this.#receiveOpening(bytes, start, end)
+  }
+
+  #receiveOpening(bytes: Uint8Array, start: number, end: number): void {
+    if (this.#openingLength === 0 && end - start >= 4) {
+      const greeting = greetingOf(readInt32(bytes, start), this.#owner.juteMaxBuffer)
+      if (greeting.kind === 'frames') {
+        this.#connect(bytes, start, end)
+        return
+      }
+    }
+    while (start < end && this.#openingLength < longestOpening) {
+      this.#opening[this.#openingLength++] = bytes[start++]!
+    }
+    if (this.#openingLength >= 4) this.#greet(bytes, start, end)
+  }
+
+  /** The first four bytes are in the opening; `bytes[start, end)` is what follows it. */
+  #greet(bytes: Uint8Array, start: number, end: number): void {
+    const greeting = greetingOf(readInt32(this.#opening, 0), this.#owner.juteMaxBuffer)
+    switch (greeting.kind) {
+      case 'frames': {
+        this.#connect(this.#opening, 0, this.#openingLength)
+        if (start < end) this.#receive(bytes, start, end)
+        break
+      }
+      case 'word':
+        this.#receiveWord(greeting.word)
+        break
+      case 'stranger':
+        this.#owner.reportStranger(this, greeting)
+        this.close()
+        break
+      default:
+        this.close()
+    }
+  }
+
+  #connect(bytes: Uint8Array, start: number, end: number): void {
+    this.connection = this.#owner.connected(this)
+    if (this.connection === undefined) this.close()
+    else this.#owner.received(this.connection, bytes, start, end)
+  }
+
+  #receiveWord(word: FourLetterWord): void {
+    const end = 4 + (this.#owner.isWhitelisted(word) ? argumentLength(word) : 0)
+    if (this.#openingLength < end) return
+    this.isWord = true
+    this.pause()
+    // Closed when it has left: a long list is no reason to cut its reader off. Who does not take it is without a session for too long.
+    this.#socket.writeText(this.#owner.answer(word, this.#opening.subarray(4, end)), () =>
+      this.close(),
+    )
+  }
+
+  write(bytes: Uint8Array, start: number, end: number): boolean {
+    return this.#socket.write(bytes, start, end)
+  }
+
+  pause(): void {
+    this.isReading = false
+    this.#socket.pause()
+  }
+
+  resume(): void {
+    if (this.isClosing) return
+    this.isReading = true
+    this.#socket.resume()
+  }
+
+  close(ending?: 'asked'): void {
+    if (this.isClosing) return
+    this.isClosing = true
+    this.isReading = false
+    this.closingSinceMs = performance.now()
+    this.#owner.closing(this)
+    // To destroy is cheaper, but over unread input it resets the connection.
+    const isAllSaid = ending === 'asked' && this.queuedBytes === 0
+    if (isAllSaid || this.queuedBytes > unsentBytesMax) this.#socket.destroy()
+    else this.#socket.end()
+  }
+
+  /** Closes at once, whatever is still unsent. */
+  destroy(): void {
+    this.isClosing = true
+    this.#socket.destroy()
+  }
+}

@@ -1,0 +1,245 @@
+/**
+ * A port that other servers connect to, for elections or for following, at one address or several.
+ *
+ * 1. One address that can be bound is enough: a server with two network cards goes on with one of them. What can't be bound is told.
+ * 2. An address that is wanted is tried until it is bound: a network card may come late, and who has the port may leave.
+ * 3. Where this server's own line has a name, the port follows the address behind it: the others ask for it whenever they connect.
+ */
+import { type AddressInfo, createServer, isIP, type Server } from 'node:net'
+import type { HostPort, PeerLink, PeerLinkListener } from '@quorate/consensus'
+import { listeningHost } from '../listening-host.ts'
+import { type Accepted, acceptFrom, readingSocket } from '../sockets/acceptance.ts'
+import { ExitCode } from '../../lifecycle/exit-code.ts'
+import { ServerError } from '../../lifecycle/server-error.ts'
+import type { Enter } from './peer-socket-link.ts'
+import type { PeerSockets } from './peer-sockets.ts'
+
+export interface PeerPortOptions {
+  readonly name: 'election' | 'quorum' | 'observer master'
+  /** Listens on all addresses of the machine instead of those that the membership has (`quorumListenOnAllIPs`). */
+  readonly listensOnAllIps: boolean
+  /** Attempts to bind, a second apart, until it is told that an address can't be had; 0: without end (`electionPortBindRetry`). */
+  readonly bindAttemptsMax: number
+  /** Between two attempts after that, ms. */
+  readonly lateBindIntervalMs: number
+  /** Between two questions for the address behind this server's own name, ms. */
+  readonly ownNameIntervalMs: number
+  readonly sockets: PeerSockets
+  readonly enter: Enter
+  readonly accepted: (link: PeerLink) => PeerLinkListener
+  readonly acceptFailed: (reason: string) => void
+  /** One address of several can't be bound, and the port is open at others; or it is tried without end. */
+  readonly addressUnavailable: (error: ServerError) => void
+  /** It could be bound after all. */
+  readonly addressOpened: (where: string) => void
+}
+
+type BindFailure = NodeJS.ErrnoException
+
+/** Between two attempts to bind, as Apache has it. */
+const bindRetryMs = 1_000
+
+export class PeerPort {
+  readonly #options: PeerPortOptions
+  readonly #serverByAddress = new Map<string, Server>()
+  #wanted: ReadonlyMap<string, HostPort> = new Map()
+  /** Addresses of which was told that they can't be had. */
+  readonly #late = new Set<string>()
+  #isClosed = false
+  #ownNames: NodeJS.Timeout | undefined
+
+  constructor(options: PeerPortOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Listens at these addresses, and no longer at others; connections stay. While it listens at one, it may go on trying the others.
+   * @throws ServerError PEER_PORT_UNAVAILABLE when it listens nowhere
+   */
+  async listen(addresses: readonly HostPort[]): Promise<void> {
+    const wanted = new Map(addresses.map((address) => [this.#nameOf(address), address]))
+    this.#wanted = wanted
+    for (const [name, server] of this.#serverByAddress) {
+      if (wanted.has(name)) continue
+      this.#serverByAddress.delete(name)
+      server.close()
+    }
+    const missing = [...wanted.values()].filter((each) => !this.#isOpenAt(each))
+    const failures = await Promise.all(missing.map((address) => this.#openOnce(address)))
+    const opening = missing.map((address, i) => this.#goOnOpening(address, failures[i]))
+    const done = this.#report(opening)
+    if (this.#serverByAddress.size === 0) await done
+    // It may have moved by then, and listen nowhere for a moment: that fails nobody any more.
+    else void done.catch(this.#options.addressUnavailable)
+    const hasNames = addresses.some(({ host }) => isIP(host) === 0)
+    if (hasNames && !this.#options.listensOnAllIps) this.#followOwnNamesLater()
+  }
+
+  #followOwnNamesLater(): void {
+    clearTimeout(this.#ownNames)
+    if (this.#isClosed) return
+    const { ownNameIntervalMs } = this.#options
+    this.#ownNames = setTimeout(() => void this.#followOwnNames(), ownNameIntervalMs).unref()
+  }
+
+  /** Connections stay: they end by themselves when the address they came to is gone. */
+  async #followOwnNames(): Promise<void> {
+    for (const [name, server] of this.#serverByAddress) {
+      const { host, port } = this.#wanted.get(name)!
+      const found = isIP(host) === 0 ? await this.#addressesOf(host) : []
+      const [address] = found
+      // What nobody answers, as the name service may be away, leaves the port where it is.
+      if (address === undefined || found.includes(boundTo(server))) continue
+      const moved = await this.#listenOnce(address, port).catch(() => undefined)
+      if (moved === undefined) continue
+      const isCurrent = this.#serverByAddress.get(name) === server
+      if (!isCurrent) {
+        // The membership has moved the port meanwhile.
+        moved.close()
+        continue
+      }
+      server.close()
+      this.#serverByAddress.set(name, moved)
+      this.#options.addressOpened(`${name} (${address})`)
+    }
+    this.#followOwnNamesLater()
+  }
+
+  async #addressesOf(host: string): Promise<readonly string[]> {
+    return await new Promise((resolve) => {
+      this.#options.sockets.names.lookup(host, { all: true, order: 'ipv4first' }, (error, found) =>
+        resolve(error === null && Array.isArray(found) ? found.map(({ address }) => address) : []),
+      )
+    })
+  }
+
+  /** Of addresses that can't be bound: told while there is another one. @throws ServerError */
+  async #report(opening: readonly Promise<void>[]): Promise<void> {
+    for (const outcome of await Promise.allSettled(opening)) {
+      if (outcome.status === 'fulfilled') continue
+      const error = outcome.reason as ServerError
+      if (this.#serverByAddress.size === 0 && !this.#isClosed) throw error
+      this.#options.addressUnavailable(error)
+    }
+  }
+
+  /** Accepts no more. Connections stay. */
+  close(): void {
+    this.#isClosed = true
+    clearTimeout(this.#ownNames)
+    for (const server of this.#serverByAddress.values()) server.close()
+    this.#serverByAddress.clear()
+  }
+
+  #nameOf({ host, port }: HostPort): string {
+    return this.#options.listensOnAllIps ? `*:${port}` : `${host}:${port}`
+  }
+
+  #isOpenAt(address: HostPort): boolean {
+    return this.#serverByAddress.has(this.#nameOf(address))
+  }
+
+  /**
+   * @param firstFailure of the first attempt; undefined: the address is open
+   * @throws ServerError after the last one
+   */
+  async #goOnOpening(address: HostPort, firstFailure: BindFailure | undefined): Promise<void> {
+    const { bindAttemptsMax, name, addressUnavailable, addressOpened } = this.#options
+    const where = this.#nameOf(address)
+    let failure = firstFailure
+    // Else nobody would ever hear why the server does not start.
+    const isTold = bindAttemptsMax === 0 && failure !== undefined
+    if (isTold) addressUnavailable(unavailable(name, where, failure!))
+    for (let attempt = 1; failure !== undefined && attempt !== bindAttemptsMax; attempt++) {
+      await pause(bindRetryMs, { keepsProcess: true })
+      if (!this.#isMissing(address)) return
+      failure = await this.#openOnce(address)
+    }
+    if (isTold) addressOpened(where)
+    if (failure === undefined) return
+    void this.#openLate(address)
+    throw unavailable(name, where, failure)
+  }
+
+  async #openLate(address: HostPort): Promise<void> {
+    const { lateBindIntervalMs, addressOpened } = this.#options
+    const name = this.#nameOf(address)
+    if (this.#late.has(name)) return
+    this.#late.add(name)
+    let isOpened = false
+    do {
+      await pause(lateBindIntervalMs, { keepsProcess: false })
+      isOpened = this.#isMissing(address) && (await this.#openOnce(address)) === undefined
+    } while (this.#isMissing(address))
+    this.#late.delete(name)
+    if (isOpened) addressOpened(name)
+  }
+
+  #isMissing(address: HostPort): boolean {
+    return this.#isWanted(address) && !this.#isOpenAt(address)
+  }
+
+  #isWanted(address: HostPort): boolean {
+    return !this.#isClosed && this.#wanted.has(this.#nameOf(address))
+  }
+
+  /** @returns what was in the way, if anything */
+  async #openOnce(address: HostPort): Promise<BindFailure | undefined> {
+    try {
+      const host = this.#options.listensOnAllIps ? undefined : await listeningHost(address.host)
+      const server = await this.#listenOnce(host, address.port)
+      if (this.#isWanted(address)) this.#serverByAddress.set(this.#nameOf(address), server)
+      else server.close()
+      return undefined
+    } catch (error) {
+      return error as BindFailure
+    }
+  }
+
+  async #listenOnce(host: string | undefined, port: number): Promise<Server> {
+    const server = createServer({ pauseOnConnect: true })
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject)
+      server.listen({ host, port }, resolve)
+    })
+    server.removeAllListeners('error')
+    acceptFrom(server, (connection) => this.#accept(connection), this.#options.acceptFailed)
+    return server
+  }
+
+  #accept(connection: Accepted): void {
+    const { sockets, enter, accepted } = this.#options
+    const socket = readingSocket(connection, (bytes, end) => link.receive(bytes, end))
+    const link = sockets.adopt(socket, enter)
+    link.offer(() => accepted(link))
+  }
+}
+
+function boundTo(server: Server): string {
+  return (server.address() as AddressInfo | null)?.address ?? ''
+}
+
+async function pause(
+  durationMs: number,
+  { keepsProcess }: { readonly keepsProcess: boolean },
+): Promise<void> {
+  await new Promise((resolve) => {
+    const timer = setTimeout(resolve, durationMs)
+    if (!keepsProcess) timer.unref()
+  })
+}
+
+function unavailable(name: string, where: string, error: BindFailure): ServerError {
+  const message = `Cannot open the ${name} port ${where}: ${error.message}. ${remedyFor(name, error)}`
+  return new ServerError('PEER_PORT_UNAVAILABLE', ExitCode.unexpectedError, message, {
+    cause: error,
+  })
+}
+
+function remedyFor(name: string, { code }: BindFailure): string {
+  if (code !== 'EADDRINUSE')
+    return "Use an address of this machine in this server's server.N line, or set quorumListenOnAllIPs=true."
+  return name === 'observer master'
+    ? 'Another process uses it, possibly another voter on this host. This server serves no observers there until the port is free.'
+    : "Another process uses it. Stop that process, or choose another port in this server's server.N line."
+}

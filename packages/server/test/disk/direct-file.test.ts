@@ -1,0 +1,170 @@
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import fs, { constants, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, afterEach, describe, it, mock } from 'node:test'
+import { promisify } from 'node:util'
+import { type DiskFile, rethrow, unsyncedBytesMax } from '@quorate/log'
+import * as fc from 'fast-check'
+import { NodeDisk } from '../../src/disk/node-disk.ts'
+import type { SyncMode } from '../../src/disk/sync-mode.ts'
+
+const directory = mkdtempSync(join(tmpdir(), 'quorate-direct-'))
+after(() => rmSync(directory, { recursive: true }))
+afterEach(() => {
+  mock.restoreAll()
+  syncBuiltinESMExports()
+})
+
+/** A log file, and what it should hold. */
+class Log {
+  static #count = 0
+  readonly path = join(directory, `log.${++Log.#count}`)
+  readonly file: DiskFile
+  data = Buffer.alloc(0)
+  refusedCount = 0
+
+  constructor(mode: SyncMode) {
+    const disk = new NodeDisk({
+      chooseSyncMode: () => mode,
+      isLogDirect: true,
+      onDirectRefused: () => this.refusedCount++,
+    })
+    this.file = disk.openForWrite(this.path, { truncate: false, isSyncedLog: true })
+  }
+
+  async append(bytes: Uint8Array): Promise<void> {
+    this.file.write(bytes, 0, bytes.length, this.data.length, rethrow)
+    this.data = Buffer.concat([this.data, bytes])
+    await promisify(this.file.sync.bind(this.file))()
+  }
+
+  /** Read through the page cache, as a leader reads for its learners. @returns how many zeros follow the data */
+  assertWhole(): number {
+    const found = readFileSync(this.path)
+    assert.ok(found.length >= this.data.length)
+    assert.ok(found.equals(Buffer.concat([this.data], found.length)))
+    return found.length - this.data.length
+  }
+
+  [Symbol.dispose](): void {
+    this.file.close()
+  }
+}
+
+const lengths = fc.oneof(fc.nat(20_000), fc.constantFrom(1, 4_095, 4_096, 4_097, 8_192))
+const steps = fc.array(fc.record({ data: lengths, zeros: lengths, ahead: lengths }))
+
+for (const mode of ['blocking', 'threaded'] as const)
+  describe(`a direct log file with ${mode} syncs`, () => {
+    it('holds after each sync what was written, and then nothing but zeros', async () => {
+      const holds = fc.asyncProperty(steps, async (taken) => {
+        using log = new Log(mode)
+        for (const { data, zeros, ahead } of taken) {
+          const synced = log.append(Buffer.concat([randomBytes(data)], data + (zeros % 3) * zeros))
+          const size = log.file.size()
+          log.file.write(new Uint8Array(ahead), 0, ahead, size, rethrow)
+          await synced
+          assert.ok(log.data.length + log.assertWhole() >= size)
+        }
+        log.file.truncate(log.data.length)
+        assert.ok(log.assertWhole() < 4_096)
+      })
+      await fc.assert(holds, { numRuns: 50 })
+    })
+
+    it('takes the largest writes, also when records have zeros for as long', async () => {
+      using log = new Log(mode)
+      const [noise, zeros] = [randomBytes(unsyncedBytesMax), new Uint8Array(unsyncedBytesMax)]
+      for (const bytes of [randomBytes(5), noise, zeros, zeros, noise, randomBytes(5)])
+        await log.append(bytes)
+      log.assertWhole()
+    })
+
+    it('finishes a sync amid which it is closed', async () => {
+      const log = new Log(mode)
+      const synced = log.append(randomBytes(100_000))
+      log.file.close()
+      await synced
+      log.assertWhole()
+    })
+  })
+
+function failure(code: string): Error {
+  return Object.assign(new Error(code), { code })
+}
+
+/** The next write of this thread ends so. */
+function nextWrite(instead: (descriptor: number, bytes: Uint8Array) => number): void {
+  mock.method(fs, 'writeSync').mock.mockImplementationOnce(instead as typeof fs.writeSync)
+  syncBuiltinESMExports()
+}
+
+describe('a direct log file', () => {
+  it('is a plain one on a file system without direct writes', async () => {
+    const { openSync } = fs
+    mock.method(fs, 'openSync', (path: string, flags: number) => {
+      if (flags & constants.O_DIRECT) throw failure('EINVAL')
+      return openSync(path, flags)
+    })
+    const syncs = mock.method(fs, 'fdatasyncSync')
+    syncBuiltinESMExports()
+    using log = new Log('blocking')
+    await log.append(randomBytes(10))
+    assert.deepEqual([log.assertWhole(), syncs.mock.callCount()], [0, 1])
+  })
+
+  it('goes on behind a write that took only a part', async () => {
+    using log = new Log('blocking')
+    const { writeSync } = fs
+    nextWrite((descriptor, bytes) => writeSync(descriptor, bytes, 0, 4_096, 0))
+    await log.append(randomBytes(10_000))
+    log.assertWhole()
+  })
+
+  it('says that the disk is full', async () => {
+    using log = new Log('blocking')
+    nextWrite(() => assert.fail(failure('ENOSPC')))
+    await assert.rejects(log.append(randomBytes(10)), { code: 'ENOSPC' })
+  })
+})
+
+describe('a direct log file on Linux', { skip: process.platform !== 'linux' }, () => {
+  it('stays direct until a write is refused, and as durable after that', async () => {
+    const opens = mock.method(fs, 'openSync')
+    syncBuiltinESMExports()
+    using log = new Log('blocking')
+    const { O_DIRECT, O_DSYNC } = constants
+    const flags = (): number[] =>
+      opens.mock.calls
+        .filter((call) => call.arguments[0] === log.path)
+        .map((call) => Number(call.arguments[1]) & (O_DIRECT | O_DSYNC))
+    await log.append(randomBytes(5_000))
+    assert.deepEqual(flags(), [O_DIRECT | O_DSYNC])
+    nextWrite(() => assert.fail(failure('EINVAL')))
+    await log.append(randomBytes(5_000))
+    assert.deepEqual(flags(), [O_DIRECT | O_DSYNC, O_DSYNC])
+    assert.equal(log.refusedCount, 1)
+    log.assertWhole()
+  })
+
+  it('does without zeros for which there is no room', async () => {
+    using log = new Log('blocking')
+    await log.append(Uint8Array.of(1))
+    log.file.write(new Uint8Array(65_536), 0, 65_536, 1, rethrow)
+    nextWrite(() => assert.fail(failure('ENOSPC')))
+    await log.append(Uint8Array.of(2))
+    assert.equal(log.assertWhole(), 4_094)
+  })
+
+  it('refuses what would change its data, or a buffer that the device reads', async () => {
+    using log = new Log('threaded')
+    const synced = log.append(Uint8Array.of(1, 2))
+    assert.throws(() => log.file.write(Uint8Array.of(3), 0, 1, 2, rethrow), /while its fsync/)
+    await synced
+    assert.throws(() => log.file.write(Uint8Array.of(0), 0, 1, 1, rethrow), /append-only/)
+    log.assertWhole()
+  })
+})

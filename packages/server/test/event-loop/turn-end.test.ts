@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict'
+import { createServer } from 'node:net'
+import { it, type TestContext } from 'node:test'
+import { acceptFrom } from '../../src/network/sockets/acceptance.ts'
+import { atTurnEnd } from '../../src/event-loop/turn-end.ts'
+
+/** How many of a crowd, which comes one to a round, are there when a turn ends that began with the first. */
+async function countAtTurnEnd(
+  t: TestContext,
+  crowd: { readonly size: number; readonly roundMs: number },
+): Promise<number> {
+  let count = 0
+  t.mock.method(performance, 'now', () => count * crowd.roundMs)
+  const server = createServer()
+  acceptFrom(server, () => count++, assert.fail)
+  const ended = new Promise<number>((resolve) => atTurnEnd(() => resolve(count)))
+  for (let round = 0; round < crowd.size; round++) {
+    server.emit('connection')
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+  return await ended
+}
+
+it('a turn goes on while connections come', async (t) => {
+  assert.equal(await countAtTurnEnd(t, { size: 20, roundMs: 0 }), 20)
+})
+
+it('a turn ends after a millisecond, however many are still to come', async (t) => {
+  assert.equal(await countAtTurnEnd(t, { size: 20, roundMs: 0.25 }), 5)
+})

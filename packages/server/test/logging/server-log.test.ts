@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
+import { it } from 'node:test'
+
+/** A process that writes to its log before, while and after it finds that this can't be written. */
+const program = `
+  import { setTimeout as pause } from 'node:timers/promises'
+  import { ServerLog } from ${JSON.stringify(new URL('../../src/logging/server-log.ts', import.meta.url).href)}
+  const log = new ServerLog('info')
+  for (let i = 0; i < 3; i++) {
+    log.write({ level: 'error', code: 'DISK_FULL', message: 'full' })
+    await log.flush()
+    await pause(10)
+  }
+  process.stderr.write('goes on')`
+
+it('a server goes on, and ends, though the disk that its log goes to is full', (context) => {
+  const full = openSync('/dev/full', 'w')
+  context.after(() => closeSync(full))
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    ['--conditions=source', '--input-type=module', '-e', program],
+    { encoding: 'utf8', timeout: 20_000, killSignal: 'SIGKILL', stdio: ['ignore', full, 'pipe'] },
+  )
+  assert.equal(stderr, 'goes on')
+  assert.equal(status, 0)
+})
+
+/** A process whose clients have taken all descriptors before its log is opened, as those do that wait for a server to come back. */
+const crowded = `
+  import { openSync } from 'node:fs'
+  import { reserveDescriptors } from ${JSON.stringify(new URL('../../src/network/descriptor-reserve.ts', import.meta.url).href)}
+  import { ServerLog } from ${JSON.stringify(new URL('../../src/logging/server-log.ts', import.meta.url).href)}
+  reserveDescriptors()
+  try {
+    for (;;) openSync('/dev/null')
+  } catch {}
+  const log = new ServerLog('info')
+  log.write({ level: 'info', code: 'SERVER_SERVING', message: 'serving' })
+  await log.flush()`
+
+it('a server has a log, and goes on, though clients have taken all descriptors right after its start', () => {
+  const command = 'ulimit -n 96; exec "$0" --conditions=source --input-type=module -e "$1"'
+  const options = { encoding: 'utf8', timeout: 20_000 } as const
+  const { stdout, stderr } = spawnSync('sh', ['-c', command, process.execPath, crowded], options)
+  assert.equal(stderr, '')
+  assert.match(stdout, /"code":"SERVER_SERVING"/)
+})
+
+/** A program that hosts a server, and knows nothing of the log but that the server writes to it. */
+const host = `
+  import { mock } from 'node:test'
+  import { ServerLog } from ${JSON.stringify(new URL('../../src/logging/server-log.ts', import.meta.url).href)}
+  mock.timers.enable({ apis: ['setTimeout'] })
+  const log = new ServerLog('warn')
+  log.write({ level: 'fatal', code: 'LOG_WRITE_FAILED', message: 'failed' })
+  mock.timers.tick(1_000)`
+
+it('a server that another program hosts has a log, though nobody opens that', () => {
+  const args = ['--conditions=source', '--input-type=module', '-e', host]
+  const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 })
+  assert.match(stdout, /"code":"LOG_WRITE_FAILED"/)
+})

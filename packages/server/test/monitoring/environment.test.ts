@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict'
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
+import { it } from 'node:test'
+import { environmentLines } from '../../src/monitoring/environment.ts'
+
+it('tells the environment of a user that the system has no name for', (context) => {
+  context.after(() => {
+    context.mock.restoreAll()
+    syncBuiltinESMExports()
+  })
+  context.mock.method(os, 'userInfo', () => {
+    throw new Error('uv_os_get_passwd returned ENOENT (no such file or directory)')
+  })
+  syncBuiltinESMExports()
+  const lines = new Map(environmentLines('1'))
+  assert.equal(lines.get('user.name'), '?')
+  assert.equal(lines.get('user.home'), '?')
+  assert.equal(lines.get('zookeeper.version'), '1')
+})
+
+it('tells the environment though the working directory is gone', (context) => {
+  context.mock.method(process, 'cwd', () => {
+    throw new Error('ENOENT: process.cwd failed')
+  })
+  assert.equal(new Map(environmentLines('1')).get('user.dir'), '?')
+})
+
+it('tells the environment though clients have taken all descriptors, and the memory cannot be looked up', (context) => {
+  context.mock.method(process, 'memoryUsage', () => {
+    throw new Error('EMFILE: too many open files, uv_resident_set_memory')
+  })
+  assert.equal(new Map(environmentLines('1')).get('node.memory.rss'), '?')
+})

@@ -1,0 +1,33 @@
+/** A program of client-port.test.ts: tells how many descriptors are left when clients have taken all that they get. */
+import { openSync } from 'node:fs'
+import { connect } from 'node:net'
+import { devNull } from 'node:os'
+import { setImmediate as turn } from 'node:timers/promises'
+import { ClientPort } from '../../../src/network/client-port/client-port.ts'
+import { resolveConfig } from '../../../src/config/server-config.ts'
+import { clientPortOptionsOf } from '../../../src/lifecycle/server-options.ts'
+import { silentHandler } from './silent-handler.ts'
+
+const { config } = resolveConfig({ file: undefined })
+const port = new ClientPort(
+  { ...clientPortOptionsOf(config), port: 0, maxByAddress: 0 },
+  silentHandler,
+)
+const { port: number } = await port.listen()
+
+const refused: unknown[] = []
+for (let count = 1; refused.length === 0; count++) {
+  connect(number, '127.0.0.1')
+    .on('error', () => refused.push('by the system'))
+    .on('close', () => refused.push('by the server'))
+    .resume()
+  while (refused.length === 0 && port.connectionCount < count) await turn()
+}
+
+let left = 0
+try {
+  for (; ; left++) openSync(devNull, 'r')
+} catch {
+  process.stdout.write(String(left))
+}
+process.exit()

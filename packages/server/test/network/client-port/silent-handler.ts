@@ -1,0 +1,13 @@
+import type { ClientConnection } from '@quorate/replica'
+import type { ClientPortHandler } from '../../../src/network/client-port/client-port.ts'
+
+/** Takes connections, and serves nobody. */
+export const silentHandler: ClientPortHandler<ClientConnection> = {
+  connected: () => undefined,
+  received() {},
+  drained() {},
+  disconnected() {},
+  hasSession: () => false,
+  answer: () => '',
+  report() {},
+}

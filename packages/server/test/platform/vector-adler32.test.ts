@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { test } from 'node:test'
+import { deflateSync } from 'node:zlib'
+import { adler32 } from '@quorate/protocol'
+import { vectorAdler32 } from '../../src/platform/vector-adler32.ts'
+
+const vector = vectorAdler32()
+
+test('the routine is compiled, and gives the checksum that zlib ends a stream with', () => {
+  assert.notEqual(vector, adler32)
+  const bytes = randomBytes(1_000_003)
+  assert.equal(vector(1, bytes, 0, bytes.length), deflateSync(bytes).subarray(-4).readUInt32BE())
+})
+
+test('it is the plain one at every length, whatever was summed before, up to the largest sums', () => {
+  for (const bytes of [randomBytes(9_000), Buffer.alloc(9_000, 0xff)])
+    for (const seed of [1, 0xfff0_fff0])
+      for (let length = 8_300; length >= 0; length--) {
+        const span = [bytes, length % 17, (length % 17) + length] as const
+        assert.equal(vector(seed, ...span), adler32(seed, ...span), `${length} bytes`)
+      }
+})
+
+test('a process without WebAssembly has the same checksums', () => {
+  const program = `
+    import { vectorAdler32 } from '${import.meta.resolve('../../src/platform/vector-adler32.ts')}'
+    delete globalThis.WebAssembly
+    console.log(String(vectorAdler32()(1, Buffer.alloc(500, 7), 0, 500)))`
+  const words = ['--conditions=source', '--input-type=module', '--eval', program]
+  const said = execFileSync(process.execPath, words, { encoding: 'utf8' })
+  assert.equal(Number(said), vector(1, Buffer.alloc(500, 7), 0, 500))
+})

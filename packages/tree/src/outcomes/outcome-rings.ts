@@ -1,0 +1,238 @@
+/**
+ * The outcomes themselves: of each session a ring of entries, which goes on where its oldest entry was once it is as long as it may be.
+ * So a write of a busy session takes no memory and touches nothing of other sessions.
+ *
+ * An entry holds the body of most results itself, a Stat or a path; a longer body has a block of its own.
+ */
+import { highHalf, lowHalf, makeZxid, type Zxid } from '@quorate/protocol'
+import { ByteSlab } from '../store/byte-slab.ts'
+import { type OutcomeSessions, SessionField } from './outcome-sessions.ts'
+
+/** How many writes of a session may be unanswered, so that its client can learn of each what became of it. */
+export const outcomesPerSession = 256
+export const entryBytes = 96
+const entryWords = entryBytes / 4
+/** Rings grow by this factor, from one entry on. */
+const growth = 4
+
+/** 32-bit numbers of an entry. */
+export const EntryField = {
+  cxid: 0,
+  zxidHigh: 1,
+  zxidLow: 2,
+  err: 3,
+  /** When it was applied, by the table's clock. */
+  seconds: 4,
+  /** −1: it was too long to be kept. */
+  bodyLength: 5,
+  /** The body itself, or the block that it is in. */
+  body: 6,
+} as const
+const inlineBytes = entryBytes - 4 * EntryField.body
+
+export interface OutcomeEntry {
+  readonly cxid: number
+  readonly zxid: Zxid
+  readonly err: number
+  readonly seconds: number
+}
+
+export interface ByteSpan {
+  readonly bytes: Uint8Array
+  readonly start: number
+  readonly end: number
+}
+
+const isLittleEndian = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1
+
+export class OutcomeRings {
+  readonly #sessions: OutcomeSessions
+  readonly #slab = new ByteSlab()
+  #count = 0
+  #bodyBytes = 0
+  #viewed: Uint8Array = new Uint8Array(0)
+  #view: DataView = new DataView(this.#viewed.buffer)
+
+  constructor(sessions: OutcomeSessions) {
+    this.#sessions = sessions
+  }
+
+  /** Entries of all sessions. */
+  get count(): number {
+    return this.#count
+  }
+
+  /** All that was kept of their bodies. */
+  get bodyBytes(): number {
+    return this.#bodyBytes
+  }
+
+  /** What they take, with the room of rings that are not full. */
+  get memoryBytes(): number {
+    return this.#slab.usedBytes
+  }
+
+  /**
+   * Adds an entry, in the place of the session's oldest when it has as many as it may.
+   * @param notes has it at `from`, with where its body starts among `bytes`
+   */
+  add(session: number, notes: Int32Array, from: number, bytes: Uint8Array): void {
+    const sessions = this.#sessions
+    if (sessions.get(session, SessionField.count) === outcomesPerSession) this.dropOldest(session)
+    const index = sessions.get(session, SessionField.count)
+    if (index === sessions.get(session, SessionField.capacity)) this.#grow(session)
+    sessions.set(session, SessionField.count, index + 1)
+    this.#count++
+    const words = this.#wordsOf(session)
+    const at = this.#wordOf(session, index)
+    for (let i = 0; i <= EntryField.bodyLength; i++) words[at + i] = notes[from + i]!
+    const length = notes[from + EntryField.bodyLength]!
+    if (length <= 0) return
+    this.#bodyBytes += length
+    const start = notes[from + EntryField.body]!
+    if (length > inlineBytes) words[at + EntryField.body] = this.#store(bytes, start, length)
+    else this.#copyIn(session, at + EntryField.body, bytes, start, length)
+  }
+
+  /** The session's last write that is not among its entries; 0: there was none. */
+  forgotten(session: number): Zxid {
+    const sessions = this.#sessions
+    return makeZxid(
+      sessions.get(session, SessionField.forgottenHigh),
+      sessions.get(session, SessionField.forgottenLow) >>> 0,
+    )
+  }
+
+  forget(session: number, zxid: Zxid): void {
+    this.#sessions.set(session, SessionField.forgottenHigh, highHalf(zxid))
+    this.#sessions.set(session, SessionField.forgottenLow, lowHalf(zxid))
+  }
+
+  /** The session has one at least. */
+  dropOldest(session: number): void {
+    const sessions = this.#sessions
+    const words = this.#wordsOf(session)
+    const at = this.#wordOf(session, 0)
+    sessions.set(session, SessionField.forgottenHigh, words[at + EntryField.zxidHigh]!)
+    sessions.set(session, SessionField.forgottenLow, words[at + EntryField.zxidLow]!)
+    const length = words[at + EntryField.bodyLength]!
+    if (length > 0) this.#bodyBytes -= length
+    if (length > inlineBytes) this.#slab.free(words[at + EntryField.body]!, length)
+    const capacity = sessions.get(session, SessionField.capacity)
+    const first = sessions.get(session, SessionField.first) + 1
+    sessions.set(session, SessionField.first, first === capacity ? 0 : first)
+    sessions.set(session, SessionField.count, sessions.get(session, SessionField.count) - 1)
+    this.#count--
+  }
+
+  /** Drops all that the session has. */
+  clear(session: number): void {
+    while (this.#sessions.get(session, SessionField.count) > 0) this.dropOldest(session)
+  }
+
+  /** Drops all that the session has, and its ring. */
+  release(session: number): void {
+    const sessions = this.#sessions
+    this.clear(session)
+    const ringBytes = sessions.get(session, SessionField.capacity) * entryBytes
+    this.#slab.free(sessions.get(session, SessionField.ring), ringBytes)
+  }
+
+  /** @param index from the session's oldest on */
+  entry(session: number, index: number): OutcomeEntry {
+    const words = this.#wordsOf(session)
+    const at = this.#wordOf(session, index)
+    return {
+      cxid: words[at + EntryField.cxid]!,
+      zxid: makeZxid(words[at + EntryField.zxidHigh]!, words[at + EntryField.zxidLow]! >>> 0),
+      err: words[at + EntryField.err]!,
+      seconds: words[at + EntryField.seconds]!,
+    }
+  }
+
+  /** The body's place, until the next change; undefined: it was not kept. */
+  body(session: number, index: number): ByteSpan | undefined {
+    const words = this.#wordsOf(session)
+    const at = this.#wordOf(session, index)
+    const length = words[at + EntryField.bodyLength]!
+    if (length < 0) return undefined
+    if (length > inlineBytes) return this.#blockOf(words[at + EntryField.body]!, length)
+    const start = 4 * (at + EntryField.body)
+    return { bytes: this.#chunkOf(session), start, end: start + length }
+  }
+
+  /** The chunk that the session's ring is in. */
+  #chunkOf(session: number): Uint8Array {
+    return this.#slab.chunkOf(this.#sessions.get(session, SessionField.ring))
+  }
+
+  #wordsOf(session: number): Int32Array {
+    return this.#slab.wordsOf(this.#sessions.get(session, SessionField.ring))
+  }
+
+  /** Where the entry is among the words of its ring's chunk. */
+  #wordOf(session: number, index: number): number {
+    const sessions = this.#sessions
+    const capacity = sessions.get(session, SessionField.capacity)
+    const place = sessions.get(session, SessionField.first) + index
+    const inRing = place < capacity ? place : place - capacity
+    const ring = sessions.get(session, SessionField.ring)
+    return this.#slab.offsetOf(ring) / 4 + inRing * entryWords
+  }
+
+  /** A full ring gets a longer one, in which it starts at the front. */
+  #grow(session: number): void {
+    const sessions = this.#sessions
+    const slab = this.#slab
+    const capacity = sessions.get(session, SessionField.capacity)
+    const larger = capacity === 0 ? 1 : capacity * growth
+    const before = sessions.get(session, SessionField.ring)
+    const ring = slab.allocate(larger * entryBytes)
+    if (capacity > 0) {
+      const chunk = slab.chunkOf(before)
+      const target = slab.chunkOf(ring)
+      const start = slab.offsetOf(before)
+      const end = start + capacity * entryBytes
+      const middle = start + sessions.get(session, SessionField.first) * entryBytes
+      const to = slab.offsetOf(ring)
+      target.set(chunk.subarray(middle, end), to)
+      target.set(chunk.subarray(start, middle), to + end - middle)
+      slab.free(before, capacity * entryBytes)
+    }
+    sessions.set(session, SessionField.ring, ring)
+    sessions.set(session, SessionField.capacity, larger)
+    sessions.set(session, SessionField.first, 0)
+  }
+
+  #store(bytes: Uint8Array, start: number, length: number): number {
+    const block = this.#slab.allocate(length)
+    this.#slab.chunkOf(block).set(bytes.subarray(start, start + length), this.#slab.offsetOf(block))
+    return block
+  }
+
+  #blockOf(block: number, length: number): ByteSpan {
+    const start = this.#slab.offsetOf(block)
+    return { bytes: this.#slab.chunkOf(block), start, end: start + length }
+  }
+
+  /** Four bytes at a time: for so few of them a call of `set` takes longer. */
+  #copyIn(session: number, to: number, source: Uint8Array, start: number, length: number): void {
+    const words = this.#wordsOf(session)
+    const view = this.#viewOf(source)
+    let at = to
+    let from = start
+    for (const end = start + length - 3; from < end; from += 4)
+      words[at++] = view.getInt32(from, isLittleEndian)
+    const chunk = this.#chunkOf(session)
+    for (let rest = 4 * at; from < start + length;) chunk[rest++] = source[from++]!
+  }
+
+  /** Writes come from one buffer, one after the other. */
+  #viewOf(bytes: Uint8Array): DataView {
+    if (bytes !== this.#viewed) {
+      this.#viewed = bytes
+      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+    }
+    return this.#view
+  }
+}

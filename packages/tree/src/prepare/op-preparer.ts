@@ -1,0 +1,399 @@
+/**
+ * Checks one write against the tree as it will be, and writes the record of its transaction. The order of the checks is
+ * observable and follows PrepRequestProcessor.
+ */
+import {
+  ErrorCode,
+  hasTtl,
+  isCreateMode,
+  isValidPath,
+  type JuteWriter,
+  lastSlash,
+  OpCode,
+  Perms,
+  sessionIdOf,
+  spanEquals,
+  ttlMax,
+  type Zxid,
+} from '@quorate/protocol'
+import { nullEntryError } from '../acl/null-entries.ts'
+import { expandedBytes, fixAcl, isAllowed } from '../acl/acl-check.ts'
+import type { Identity } from '../acl/identity.ts'
+import {
+  containerOwnerHigh,
+  type OwnerKind,
+  ownerKind,
+  ttlOwnerHigh,
+  ttlOwnerLow,
+} from '../store/node-owner.ts'
+import type { PendingChanges } from './pending-changes.ts'
+import type { PendingNode } from './pending-node.ts'
+import { type PathSpan, SequentialPath } from './sequential-path.ts'
+import type { NodeDigester } from '../store/node-digest.ts'
+import { absent, IntField, LongField } from '../store/node-store.ts'
+import { type Quota, type QuotaUse, wouldExceed } from '../quota/quota.ts'
+import type { QuotaKeeper } from '../quota/quota-keeper.ts'
+import type { PreparerOptions, RequestContext } from './request-context.ts'
+import type { TreeState } from '../store/tree-state.ts'
+import type { WriteRequest } from './write-request.ts'
+
+export class OpPreparer {
+  /** The CRC over path and data of the last create or setData that passed. */
+  contentCrc = -1
+  readonly #state: TreeState
+  readonly #quotas: QuotaKeeper
+  readonly #changes: PendingChanges
+  readonly #options: PreparerOptions
+  readonly #sequential = new SequentialPath()
+  /** What proposals in flight add to the use of quotas; undefined: none was asked for since the last {@link pendingChanged}. */
+  #pendingUseByQuota: Map<Quota, QuotaUse> | undefined
+  /** By how much the transaction is longer than the request: what `auth` has become in ACLs, and numbers of sequential nodes. */
+  #addedBytes = 0
+
+  constructor(parts: {
+    readonly state: TreeState
+    readonly quotas: QuotaKeeper
+    readonly changes: PendingChanges
+    readonly options: PreparerOptions
+  }) {
+    this.#state = parts.state
+    this.#quotas = parts.quotas
+    this.#changes = parts.changes
+    this.#options = parts.options
+  }
+
+  /** The operations that follow are those of another request. */
+  beginRequest(): void {
+    this.#addedBytes = 0
+  }
+
+  /** Proposals were applied or taken back, or changed nodes in another way than by {@link prepare} and {@link delete}. */
+  pendingChanged(): void {
+    this.#pendingUseByQuota = undefined
+  }
+
+  /** Writes the record that follows the type; on an error other than 0 what was written is to be thrown away. */
+  prepare(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
+    switch (request.type) {
+      case OpCode.delete:
+        return this.#prepareDelete(request, context, writer)
+      case OpCode.setData:
+        return this.#prepareSetData(request, context, writer)
+      case OpCode.setACL:
+        return this.#prepareSetAcl(request, context, writer)
+      case OpCode.check:
+        return this.#prepareCheck(request, context, writer)
+      default:
+        return this.#prepareCreate(request, context, writer)
+    }
+  }
+
+  #prepareCreate(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
+    const { bytes, pathStart, pathEnd } = request
+    const invalid = this.#createFlagsError(request)
+    if (invalid !== ErrorCode.Ok) return invalid
+    if (request.isPathNull) return ErrorCode.MarshallingError
+    const cut = lastSlash(bytes, pathStart, pathEnd)
+    if (cut === -1 || bytes.subarray(pathStart, pathEnd).includes(0)) return ErrorCode.BadArguments
+    const aclError = nullAclError(request, context)
+    if (aclError !== ErrorCode.Ok) return aclError
+    const aclId = this.#requestedAcl(request, context.identities)
+    if (aclId === undefined) return ErrorCode.InvalidACL
+    const parent = this.#changes.find(bytes, pathStart, cut)
+    if (parent === undefined) return ErrorCode.NoNode
+    if (!this.#isAllowed(parent, Perms.create, context)) return ErrorCode.NoAuth
+    const path = this.#sequential.of(request, parent.cversion)
+    if (!isValidPath(path.bytes, path.start, path.end)) return ErrorCode.BadArguments
+    if (this.#changes.find(path.bytes, path.start, path.end) !== undefined)
+      return ErrorCode.NodeExists
+    if (this.ownerKind(parent) === 'session') return ErrorCode.NoChildrenForEphemerals
+    if (
+      this.#options.enforceQuota &&
+      this.#exceedsQuota(path, { count: 1, bytes: request.dataLength })
+    )
+      return ErrorCode.QuotaExceeded
+    this.#create({ request, parent, path, aclId }, context, writer)
+    return ErrorCode.Ok
+  }
+
+  #create(
+    what: {
+      readonly request: WriteRequest
+      readonly parent: PendingNode
+      readonly path: PathSpan
+      readonly aclId: number
+    },
+    context: RequestContext,
+    writer: JuteWriter,
+  ): void {
+    const { request, parent, path, aclId } = what
+    const { digester } = this.#state
+    this.#changes.edit(parent, context.zxid)
+    parent.childCount++
+    parent.cversion = (parent.cversion + 1) | 0
+    parent.pzxid = context.zxid
+    this.#changes.commit(parent)
+    const node = this.#changes.editNew(path.bytes, path.start, path.end, {
+      zxid: context.zxid,
+      aclId,
+    })
+    node.czxid = node.mzxid = node.pzxid = context.zxid
+    node.ctime = node.mtime = context.timeMs
+    node.version = node.cversion = node.aversion = node.childCount = 0
+    node.dataLength = request.dataLength
+    setOwner(node, request, context)
+    if (request.isEphemeral)
+      this.#changes.births.add(sessionIdOf(context.sessionHigh, context.sessionLow), context.zxid)
+    const pathCrc = digester.pathCrc(path.bytes, path.start, path.end)
+    node.contentCrc = this.contentCrc = contentCrcOf(digester, pathCrc, request.data)
+    this.#changes.commit(node)
+    this.#addPendingUse(path, { count: 1, bytes: node.dataLength })
+    writer.writeSpan(path.bytes, path.start, path.end)
+    writer.writeBuffer(request.data)
+    this.#state.acls.writeVector(writer, aclId)
+    if (request.type === OpCode.create || request.type === OpCode.create2)
+      writer.writeBoolean(request.isEphemeral)
+    writer.writeInt(parent.cversion)
+    if (request.type === OpCode.createTTL) writer.writeLong(request.ttl)
+  }
+
+  /** Flags first, then whether TTL nodes are allowed at all, then the time itself. */
+  #createFlagsError(request: WriteRequest): number {
+    const { flags, type, ttl } = request
+    if (!isCreateMode(flags)) return ErrorCode.BadArguments
+    if (hasTtl(flags) && !this.#options.extendedTypesEnabled) return ErrorCode.Unimplemented
+    if (type === OpCode.createTTL)
+      return hasTtl(flags) && ttl >= 1 && ttl <= ttlMax ? ErrorCode.Ok : ErrorCode.BadArguments
+    return hasTtl(flags) ? ErrorCode.BadArguments : ErrorCode.Ok
+  }
+
+  #prepareDelete(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
+    const { bytes, pathStart, pathEnd } = request
+    if (request.isPathNull) return ErrorCode.MarshallingError
+    const cut = lastSlash(bytes, pathStart, pathEnd)
+    if (
+      cut === -1 ||
+      bytes.subarray(pathStart, pathEnd).includes(0) ||
+      isProtected(bytes, pathStart, pathEnd)
+    )
+      return ErrorCode.BadArguments
+    const parent = this.#changes.find(bytes, pathStart, cut)
+    if (parent === undefined) return ErrorCode.NoNode
+    if (!this.#isAllowed(parent, Perms.delete, context)) return ErrorCode.NoAuth
+    const node = this.#changes.find(bytes, pathStart, pathEnd)
+    if (node === undefined) return ErrorCode.NoNode
+    if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
+    if (node.childCount > 0) return ErrorCode.NotEmpty
+    this.delete(node, parent, context.zxid)
+    writer.writeSpan(bytes, pathStart, pathEnd)
+    return ErrorCode.Ok
+  }
+
+  /** Takes a node without children away. */
+  delete(node: PendingNode, parent: PendingNode, zxid: Zxid): void {
+    this.#changes.edit(parent, zxid)
+    parent.childCount--
+    parent.pzxid = zxid
+    this.#changes.commit(parent)
+    this.#changes.edit(node, zxid)
+    node.exists = false
+    this.#changes.commit(node)
+    const path = { bytes: node.bytes, start: 0, end: node.pathLength }
+    this.#addPendingUse(path, { count: -1, bytes: -node.dataLength })
+  }
+
+  #prepareSetData(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
+    const { bytes, pathStart, pathEnd } = request
+    if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
+    const node = this.#changes.find(bytes, pathStart, pathEnd)
+    if (node === undefined) return ErrorCode.NoNode
+    if (!this.#isAllowed(node, Perms.write, context)) return ErrorCode.NoAuth
+    const path = { bytes, start: pathStart, end: pathEnd }
+    const growth = { count: 0, bytes: request.dataLength - node.dataLength }
+    if (this.#options.enforceQuota && this.#exceedsQuota(path, growth))
+      return ErrorCode.QuotaExceeded
+    if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
+    const { digester } = this.#state
+    this.#changes.edit(node, context.zxid)
+    node.version = (node.version + 1) | 0
+    node.mzxid = context.zxid
+    node.mtime = context.timeMs
+    node.dataLength = request.dataLength
+    const pathCrc = digester.pathCrc(bytes, pathStart, pathEnd)
+    node.contentCrc = this.contentCrc = contentCrcOf(digester, pathCrc, request.data)
+    this.#changes.commit(node)
+    this.#addPendingUse(path, growth)
+    writer.writeSpan(bytes, pathStart, pathEnd)
+    writer.writeBuffer(request.data)
+    writer.writeInt(node.version)
+    return ErrorCode.Ok
+  }
+
+  /** The node of the membership; its version is −1 for ever (PrepRequestProcessor, reconfig). */
+  prepareReconfig(membership: Uint8Array, context: RequestContext, writer: JuteWriter): number {
+    const node = this.#changes.find(configPath, 0, configPath.length)
+    if (node === undefined) return ErrorCode.NoNode
+    if (!this.#isAllowed(node, Perms.write, context)) return ErrorCode.NoAuth
+    const { digester } = this.#state
+    this.#changes.edit(node, context.zxid)
+    node.version = -1
+    node.mzxid = context.zxid
+    node.mtime = context.timeMs
+    node.dataLength = membership.length
+    const pathCrc = digester.pathCrc(configPath, 0, configPath.length)
+    node.contentCrc = digester.contentCrc(pathCrc, membership, 0, membership.length)
+    this.#changes.commit(node)
+    this.pendingChanged()
+    writer.writeBuffer(configPath)
+    writer.writeBuffer(membership)
+    writer.writeInt(-1)
+    return ErrorCode.Ok
+  }
+
+  #prepareSetAcl(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
+    const { bytes, pathStart, pathEnd } = request
+    if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
+    const aclError = nullAclError(request, context)
+    if (aclError !== ErrorCode.Ok) return aclError
+    const aclId = this.#requestedAcl(request, context.identities)
+    if (aclId === undefined) return ErrorCode.InvalidACL
+    const node = this.#changes.find(bytes, pathStart, pathEnd)
+    if (node === undefined) return ErrorCode.NoNode
+    if (!this.#isAllowed(node, Perms.admin, context)) return ErrorCode.NoAuth
+    if (request.version !== -1 && request.version !== node.aversion) return ErrorCode.BadVersion
+    this.#changes.edit(node, context.zxid)
+    this.#changes.setAcl(node, aclId)
+    node.aversion = (node.aversion + 1) | 0
+    this.#changes.commit(node)
+    writer.writeSpan(bytes, pathStart, pathEnd)
+    this.#state.acls.writeVector(writer, aclId)
+    writer.writeInt(node.aversion)
+    return ErrorCode.Ok
+  }
+
+  #prepareCheck(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
+    const { bytes, pathStart, pathEnd } = request
+    if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
+    const node = this.#changes.find(bytes, pathStart, pathEnd)
+    if (node === undefined) return ErrorCode.NoNode
+    if (!this.#isAllowed(node, Perms.read, context)) return ErrorCode.NoAuth
+    if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
+    writer.writeSpan(bytes, pathStart, pathEnd)
+    writer.writeInt((node.version + 1) | 0)
+    return ErrorCode.Ok
+  }
+
+  ownerKind(node: PendingNode): OwnerKind {
+    const state = this.#state
+    const kind = ownerKind(node.ownerHigh, node.ownerLow, state.extendedTypesEnabled)
+    if (kind !== 'ttl') return kind
+    // The owner may be a session whose id looks like a TTL.
+    const applied = state.nodes.find(node.bytes, 0, node.pathLength)
+    if (applied !== absent && state.nodes.long(applied, LongField.czxid) === node.czxid)
+      return state.ownerKind(applied)
+    return this.#changes.births.has(sessionIdOf(node.ownerHigh, node.ownerLow)) ? 'session' : 'ttl'
+  }
+
+  #isAllowed(node: PendingNode, perms: number, context: RequestContext): boolean {
+    const { acls } = this.#state
+    if ((acls.openPerms(node.aclId) & perms) !== 0 || this.#options.skipAcl) return true
+    return isAllowed(acls.get(node.aclId), perms, context.identities)
+  }
+
+  /**
+   * The number of the ACL that the request asks for, made final; undefined when it is invalid.
+   *
+   * Compatibility: `auth` may not make a transaction longer than its request by more than a whole request may have (InvalidACL). Apache has
+   * no bound: from a client with long identities a short request becomes a transaction that no server can take.
+   */
+  #requestedAcl(request: WriteRequest, identities: readonly Identity[]): number | undefined {
+    const { acls } = this.#state
+    if (request.isSequential) this.#addedBytes += sequenceBytes
+    if (this.#addedBytes > this.#options.juteMaxBuffer) return undefined
+    const known = acls.findVector(request.bytes, request.aclStart, request.aclEnd)
+    if (known !== undefined && acls.isFinal(known)) return known
+    const requested = request.readAcl()
+    this.#addedBytes += expandedBytes(requested, identities)
+    if (this.#addedBytes > this.#options.juteMaxBuffer) return undefined
+    const fixed = fixAcl(requested, identities)
+    return fixed === null ? undefined : acls.intern(fixed)
+  }
+
+  /** Proposals in flight count too. Compatibility: Apache looks at what has been applied only, so a burst of writes passes its hard limits. */
+  #exceedsQuota(path: PathSpan, growth: QuotaUse): boolean {
+    const quota = this.#quotas.nearest(path.bytes, path.start, path.end)
+    if (quota === undefined) return false
+    // Counted once for all quotas, and not again with each operation of a burst.
+    this.#pendingUseByQuota ??= this.#countPendingUse()
+    return wouldExceed(quota, growth, this.#pendingUseByQuota.get(quota))
+  }
+
+  #addPendingUse(path: PathSpan, growth: QuotaUse): void {
+    if (this.#pendingUseByQuota === undefined) return
+    const quota = this.#quotas.nearest(path.bytes, path.start, path.end)
+    if (quota !== undefined) addUse(this.#pendingUseByQuota, quota, growth)
+  }
+
+  #countPendingUse(): Map<Quota, QuotaUse> {
+    const { nodes } = this.#state
+    const useByQuota = new Map<Quota, QuotaUse>()
+    for (const { bytes: path, pathLength, exists, dataLength } of this.#changes.edited()) {
+      const quota = this.#quotas.nearest(path, 0, pathLength)
+      if (quota === undefined) continue
+      const node = nodes.find(path, 0, pathLength)
+      const isThere = node !== absent
+      const lengthBefore = isThere ? Math.max(0, nodes.int(node, IntField.dataLength)) : 0
+      addUse(useByQuota, quota, {
+        count: Number(exists) - Number(isThere),
+        bytes: (exists ? dataLength : 0) - lengthBefore,
+      })
+    }
+    return useByQuota
+  }
+}
+
+/** Of the number behind the path of a sequential node. */
+const sequenceBytes = 10
+
+function addUse(useByQuota: Map<Quota, QuotaUse>, quota: Quota, growth: QuotaUse): void {
+  const { count, bytes } = useByQuota.get(quota) ?? { count: 0, bytes: 0 }
+  useByQuota.set(quota, { count: count + growth.count, bytes: bytes + growth.bytes })
+}
+
+function nullAclError(request: WriteRequest, { identities }: RequestContext): number {
+  return request.hasNullAclEntry
+    ? nullEntryError(request.readAclEntries(), identities)
+    : ErrorCode.Ok
+}
+
+function setOwner(node: PendingNode, request: WriteRequest, context: RequestContext): void {
+  if (request.isEphemeral) {
+    node.ownerHigh = context.sessionHigh
+    node.ownerLow = context.sessionLow
+  } else if (request.type === OpCode.createContainer) {
+    node.ownerHigh = containerOwnerHigh
+    node.ownerLow = 0
+  } else if (request.type === OpCode.createTTL) {
+    node.ownerHigh = ttlOwnerHigh(request.ttl)
+    node.ownerLow = ttlOwnerLow(request.ttl)
+  } else {
+    node.ownerHigh = 0
+    node.ownerLow = 0
+  }
+}
+
+function contentCrcOf(digester: NodeDigester, pathCrc: number, data: Uint8Array | null): number {
+  return data === null ? pathCrc : digester.contentCrc(pathCrc, data, 0, data.length)
+}
+
+export const configPath: Uint8Array = bytesOf('/zookeeper/config')
+/** Nodes that no client may delete. */
+const protectedPaths = [...['/', '/zookeeper', '/zookeeper/quota'].map(bytesOf), configPath]
+
+function bytesOf(path: string): Uint8Array {
+  return Uint8Array.from(path, (letter) => letter.charCodeAt(0))
+}
+
+function isProtected(bytes: Uint8Array, start: number, end: number): boolean {
+  return end - start <= 17 && protectedPaths.some((path) => spanEquals(path, bytes, start, end))
+}

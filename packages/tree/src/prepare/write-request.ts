@@ -1,0 +1,167 @@
+/**
+ * A write as the client sent it, as spans of its bytes: one reused object, so that the leader decodes without allocating.
+ */
+import {
+  type Acl,
+  CreateMode,
+  hasTtl,
+  isCreateMode,
+  JuteReader,
+  OpCode,
+  readInt32,
+} from '@quorate/protocol'
+import type { RequestedEntry } from '../acl/null-entries.ts'
+
+export class WriteRequest {
+  /** The operation to perform. For a create, the flags can select another one than the request's op code. */
+  type = 0
+  bytes: Uint8Array = new Uint8Array(0)
+  /** A null path has no bytes. */
+  isPathNull = false
+  pathStart = 0
+  pathEnd = 0
+  /** A view, made once: the checksum and the copy into the transaction both take it whole. */
+  data: Uint8Array | null = null
+  /** Whether an entry of the ACL has a null scheme or id. */
+  hasNullAclEntry = false
+  /** The encoded ACL vector, a null one included. */
+  aclStart = 0
+  aclEnd = 0
+  flags = 0
+  /** 0 unless the operation carries one. */
+  ttl = 0
+  /** Expected version; −1 matches any. */
+  version = -1
+
+  /** Whether a multi may hold this type. setACL is none of them. */
+  static isMultiOp(type: number): boolean {
+    return (
+      isCreate(type) || type === OpCode.delete || type === OpCode.setData || type === OpCode.check
+    )
+  }
+
+  /** @throws JuteError when the bytes are not such a record */
+  read(type: number, reader: JuteReader): void {
+    this.type = type
+    this.bytes = reader.bytes
+    this.data = null
+    const pathLength = reader.skipBuffer()
+    this.isPathNull = pathLength < 0
+    this.pathEnd = reader.position
+    this.pathStart = reader.position - Math.max(0, pathLength)
+    if (isCreate(type)) {
+      this.#readData(reader)
+      this.#readAcl(reader)
+      this.flags = reader.readInt()
+      this.ttl = type === OpCode.createTTL ? readTtl(reader) : 0
+      // Compatibility: a create or create2 with the container flag creates a container. Outside a multi, Apache ZooKeeper stores a
+      // persistent node and reports a digest mismatch.
+      if (this.flags === CreateMode.container && type !== OpCode.createTTL)
+        this.type = OpCode.createContainer
+      return
+    }
+    if (type === OpCode.setData) this.#readData(reader)
+    if (type === OpCode.setACL) this.#readAcl(reader)
+    this.version = reader.readInt()
+  }
+
+  /** As {@link read}, for an operation of a multi. There, a createTTL without a TTL flag ignores its TTL (Op.create). */
+  readMultiOp(type: number, reader: JuteReader): void {
+    this.read(type, reader)
+    const { flags } = this
+    if (type !== OpCode.createTTL || !isCreateMode(flags) || hasTtl(flags)) return
+    this.type = flags === CreateMode.container ? OpCode.createContainer : OpCode.create
+  }
+
+  /** Whether the ACL vector itself is null. */
+  get isAclNull(): boolean {
+    return readInt32(this.bytes, this.aclStart) < 0
+  }
+
+  get dataLength(): number {
+    return this.data?.length ?? 0
+  }
+
+  get isSequential(): boolean {
+    const { flags } = this
+    return (
+      flags === CreateMode.persistentSequential ||
+      flags === CreateMode.ephemeralSequential ||
+      flags === CreateMode.persistentSequentialWithTtl
+    )
+  }
+
+  /** Whether it is a create whose flags speak of a time to live that its record has no field for. */
+  get lacksTtl(): boolean {
+    const { type, flags } = this
+    return isCreate(type) && type !== OpCode.createTTL && isCreateMode(flags) && hasTtl(flags)
+  }
+
+  /** Whether it creates an ephemeral node. A createContainer never does, whatever its flags. */
+  get isEphemeral(): boolean {
+    const { type, flags } = this
+    return (
+      (type === OpCode.create || type === OpCode.create2) &&
+      (flags === CreateMode.ephemeral || flags === CreateMode.ephemeralSequential)
+    )
+  }
+
+  /** The requested ACL, with an empty string for a null scheme or id. A null vector has no entries. */
+  readAcl(): readonly Acl[] {
+    return this.readAclEntries().map(({ perms, scheme, id }) => ({
+      perms,
+      id: { scheme: scheme ?? '', id: id ?? '' },
+    }))
+  }
+
+  readAclEntries(): readonly RequestedEntry[] {
+    const reader = new JuteReader(this.bytes, this.aclStart, this.aclEnd, {
+      lengthMax: 0x7fff_ffff,
+    })
+    const count = reader.readCount()
+    const entries: RequestedEntry[] = []
+    for (let i = 0; i < count; i++)
+      entries.push({
+        perms: reader.readInt(),
+        scheme: reader.readString(),
+        id: reader.readString(),
+      })
+    return entries
+  }
+
+  #readData(reader: JuteReader): void {
+    this.data = reader.readBuffer()
+  }
+
+  #readAcl(reader: JuteReader): void {
+    this.aclStart = reader.position
+    this.hasNullAclEntry = skipAclEntries(reader)
+    this.aclEnd = reader.position
+  }
+}
+
+export function isCreate(type: number): boolean {
+  return (
+    type === OpCode.create ||
+    type === OpCode.create2 ||
+    type === OpCode.createContainer ||
+    type === OpCode.createTTL
+  )
+}
+
+/** Any 64 bits may come; what is no safe integer is out of range as well, and is told so by its own code later. */
+function readTtl(reader: JuteReader): number {
+  return Number(reader.readLongBits())
+}
+
+/** Skips an ACL vector and returns whether an entry has a null scheme or id. */
+function skipAclEntries(reader: JuteReader): boolean {
+  let hasNull = false
+  const count = reader.readCount()
+  for (let i = 0; i < count; i++) {
+    reader.readInt()
+    if (reader.skipBuffer() < 0) hasNull = true
+    if (reader.skipBuffer() < 0) hasNull = true
+  }
+  return hasNull
+}

@@ -1,0 +1,106 @@
+/**
+ * The digest of a tree, version 2 (ZOOKEEPER-3114): the sum modulo 2^64 over its nodes of
+ *
+ *     CRC-32( path ("/" counts as "") · data · czxid mzxid pzxid ctime mtime · version cversion aversion · ephemeralOwner )
+ *
+ * with the stored cversion. What stands below /zookeeper does not count; /zookeeper itself does.
+ *
+ * The CRC over path and data is kept with each node, so a change of the stat alone never reads the data again.
+ */
+import { crc32OfWords, highHalf, lowHalf, type Platform } from '@quorate/protocol'
+import type { DigestHalves } from '../snapshot/snapshot-image.ts'
+
+/** The numbers of a node that its digest covers. */
+export interface DigestedStat {
+  readonly czxid: number
+  readonly mzxid: number
+  readonly pzxid: number
+  readonly ctime: number
+  readonly mtime: number
+  readonly version: number
+  readonly cversion: number
+  readonly aversion: number
+  readonly ownerHigh: number
+  readonly ownerLow: number
+}
+
+export class NodeDigester {
+  readonly #platform: Platform
+  readonly #stat = new DataView(new ArrayBuffer(60))
+
+  constructor(platform: Platform) {
+    this.#platform = platform
+  }
+
+  pathCrc(bytes: Uint8Array, start: number, end: number): number {
+    return end - start <= 1 ? 0 : this.#platform.crc32(0, bytes, start, end)
+  }
+
+  /** Continues {@link pathCrc} over the data; null data (`end < start`) counts as none. */
+  contentCrc(pathCrc: number, bytes: Uint8Array, start: number, end: number): number {
+    return end <= start ? pathCrc : this.#platform.crc32(pathCrc, bytes, start, end)
+  }
+
+  digest(contentCrc: number, node: DigestedStat): number {
+    const stat = this.#stat
+    setLong(stat, 0, node.czxid)
+    setLong(stat, 8, node.mzxid)
+    setLong(stat, 16, node.pzxid)
+    setLong(stat, 24, node.ctime)
+    setLong(stat, 32, node.mtime)
+    stat.setInt32(40, node.version)
+    stat.setInt32(44, node.cversion)
+    stat.setInt32(48, node.aversion)
+    stat.setInt32(52, node.ownerHigh)
+    stat.setInt32(56, node.ownerLow)
+    return crc32OfWords(contentCrc, stat)
+  }
+}
+
+function setLong(view: DataView, at: number, value: number): void {
+  view.setInt32(at, highHalf(value))
+  view.setInt32(at + 4, lowHalf(value))
+}
+
+const systemPrefix = Uint8Array.from('/zookeeper/', (letter) => letter.charCodeAt(0))
+
+/** Whether a path stands below /zookeeper, where digests do not reach. */
+export function isBelowSystemRoot(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start < systemPrefix.length) return false
+  for (let i = 0; i < systemPrefix.length; i++)
+    if (bytes[start + i] !== systemPrefix[i]) return false
+  return true
+}
+
+/** A sum modulo 2^64 in two halves. */
+export class DigestSum implements DigestHalves {
+  high = 0
+  low = 0
+
+  /** @param digest unsigned, 32 bits */
+  add(digest: number): void {
+    const low = (this.low >>> 0) + digest
+    this.low = low | 0
+    if (low > 0xffff_ffff) this.high = (this.high + 1) | 0
+  }
+
+  subtract(digest: number): void {
+    const low = (this.low >>> 0) - digest
+    this.low = low | 0
+    if (low < 0) this.high = (this.high - 1) | 0
+  }
+
+  set(other: DigestHalves): void {
+    this.high = other.high
+    this.low = other.low
+  }
+
+  equals(other: DigestHalves): boolean {
+    return this.high === other.high && this.low === other.low
+  }
+}
+
+/** Sixteen hex digits at most, as logs show a digest. */
+export function formatDigest(digest: DigestHalves): string {
+  return ((BigInt(digest.high >>> 0) << 32n) | BigInt(digest.low >>> 0)).toString(16)
+}

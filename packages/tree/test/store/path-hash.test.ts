@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { purePlatform, utf8Encode } from '@quorate/protocol'
+import { seedPathHash } from '@quorate/tree'
+import { NodeStore } from '../../src/store/node-store.ts'
+import { pathHash } from '../../src/store/path-hash.ts'
+
+function hashOf(path: string): number {
+  const bytes = utf8Encode(path)
+  return pathHash(bytes, 0, bytes.length)
+}
+
+test('who does not know where the hash starts cannot make paths with the same one', () => {
+  const [path, twin] = ['/9wlfa', '/qqdha']
+  assert.equal(hashOf(path), hashOf(twin))
+  seedPathHash(0x1234_5678)
+  assert.notEqual(hashOf(path), hashOf(twin))
+  const kept = hashOf(path)
+  assert.ok(new NodeStore(purePlatform))
+  seedPathHash(0x8765_4321)
+  assert.equal(hashOf(path), kept, 'a store would not find its nodes any more')
+})
