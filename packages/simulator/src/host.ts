@@ -117,11 +117,16 @@ export class Host implements Gate {
     }
   }
 
-  /** Runs what a timer starts behind the input that is there: at once, unless the process has been standing still. */
-  behindInput(what: string, run: () => void): Appointment | undefined {
+  /** Runs the work of a timer after any pending input: immediately, unless the process is resuming from a pause. */
+  afterInput(what: string, run: () => void): Appointment | undefined {
     if (this.#isResuming) return this.after(0, 'input', what, run)
     run()
     return undefined
+  }
+
+  /** @deprecated Use {@link afterInput}. */
+  behindInput(what: string, run: () => void): Appointment | undefined {
+    return this.afterInput(what, run)
   }
 
   /** Runs it at the end of the present event, if the process is still there. */

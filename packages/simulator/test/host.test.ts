@@ -44,7 +44,7 @@ test('what a timer starts comes at once, or behind the input that was held', () 
   const host = world.host('server1')
   const seen: string[] = []
   const tick = (): void => {
-    host.behindInput('ticks', () => seen.push('tick'))
+    host.afterInput('ticks', () => seen.push('tick'))
     seen.push('timer')
   }
   host.after(10, 'timer', 'ticks', tick)

@@ -239,12 +239,17 @@ export class ClientConnection implements ConnectionView, Watcher {
     if (this.#out.position > gatheredBytesMax) this.#host.outputGrew(this)
   }
 
-  /** Takes the reply under way back, as a frame without its length, to be sent later by {@link sendFrame}. */
-  cutReply(): Uint8Array {
+  /** Removes the unfinished reply from the output and returns it without its length, to be sent later by {@link sendFrame}. */
+  takeReply(): Uint8Array {
     const out = this.#out
     const frame = out.bytes.slice(this.#replyStart + 4, out.position)
     out.position = this.#replyStart
     return frame
+  }
+
+  /** @deprecated Use {@link takeReply}. */
+  cutReply(): Uint8Array {
+    return this.takeReply()
   }
 
   sendFrame(frame: Uint8Array): void {

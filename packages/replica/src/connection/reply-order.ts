@@ -36,7 +36,7 @@ export class ReplyOrder {
       connection.endReply()
       this.#count(request)
       this.#release(connection)
-    } else this.#hold(request, connection.cutReply())
+    } else this.#hold(request, connection.takeReply())
   }
 
   /** Calls `answer` when it is the request's turn: now, maybe. Not at all when the connection is closed first. */

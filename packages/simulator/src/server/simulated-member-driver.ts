@@ -354,7 +354,7 @@ export class SimulatedMemberDriver implements MemberDriver, HistoryObserver, Ter
     const { host, tickTimeMs } = this.#parts
     host.after((tickTimeMs / 2) * usPerMs, 'timer', 'ticks', () => {
       this.#scheduleTick()
-      host.behindInput('ticks', () => this.member.ticked())
+      host.afterInput('ticks', () => this.member.ticked())
     })
   }
 }
@@ -382,7 +382,7 @@ class MemberTimer implements Appointment {
 
   constructor(host: Host, delayMs: number, run: () => void) {
     this.#next = host.after(delayMs * usPerMs, 'timer', 'has a timer due', () => {
-      this.#next = host.behindInput('runs its timer', run)
+      this.#next = host.afterInput('runs its timer', run)
     })
   }
 

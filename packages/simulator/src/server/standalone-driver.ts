@@ -173,6 +173,6 @@ export class StandaloneDriver implements ReplicaDriver {
 
   /** Puts the tick behind the input that is there. */
   protected tickDue(): void {
-    this.parts.host.behindInput('ticks', () => this.enter(() => this.replica.ticked()))
+    this.parts.host.afterInput('ticks', () => this.enter(() => this.replica.ticked()))
   }
 }
