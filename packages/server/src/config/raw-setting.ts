@@ -1,7 +1,7 @@
 /** One assignment of a key, before its value is interpreted. */
 import type { ConfigKey } from './config-key.ts'
 import { describeSource, printable, type ValueSource } from './config-problem.ts'
-import { hidden, isSecretName, shownName } from './secrets.ts'
+import { hidden, isSecretName, shownName, withoutJoinedSecret } from './secrets.ts'
 import { withoutComment } from './value-decoration.ts'
 
 export interface RawSetting {
@@ -34,7 +34,7 @@ export function shownValueOf({ key, name, value }: RawSetting): string {
   if (isSecretName(name) || (isOpenFamily(key) && !harmlessValue.test(value))) return hidden
   const bare = withoutComment(value)
   // What follows a further "=" belongs to another line that was joined to this one.
-  const own = key.kind.type === 'text' ? bare : bare.replace(/=[^]+/, '=…')
+  const own = key.kind.type === 'text' ? withoutJoinedSecret(bare) : bare.replace(/=[^]+/, '=…')
   return printable(own.slice(0, shownLengthMax)) + (bare === value ? '' : ' #…')
 }
 

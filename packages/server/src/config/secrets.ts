@@ -6,7 +6,10 @@ const secretWord = 'passw(?:or)?d|passphrase|secret|superDigest|credentials?'
 const secretName = new RegExp(`${secretWord}|pwd`, 'i')
 /** What follows a secret word in a name is a password that lost its "=". */
 const afterSecretWord = new RegExp(`(${secretWord})(?!(?:Path|File)?$)[^]*`, 'i')
-const secretAssignment = new RegExp(`((?:${secretWord})\\s*[=:]\\s*)(?![<\\s])\\S+`, 'gi')
+/** A colon before a port number ends a host name, such as `zk-secret:2888`. */
+const separator = String.raw`\s*(?:=|:(?!\d{1,5}(?![^\s:;|,/")])))\s*`
+const secretAssignment = new RegExp(`((?:${secretWord})${separator})(?!${hidden})\\S+`, 'gi')
+const secretToEnd = new RegExp(`((?:${secretWord})${separator})[^]+`, 'i')
 
 export function isSecretName(name: string): boolean {
   return secretName.test(name)
@@ -20,6 +23,11 @@ export function shownName(name: string): string {
 /** Whether a line with a password has been joined to this value, by a missing line break or a trailing backslash. */
 export function containsSecret(value: string): boolean {
   return value.search(secretAssignment) !== -1
+}
+
+/** Hides everything after a joined line's secret name, because a password may contain spaces. */
+export function withoutJoinedSecret(value: string): string {
+  return value.replace(secretToEnd, `$1${hidden}`)
 }
 
 /** Hides whatever a message assigns to a secret name. This is the last guard: messages are built without secrets. */

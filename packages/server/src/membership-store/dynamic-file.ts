@@ -10,6 +10,7 @@
 import type { Membership } from '@quorate/consensus'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { ConfigError } from '../config/config-problem.ts'
+import { shownName, withoutJoinedSecret } from '../config/secrets.ts'
 import { bareValue } from '../config/value-decoration.ts'
 import { parseZooCfg } from '../config/zoo-cfg.ts'
 import { membershipOfLines } from './membership-lines.ts'
@@ -74,12 +75,13 @@ function parseFile(file: MembershipText, version: Zxid | undefined): Membership 
     if (/^(server|group|weight)\./.test(key)) continue
     throw new ConfigError(
       'CONFIG_MEMBERSHIP_INVALID',
-      `${path} line ${line}: the key ${key} is not allowed here. A dynamic configuration file contains only server.N, group.N and weight.N. Move other keys to zoo.cfg.`,
+      `${path} line ${line}: the key ${shownName(key)} is not allowed here. A dynamic configuration file contains only server.N, group.N and weight.N. Move other keys to zoo.cfg.`,
     )
   }
   const lines = [...byName.values()].map(({ key, value, line }) => ({
     name: key,
-    value: bareValue(value).value,
+    // A line with a secret joined to it is invalid in any case, and the error quotes it.
+    value: withoutJoinedSecret(bareValue(value).value),
     source: { origin: path, line },
   }))
   return membershipOfLines(lines, {

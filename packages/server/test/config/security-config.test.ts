@@ -143,6 +143,31 @@ describe('a secret', () => {
     }
   })
 
+  it('is hidden in full if its line is joined to a setting without effect', () => {
+    for (const start of ['serverCnxnFactory=a.B', 'admin.serverAddress=h', 'dataLogDir=/l']) {
+      for (const password of ['my walnut', '<walnut>'])
+        assert.doesNotMatch(outputOf(`${start}ssl.keyStore.password=${password}`), /walnut/)
+    }
+  })
+
+  it('is not shown if it is in the dynamic configuration file', () => {
+    for (const rest of ['ssl.keyStore.password=my walnut', '\nssl.keyStore.passwordwalnut']) {
+      const files = { '/c/dynamic': `server.1=h:1:2${rest}` }
+      assert.match(
+        outputOf('dynamicConfigFile=/c/dynamic', { files }),
+        /^(?!.*walnut).*dynamic line/,
+      )
+    }
+  })
+
+  it('is not suspected in a host name', () => {
+    for (const host of ['zk-secret', 'zk1.credentials', 'password']) {
+      const line = `${host}:2888:3888;${host}:2181`
+      const { settings } = resolveLines(`server.1=${line}`)
+      assert.equal(settings.find(({ name }) => name === 'server.1')?.value, line)
+    }
+  })
+
   it('is not shown, whichever other source has it', () => {
     for (const name of keys) {
       const flag = `-Dzookeeper.${name}=walnut`
