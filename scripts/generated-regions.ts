@@ -1,12 +1,33 @@
 /** All parts of the documentation that are made from the source. */
+import {
+  renderHeadlineFigures,
+  renderPeerChart,
+  renderPeerTables,
+} from '../bench/peers/peer-report.ts'
 import { renderDecisionIndex } from './generate-adr-index.ts'
 import { renderConfiguration } from './generate-configuration.ts'
 import { renderErrors } from './generate-errors.ts'
+import { renderFigures } from './generate-figures.ts'
 import { renderLogEvents } from './generate-log-events.ts'
 import { renderPackages } from './generate-packages.ts'
 import type { GeneratedRegion } from './generated-region.ts'
 
 export const generatedRegions: readonly GeneratedRegion[] = [
+  {
+    page: 'README.md',
+    name: 'headline figures',
+    render: renderFigures('peers', renderHeadlineFigures),
+  },
+  {
+    page: 'docs/performance.md',
+    name: 'comparison',
+    render: renderFigures('peers', renderPeerTables),
+  },
+  {
+    page: 'docs/images/performance.svg',
+    name: 'chart',
+    render: renderFigures('peers', renderPeerChart),
+  },
   { page: 'docs/architecture.md', name: 'packages', render: renderPackages },
   { page: 'docs/adr/README.md', name: 'decisions', render: renderDecisionIndex },
   { page: 'docs/reference/configuration.md', name: 'keys', render: renderConfiguration },

@@ -45,8 +45,7 @@ export function loadInSlices<T>(
   const resume = (): void => {
     let step: IteratorResult<LoadProgress, T>
     try {
-      do step = load.next()
-      while (step.done !== true && pauseLoad === undefined)
+      step = pauseLoad === undefined ? { done: true, value: loadAtOnce(load) } : load.next()
     } catch (error) {
       return done(asError(error))
     }

@@ -1,0 +1,114 @@
+/** The systems under comparison, and how one server of each is configured and started. */
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+
+/** One server's place in its cluster. All ports are on loopback. */
+export interface Seat {
+  readonly id: number
+  readonly directory: string
+  readonly clientPort: number
+  readonly peerPort: number
+  readonly electionPort: number
+}
+
+export interface Contender {
+  /** The name in result files and tables. */
+  readonly name: string
+  readonly protocol: 'zk' | 'etcd'
+  /** Writes the server's configuration and returns its command line. */
+  prepare(seat: Seat, cluster: readonly Seat[]): readonly string[]
+  isLeader(seat: Seat): Promise<boolean>
+  version(seat: Seat): Promise<string>
+}
+
+const root = join(import.meta.dirname, '../..')
+
+/** @param settings further lines of zoo.cfg */
+export function quorate(name: string, settings: readonly string[] = []): Contender {
+  const command = [process.execPath, join(root, 'packages/cli/bin/quorate'), 'server']
+  return {
+    ...zooKeeperLike(name, command, settings),
+    version: async (seat) => /quorate-([\d.]+\d)/.exec(await srvr(seat))?.[1] ?? 'unknown',
+  }
+}
+
+/** The heap size is the default of ZooKeeper's start script. */
+export function zooKeeper(java: string, classPath: string): Contender {
+  const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
+  return zooKeeperLike('ZooKeeper', [java, '-Xmx1000m', '-cp', classPath, main], [])
+}
+
+export function etcd(program: string): Contender {
+  const url = (port: number): string => `http://127.0.0.1:${port}`
+  return {
+    name: 'etcd',
+    protocol: 'etcd',
+    prepare: ({ id, directory, clientPort, peerPort }, cluster) => [
+      program,
+      `--name=s${id}`,
+      `--data-dir=${join(directory, 'data')}`,
+      `--listen-client-urls=${url(clientPort)}`,
+      `--advertise-client-urls=${url(clientPort)}`,
+      `--listen-peer-urls=${url(peerPort)}`,
+      `--initial-advertise-peer-urls=${url(peerPort)}`,
+      `--initial-cluster=${cluster.map((seat) => `s${seat.id}=${url(seat.peerPort)}`).join(',')}`,
+      // etcd keeps every revision until it is compacted, and the default quota of 2 GiB would stop the writes.
+      '--quota-backend-bytes=8589934592',
+      '--log-level=warn',
+    ],
+    async isLeader({ clientPort }) {
+      const response = await fetch(`${url(clientPort)}/metrics`)
+      return /^etcd_server_is_leader 1$/m.test(await response.text())
+    },
+    version() {
+      const text = execFileSync(program, ['--version'], { encoding: 'utf8' })
+      return Promise.resolve(/Version: (\S+)/.exec(text)?.[1] ?? 'unknown')
+    },
+  }
+}
+
+function zooKeeperLike(
+  name: string,
+  command: readonly string[],
+  settings: readonly string[],
+): Contender {
+  return {
+    name,
+    protocol: 'zk',
+    prepare(seat, cluster) {
+      const dataDir = join(seat.directory, 'data')
+      mkdirSync(dataDir, { recursive: true })
+      writeFileSync(join(dataDir, 'myid'), `${seat.id}\n`)
+      const members = cluster.map(
+        ({ id, peerPort, electionPort }) => `server.${id}=127.0.0.1:${peerPort}:${electionPort}`,
+      )
+      const lines = [
+        'tickTime=2000',
+        'initLimit=10',
+        'syncLimit=5',
+        `dataDir=${dataDir}`,
+        `clientPort=${seat.clientPort}`,
+        'clientPortAddress=127.0.0.1',
+        'maxClientCnxns=0',
+        'admin.enableServer=false',
+        '4lw.commands.whitelist=srvr,mntr',
+        ...(cluster.length > 1 ? [...members, ...settings] : []),
+      ]
+      const file = join(seat.directory, 'zoo.cfg')
+      writeFileSync(file, `${lines.join('\n')}\n`)
+      return [...command, file]
+    },
+    isLeader: async (seat) => /^Mode: leader$/m.test(await srvr(seat)),
+    version: async (seat) => /version: ([\d.]+\d)/.exec(await srvr(seat))?.[1] ?? 'unknown',
+  }
+}
+
+async function srvr({ clientPort }: Seat): Promise<string> {
+  const socket = connect(clientPort, '127.0.0.1')
+  socket.write('srvr')
+  let text = ''
+  for await (const chunk of socket) text += String(chunk)
+  return text
+}

@@ -1,0 +1,61 @@
+/** The tables and the chart of the comparison with ZooKeeper and etcd. */
+import { renderBarChart } from './bar-chart.ts'
+import { loads } from './measurements.ts'
+import type { Figure, Medians } from './medians.ts'
+
+const outage = { case: 'failover', figure: 'outageMs' }
+const memory = { case: 'loaded', figure: 'memoryMb' }
+const rateOf = (name: string): Omit<Figure, 'title'> => ({
+  case: name,
+  figure: 'operationsPerSecond',
+})
+
+export function loadRows(figure: string): readonly Figure[] {
+  return loads.map(({ name }) => ({ title: name, case: name, figure }))
+}
+
+export function renderPeerTables(medians: Medians): string {
+  return [
+    medians.conditions,
+    medians.table('Operations per second (range)', loadRows('operationsPerSecond'), {
+      showsRange: true,
+    }),
+    medians.table('p99 latency, ms', loadRows('p99Ms')),
+    medians.table('Server CPU time per operation, µs', loadRows('cpuUsPerOperation')),
+    medians.table(
+      'Three servers (range)',
+      [
+        { title: 'Write outage after kill -9 of the leader, ms', ...outage },
+        { title: 'Total memory after the loads, MB', ...memory },
+        { title: 'Sessions opened and closed per second', case: 'sessions', figure: 'perSecond' },
+      ],
+      { showsRange: true },
+    ),
+    medians.table('Standalone server', [
+      { title: 'Start to first reply, empty, ms', case: 'start', figure: 'milliseconds' },
+      { title: 'Restart after kill -9, large tree, ms', case: 'large tree', figure: 'restartMs' },
+      { title: 'Memory after that restart, MB', case: 'large tree', figure: 'memoryMb' },
+    ]),
+  ].join('\n\n')
+}
+
+export function renderHeadlineFigures(medians: Medians): string {
+  return medians.table('Three servers, two cores', [
+    { title: 'Reads per second', ...rateOf('Reads, 50 × 1') },
+    { title: 'Writes per second', ...rateOf('Writes, 50 × 1') },
+    { title: 'Leader failover, ms', ...outage },
+    { title: 'Memory, MB', ...memory },
+  ])
+}
+
+export function renderPeerChart(medians: Medians): string {
+  const figures = [
+    { title: 'Reads per second, 50 × 1', ...rateOf('Reads, 50 × 1') },
+    { title: 'Reads per second, 20 × 64', ...rateOf('Reads, 20 × 64') },
+    { title: 'Writes per second, 50 × 1', ...rateOf('Writes, 50 × 1') },
+    { title: 'Writes per second, 20 × 64', ...rateOf('Writes, 20 × 64') },
+    { title: 'Leader failover, ms (lower is better)', ...outage },
+    { title: 'Memory, MB (lower is better)', ...memory },
+  ]
+  return renderBarChart(medians, figures, (server) => server === 'Quorate')
+}

@@ -1,0 +1,337 @@
+//! The `failover` mode: signals the leader while clients write, and checks that no acknowledged write is lost.
+use crate::*;
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+use std::sync::Arc;
+pub struct FailoverState {
+    pub stop: AtomicBool,
+    pub kill: AtomicU64,
+    pub ok: AtomicU64,
+    pub first: AtomicU64,
+    pub expired: AtomicU64,
+    pub reconn: AtomicU64,
+    pub errs: AtomicU64,
+}
+
+pub fn zookeeper_writer(id: usize, hosts: Vec<SocketAddrV4>, fo: Arc<FailoverState>) -> (u64, u64, u64, i64) {
+    // returns (time of this client's first success after the kill, longest gap ns, acked writes, last acked counter)
+    let mut h = id;
+    let (mut sid, mut password) = (0i64, [0u8; 16]);
+    let path = format!("/zkb/fo{}", id);
+    let (mut first, mut gap, mut acked, mut last_ok, mut ctr, mut acked_ctr) = (0u64, 0u64, 0u64, now(), 0i64, -1i64);
+    while !fo.stop.load(SeqCst) {
+        let fd = raw_connect(&hosts[h % hosts.len()], false);
+        if fd < 0 {
+            h += 1;
+            sleep_ms(2);
+            continue;
+        }
+        set_timeout(fd, 1500);
+        let f = if write_all(fd, &connect_req(sid, &password, 30000)) { read_frame(fd) } else { None };
+        match f {
+            Some(f) if f.len() >= 36 && get_i32(&f, 4) > 0 => {
+                sid = get_i64(&f, 8);
+                password.copy_from_slice(&f[20..36]);
+                fo.reconn.fetch_add(1, SeqCst);
+            }
+            Some(_) => {
+                sid = 0;
+                password = [0; 16];
+                fo.expired.fetch_add(1, SeqCst);
+                unsafe { close(fd) };
+                continue;
+            }
+            None => {
+                unsafe { close(fd) };
+                h += 1;
+                sleep_ms(2);
+                continue;
+            }
+        }
+        let mut c = new_conn(fd);
+        if acked == 0 {
+            c.zk_create(path.as_bytes(), b"00000000", 0, 0, 0);
+            write_all(fd, &c.w);
+            c.w.clear();
+            if read_frame(fd).is_none() {
+                unsafe { close(fd) };
+                h += 1;
+                continue;
+            }
+        }
+        loop {
+            if fo.stop.load(SeqCst) {
+                c.w.clear();
+                c.zk_close(0);
+                write_all(fd, &c.w);
+                read_frame(fd);
+                break;
+            }
+            let ts = now();
+            ctr += 1;
+            c.w.clear();
+            c.pending.clear();
+            c.zk_set(path.as_bytes(), &ctr.to_be_bytes(), 0, ts);
+            let x = c.xid;
+            if !write_all(fd, &c.w) {
+                break;
+            }
+            let f = match read_frame(fd) {
+                Some(f) => f,
+                None => break,
+            };
+            let t = now();
+            if get_i32(&f, 0) != x {
+                fo.errs.fetch_add(1, SeqCst);
+                break;
+            }
+            if get_i32(&f, 12) != 0 {
+                fo.errs.fetch_add(1, SeqCst);
+                continue;
+            }
+            acked += 1;
+            acked_ctr = ctr;
+            fo.ok.fetch_add(1, SeqCst);
+            if t - last_ok > gap {
+                gap = t - last_ok
+            }
+            last_ok = t;
+            let k = fo.kill.load(SeqCst);
+            if k > 0 && ts > k {
+                if first == 0 {
+                    first = t
+                }
+                fo.first.fetch_min(t, SeqCst);
+            }
+        }
+        unsafe { close(fd) };
+        h += 1;
+    }
+    (first, gap, acked, acked_ctr)
+}
+
+pub fn etcd_writer(id: usize, hosts: Vec<SocketAddrV4>, fo: Arc<FailoverState>) -> (u64, u64, u64, i64) {
+    let mut h = id;
+    let key = format!("/zkb/fo{}", id);
+    let (mut first, mut gap, mut acked, mut last_ok, mut ctr, mut acked_ctr) = (0u64, 0u64, 0u64, now(), 0i64, -1i64);
+    while !fo.stop.load(SeqCst) {
+        let fd = raw_connect(&hosts[h % hosts.len()], false);
+        if fd < 0 {
+            h += 1;
+            sleep_ms(2);
+            continue;
+        }
+        set_timeout(fd, 100); // a put unanswered for 100 ms is followed by a fresh one on the same connection
+        fo.reconn.fetch_add(1, SeqCst);
+        let mut c = new_conn(fd);
+        c.h2_preface();
+        c.etcd_get(b"/zkb-none", true, 0, 0);
+        let mut sent: HashMap<u32, (u64, i64, bool)> = HashMap::new();
+        let mut inb: Vec<u8> = vec![];
+        let mut tmp = vec![0u8; 65536];
+        let mut need = true;
+        let mut opened = now();
+        'conn: loop {
+            if fo.stop.load(SeqCst) {
+                break;
+            }
+            if need {
+                ctr += 1;
+                let sid = c.next_sid;
+                let ts = now();
+                c.etcd_put(key.as_bytes(), &ctr.to_be_bytes(), 0, ts);
+                sent.insert(sid, (ts, ctr, false));
+                opened = ts;
+                need = false
+            }
+            if !write_all(fd, &c.w) {
+                break;
+            }
+            c.w.clear();
+            c.pending.clear();
+            let r = unsafe { read(fd, tmp.as_mut_ptr(), tmp.len()) };
+            if r == 0 || (r < 0 && errno() != 11 && errno() != 4) {
+                break;
+            }
+            if r < 0 {
+                need = true;
+                continue;
+            }
+            inb.extend_from_slice(&tmp[..r as usize]);
+            let mut p = 0;
+            while inb.len() - p >= 9 {
+                let n = (inb[p] as usize) << 16 | (inb[p + 1] as usize) << 8 | inb[p + 2] as usize;
+                if inb.len() - p < 9 + n {
+                    break;
+                }
+                let (ty, fl, sid) = (inb[p + 3], inb[p + 4], get_i32(&inb, p + 5) as u32 & 0x7fffffff);
+                let f = inb[p + 9..p + 9 + n].to_vec();
+                p += 9 + n;
+                match ty {
+                    0 | 1 => {
+                        if ty == 0 {
+                            if let Some(s) = sent.get_mut(&sid) {
+                                s.2 = true
+                            }
+                        }
+                        if fl & 1 != 0 {
+                            if let Some((ts, k, ok)) = sent.remove(&sid) {
+                                need = true;
+                                if ok {
+                                    let t = now();
+                                    acked += 1;
+                                    acked_ctr = acked_ctr.max(k);
+                                    fo.ok.fetch_add(1, SeqCst);
+                                    if t - last_ok > gap {
+                                        gap = t - last_ok
+                                    }
+                                    last_ok = t;
+                                    let kt = fo.kill.load(SeqCst);
+                                    if kt > 0 && ts > kt {
+                                        if first == 0 {
+                                            first = t
+                                        }
+                                        fo.first.fetch_min(t, SeqCst);
+                                    }
+                                } else {
+                                    fo.errs.fetch_add(1, SeqCst);
+                                    sleep_ms(5)
+                                }
+                            }
+                        }
+                    }
+                    4 => {
+                        if fl & 1 == 0 {
+                            c.h2_frame(0, 4, 1, 0)
+                        }
+                    }
+                    6 => {
+                        if fl & 1 == 0 {
+                            c.h2_frame(8, 6, 1, 0);
+                            c.w.extend_from_slice(&f)
+                        }
+                    }
+                    7 => break 'conn,
+                    _ => {}
+                }
+            }
+            inb.drain(..p);
+            if !need && now() - opened > 100_000_000 {
+                need = true
+            }
+        }
+        unsafe { close(fd) };
+        h += 1;
+    }
+    (first, gap, acked, acked_ctr)
+}
+
+pub fn failover_run(a: &Args) {
+    let hosts = a.hosts();
+    let n = a.n("conns", 12) as usize;
+    let after = a.f("kill-after", 3.0);
+    let total = a.f("max-secs", 40.0);
+    let etcd = a.etcd();
+    let pid = a.n("kill-pid", 0) as i32;
+    if !etcd {
+        let mut e = Engine::open(&hosts, 1, false, 10000);
+        bulk(&mut e, 1, 0, -110, false, ops_from_list(vec![BulkOp::Create(b"/zkb".to_vec(), 0)]));
+        e.close_all();
+        sleep_ms(200)
+    }
+    let fo = Arc::new(FailoverState {
+        stop: AtomicBool::new(false),
+        kill: AtomicU64::new(0),
+        ok: AtomicU64::new(0),
+        first: AtomicU64::new(u64::MAX),
+        expired: AtomicU64::new(0),
+        reconn: AtomicU64::new(0),
+        errs: AtomicU64::new(0),
+    });
+    let hs: Vec<_> = (0..n)
+        .map(|i| {
+            let (h, f) = (hosts.clone(), fo.clone());
+            std::thread::spawn(move || if etcd { etcd_writer(i, h, f) } else { zookeeper_writer(i, h, f) })
+        })
+        .collect();
+    sleep_ms((after * 1000.0) as u64);
+    let before = fo.ok.load(SeqCst);
+    let r0 = fo.reconn.load(SeqCst);
+    if pid > 0 {
+        unsafe {
+            kill(pid, a.n("signal", 9) as i32);
+        }
+    }
+    let k = now();
+    fo.kill.store(k, SeqCst);
+    while now() - k < (total * 1e9) as u64 && fo.first.load(SeqCst) == u64::MAX {
+        sleep_ms(2)
+    }
+    sleep_ms(3000);
+    let after_ok = fo.ok.load(SeqCst) - before;
+    fo.stop.store(true, SeqCst);
+    let res: Vec<_> = hs.into_iter().map(|h| h.join().unwrap()).collect();
+    // every acknowledged write must still be there
+    let mut lost = 0;
+    let mut checked = 0;
+    if !etcd {
+        for h in &hosts {
+            let fd = raw_connect(h, false);
+            if fd < 0 {
+                continue;
+            }
+            set_timeout(fd, 5000);
+            write_all(fd, &connect_req(0, &[0; 16], 10000));
+            if read_frame(fd).is_none() {
+                unsafe { close(fd) };
+                continue;
+            }
+            let mut c = new_conn(fd);
+            for (i, r) in res.iter().enumerate() {
+                if r.3 < 0 {
+                    continue;
+                }
+                c.w.clear();
+                c.zk_sync(b"/zkb", 0);
+                c.zk_get(format!("/zkb/fo{}", i).as_bytes(), false, 0, 0);
+                write_all(fd, &c.w);
+                read_frame(fd);
+                match read_frame(fd) {
+                    Some(f) if f.len() >= 28 && get_i32(&f, 12) == 0 => {
+                        checked += 1;
+                        if get_i64(&f, 20) < r.3 {
+                            lost += 1
+                        }
+                    }
+                    _ => lost += 1,
+                }
+            }
+            c.w.clear();
+            c.zk_close(0);
+            write_all(fd, &c.w);
+            read_frame(fd);
+            unsafe { close(fd) };
+        }
+    }
+    let f = fo.first.load(SeqCst);
+    let mut per: Vec<u64> = res.iter().map(|r| if r.0 > 0 { r.0 - k } else { u64::MAX }).collect();
+    per.sort();
+    let ms = |v: u64| if v == u64::MAX { -1.0 } else { v as f64 / 1e6 };
+    let mut j = JsonLine::new();
+    j.s("mode", "failover")
+        .s("proto", if etcd { "etcd" } else { "zk" })
+        .n("clients", n as u64)
+        .f("writes_s_before", before as f64 / after)
+        .f("first_write_ms", if f == u64::MAX { -1.0 } else { ms(f - k) })
+        .f("median_client_ms", ms(per[n / 2]))
+        .f("last_client_ms", ms(per[n - 1]))
+        .f("longest_gap_ms", res.iter().map(|r| r.1).max().unwrap_or(0) as f64 / 1e6)
+        .n("writes_after", after_ok)
+        .n("sessions_expired", fo.expired.load(SeqCst))
+        .n("reconnects", fo.reconn.load(SeqCst) - r0)
+        .n("op_errors", fo.errs.load(SeqCst))
+        .n("acked_checked", checked)
+        .n("acked_lost", lost)
+        .f("load1", load1())
+        .end();
+}

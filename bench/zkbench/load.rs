@@ -1,0 +1,319 @@
+//! The `load` mode: a mix of reads and writes on a fixed set of keys.
+use crate::*;
+
+pub struct LoadDriver {
+    pub paths: Vec<Vec<u8>>,
+    pub permille: u64,
+    pub rng: u64,
+    pub size: usize,
+    pub depth: usize,
+    pub data: Vec<u8>,
+    pub running: bool,
+    pub t0: u64,
+    pub t1: u64,
+    pub hr: Histogram,
+    pub hw: Histogram,
+    pub errs: u64,
+    pub dropped: u64,
+    pub etcd: bool,
+    pub ser: bool,
+    pub total: u64,
+    pub setup: usize,
+    pub first_err: String,
+    pub readop: u8,
+}
+
+impl LoadDriver {
+    #[inline]
+    pub fn rnd(&mut self) -> u64 {
+        let mut x = self.rng;
+        x ^= x << 13;
+        x ^= x >> 7;
+        x ^= x << 17;
+        self.rng = x;
+        x.wrapping_mul(0x2545F4914F6CDD1D) >> 20
+    }
+
+    pub fn err(&mut self, m: String) {
+        self.errs += 1;
+        if self.first_err.is_empty() {
+            self.first_err = m
+        }
+    }
+}
+
+impl Driver for LoadDriver {
+    fn fill(&mut self, ci: usize, c: &mut Connection, t: u64) {
+        if self.setup < self.paths.len() {
+            if ci == 0 {
+                while self.setup < self.paths.len()
+                    && c.depth(self.etcd) < 200
+                    && (!self.etcd || c.send_window > self.size as i64 + 200)
+                {
+                    let i = self.setup;
+                    if self.etcd && c.hs == 0 {
+                        c.etcd_get(b"/zkb-none", true, u32::MAX, t);
+                    }
+                    self.setup += 1;
+                    stamp(&mut self.data, i as u32);
+                    let d = std::mem::take(&mut self.data);
+                    if self.etcd {
+                        c.etcd_put(&self.paths[i], &d, i as u32, t)
+                    } else {
+                        c.zk_create(&self.paths[i], &d, 0, i as u32, t);
+                        c.zk_set(&self.paths[i], &d, i as u32, t)
+                    }
+                    self.data = d;
+                }
+            }
+            return;
+        }
+        if !self.running {
+            return;
+        }
+        if self.etcd && c.hs < 2 {
+            if c.hs == 0 {
+                c.etcd_get(b"/zkb-none", true, u32::MAX, t)
+            }
+            if c.hs == 1 {
+                c.etcd_put(b"/zkb-none", b"x", u32::MAX, t)
+            }
+        }
+        while c.depth(self.etcd) < self.depth {
+            let r = self.rnd();
+            let k = (r % self.paths.len() as u64) as u32;
+            let rd = (r >> 32) % 1000 < self.permille;
+            if self.etcd {
+                if c.send_window < self.size as i64 + 200 {
+                    return;
+                }
+                if rd {
+                    c.etcd_get(&self.paths[k as usize], self.ser, k, t)
+                } else {
+                    stamp(&mut self.data, k);
+                    let d = std::mem::take(&mut self.data);
+                    c.etcd_put(&self.paths[k as usize], &d, k, t);
+                    self.data = d;
+                }
+            } else if rd {
+                if self.readop == 3 {
+                    c.zk_exists(&self.paths[k as usize], false, k, t)
+                } else {
+                    c.zk_get(&self.paths[k as usize], false, k, t)
+                }
+            } else {
+                stamp(&mut self.data, k);
+                let d = std::mem::take(&mut self.data);
+                c.zk_set(&self.paths[k as usize], &d, k, t);
+                self.data = d;
+            }
+        }
+    }
+
+    fn done(&mut self, _ci: usize, _c: &mut Connection, p: &PendingRequest, err: i32, body: &[u8], t: u64) {
+        if p.key == u32::MAX {
+            return;
+        }
+        if self.etcd && !p.fin {
+            // message body: verify value size on reads
+            if p.kind == K_GET {
+                let mut o = 0;
+                let mut found = false;
+                while o < body.len() {
+                    let tag = get_varint(body, &mut o);
+                    if tag & 7 == 0 {
+                        get_varint(body, &mut o);
+                        continue;
+                    }
+                    let l = get_varint(body, &mut o);
+                    if tag >> 3 == 2 {
+                        let kv = &body[o..(o + l).min(body.len())];
+                        let mut q = 0;
+                        while q < kv.len() {
+                            let tg = get_varint(kv, &mut q);
+                            if tg & 7 == 0 {
+                                get_varint(kv, &mut q);
+                            } else {
+                                let n = get_varint(kv, &mut q);
+                                if tg >> 3 == 5 {
+                                    found = n == self.size && (n < 4 || get_i32(kv, q) as u32 == p.key)
+                                }
+                                q += n
+                            }
+                        }
+                    }
+                    o += l;
+                }
+                if !found {
+                    self.err(format!("etcd value mismatch key {}", p.key))
+                }
+            }
+            return;
+        }
+        if p.kind == K_CREATE {
+            if err != 0 && err != -110 {
+                self.err(format!("setup create err {}", err))
+            }
+            return;
+        }
+        if err != 0 {
+            self.err(format!("op kind {} err {}", p.kind, err))
+        } else if !self.etcd {
+            let ok = if p.kind == K_GET {
+                body.len() == 4 + self.size + 68
+                    && get_i32(body, 0) as usize == self.size
+                    && (self.size < 4 || get_i32(body, 4) as u32 == p.key)
+                    && get_i32(body, 4 + self.size + 52) as usize == self.size
+            } else {
+                body.len() == 68 && get_i32(body, 52) as usize == self.size
+            };
+            if !ok {
+                self.err(format!("bad body kind {} len {}", p.kind, body.len()))
+            }
+        }
+        self.total += 1;
+        if t >= self.t0 && t < self.t1 {
+            if p.kind == K_GET || p.kind == K_EXISTS {
+                self.hr.add(t - p.t)
+            } else {
+                self.hw.add(t - p.t)
+            }
+        }
+    }
+
+    fn closed(&mut self, _ci: usize) {
+        self.dropped += 1;
+        self.err("connection dropped".into())
+    }
+}
+
+pub fn key_paths(root: &str, n: usize) -> Vec<Vec<u8>> {
+    (0..n).map(|i| format!("{}/k{:06}", root, i).into_bytes()).collect()
+}
+
+pub fn load_run(a: &Args, conns: usize, depth: usize, permille: u64, mode: &str) {
+    let hosts = a.hosts();
+    let etcd = a.etcd();
+    let size = a.n("size", 100) as usize;
+    let keys = a.n("keys", 1000) as usize;
+    let secs = a.f("secs", 5.0);
+    let warm = a.f("warm", 1.0);
+    let pids = a.pids();
+    let mut e = Engine::open(&hosts, conns, etcd, 30000);
+    if !etcd {
+        let (b, _) = bulk(&mut e, 8, 0, -110, false, ops_from_list(vec![BulkOp::Create(b"/zkb".to_vec(), 0)]));
+        if b.errs > 0 {
+            die("cannot create /zkb")
+        }
+    }
+    let mut d = LoadDriver {
+        paths: key_paths("/zkb", keys),
+        permille,
+        rng: 0x9E3779B97F4A7C15 ^ epoch(),
+        size,
+        depth,
+        data: vec![b'd'; size],
+        running: false,
+        t0: u64::MAX,
+        t1: u64::MAX,
+        hr: Histogram::new(),
+        hw: Histogram::new(),
+        errs: 0,
+        dropped: 0,
+        etcd,
+        ser: a.n("serializable", 0) == 1,
+        total: 0,
+        setup: if a.n("nosetup", 0) == 1 { keys } else { 0 },
+        first_err: String::new(),
+        readop: if a.s("readop", "get") == "exists" { 3 } else { 4 },
+    };
+    e.kick(&mut d);
+    while d.setup < keys || e.conns[0].depth(etcd) > 0 {
+        e.poll(&mut d, 1000);
+        if d.dropped > 0 {
+            die("dropped in setup")
+        }
+    }
+    // Followers may lag, so every connection catches up before it reads: by a sync, or in etcd by a linearizable read.
+    for ci in 0..e.conns.len() {
+        let c = &mut e.conns[ci];
+        if etcd {
+            c.etcd_get(&d.paths[0], false, 0, now());
+        } else {
+            c.zk_sync(b"/zkb", now());
+            c.pending.back_mut().unwrap().key = u32::MAX;
+        }
+        Engine::flush(e.ep, ci, c)
+    }
+    while e.conns.iter().any(|c| c.alive && c.depth(etcd) > 0) {
+        e.poll(&mut d, 1000)
+    }
+    d.errs = 0;
+    d.first_err.clear();
+    d.running = true;
+    d.total = 0;
+    let s = now();
+    d.t0 = s + (warm * 1e9) as u64;
+    d.t1 = d.t0 + (secs * 1e9) as u64;
+    e.kick(&mut d);
+    while now() < d.t0 {
+        e.poll(&mut d, 1)
+    }
+    let (c0, p0, s0, w0) = (own_cpu(), pid_cpu(&pids), sys_cpu(), now());
+    while now() < d.t1 {
+        e.poll(&mut d, 10);
+        if d.dropped as usize == conns {
+            break;
+        }
+    }
+    let (c1, p1, s1, w1) = (own_cpu(), pid_cpu(&pids), sys_cpu(), now());
+    d.running = false;
+    let end = now() + 3_000_000_000;
+    while now() < end && e.conns.iter().any(|c| c.alive && c.depth(etcd) > 0) {
+        e.poll(&mut d, 10)
+    }
+    let undrained: usize = e.conns.iter().map(|c| if c.alive { c.depth(etcd) } else { 0 }).sum();
+    e.close_all();
+    let mut h = Histogram::new();
+    h.merge(&d.hr);
+    h.merge(&d.hw);
+    let el = (w1 - w0) as f64 / 1e9;
+    let mut j = JsonLine::new();
+    j.s("mode", mode)
+        .s("proto", if etcd { "etcd" } else { "zk" })
+        .n("conns", conns as u64)
+        .n("pipeline", depth as u64)
+        .f("read_pct", permille as f64 / 10.0)
+        .n("size", size as u64)
+        .n("keys", keys as u64)
+        .f("secs", el)
+        .n("ops", h.n)
+        .f("ops_s", h.n as f64 / el)
+        .hist("", &h);
+    if d.hr.n > 0 && d.hw.n > 0 {
+        j.n("reads", d.hr.n).hist("r_", &d.hr).n("writes", d.hw.n).hist("w_", &d.hw);
+    }
+    j.n("errors", d.errs + e.xid_err)
+        .n("xid_errors", e.xid_err)
+        .n("zxid_regress", e.zxid_regress)
+        .n("dropped", d.dropped)
+        .n("undrained", undrained as u64)
+        .s("first_error", &d.first_err)
+        .f("client_cpu_s", c1 - c0)
+        .f("client_us_op", (c1 - c0) * 1e6 / h.n.max(1) as f64)
+        .f("client_util", (c1 - c0) / el);
+    if !pids.is_empty() {
+        j.f("srv_cpu_s", p1 - p0)
+            .f("srv_cpu_s_per_1k", (p1 - p0) * 1000.0 / h.n.max(1) as f64)
+            .f("srv_util", (p1 - p0) / el)
+            .n("rss_kb", pid_mem(&pids, "VmRSS"))
+            .n("hwm_kb", pid_mem(&pids, "VmHWM"));
+    }
+    j.f("sys_other_util", ((s1.0 - s0.0) - (c1 - c0) - (p1 - p0)) / el)
+        .f("steal_util", (s1.1 - s0.1) / el)
+        .f("load1", load1());
+    j.end();
+    if d.errs + e.xid_err > 0 {
+        std::process::exit(1)
+    }
+}

@@ -1,0 +1,13 @@
+/** The measured figures in the documentation, rendered from the newest results of a benchmark. */
+import { join } from 'node:path'
+import { Medians } from '../bench/peers/medians.ts'
+import { newestResults, resultsDirectory } from '../bench/results.ts'
+
+/** @param folder under bench/results */
+export function renderFigures(folder: string, render: (medians: Medians) => string): () => string {
+  return () => {
+    const results = newestResults(join(resultsDirectory, folder))
+    if (results === undefined) throw new Error(`bench/results/${folder} has no results`)
+    return render(new Medians(results.lines()))
+  }
+}
