@@ -62,7 +62,7 @@ const full: Fault = {
 /** The machine is replaced by another one with an empty disk. */
 const lost: Fault = {
   name: 'disk.lost',
-  weight: 2,
+  weight: 6,
   durationMostMs: 0,
   isHarsh: true,
   begin({ ensemble }, random) {
@@ -75,7 +75,7 @@ const lost: Fault = {
 
 const bitFlip: Fault = {
   name: 'disk.bit-flip',
-  weight: 2,
+  weight: 6,
   durationMostMs: 0,
   isHarsh: true,
   begin({ ensemble }, random) {
