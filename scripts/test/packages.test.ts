@@ -1,7 +1,7 @@
 /** The packages as they would be published: what is in them, and that a project of nothing else can use them. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -28,6 +28,10 @@ before(
       words: ['--offline', `--cache=${join(project, '.npm')}`],
       timeoutMs: timeout,
     })
+    for (const name of foreignDependencies()) {
+      rmSync(join(project, 'node_modules', name), { recursive: true })
+      symlinkSync(join(rootDirectory, 'node_modules', name), join(project, 'node_modules', name))
+    }
   },
   { timeout },
 )
@@ -182,7 +186,7 @@ function foreignOf({ dependencies = {} }: Manifest): readonly string[] {
   return Object.keys(dependencies).filter((name) => !name.startsWith('@quorate/'))
 }
 
-/** What others publish is not needed but for the server's own log, and not at hand without a network: a package of its name will do. */
+/** Lets npm install without a network. Afterwards, a link to the workspace's copy replaces the stub. */
 function writeStub(name: string): string {
   const { version } = JSON.parse(readText(`node_modules/${name}/package.json`)) as {
     readonly version: string
