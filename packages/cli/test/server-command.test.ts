@@ -235,7 +235,9 @@ describe('quorate server', () => {
     writeFileSync(file, `${keys}preAllocSize=64M\nssl.keyStore.password=walnut\n`)
     writeFileSync(join(directory, 'java.env'), 'JVMFLAGS=-Djute.maxbuffer=0x400000\n')
     const { exited, lines } = launch(['--check', file, '--set', 'tickTime=700'])
-    const report = (await Array.fromAsync(lines)).join('\n')
+    const printed: string[] = []
+    for await (const line of lines) printed.push(line)
+    const report = printed.join('\n')
     taken.close()
     assert.deepEqual(await exited, { code: 0, errors: '' })
     for (const row of [
