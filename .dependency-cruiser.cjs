@@ -13,6 +13,8 @@ const allow = {
   testkit: ['protocol', 'tree', 'consensus', 'log', 'replica', 'server', 'client'],
 }
 const ioFree = 'protocol|tree|consensus|log|replica|client|recipes|simulator'
+// Only the factory and the deprecated exports may import from an engine's folder.
+const engines = ['standalone', 'zab', 'raft', 'paxos']
 
 module.exports = {
   forbidden: [
@@ -29,6 +31,15 @@ module.exports = {
       from: { path: `^packages/(${ioFree})/src`, pathNot: '/src/node/' },
       to: { dependencyTypes: ['core', 'npm'], pathNot: '^packages/' },
     },
+    ...engines.map((engine) => ({
+      name: `engine-is-private:${engine}`,
+      severity: 'error',
+      from: {
+        path: '^packages/[^/]+/src',
+        pathNot: `^packages/consensus/src/(${engine}/|create-engine\\.ts|deprecated\\.ts)`,
+      },
+      to: { path: `^packages/consensus/src/${engine}/` },
+    })),
   ],
   options: {
     tsPreCompilationDeps: true,

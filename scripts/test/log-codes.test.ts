@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { logCodes } from '@quorate/consensus'
 import type { LogLine, LogSink } from '@quorate/server'
-import type { RoleEnd } from '../../packages/consensus/src/zab/role-life.ts'
+import type { RoleEnd } from '../../packages/consensus/src/parts/role-life.ts'
 import { RateLimitedLog } from '../../packages/server/src/logging/rate-limited-log.ts'
 
 test('a public sink accepts any code, but the server can write only codes of the table', () => {

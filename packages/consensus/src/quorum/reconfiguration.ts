@@ -4,7 +4,7 @@
  * (ReconfigInProgress, before these), and that a quorum of the new membership is in step (NewConfigNoQuorum, after them).
  */
 import { ErrorCode } from '@quorate/protocol'
-import type { ReconfigurationRequest } from '../engine.ts'
+import type { ReconfigurationRequest } from '../engine/terms.ts'
 import { isLocalHost } from './canonical-host.ts'
 import { HierarchicalQuorums } from './hierarchical-quorums.ts'
 import { type HostPort, type Member, type Membership, membershipOf } from './membership.ts'

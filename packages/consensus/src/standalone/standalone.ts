@@ -5,8 +5,8 @@
  * 2. One sync is under way at a time; what is appended during it shares the next (group commit).
  */
 import { epochOf, ErrorCode, type Zxid } from '@quorate/protocol'
-import type { ConsensusEffects, ConsensusEngine, Proposal } from '../engine.ts'
-import { ProposalMemory } from '../proposal-memory.ts'
+import type { ConsensusEffects, ConsensusEngine, Proposal } from '../engine/terms.ts'
+import { ProposalMemory } from '../parts/proposal-memory.ts'
 
 export class StandaloneEngine implements ConsensusEngine {
   readonly role = 'leading'

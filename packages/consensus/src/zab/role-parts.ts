@@ -1,8 +1,8 @@
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Membership } from '../quorum/membership.ts'
-import type { LogSync } from './log-sync.ts'
-import type { ProposalWindow } from './proposal-window.ts'
-import type { RoleEnd } from './role-life.ts'
+import type { LogSync } from '../parts/log-sync.ts'
+import type { ProposalWindow } from '../parts/proposal-window.ts'
+import type { RoleEnd } from '../parts/role-life.ts'
 import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 
 /** What a role is given by the engine, and tells it. */

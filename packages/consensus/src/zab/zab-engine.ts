@@ -9,7 +9,8 @@ import type { Notification } from '@quorate/protocol'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import { FastLeaderElection } from './election/fast-leader-election.ts'
 import type { ElectionState, Vote } from './election/vote.ts'
-import type { PeerLink, PeerLinkListener } from '../peer-link.ts'
+import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
+import { refuseLink } from '../parts/refuse-link.ts'
 import { isFollower, type Membership } from '../quorum/membership.ts'
 import { parseMembership } from '../quorum/parse-membership.ts'
 import { followHistory } from './history-membership.ts'
@@ -17,12 +18,13 @@ import { Leader } from './leader/leader.ts'
 import { LeaderAvoidance } from './leader-avoidance.ts'
 import { Learner } from './learner/learner.ts'
 import { spreadMs } from './learner/fleet-spread.ts'
-import { LogSync } from './log-sync.ts'
+import { LogSync } from '../parts/log-sync.ts'
 import { MasterRotation } from './learner/master-rotation.ts'
-import { ProposalWindow } from './proposal-window.ts'
-import type { RoleEnd } from './role-life.ts'
+import { ProposalWindow } from '../parts/proposal-window.ts'
+import type { RoleEnd } from '../parts/role-life.ts'
 import type { RoleParts } from './role-parts.ts'
-import type { Appointment, LearnerView, ZabOptions, ZabPorts } from './zab-ports.ts'
+import type { LearnerStatus, LearnerView } from '../engine/engine.ts'
+import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 
 /** For how long a leader that hands over votes for others only: an election takes less, and if none can lead this one is needed. */
 const giveWayTicks = 2
@@ -37,6 +39,7 @@ export class ZabEngine {
   readonly #avoidance: LeaderAvoidance
   #state: ElectionState = 'looking'
   #role: Leader | Learner | undefined
+  #leaderId = -1
   /** Whether the replica was told of the role. */
   #isServing = false
   #isSettling = false
@@ -96,6 +99,25 @@ export class ZabEngine {
     return role?.observers() ?? []
   }
 
+  /** The same learners, with their progress. */
+  learnerStatuses(): LearnerStatus[] {
+    const handlers = [...(this.#role?.handlers ?? [])]
+    return [...this.learners()].map((view) => {
+      const handler = handlers.find(({ serverId }) => serverId === view.serverId)!
+      return { ...view, ackedZxid: handler.ackedZxid, lastContactMs: handler.lastHeardMs }
+    })
+  }
+
+  /** Undefined while looking. */
+  get leaderId(): number | undefined {
+    return this.#role === undefined ? undefined : this.#leaderId
+  }
+
+  /** Makes this leader step down and vote for others. Returns false if it does not lead, or they have no quorum. */
+  transferLeadership(): boolean {
+    return this.#role instanceof Leader && this.#role.transfer()
+  }
+
   /** Confirmations of this server's leadership that are waited for. */
   get pendingSyncCount(): number {
     return this.#role instanceof Leader ? this.#role.pendingSyncCount : 0
@@ -116,7 +138,7 @@ export class ZabEngine {
   /** A server has connected to the quorum port. */
   accept(link: PeerLink): PeerLinkListener {
     if (this.#role instanceof Leader) return this.#role.accept(link, 'learners')
-    return refused(link)
+    return refuseLink(link)
   }
 
   /**
@@ -127,7 +149,7 @@ export class ZabEngine {
   acceptObserver(link: PeerLink): PeerLinkListener {
     const role = this.#role
     const listener = role instanceof Leader ? role.accept(link, 'observers') : role?.accept(link)
-    return listener ?? refused(link)
+    return listener ?? refuseLink(link)
   }
 
   notificationReceived(from: number, notification: Notification): void {
@@ -203,6 +225,7 @@ export class ZabEngine {
       activated: () => this.#election.restartConnections(),
     }
     this.#state = state
+    this.#leaderId = leaderId
     if (state !== 'observing') this.#avoidance.began(leaderId, this.#ports.clock.nowMs)
     const role =
       state === 'leading'
@@ -313,10 +336,4 @@ export class ZabEngine {
     this.#election.stop()
     this.#look()
   }
-}
-
-/** Who comes too early tries again. */
-function refused(link: PeerLink): PeerLinkListener {
-  link.close()
-  return { received: () => {}, drained: () => {}, closed: () => {} }
 }

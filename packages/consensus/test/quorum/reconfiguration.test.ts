@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ErrorCode } from '@quorate/protocol'
-import type { ReconfigurationRequest } from '../../src/engine.ts'
+import type { ReconfigurationRequest } from '../../src/engine/terms.ts'
 import { type Membership, membershipOf } from '../../src/quorum/membership.ts'
 import {
   planReconfiguration,

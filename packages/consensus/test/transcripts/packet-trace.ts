@@ -13,7 +13,7 @@ import {
   sessionId,
   type Zxid,
 } from '@quorate/protocol'
-import { membershipTextIn } from '../../src/zab/reconfig-txn.ts'
+import { membershipTextIn } from '../../src/parts/reconfig-txn.ts'
 import { zxidText } from '../zab/memory-history.ts'
 import { textOf } from '../zab/text-txn.ts'
 

@@ -11,7 +11,7 @@ import type {
   ZabHistory,
 } from '@quorate/consensus'
 import { counterOf, epochOf, JuteReader, type JuteWriter, type Zxid } from '@quorate/protocol'
-import { membershipTextIn } from '../../src/zab/reconfig-txn.ts'
+import { membershipTextIn } from '../../src/parts/reconfig-txn.ts'
 
 /** Runs what the disk completes, later. */
 export type Completion = (what: string, run: () => void) => void

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseMembership } from '@quorate/consensus'
 import { bytesEqual } from '@quorate/protocol'
-import { ProposalWindow } from '../../src/zab/proposal-window.ts'
+import { ProposalWindow } from '../../src/parts/proposal-window.ts'
 import { ZabWorld } from './zab-world.ts'
 
 test('a steady stream of proposals lives in a few buffers, each good for a turn after it has left', () => {

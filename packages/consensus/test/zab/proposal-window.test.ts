@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { makeZxid, type Zxid } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { ProposalWindow } from '../../src/zab/proposal-window.ts'
+import { ProposalWindow } from '../../src/parts/proposal-window.ts'
 
 function pushed(window: ProposalWindow, zxid: Zxid, length = 4): Uint8Array {
   const bytes = new Uint8Array(length).fill(zxid % 251)

@@ -26,9 +26,10 @@ import type {
   Dialling,
   PeerLink,
   PeerLinkListener,
-} from '../../peer-link.ts'
+} from '../../engine/peer-link.ts'
 import type { HostPort } from '../../quorum/membership.ts'
-import type { ElectionTransport, MembershipStore, ZabReport } from '../zab-ports.ts'
+import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
+import type { MembershipStore } from '../../engine/engine-ports.ts'
 import { ElectionLink, type ElectionLinkOwner } from './election-link.ts'
 
 /** Connections whose initial message is awaited; the oldest is closed when there are more. */

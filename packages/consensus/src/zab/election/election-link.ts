@@ -18,7 +18,7 @@ import {
   type Platform,
   writeElectionFrame,
 } from '@quorate/protocol'
-import type { PeerLink, PeerLinkListener } from '../../peer-link.ts'
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 
 export interface ElectionLinkOwner {
   /** Who has dialled this server has said who it is. */

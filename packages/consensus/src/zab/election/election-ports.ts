@@ -1,7 +1,8 @@
 /** What an election is given, and what it asks of who holds one. */
 import type { Zxid } from '@quorate/protocol'
-import type { Clock } from '../../peer-link.ts'
-import type { ElectionTransport, MembershipStore, ZabReport } from '../zab-ports.ts'
+import type { Clock } from '../../engine/peer-link.ts'
+import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
+import type { MembershipStore } from '../../engine/engine-ports.ts'
 import type { ElectionState, Vote } from './vote.ts'
 
 /** What an election asks for. */

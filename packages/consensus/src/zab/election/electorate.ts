@@ -3,7 +3,7 @@
  *
  * 1. A set decides only when it is a quorum of the membership in force and, when a newer one was proposed, of that one too.
  */
-import type { MembershipStore } from '../zab-ports.ts'
+import type { MembershipStore } from '../../engine/engine-ports.ts'
 
 export class Electorate {
   readonly #memberships: MembershipStore

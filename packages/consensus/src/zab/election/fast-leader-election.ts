@@ -14,9 +14,10 @@
  */
 import { type Notification, notificationVersion, noVote } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import type { Appointment, Clock } from '../../peer-link.ts'
+import type { Appointment, Clock } from '../../engine/peer-link.ts'
 import { isFollower } from '../../quorum/membership.ts'
-import type { ElectionTransport, MembershipStore, ZabReport } from '../zab-ports.ts'
+import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
+import type { MembershipStore } from '../../engine/engine-ports.ts'
 import type {
   ElectionHost,
   ElectionOptions,

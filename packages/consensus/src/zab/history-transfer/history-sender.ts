@@ -1,8 +1,8 @@
 /** A learner's answer to FETCHHISTORY: a snapshot of its whole history, then its currentEpoch and last seen configuration. */
 import { makeZxid, PacketType, purePlatform } from '@quorate/protocol'
-import type { Appointment } from '../../peer-link.ts'
-import { LearnerFeed } from '../leader/learner-feed.ts'
-import type { PacketChannel } from '../packet-channel.ts'
+import type { Appointment } from '../../engine/peer-link.ts'
+import { LearnerFeed } from '../../parts/learner-feed.ts'
+import type { PacketChannel } from '../../parts/packet-channel.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export class HistorySender {

@@ -7,11 +7,11 @@
  */
 import { encodeDesignatedLeader, PacketType, type Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import type { Proposal } from '../../engine.ts'
+import type { Proposal } from '../../engine/terms.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
 import type { LearnerHandler } from './learner-handler.ts'
-import type { LogSync } from '../log-sync.ts'
-import type { ProposalWindow } from '../proposal-window.ts'
+import type { LogSync } from '../../parts/log-sync.ts'
+import type { ProposalWindow } from '../../parts/proposal-window.ts'
 import type { ZabPorts } from '../zab-ports.ts'
 
 export interface BroadcastParts {

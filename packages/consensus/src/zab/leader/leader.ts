@@ -20,14 +20,14 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import type { ForwardedRequest, LeaderHost } from '../../engine.ts'
-import type { PeerLink, PeerLinkListener } from '../../peer-link.ts'
+import type { ForwardedRequest, LeaderHost } from '../../engine/terms.ts'
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { jointQuorum } from '../../quorum/joint-quorums.ts'
 import { type Membership, staysLeader, withVersion } from '../../quorum/membership.ts'
 import type { QuorumSystem } from '../../quorum/quorum-system.ts'
 import { Broadcast } from './broadcast.ts'
 import { Discovery } from './discovery.ts'
-import { DiskLag } from './disk-lag.ts'
+import { DiskLag } from '../../parts/disk-lag.ts'
 import { HistoryFetch } from '../history-transfer/history-fetch.ts'
 import { VotersAhead } from '../history-transfer/voters-ahead.ts'
 import type { RoleProgress } from '../leader-avoidance.ts'
@@ -35,10 +35,10 @@ import { LeadershipConfirmation } from './leadership-confirmation.ts'
 import { LeadingTerm } from './leading-term.ts'
 import type { HandlerOwner, LearnerHandler, Welcome } from './learner-handler.ts'
 import { LearnerSync } from './learner-sync.ts'
-import { type RoleEnd, RoleLife } from '../role-life.ts'
+import { type RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 import { ServedLearners } from './served-learners.ts'
-import type { LearnerView } from '../zab-ports.ts'
+import type { LearnerView } from '../../engine/engine.ts'
 
 export class Leader implements HandlerOwner {
   readonly #parts: RoleParts
@@ -123,6 +123,20 @@ export class Leader implements HandlerOwner {
     for (const { serverId, isObserver, isFed } of this.#learners.handlers)
       if (serverId !== -1)
         yield { serverId, isObserver, isFed, isVoter: this.#quorums.isVoter(serverId) }
+  }
+
+  get handlers(): Iterable<LearnerHandler> {
+    return this.#learners.handlers
+  }
+
+  /** Starts to hand over, if the other voters have a quorum. */
+  transfer(): boolean {
+    const { serverId } = this.#parts.options
+    if (!this.#isEstablished || this.#handingOver !== undefined) return false
+    if (!this.#broadcast.isQuorum((id) => id !== serverId && this.#isInStep(id))) return false
+    const reason = 'a leadership transfer was requested'
+    this.#beginHandingOver({ code: 'LEADER_HANDED_OVER', reason, givesWay: true })
+    return true
   }
 
   start(): void {

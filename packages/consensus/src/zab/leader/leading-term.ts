@@ -9,13 +9,13 @@ import {
   type SessionId,
   type Zxid,
 } from '@quorate/protocol'
-import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../../engine.ts'
+import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'
 import type { Broadcast } from './broadcast.ts'
 import type { LeadershipConfirmation } from './leadership-confirmation.ts'
 import type { LearnerHandler } from './learner-handler.ts'
-import type { RoleLife } from '../role-life.ts'
+import type { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export interface LeadingTermParts {

@@ -23,16 +23,16 @@ import {
   sessionId,
   type Zxid,
 } from '@quorate/protocol'
-import type { ForwardedRequest, Learner } from '../../engine.ts'
-import type { PeerLink } from '../../peer-link.ts'
-import { LearnerFeed } from './learner-feed.ts'
+import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
+import type { PeerLink } from '../../engine/peer-link.ts'
+import { LearnerFeed } from '../../parts/learner-feed.ts'
 import {
   type ChannelOwner,
   establishedLimits,
   keepAliveZxid,
   PacketChannel,
   type ReceivedPacket,
-} from '../packet-channel.ts'
+} from '../../parts/packet-channel.ts'
 
 export type LearnerPhase =
   | 'connected'

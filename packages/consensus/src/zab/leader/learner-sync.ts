@@ -5,10 +5,11 @@
 import { makeZxid, PacketType, type Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { LearnerHandler } from './learner-handler.ts'
-import type { LogSync } from '../log-sync.ts'
-import type { ProposalWindow } from '../proposal-window.ts'
+import type { LogSync } from '../../parts/log-sync.ts'
+import type { ProposalWindow } from '../../parts/proposal-window.ts'
 import { planSync, type SyncPlan } from './sync-plan.ts'
-import type { StateImage, ZabOptions, ZabPorts } from '../zab-ports.ts'
+import type { StateImage } from '../../engine/engine-ports.ts'
+import type { ZabOptions, ZabPorts } from '../zab-ports.ts'
 
 export interface LearnerSyncParts {
   readonly options: ZabOptions

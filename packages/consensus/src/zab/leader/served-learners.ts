@@ -14,9 +14,9 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import type { PeerLink, PeerLinkListener } from '../../peer-link.ts'
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { type HandlerOwner, LearnerHandler, type Welcome } from './learner-handler.ts'
-import type { RoleLife } from '../role-life.ts'
+import type { RoleLife } from '../../parts/role-life.ts'
 import type { ZabOptions, ZabPorts } from '../zab-ports.ts'
 
 /** Connections whose FOLLOWERINFO or OBSERVERINFO is awaited; the oldest is closed when there are more. */

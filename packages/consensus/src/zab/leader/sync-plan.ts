@@ -12,7 +12,7 @@
  * very transaction that the learner has last.
  */
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
-import type { ProposalWindow } from '../proposal-window.ts'
+import type { ProposalWindow } from '../../parts/proposal-window.ts'
 
 /** What the leader sends first, and what after it. */
 export type SyncPlan =

@@ -2,9 +2,9 @@
  * Connects to a leader that may not be listening yet: a few attempts, a moment apart (Learner.connectToLeader). An observer asks
  * masters first, where there are any, each attempt another one.
  */
-import type { DialListener, Dialling } from '../../peer-link.ts'
+import type { DialListener, Dialling } from '../../engine/peer-link.ts'
 import type { MasterRotation } from './master-rotation.ts'
-import type { RoleLife } from '../role-life.ts'
+import type { RoleLife } from '../../parts/role-life.ts'
 import type { ZabPorts } from '../zab-ports.ts'
 
 const attemptsMax = 15

@@ -17,10 +17,10 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import type { Proposal } from '../../engine.ts'
+import type { Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { membershipInNode, parseMembership } from '../../quorum/parse-membership.ts'
-import { membershipTextIn } from '../reconfig-txn.ts'
+import { membershipTextIn } from '../../parts/reconfig-txn.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 /** Behind clientId and cxid. */

@@ -10,7 +10,7 @@ import type { Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { followHistory } from '../history-membership.ts'
 import type { RoleParts } from '../role-parts.ts'
-import type { StateReceiver } from '../zab-ports.ts'
+import type { StateReceiver } from '../../engine/engine-ports.ts'
 
 /** Bytes of a snapshot that may wait for the disk before the leader is made to wait. */
 const receivedBytesMax = 4 * 1_048_576

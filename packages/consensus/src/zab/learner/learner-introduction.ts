@@ -6,8 +6,8 @@ import {
   PacketType,
   PeerCapability,
 } from '@quorate/protocol'
-import { disklessIdOf } from '../diskless-id.ts'
-import type { PacketChannel } from '../packet-channel.ts'
+import { disklessIdOf } from '../../parts/diskless-id.ts'
+import type { PacketChannel } from '../../parts/packet-channel.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 const capabilities: number =

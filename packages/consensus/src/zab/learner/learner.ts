@@ -19,13 +19,14 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import type { Proposal } from '../../engine.ts'
-import type { PeerLink, PeerLinkListener } from '../../peer-link.ts'
+import type { Proposal } from '../../engine/terms.ts'
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { spreadMs } from './fleet-spread.ts'
 import { HistorySender } from '../history-transfer/history-sender.ts'
 import type { RoleProgress } from '../leader-avoidance.ts'
+import type { LearnerHandler } from '../leader/learner-handler.ts'
 import { LeaderDialler } from './leader-dialler.ts'
-import { LeaderSilence, type SilentLeader } from './leader-silence.ts'
+import { LeaderSilence, type SilentLeader } from '../../parts/leader-silence.ts'
 import { LearnedHistory } from './learned-history.ts'
 import { LearnedMembership } from './learned-membership.ts'
 import { LearnedState } from './learned-state.ts'
@@ -39,10 +40,10 @@ import {
   keepAliveZxid,
   PacketChannel,
   type ReceivedPacket,
-} from '../packet-channel.ts'
-import { RoleLife } from '../role-life.ts'
+} from '../../parts/packet-channel.ts'
+import { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
-import type { LearnerView } from '../zab-ports.ts'
+import type { LearnerView } from '../../engine/engine.ts'
 
 type Phase = 'connecting' | 'awaits-epoch' | 'awaits-sync' | 'synchronising' | 'in-step' | 'serving'
 
@@ -157,6 +158,10 @@ export class Learner implements ChannelOwner {
   /** Those that it serves. */
   observers(): Iterable<LearnerView> {
     return this.#observerMaster?.observers() ?? []
+  }
+
+  get handlers(): Iterable<LearnerHandler> {
+    return this.#observerMaster?.handlers ?? []
   }
 
   /** An observer has connected. @returns undefined when this server serves none */

@@ -22,10 +22,10 @@ import {
   writeTouch,
   type Zxid,
 } from '@quorate/protocol'
-import type { ForwardedRequest, LearnerHost, LearnerTerm } from '../../engine.ts'
+import type { ForwardedRequest, LearnerHost, LearnerTerm } from '../../engine/terms.ts'
 import { type Asker, Askers } from '../leader/askers.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
-import type { PacketChannel } from '../packet-channel.ts'
+import type { PacketChannel } from '../../parts/packet-channel.ts'
 
 export interface LearningTermParts {
   readonly role: LearnerTerm['role']

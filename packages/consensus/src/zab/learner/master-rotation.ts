@@ -6,7 +6,7 @@
  *    in: some kind of leader or master may have no history for it where another one has. And a leader may need the observer itself: a
  *    membership in which it votes may be proposed, and no master is in step before that has its quorum.
  */
-import type { MembershipStore } from '../zab-ports.ts'
+import type { MembershipStore } from '../../engine/engine-ports.ts'
 
 const searchDelayMsMin = 60_000
 const searchDelayMsMax = 3_600_000

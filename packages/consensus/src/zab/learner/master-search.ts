@@ -6,11 +6,15 @@
  * came to nothing ({@link MasterRotation.searchDelayMs}).
  */
 import { epochOf, PacketType, type Zxid } from '@quorate/protocol'
-import type { Dialling, PeerLinkListener } from '../../peer-link.ts'
+import type { Dialling, PeerLinkListener } from '../../engine/peer-link.ts'
 import { spreadMs } from './fleet-spread.ts'
 import type { MasterRotation } from './master-rotation.ts'
-import { type ChannelOwner, PacketChannel, type ReceivedPacket } from '../packet-channel.ts'
-import type { RoleLife } from '../role-life.ts'
+import {
+  type ChannelOwner,
+  PacketChannel,
+  type ReceivedPacket,
+} from '../../parts/packet-channel.ts'
+import type { RoleLife } from '../../parts/role-life.ts'
 import type { ZabPorts } from '../zab-ports.ts'
 
 export interface MasterSearchParts {

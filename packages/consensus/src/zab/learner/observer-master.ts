@@ -21,14 +21,14 @@ import {
   txnType,
   type Zxid,
 } from '@quorate/protocol'
-import type { ForwardedRequest, Proposal } from '../../engine.ts'
-import type { PeerLink, PeerLinkListener } from '../../peer-link.ts'
+import type { ForwardedRequest, Proposal } from '../../engine/terms.ts'
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import type { HandlerOwner, LearnerHandler } from '../leader/learner-handler.ts'
 import { LearnerSync } from '../leader/learner-sync.ts'
 import type { LearningTerm } from './learning-term.ts'
 import type { RoleParts } from '../role-parts.ts'
 import { ServedLearners } from '../leader/served-learners.ts'
-import type { LearnerView } from '../zab-ports.ts'
+import type { LearnerView } from '../../engine/engine.ts'
 
 export class ObserverMaster implements HandlerOwner {
   readonly #parts: RoleParts
@@ -57,6 +57,10 @@ export class ObserverMaster implements HandlerOwner {
   *observers(): Iterable<LearnerView> {
     for (const { serverId, isFed } of this.#learners.handlers)
       if (serverId !== -1) yield { serverId, isObserver: true, isFed, isVoter: false }
+  }
+
+  get handlers(): Iterable<LearnerHandler> {
+    return this.#learners.handlers
   }
 
   accept(link: PeerLink): PeerLinkListener {

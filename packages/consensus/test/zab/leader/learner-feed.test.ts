@@ -8,9 +8,9 @@ import {
   QuorumPacketSplitter,
   type Zxid,
 } from '@quorate/protocol'
-import { LearnerFeed } from '../../../src/zab/leader/learner-feed.ts'
+import { LearnerFeed } from '../../../src/parts/learner-feed.ts'
 import { type HandlerOwner, LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
-import { PacketChannel } from '../../../src/zab/packet-channel.ts'
+import { PacketChannel } from '../../../src/parts/packet-channel.ts'
 import { zxidText } from '../memory-history.ts'
 
 const nameByType: ReadonlyMap<number, string> = new Map(

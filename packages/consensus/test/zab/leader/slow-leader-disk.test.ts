@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ZabReport } from '@quorate/consensus'
 import { membershipOf } from '../election/election-membership.ts'
-import { DiskLag } from '../../../src/zab/leader/disk-lag.ts'
+import { DiskLag } from '../../../src/parts/disk-lag.ts'
 import { type ZabServer, ZabWorld } from '../zab-world.ts'
 
 const limitMs = 500

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import type { Proposal } from '@quorate/consensus'
 import { makeZxid, type Zxid } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { ProposalWindow } from '../../../src/zab/proposal-window.ts'
+import { ProposalWindow } from '../../../src/parts/proposal-window.ts'
 import { planSync, type SyncPlan, type SyncSituation } from '../../../src/zab/leader/sync-plan.ts'
 
 function proposalsOf(zxids: readonly Zxid[]): readonly Proposal[] {

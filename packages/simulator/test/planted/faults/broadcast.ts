@@ -18,7 +18,7 @@ export const broadcastFaults: readonly PlantedFault[] = [
     explanation: 'A leader delivers two committed proposals in reverse order.',
     edits: [
       {
-        file: 'consensus/src/zab/proposal-window.ts',
+        file: 'consensus/src/parts/proposal-window.ts',
         original: '    const proposal = this.#proposals[this.#undelivered++]!\n',
         planted: `    const at = this.#undelivered++
     const [first, second] = [this.#proposals[at]!, this.#proposals[at + 1]]

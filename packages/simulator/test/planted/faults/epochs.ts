@@ -105,7 +105,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A learner never abandons a silent leader.',
     edits: [
       {
-        file: 'consensus/src/zab/learner/leader-silence.ts',
+        file: 'consensus/src/parts/leader-silence.ts',
         original: 'if (leftMs <= 0) lasted(limitMs)',
         planted: 'if (leftMs <= 0) return',
       },

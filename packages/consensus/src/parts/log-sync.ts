@@ -3,17 +3,19 @@
  * new role never begins while a sync of the last one is under way (ZOOKEEPER-4541, 4712).
  */
 import type { Zxid } from '@quorate/protocol'
-import type { ZabHistory } from './zab-ports.ts'
+import type { LogStore } from '../engine/engine-ports.ts'
+
+type SyncedLog = Pick<LogStore, 'lastZxid' | 'sync'>
 
 export class LogSync {
   /** Told of every sync, with the zxid up to which the log is durable. */
   onDurable: ((upTo: Zxid) => void) | undefined
-  readonly #history: ZabHistory
+  readonly #history: SyncedLog
   #durable: Zxid
   #isSyncing = false
   #waiting: { readonly upTo: Zxid; readonly done: () => void }[] = []
 
-  constructor(history: ZabHistory) {
+  constructor(history: SyncedLog) {
     this.#history = history
     this.#durable = history.lastZxid
   }

@@ -8,9 +8,9 @@
  * 3. While the link takes it, each turn sends more than twice what was queued since the last one: no load keeps a learner from catching up.
  */
 import { PacketType, type Zxid } from '@quorate/protocol'
-import type { Proposal } from '../../engine.ts'
-import type { PacketChannel } from '../packet-channel.ts'
-import type { ProposalReader, StateImage } from '../zab-ports.ts'
+import type { Proposal } from '../engine/terms.ts'
+import type { PacketChannel } from './packet-channel.ts'
+import type { ProposalReader, StateImage } from '../engine/engine-ports.ts'
 
 interface Queued {
   readonly type: number

@@ -7,8 +7,14 @@
  * 3. While this server stood still it could not hear, and a leader on the same machine may have stood still with it: such time is no
  *    silence.
  */
-import type { RoleLife } from '../role-life.ts'
-import type { Clock, ZabOptions } from '../zab-ports.ts'
+import type { RoleLife } from './role-life.ts'
+import type { Clock } from '../engine/peer-link.ts'
+import type { EngineOptions } from '../engine/engine-options.ts'
+
+type SilenceOptions = Pick<
+  EngineOptions,
+  'tickTimeMs' | 'initLimit' | 'syncLimit' | 'silentLeaderLimit'
+>
 
 /** A leader that is not established yet, that serves, and that serves and announced to ping each half tick whatever its disk does. */
 export type SilentLeader = 'beginning' | 'serving' | 'pinging-steadily'
@@ -21,7 +27,7 @@ export type SilentLeader = 'beginning' | 'serving' | 'pinging-steadily'
  * leader's machine has gone. Who leaves too early costs an election, which takes a fraction of a tick.
  */
 export function silenceLimit(
-  { initLimit, syncLimit, silentLeaderLimit }: ZabOptions,
+  { initLimit, syncLimit, silentLeaderLimit }: SilenceOptions,
   leader: SilentLeader,
 ): number {
   if (leader === 'beginning') return initLimit
@@ -32,7 +38,7 @@ export function silenceLimit(
 export interface LeaderSilenceParts {
   readonly life: RoleLife
   readonly clock: Clock
-  readonly options: ZabOptions
+  readonly options: SilenceOptions
   readonly leader: () => SilentLeader
   /** On the present connection. */
   readonly receivedBytes: () => number

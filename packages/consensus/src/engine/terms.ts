@@ -10,6 +10,8 @@
  *    behind all that were delivered from earlier ones, and its zxids are of a higher epoch.
  * 3. Durability: a transaction is delivered in a term only when it is on the disks of a quorum.
  * 4. A new leader has, before its term starts, every transaction that was ever delivered in a term of anybody.
+ * 5. A leader's host is delivered exactly what it submitted in that term, never during `submit`. Inherited transactions and an engine's
+ *    own entries are applied before the term starts. Once an engine drops a submission, it drops all later ones of the term.
  *
  * docs/adr has the reasons; the testkit holds every engine to them.
  */

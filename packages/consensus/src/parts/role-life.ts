@@ -3,7 +3,7 @@
  * was to follow them does not happen, and the next role waits for them.
  */
 import type { LogCode } from '../log-codes/log-codes.ts'
-import type { Appointment, Clock } from './zab-ports.ts'
+import type { Appointment, Clock } from '../engine/peer-link.ts'
 
 /** Why a role ended, and what comes next. */
 export interface RoleEnd {

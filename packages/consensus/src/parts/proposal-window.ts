@@ -8,8 +8,8 @@
  * 3. The bytes of one that has left the window are good until the end of the next turn, and for as long as a learner's queue has them.
  */
 import type { Zxid } from '@quorate/protocol'
-import type { Proposal } from '../engine.ts'
-import { ProposalMemory } from '../proposal-memory.ts'
+import type { Proposal } from '../engine/terms.ts'
+import { ProposalMemory } from './proposal-memory.ts'
 
 /** The committed part is cut to this many bytes even when it has fewer transactions than it may have. */
 const committedBytesMax = 33_554_432

@@ -1,0 +1,156 @@
+/**
+ * What an engine needs from its environment. The server and the simulator each implement it.
+ *
+ * A disk failure ends the server: the driver is notified, and `done` is never called. Every `done` is either an event of its own or
+ * is called before the method returns.
+ */
+import type { HostPort, JuteWriter, Platform, Zxid } from '@quorate/protocol'
+import type { LogCode } from '../log-codes/log-codes.ts'
+import type { Membership } from '../quorum/membership.ts'
+import type { PeerPort } from './engine.ts'
+import type { HardState } from './hard-state.ts'
+import type { Appointment, Clock, DialListener, Dialling } from './peer-link.ts'
+import type { ConsensusHost, Proposal } from './terms.ts'
+
+/** The state at {@link zxid}, to be sent in slices while it goes on changing. */
+export interface StateImage {
+  readonly zxid: Zxid
+  /** Appends the next part to the writer; returns whether there is more. */
+  writeNext(writer: JuteWriter, lengthTarget: number): boolean
+  /** The same of what stands behind it for servers of this kind alone, if anything does. */
+  writeNextOfTail?(writer: JuteWriter, lengthTarget: number): boolean
+  close(): void
+}
+
+/** Takes the stream of a SNAP. The state on disk is replaced when it is complete and durable, not before. */
+export interface StateReceiver {
+  /**
+   * Takes `bytes[start, end)`.
+   * @returns the offset behind the last byte of the stream when it is complete, else −1
+   * @throws an Error when the bytes are no such stream
+   */
+  push(bytes: Uint8Array, start: number, end: number): number
+  /** Bytes taken and not yet on disk: who hands them over waits when they become many, until {@link onDrained}. */
+  readonly queuedBytes: number
+  onDrained: (() => void) | undefined
+  /**
+   * Makes the received state durable, replaces all earlier history with it and loads it; then calls `done`.
+   * @param progressed called whenever a long load has advanced
+   */
+  install(done: () => void, progressed?: () => void): void
+  /** The stream was cut: what was received is removed, and the state on disk stays as it was. */
+  abort(): void
+}
+
+/** Transactions from the log on disk, one at a time. */
+export interface ProposalReader {
+  zxid: Zxid
+  /** The current txn is `bytes[start, end)`, valid until the next {@link next}. */
+  readonly bytes: Uint8Array
+  readonly start: number
+  readonly end: number
+  /** False also where the log ends before its time: a hole, damage, a file that was purged. */
+  next(): boolean
+  close(): void
+}
+
+/** The transaction log, and the state that results from applying it. */
+export interface LogStore {
+  /** The zxid of the last transaction appended or loaded. */
+  readonly lastZxid: Zxid
+  /** The newest transactions that the last load replayed, without a gap up to {@link lastZxid}. */
+  readonly recent: readonly Proposal[]
+  /** The text of the configuration in the state, if there is one. */
+  readonly membershipText: string | undefined
+  /** Takes a copy of the transaction. */
+  append(proposal: Proposal): void
+  /** Makes everything appended so far durable. One call is in flight at a time. */
+  sync(done: () => void): void
+  /** Applies a logged transaction to the state, outside of any term. */
+  apply(proposal: Proposal): void
+  /**
+   * Removes everything after `zxid` from the log, and reloads the state.
+   * @param done false: nothing was changed, because the log does not hold that zxid or no snapshot is old enough
+   * @param progressed called whenever a long load has advanced
+   */
+  truncate(zxid: Zxid, done: (isDone: boolean) => void, progressed?: () => void): void
+  /** Reads the log from the first transaction after `after`. Undefined if the log does not reach back that far without a gap. */
+  readAfter(after: Zxid): ProposalReader | undefined
+  /** The size of the newest snapshot file, and of the log files after the one that holds the transaction after `after`. */
+  sizesAfter(after: Zxid): { readonly snapshotBytes: number; readonly logBytes: number }
+}
+
+/** Transfers the whole state to and from other servers. */
+export interface SnapshotStore {
+  /** Starts to receive a snapshot. */
+  receiveState(zxid: Zxid): StateReceiver
+  /** Opens a snapshot of the current state. Only one can be open, so `ready` may be called later. */
+  openImage(ready: (image: StateImage) => void): Appointment
+}
+
+/** Zab's two epoch files. */
+export interface EpochStore {
+  readonly currentEpoch: number
+  readonly acceptedEpoch: number
+  /** The file is durable, and the property has changed, when `done` is called. */
+  writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, done: () => void): void
+}
+
+/** What an engine must remember besides the log. */
+export interface HardStateStore extends EpochStore {
+  /** The record of Raft or Paxos that is on disk; undefined if there is none. */
+  readonly hardState: HardState | undefined
+  /** Replaces the record atomically. One call is in flight at a time, and a diskless server makes none. */
+  writeHardState(state: HardState, done: () => void): void
+}
+
+/**
+ * Where the membership is kept: the dynamic configuration file and its `.next`. A change holds at once, and is durable before anything
+ * that the {@link LogStore} or {@link HardStateStore} is asked to write after it (ADR 18).
+ */
+export interface MembershipStore {
+  /** In force. */
+  readonly committed: Membership
+  /** The last one proposed, in force or about to be. */
+  readonly lastSeen: Membership
+  setCommitted(membership: Membership): void
+  setLastSeen(membership: Membership): void
+}
+
+/** An event for the server's log. */
+export interface EngineReport<Code extends string = string> {
+  readonly level: 'debug' | 'info' | 'warn' | 'error'
+  /** A stable code, such as LEARNER_LEFT. */
+  readonly code: Code
+  readonly message: string
+  readonly fields?: Readonly<Record<string, unknown>>
+}
+
+export interface EnginePorts {
+  readonly clock: Clock
+  readonly log: LogStore
+  readonly snapshots: SnapshotStore
+  readonly hardState: HardStateStore
+  readonly memberships: MembershipStore
+  readonly host: ConsensusHost
+  readonly platform?: Platform
+  /**
+   * Connects to a port of another server.
+   * @param addresses where that port is; empty: where the membership says
+   */
+  dial(
+    port: PeerPort,
+    serverId: number,
+    listener: DialListener,
+    addresses: readonly HostPort[],
+  ): Dialling
+  report(report: EngineReport<LogCode>): void
+  /** Returns a number in [0, 1). Seeded in simulation; in production it must differ between processes. */
+  random(): number
+}
+
+/** The part of {@link EnginePorts} that the standalone engine needs. */
+export interface StandalonePorts {
+  readonly log: Pick<LogStore, 'lastZxid' | 'append' | 'sync'>
+  readonly host: Pick<ConsensusHost, 'leadingStarted' | 'termEnded'>
+}

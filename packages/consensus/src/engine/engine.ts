@@ -1,0 +1,72 @@
+/** The interface through which a replica runs a consensus engine. `createEngine` returns one. */
+import type { Zxid } from '@quorate/protocol'
+import type { PeerLink, PeerLinkListener } from './peer-link.ts'
+
+/** The engines that replicate between servers: the values of `quorate.consensus`. */
+export const consensusNames = ['zab', 'raft', 'paxos'] as const
+export type ConsensusName = (typeof consensusNames)[number]
+export type EngineName = 'standalone' | ConsensusName
+
+/** The ports on which servers connect to each other. Only Zab uses the observer master port. */
+export type PeerPort = 'quorum' | 'election' | 'observer-master'
+
+/** A server has a role from the end of an election. It serves clients only once its term has started. */
+export type EngineState = 'looking' | 'leading' | 'following' | 'observing'
+
+/** A server that follows or observes this one. */
+export interface LearnerView {
+  readonly serverId: number
+  readonly isObserver: boolean
+  /** Whether it receives new proposals and commits. */
+  readonly isFed: boolean
+  readonly isVoter: boolean
+}
+
+export interface LearnerStatus extends LearnerView {
+  /** The last transaction that the learner has acknowledged as durable, or −1. Zab's observers acknowledge none. */
+  readonly ackedZxid: Zxid
+  /** When the last message from the learner arrived, on the engine's clock. */
+  readonly lastContactMs: number
+}
+
+export interface EngineStatus {
+  readonly name: EngineName
+  readonly state: EngineState
+  /** The epoch of the current or last term: Raft's term, or the Paxos ballot. */
+  readonly epoch: number
+  /** Undefined while looking. */
+  readonly leaderId: number | undefined
+  /** Undefined for Zab and standalone servers, and until a new ensemble has had a leader. */
+  readonly clusterId: string | undefined
+  /** The learners of a leader, or the observers that a follower serves. */
+  readonly learners: readonly LearnerStatus[]
+  /** When each member was last heard on the election port, on the engine's clock. */
+  readonly lastContactMsByServerId: ReadonlyMap<number, number>
+  /** Calls of `confirmLeadership` that have not been answered. */
+  readonly pendingSyncCount: number
+  /** The server that this observer is connected to; undefined unless it observes. */
+  readonly observerMasterId: number | undefined
+}
+
+export interface Engine {
+  readonly name: EngineName
+  /** Cheap enough to read for every event, unlike {@link status}. */
+  readonly state: EngineState
+  /** The last role has ended, but the log and the state may still change. */
+  readonly isSettling: boolean
+  /** Starts to look for a leader. The standalone engine starts its term during this call. */
+  start(): void
+  /** Stops for good, and calls `done` when everything that was appended is durable. */
+  stop(done: () => void): void
+  /** Takes a connection that a peer has opened. The engine closes a link that it has no use for. */
+  accept(port: PeerPort, link: PeerLink): PeerLinkListener
+  /** All available input has been handled: appends share one fsync, and output one write per link. */
+  turnEnded(): void
+  status(): EngineStatus
+  /**
+   * Makes this leader commit the proposals in flight and step down in favour of another voter.
+   * @param successorId the preferred successor; by default the voter with the longest log. Zab holds an ordinary election instead.
+   * @returns false if this server does not lead, or no such voter is in sync
+   */
+  transferLeadership(successorId?: number): boolean
+}

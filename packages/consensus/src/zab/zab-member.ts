@@ -1,0 +1,141 @@
+/** Zab as an {@link Engine}: the protocol together with the connections of its election. */
+import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
+import type { EngineOptions } from '../engine/engine-options.ts'
+import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
+import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
+import type { LogCode } from '../log-codes/log-codes.ts'
+import { refuseLink } from '../parts/refuse-link.ts'
+import { ElectionConnections } from './election/election-connections.ts'
+import { ZabEngine } from './zab-engine.ts'
+import type { ZabHistory } from './zab-ports.ts'
+
+/** The address of a server that is in no membership: nobody connects back to it. */
+const unknownAddress = { host: '0.0.0.0', port: 0 }
+
+export class ZabMember implements Engine {
+  readonly name = 'zab'
+  readonly #ports: EnginePorts
+  readonly #elections: ElectionConnections
+  readonly #zab: ZabEngine
+  readonly #lastContactMsByServerId = new Map<number, number>()
+  #isStopped = false
+
+  constructor(options: EngineOptions, ports: EnginePorts) {
+    this.#ports = ports
+    this.#elections = this.#electionConnections(options)
+    this.#zab = new ZabEngine(options, {
+      clock: ports.clock,
+      history: historyOf(ports),
+      memberships: ports.memberships,
+      election: this.#elections,
+      host: ports.host,
+      dial: (serverId, listener) => ports.dial('quorum', serverId, listener, []),
+      dialMaster: (serverId, listener) => ports.dial('observer-master', serverId, listener, []),
+      report: (report) => ports.report(report as EngineReport<LogCode>),
+    })
+  }
+
+  get state(): EngineState {
+    return this.#zab.state
+  }
+
+  get isSettling(): boolean {
+    return this.#zab.isSettling
+  }
+
+  start(): void {
+    this.#zab.start()
+  }
+
+  stop(done: () => void): void {
+    this.#isStopped = true
+    this.#zab.stop(() => {
+      this.#elections.restart()
+      done()
+    })
+  }
+
+  accept(port: PeerPort, link: PeerLink): PeerLinkListener {
+    if (this.#isStopped) return refuseLink(link)
+    if (port === 'election') return this.#elections.accept(link)
+    return port === 'quorum' ? this.#zab.accept(link) : this.#zab.acceptObserver(link)
+  }
+
+  turnEnded(): void {
+    this.#zab.turnEnded()
+  }
+
+  status(): EngineStatus {
+    const zab = this.#zab
+    return {
+      name: this.name,
+      state: zab.state,
+      epoch: this.#ports.hardState.currentEpoch,
+      leaderId: zab.leaderId,
+      clusterId: undefined,
+      learners: zab.learnerStatuses(),
+      lastContactMsByServerId: this.#lastContactMsByServerId,
+      pendingSyncCount: zab.pendingSyncCount,
+      observerMasterId: zab.observerMasterId,
+    }
+  }
+
+  transferLeadership(): boolean {
+    return this.#zab.transferLeadership()
+  }
+
+  #electionConnections(options: EngineOptions): ElectionConnections {
+    const ports = this.#ports
+    const { memberships, clock, platform } = ports
+    const { serverId } = options
+    return new ElectionConnections({
+      serverId,
+      electionAddresses: () =>
+        memberships.committed.memberById.get(serverId)?.electionAddresses ?? [unknownAddress],
+      saysAllAddresses: options.saysAllAddresses,
+      dial: (id, listener, addresses) => ports.dial('election', id, listener, addresses),
+      memberships,
+      clock,
+      handshakeTimeoutMs: options.electionHandshakeTimeoutMs,
+      received: (from, notification) => {
+        const { committed, lastSeen } = memberships
+        if (committed.memberById.has(from) || lastSeen.memberById.has(from))
+          this.#lastContactMsByServerId.set(from, clock.nowMs)
+        this.#zab.notificationReceived(from, notification)
+      },
+      unreachable: (id) => this.#zab.voterUnreachable(id),
+      lost: (id) => this.#zab.voterDisconnected(id),
+      report: (report) => ports.report(report as EngineReport<LogCode>),
+      ...(platform === undefined ? {} : { platform }),
+    })
+  }
+}
+
+function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
+  return {
+    get lastZxid() {
+      return log.lastZxid
+    },
+    get recent() {
+      return log.recent
+    },
+    get membershipText() {
+      return log.membershipText
+    },
+    get currentEpoch() {
+      return hardState.currentEpoch
+    },
+    get acceptedEpoch() {
+      return hardState.acceptedEpoch
+    },
+    append: (proposal) => log.append(proposal),
+    sync: (done) => log.sync(done),
+    apply: (proposal) => log.apply(proposal),
+    truncate: (zxid, done, progressed) => log.truncate(zxid, done, progressed),
+    readAfter: (after) => log.readAfter(after),
+    sizesAfter: (after) => log.sizesAfter(after),
+    receiveState: (zxid) => snapshots.receiveState(zxid),
+    openImage: (ready) => snapshots.openImage(ready),
+    writeEpoch: (name, epoch, done) => hardState.writeEpoch(name, epoch, done),
+  }
+}
