@@ -9,7 +9,13 @@
  * 4. After a failure of the disk `failed` is told once, and nothing else is called or written any more (ZOOKEEPER-3701).
  * 5. Neither a transaction nor an epoch reaches the disk before the memberships that this server had taken by then (ADR 18).
  */
-import type { Appointment, Proposal, ProposalReader, StateReceiver } from '@quorate/consensus'
+import type {
+  Appointment,
+  HardState,
+  Proposal,
+  ProposalReader,
+  StateReceiver,
+} from '@quorate/consensus'
 import {
   adoptReceivedState,
   asError,
@@ -35,6 +41,7 @@ import {
 import type { Platform, Zxid } from '@quorate/protocol'
 import { Tree, type TreeOptions } from '@quorate/tree'
 import type { Replayed } from './snapshot-schedule.ts'
+import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
 import { type GatedImage, HistoryImageGate } from './history-image-gate.ts'
 import { HistoryLoadPacer } from './history-load-pacer.ts'
@@ -62,6 +69,8 @@ export interface DiskHistoryOptions extends LoadPacing {
   readonly snapshotOptions?: Partial<SnapshotWriterOptions>
   readonly decompressor?: Decompressor
   readonly trustsEmptySnapshot?: boolean
+  /** Whether Zab's files currentEpoch and acceptedEpoch are read and created. Default true. */
+  readonly keepsEpochFiles?: boolean
   /** The member can't go on. Told once. */
   failed(error: Error): void
   /**
@@ -82,6 +91,7 @@ export class DiskHistory implements MemberHistory {
   /** After a failover a leader reads the log for all learners at once. */
   readonly #places = new LogPlaces()
   readonly #epochs: HistoryEpochs
+  readonly #hardState: HardStateFile
   readonly #loads: HistoryLoadPacer
   readonly #images = new HistoryImageGate()
   /** In the place of a tree that is about to be loaded: there is room for one whole tree, maybe not for two. */
@@ -117,6 +127,7 @@ export class DiskHistory implements MemberHistory {
     this.#epochs = new HistoryEpochs(disk, this.#directories.dataDirectory, (error) =>
       this.#fail(error),
     )
+    this.#hardState = new HardStateFile(disk, this.#directories.dataDirectory)
     this.#noTree = new Tree(options.treeOptions)
     this.#noTree.createSystemNodes()
     this.#tree = this.#noTree
@@ -140,6 +151,10 @@ export class DiskHistory implements MemberHistory {
     return this.#epochs.acceptedEpoch
   }
 
+  get hardState(): HardState | undefined {
+    return this.#hardState.state
+  }
+
   get recent(): readonly Proposal[] {
     return this.#recent
   }
@@ -158,13 +173,12 @@ export class DiskHistory implements MemberHistory {
   /** The first recovery. A first start leaves an empty snapshot behind, without which logs are worth nothing to the next start. */
   start(done: () => void): void {
     this.#exclusively((release) =>
-      this.#load('recovered', undefined, () => {
-        this.#attempt(() => this.#epochs.read(this.#lastZxid))
-        this.#epochs.writeDerived(() => {
+      this.#load('recovered', undefined, () =>
+        this.#openEngineFiles(() => {
           done()
           release()
-        })
-      }),
+        }),
+      ),
     )
   }
 
@@ -204,6 +218,16 @@ export class DiskHistory implements MemberHistory {
 
   writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, done: () => void): void {
     this.#options.membershipWrites.whenIdle(() => this.#epochs.write(name, epoch, done))
+  }
+
+  writeHardState(state: HardState, done: () => void): void {
+    this.#options.membershipWrites.whenIdle(() => {
+      if (this.#hasFailed) return
+      this.#hardState.write(state, (error) => {
+        if (error !== undefined) this.#fail(error)
+        if (!this.#hasFailed) done()
+      })
+    })
   }
 
   /** What is appended from now on goes to a new file: a snapshot is taken. */
@@ -281,6 +305,15 @@ export class DiskHistory implements MemberHistory {
   /** @deprecated Use {@link whenLogIdle}. */
   whenLogRests(done: () => void): void {
     this.whenLogIdle(done)
+  }
+
+  #openEngineFiles(done: () => void): void {
+    this.#attempt(() => this.#hardState.read())
+    if (this.#hasFailed) return
+    // Zab refuses a directory that has a hard state, and must not leave its own files there.
+    if (this.#options.keepsEpochFiles === false || this.hardState !== undefined) return done()
+    this.#attempt(() => this.#epochs.read(this.#lastZxid))
+    this.#epochs.writeDerived(done)
   }
 
   #newLog(): TxnLog {

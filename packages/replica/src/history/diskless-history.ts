@@ -7,11 +7,18 @@
  * 2. What is here is durable nowhere, so it may be told to nobody as such: its server neither votes nor is counted in a quorum.
  * 3. It can't be cut, since nothing is kept that the tree could be built from again: the leader is asked for a whole state.
  */
-import type { Appointment, Proposal, ProposalReader, StateReceiver } from '@quorate/consensus'
+import type {
+  Appointment,
+  HardState,
+  Proposal,
+  ProposalReader,
+  StateReceiver,
+} from '@quorate/consensus'
 import { asError, readEpoch, recover, StateSpool, versionDirectory } from '@quorate/log'
-import { epochOf, type Zxid } from '@quorate/protocol'
+import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import type { DiskHistoryOptions } from './disk-history.ts'
+import { HardStateFile } from './hard-state-file.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
 import { HistoryStateReceiver } from './history-state-receiver.ts'
@@ -23,6 +30,7 @@ export class DisklessHistory implements MemberHistory {
   acceptedEpoch = 0
   readonly #options: DiskHistoryOptions
   readonly #loads: HistoryLoadPacer
+  readonly #hardState: HardStateFile
   #tree: Tree
   #lastZxid: Zxid = 0
   #recent: readonly Proposal[] = []
@@ -32,6 +40,7 @@ export class DisklessHistory implements MemberHistory {
   constructor(options: DiskHistoryOptions) {
     this.#options = options
     this.#loads = new HistoryLoadPacer(options)
+    this.#hardState = new HardStateFile(options.disk, versionDirectory(options.dataDirectory))
     this.#tree = this.#emptyTree()
   }
 
@@ -41,6 +50,10 @@ export class DisklessHistory implements MemberHistory {
 
   get lastZxid(): Zxid {
     return this.#lastZxid
+  }
+
+  get hardState(): HardState | undefined {
+    return this.#hardState.state
   }
 
   get recent(): readonly Proposal[] {
@@ -64,7 +77,7 @@ export class DisklessHistory implements MemberHistory {
       for (const { zxid, bytes } of loader.replayed)
         observer?.applied(zxid, bytes, 0, bytes.length, true)
       this.#adopt(loader.tree, recovery.lastZxid, loader.recent)
-      if (!this.#attempt(() => this.#readEpochs())) return
+      if (!this.#attempt(() => this.#readEngineFiles())) return
       observer?.loaded(this.#tree, 'held')
       done()
     })
@@ -87,6 +100,10 @@ export class DisklessHistory implements MemberHistory {
   writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', epoch: number, done: () => void): void {
     this[name] = epoch
     done()
+  }
+
+  writeHardState(): void {
+    assertInvariant(false, 'a server without a disk promises nothing')
   }
 
   truncate(_zxid: Zxid, done: (isDone: boolean) => void): void {
@@ -136,8 +153,10 @@ export class DisklessHistory implements MemberHistory {
     this.whenLogIdle(done)
   }
 
-  #readEpochs(): void {
-    const { disk, dataDirectory } = this.#options
+  #readEngineFiles(): void {
+    const { disk, dataDirectory, keepsEpochFiles = true } = this.#options
+    this.#hardState.read()
+    if (!keepsEpochFiles) return
     const directory = versionDirectory(dataDirectory)
     const epoch = epochOf(this.#lastZxid)
     this.currentEpoch = readEpoch(disk, directory, 'currentEpoch') ?? epoch

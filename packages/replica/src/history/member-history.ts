@@ -1,8 +1,8 @@
 /** What a member asks of its history, wherever that is kept. */
-import type { ZabHistory } from '@quorate/consensus'
+import type { HardStateStore, LogStore, SnapshotStore } from '@quorate/consensus'
 import type { Tree } from '@quorate/tree'
 
-export interface MemberHistory extends ZabHistory {
+export interface MemberHistory extends LogStore, SnapshotStore, HardStateStore {
   /** Another one after each load. */
   readonly tree: Tree
   /** The first recovery. */

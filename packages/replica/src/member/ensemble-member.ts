@@ -8,9 +8,12 @@
  * 3. A snapshot being written is given up before the history changes under it.
  */
 import {
-  type Clock,
   type ConsensusHost,
-  ElectionConnections,
+  type ConsensusName,
+  createEngine,
+  type Engine,
+  EngineError,
+  type EngineStatus,
   type LeaderHost,
   type LeaderTerm,
   type LearnerHost,
@@ -20,9 +23,9 @@ import {
   membershipInNode,
   type PeerLink,
   type PeerLinkListener,
+  type PeerPort,
   type Proposal,
   type Term,
-  ZabEngine,
   type ZabOptions,
 } from '@quorate/consensus'
 import { LoadProgressReporter } from '@quorate/log'
@@ -42,6 +45,7 @@ import { SessionIds } from '../sessions/session-ids.ts'
 import { DiskHistory, type DiskHistoryOptions } from '../history/disk-history.ts'
 import type { MemberDriver } from './member-driver.ts'
 import { DisklessHistory } from '../history/diskless-history.ts'
+import { peerPortsOf } from './engine-ports.ts'
 import { HeldLink } from './held-link.ts'
 import type { MemberHistory } from '../history/member-history.ts'
 import { MemberSnapshots } from '../history/member-snapshots.ts'
@@ -51,7 +55,9 @@ export type MemberState = 'looking' | 'leading' | 'following' | 'observing' | 'r
 
 export interface EnsembleMemberOptions {
   readonly replica: ReplicaOptions
-  /** Its server id and tick are the replica's. */
+  /** Default `zab`. */
+  readonly consensus?: ConsensusName
+  /** The options of the engine, whichever it is. Its server id and tick are the replica's. */
   readonly zab: ZabOptions
   /** How long a peer of the election may take to say who it is. */
   readonly electionHandshakeTimeoutMs: number
@@ -74,20 +80,16 @@ export interface EnsembleMemberOptions {
 /** Before this no server serves reads only, however short its ticks. */
 const readOnlyDelayMsMin = 2_000
 
-/** Of a server that is in no membership: nobody calls back at it. */
-const unknownAddress = { host: '0.0.0.0', port: 0 }
-
 export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
+  readonly consensus: ConsensusName
   readonly #options: EnsembleMemberOptions
   readonly #driver: MemberDriver<LogCode>
   readonly #history: MemberHistory
-  readonly #elections: ElectionConnections
   /** Undefined: its disk takes nothing. */
   readonly #snapshots: MemberSnapshots | undefined
   readonly #sessionIds: SessionIds
   readonly #memory = serviceMemory()
-  readonly #heardAtMsByServerId = new Map<number, number>()
-  #engine: ZabEngine | undefined
+  #engine: Engine | undefined
   #service: ClientService | undefined
   /** Its sessions' leftovers are to be cleaned with the first turn of its term. */
   #newLeader: LeaderAuthority | undefined
@@ -98,6 +100,7 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
 
   constructor(options: EnsembleMemberOptions, anyDriver: MemberDriver) {
     const driver: MemberDriver<LogCode> = anyDriver
+    this.consensus = options.consensus ?? 'zab'
     this.#options = options
     this.#driver = driver
     const { platform, serverId } = options.replica
@@ -111,6 +114,7 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
       membershipWrites,
       platform,
       recentCountMax: options.zab.commitLogCount,
+      keepsEpochFiles: this.consensus === 'zab',
       failed: (error) => driver.failed(error),
       abortSnapshot: () => this.#historyChanges(),
       reported: ({ type, file, offset, reason }) =>
@@ -133,7 +137,6 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
       this.#snapshots = new MemberSnapshots(options.replica, driver, history)
     }
     this.#sessionIds = new SessionIds({ serverId, wallMs: driver.wallMs })
-    this.#elections = this.#electionConnections()
   }
 
   /** What the server is; it serves clients in this state only while {@link isServing}. */
@@ -161,16 +164,12 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     this.#history.start(() => {
       if (this.#isStopped) return
       this.#snapshots?.started()
-      this.#engine = new ZabEngine(this.#options.zab, {
-        clock: clockOf(this.#driver),
-        history: this.#history,
-        memberships: this.#driver.memberships,
-        election: this.#elections,
-        host: this,
-        dial: (serverId, listener) => this.#driver.dialQuorum(serverId, listener),
-        dialMaster: (serverId, listener) => this.#driver.dialObserverMaster(serverId, listener),
-        report: (report) => this.report(report),
-      })
+      try {
+        this.#engine = this.#createEngine()
+      } catch (error) {
+        if (error instanceof EngineError) return this.#driver.failed(error)
+        throw error
+      }
       this.#engine.start()
       done()
     })
@@ -181,10 +180,7 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     this.#isStopped = true
     this.#endService()
     this.#snapshots?.abort()
-    const close = (): void => {
-      this.#elections.restart()
-      this.#history.close(done)
-    }
+    const close = (): void => this.#history.close(done)
     if (this.#engine === undefined) close()
     else this.#engine.stop(close)
   }
@@ -201,23 +197,27 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
 
   // What happens.
 
-  /** A server has connected to the quorum port. */
+  /** A server has connected to one of the peer ports. */
+  accept(port: PeerPort, link: PeerLink): PeerLinkListener {
+    if (this.#engine === undefined || this.#isStopped) return refused(link)
+    return this.#engine.accept(port, link)
+  }
+
   learnerConnected(link: PeerLink): PeerLinkListener {
-    return this.#engine === undefined || this.#isStopped ? refused(link) : this.#engine.accept(link)
+    return this.accept('quorum', link)
   }
 
-  /** An observer has connected to the observer master port. */
   observerConnected(link: PeerLink): PeerLinkListener {
-    return this.#engine === undefined || this.#isStopped
-      ? refused(link)
-      : this.#engine.acceptObserver(link)
+    return this.accept('observer-master', link)
   }
 
-  /** A server has connected to the election port. */
   electionConnected(link: PeerLink): PeerLinkListener {
-    return this.#engine === undefined || this.#isStopped
-      ? refused(link)
-      : this.#elections.accept(link)
+    return this.accept('election', link)
+  }
+
+  /** See {@link Engine.transferLeadership}. */
+  transferLeadership(successorId?: number): boolean {
+    return this.#engine?.transferLeadership(successorId) ?? false
   }
 
   /** @returns undefined when nobody serves now: the driver closes the connection */
@@ -270,24 +270,29 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     return this.#service?.view() ?? this.#memory.stats.view(this.tree, present)
   }
 
+  /** Undefined until the history is loaded. */
+  engineStatus(): EngineStatus | undefined {
+    return this.#engine?.status()
+  }
+
   /** The learners of this leader; of a follower the observers that it serves. */
   learners(): Iterable<LearnerView> {
-    return this.#engine?.learners() ?? []
+    return this.engineStatus()?.learners ?? []
   }
 
   /** When that server's last election notification arrived, on the monotonic clock; undefined if none has. */
   lastHeardAtMs(serverId: number): number | undefined {
-    return this.#heardAtMsByServerId.get(serverId)
+    return this.engineStatus()?.lastContactMsByServerId.get(serverId)
   }
 
   /** Syncs and linearizable reads that wait at this leader. */
   get pendingSyncCount(): number {
-    return this.#engine?.pendingSyncCount ?? 0
+    return this.engineStatus()?.pendingSyncCount ?? 0
   }
 
   /** Who serves this observer, its leader or a follower in its place; undefined when it does not observe. */
   get observerMasterId(): number | undefined {
-    return this.#engine?.observerMasterId
+    return this.engineStatus()?.observerMasterId
   }
 
   /** Undefined while nobody is served. */
@@ -486,40 +491,22 @@ export class EnsembleMember implements ConsensusHost, TermEntry, ServicePorts {
     this.tree.showMembership(replica.platform.utf8Encode(text), version)
   }
 
-  #electionConnections(): ElectionConnections {
-    const driver = this.#driver
-    const { serverId, platform } = this.#options.replica
-    return new ElectionConnections({
-      serverId,
-      electionAddresses: () =>
-        driver.memberships.committed.memberById.get(serverId)?.electionAddresses ?? [
-          unknownAddress,
-        ],
-      saysAllAddresses: this.#options.saysAllAddresses,
-      dial: (id, listener, addresses) => driver.dialElection(id, listener, addresses),
-      memberships: driver.memberships,
-      clock: clockOf(driver),
-      handshakeTimeoutMs: this.#options.electionHandshakeTimeoutMs,
-      received: (from, notification) => {
-        const { committed, lastSeen } = driver.memberships
-        if (committed.memberById.has(from) || lastSeen.memberById.has(from))
-          this.#heardAtMsByServerId.set(from, driver.monotonicMs)
-        this.#engine?.notificationReceived(from, notification)
+  #createEngine(): Engine {
+    const { replica, zab, electionHandshakeTimeoutMs, saysAllAddresses } = this.#options
+    const history = this.#history
+    return createEngine(
+      this.consensus,
+      { ...zab, electionHandshakeTimeoutMs, saysAllAddresses },
+      {
+        ...peerPortsOf(this.#driver),
+        log: history,
+        snapshots: history,
+        hardState: history,
+        host: this,
+        platform: replica.platform,
+        random: replica.random,
       },
-      unreachable: (id) => this.#engine?.voterUnreachable(id),
-      lost: (id) => this.#engine?.voterDisconnected(id),
-      report: (report) => this.report(report),
-      platform,
-    })
-  }
-}
-
-function clockOf(driver: MemberDriver): Clock {
-  return {
-    get nowMs(): number {
-      return driver.monotonicMs
-    },
-    after: (delayMs, run) => driver.after(delayMs, run),
+    )
   }
 }
 

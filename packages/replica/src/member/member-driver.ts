@@ -52,8 +52,11 @@ export interface MemberDriver<Code extends string = string> {
   readonly membershipWrites: StepQueue
   /** Calls `run` after `delayMs`, behind all input that is there by then. */
   after(delayMs: number, run: () => void): Appointment
-  /** Connects to a server's quorum port. */
-  dialQuorum(serverId: number, listener: DialListener): Dialling
+  /**
+   * Connects to a server's quorum port.
+   * @param addresses where the server listens; empty or absent: where the membership says
+   */
+  dialQuorum(serverId: number, listener: DialListener, addresses?: readonly HostPort[]): Dialling
   /** Connects to a server's observer master port. Asked for only where there are such ports. */
   dialObserverMaster(serverId: number, listener: DialListener): Dialling
   /**

@@ -181,8 +181,13 @@ export class EnsembleDriver
     return this.#timers.after(delayMs, () => this.#enter(run))
   }
 
-  dialQuorum(serverId: number, listener: DialListener): Dialling {
-    return this.#dial(serverId, this.#peer(serverId)?.quorumAddresses ?? [], listener)
+  dialQuorum(
+    serverId: number,
+    listener: DialListener,
+    addresses: readonly HostPort[] = [],
+  ): Dialling {
+    const known = addresses.length > 0 ? addresses : this.#peer(serverId)?.quorumAddresses
+    return this.#dial(serverId, known ?? [], listener)
   }
 
   dialObserverMaster(serverId: number, listener: DialListener): Dialling {
@@ -250,7 +255,8 @@ export class EnsembleDriver
   /** A server has connected to the quorum port. */
   learnerConnected(link: PeerLink): PeerLinkListener {
     const isUndecided = this.member.state === 'looking' || this.member.state === 'read-only'
-    return isUndecided ? this.#early.keep(link) : this.member.learnerConnected(link)
+    const isEarly = isUndecided && this.member.consensus === 'zab'
+    return isEarly ? this.#early.keep(link) : this.member.learnerConnected(link)
   }
 
   ticked(): void {

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type EngineError, hardStateFileName, memberHardState } from '@quorate/consensus'
+import { MemoryDisk, StepQueue, writeFileAtomically } from '@quorate/log'
+import { purePlatform, utf8Encode } from '@quorate/protocol'
+import { DisklessHistory } from '@quorate/replica'
+import { folder, root, started, TestHistory } from './disk-history-fixture.ts'
+
+const state = memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 7 })
+const withoutEpochs = { keepsEpochFiles: false }
+
+function diskWithState(): MemoryDisk {
+  const disk = new MemoryDisk()
+  started(disk, withoutEpochs).history.writeHardState(state, () => {})
+  return disk
+}
+
+test('the hard state in memory changes only when its file is durable', () => {
+  const disk = new MemoryDisk({ isQueued: true })
+  const { history } = new TestHistory(disk, withoutEpochs)
+  history.start(() => {})
+  while (disk.completeNext());
+  let isDone = false
+  history.writeHardState(state, () => (isDone = true))
+  disk.completeNext()
+  assert.deepEqual([history.hardState, isDone], [undefined, false])
+  while (disk.completeNext());
+  assert.deepEqual([history.hardState, isDone], [state, true])
+  disk.crash()
+  const restarted = new TestHistory(disk, withoutEpochs).history
+  restarted.start(() => {})
+  while (disk.completeNext());
+  assert.deepEqual(restarted.hardState, state)
+})
+
+test('the hard state is written after the memberships that precede it', () => {
+  const disk = new MemoryDisk()
+  const { history, membershipWrites } = started(disk, withoutEpochs)
+  const steps: (() => void)[] = []
+  membershipWrites.add(
+    (done) => void steps.push(done),
+    () => {},
+  )
+  history.writeHardState(state, () => {})
+  assert.deepEqual(disk.list(folder), ['snapshot.0'])
+  steps[0]!()
+  assert.deepEqual(history.hardState, state)
+})
+
+test('a failed write of the hard state fails the history and is never confirmed', () => {
+  let isBroken = false
+  const member = started(new MemoryDisk({ failsSync: () => isBroken }), withoutEpochs)
+  isBroken = true
+  member.history.writeHardState(state, () => assert.fail('the write was confirmed'))
+  assert.deepEqual([member.failures.length, member.history.hardState], [1, undefined])
+})
+
+test('Zab leaves no epoch files in a directory that has a hard state', () => {
+  const disk = diskWithState()
+  started(disk)
+  assert.deepEqual(disk.list(folder).toSorted(), [hardStateFileName, 'snapshot.0'])
+})
+
+test('a damaged hard state fails the start', () => {
+  const disk = diskWithState()
+  writeFileAtomically(disk, `${folder}/${hardStateFileName}`, utf8Encode('format=1\n'), () => {})
+  const { history, failures } = new TestHistory(disk, withoutEpochs)
+  history.start(() => assert.fail('the history started'))
+  assert.equal((failures[0] as EngineError).code, 'HARD_STATE_BAD')
+})
+
+test('a member with a full disk reads its hard state, and not the epoch files', () => {
+  const disk = diskWithState()
+  writeFileAtomically(disk, `${folder}/currentEpoch`, utf8Encode('not a number'), () => {})
+  const history = new DisklessHistory({
+    ...withoutEpochs,
+    membershipWrites: new StepQueue(),
+    disk,
+    dataDirectory: root,
+    logDirectory: root,
+    treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
+    platform: purePlatform,
+    recentCountMax: 0,
+    failed: (error) => assert.ifError(error),
+    abortSnapshot() {},
+  })
+  history.start(() => {})
+  assert.deepEqual(history.hardState, state)
+})
