@@ -86,7 +86,7 @@ export class LostMajority {
     let attempts = 0
     for await (const [entry] of entries) {
       const { code, message } = entry as { readonly code: string; readonly message: string }
-      if (code === 'ELECTION_CONNECT_FAILED' && message.startsWith(`Server ${absentId} `))
+      if (code === 'ELECTION_CONNECT_FAILED' && message.includes(`server ${absentId}:`))
         attempts++
       if (code === 'TERM_STARTED' || attempts === 2) return
     }
