@@ -4,6 +4,8 @@ import { EngineError } from './engine/engine-error.ts'
 import type { EngineOptions } from './engine/engine-options.ts'
 import type { EnginePorts, StandalonePorts } from './engine/engine-ports.ts'
 import { checkDataEngine } from './engine/hard-state.ts'
+import { createPaxos } from './paxos/paxos.ts'
+import { createRaft } from './raft/raft.ts'
 import { StandaloneMember } from './standalone/standalone-member.ts'
 import { ZabMember } from './zab/zab-member.ts'
 
@@ -25,7 +27,14 @@ export function createEngine(
       return new StandaloneMember(ports)
     case 'zab':
       return new ZabMember(options, ports)
+    case 'raft':
+      return createRaft(options, ports)
+    case 'paxos':
+      return createPaxos(options, ports)
     default:
-      throw new EngineError('ENGINE_UNSUPPORTED', `there is no consensus engine named ${name}`)
+      throw new EngineError(
+        'ENGINE_UNSUPPORTED',
+        `there is no consensus engine named ${String(name)}`,
+      )
   }
 }

@@ -4,7 +4,9 @@ import type { EngineOptions } from '../engine/engine-options.ts'
 import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
 import type { LogCode } from '../log-codes/log-codes.ts'
+import { engineMismatch, refusingOtherEngines } from '../parts/engine-greeting.ts'
 import { refuseLink } from '../parts/refuse-link.ts'
+import { ReportLimiter } from '../parts/report-limiter.ts'
 import { ElectionConnections } from './election/election-connections.ts'
 import { ZabEngine } from './zab-engine.ts'
 import type { ZabHistory } from './zab-ports.ts'
@@ -18,10 +20,12 @@ export class ZabMember implements Engine {
   readonly #elections: ElectionConnections
   readonly #zab: ZabEngine
   readonly #lastContactMsByServerId = new Map<number, number>()
+  readonly #reports: ReportLimiter
   #isStopped = false
 
   constructor(options: EngineOptions, ports: EnginePorts) {
     this.#ports = ports
+    this.#reports = new ReportLimiter(ports)
     this.#elections = this.#electionConnections(options)
     this.#zab = new ZabEngine(options, {
       clock: ports.clock,
@@ -57,7 +61,10 @@ export class ZabMember implements Engine {
 
   accept(port: PeerPort, link: PeerLink): PeerLinkListener {
     if (this.#isStopped) return refuseLink(link)
-    if (port === 'election') return this.#elections.accept(link)
+    if (port === 'election')
+      return refusingOtherEngines('zab', link, this.#elections.accept(link), (peer) =>
+        this.#reports.report(engineMismatch('zab', peer)),
+      )
     return port === 'quorum' ? this.#zab.accept(link) : this.#zab.acceptObserver(link)
   }
 

@@ -4,6 +4,7 @@
  */
 import type {
   Appointment,
+  HardState,
   Proposal,
   ProposalReader,
   StateImage,
@@ -30,6 +31,8 @@ const signature = 'BenWasHere'
 export class MemoryHistory implements ZabHistory {
   currentEpoch = 0
   acceptedEpoch = 0
+  /** As it is on disk. */
+  hardState: HardState | undefined
   membershipText: string | undefined
   recent: readonly Proposal[] = []
   /** All that was applied to the state, oldest first. */
@@ -112,6 +115,18 @@ export class MemoryHistory implements ZabHistory {
     })
   }
 
+  writeHardState(state: HardState, done: () => void): void {
+    const { epoch, votedFor, acceptedEpoch, standing, engine } = state
+    const what =
+      engine === 'raft'
+        ? `term ${epoch}, vote ${votedFor}`
+        : `promised ${epoch} to ${votedFor}, accepted ${acceptedEpoch}`
+    this.#complete(`stores ${what} (${standing})`, () => {
+      this.hardState = state
+      done()
+    })
+  }
+
   truncate(zxid: Zxid, done: (isDone: boolean) => void): void {
     const isKnown = zxid === this.snapshotZxid || this.log.some((it) => it.zxid === zxid)
     this.#changeLog(
@@ -169,6 +184,7 @@ export class MemoryHistory implements ZabHistory {
 
   /** The disk is lost, or replaced by an empty one. */
   wipe(): void {
+    this.hardState = undefined
     this.#disk = { snapshot: [], snapshotZxid: 0, log: [], currentEpoch: 0, acceptedEpoch: 0 }
     this.crash()
   }

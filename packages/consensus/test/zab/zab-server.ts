@@ -1,6 +1,11 @@
 /** One server of a {@link ZabWorld}: an engine over a history in memory, and a replica that does nothing but keep what it is told. */
 import {
+  type Clock,
   type ConsensusHost,
+  type ConsensusName,
+  createEngine,
+  type Engine,
+  engineDefaults,
   type DialListener,
   type Dialling,
   type LeaderTerm,
@@ -42,6 +47,12 @@ export class ZabServer implements ConsensusHost {
   /** What was delivered in terms since the last start. */
   delivered: Proposal[] = []
   engine: ZabEngine | undefined
+  /** In place of {@link engine}, in a world that names its engine. */
+  member: Engine | undefined
+  /** Overrides the world's engine for this server. */
+  consensus: ConsensusName | undefined
+  /** Changes of the options for the next start. */
+  overrides: Partial<ZabOptions> = {}
   life = 0
   isUp = false
   /** Then the disk's operations wait for {@link completeNext}. */
@@ -66,13 +77,10 @@ export class ZabServer implements ConsensusHost {
     this.isUp = true
     const { id } = this
     const world = this.#world
+    const consensus = this.consensus ?? world.consensus
+    if (consensus !== undefined) return this.#startMember(consensus)
     this.engine = new ZabEngine(this.#options, {
-      clock: {
-        get nowMs() {
-          return world.nowMs
-        },
-        after: (delayMs, run) => this.#whileAlive(delayMs, run),
-      },
+      clock: this.#clock(),
       history: this.history,
       memberships: this.#memberships(),
       election: {
@@ -84,7 +92,7 @@ export class ZabServer implements ConsensusHost {
       host: this,
       dial: (serverId, listener) => this.#dialQuorumPort(serverId, listener),
       dialMaster: (serverId, listener) =>
-        this.#dial(serverId, listener, (engine, link) => engine.acceptObserver(link)),
+        this.#dial(serverId, listener, ({ engine }, link) => engine!.acceptObserver(link)),
       report: (report) => world.observer.reported?.(id, report),
     })
     this.engine.start()
@@ -95,6 +103,7 @@ export class ZabServer implements ConsensusHost {
     this.isUp = false
     this.term = undefined
     this.engine = undefined
+    this.member = undefined
     this.#isTurnEndDue = false
     this.#operations = []
     this.#touched = []
@@ -188,6 +197,7 @@ export class ZabServer implements ConsensusHost {
     this.#whileAlive(0, () => {
       this.#isTurnEndDue = false
       this.engine?.turnEnded()
+      this.member?.turnEnded()
     })
   }
 
@@ -215,6 +225,40 @@ export class ZabServer implements ConsensusHost {
     const operation = this.#operations.shift()
     if (operation !== undefined) this.#complete(operation)
     return operation !== undefined
+  }
+
+  #startMember(consensus: ConsensusName): void {
+    const { id, history } = this
+    const world = this.#world
+    this.member = createEngine(
+      consensus,
+      { ...engineDefaults, ...this.#options, ...this.overrides },
+      {
+        clock: this.#clock(),
+        log: history,
+        snapshots: history,
+        hardState: history,
+        memberships: this.#memberships(),
+        host: this,
+        dial: (port, serverId, listener) =>
+          port === 'quorum'
+            ? this.#dialQuorumPort(serverId, listener)
+            : this.#dial(serverId, listener, ({ member }, link) => member!.accept(port, link)),
+        report: (report) => world.observer.reported?.(id, report),
+        random: () => world.random(id),
+      },
+    )
+    this.member.start()
+  }
+
+  #clock(): Clock {
+    const world = this.#world
+    return {
+      get nowMs() {
+        return world.nowMs
+      },
+      after: (delayMs, run) => this.#whileAlive(delayMs, run),
+    }
   }
 
   #later(operation: Operation): void {
@@ -285,8 +329,8 @@ export class ZabServer implements ConsensusHost {
     const failure = this.#world.brokenQuorumPorts.get(serverId)
     if (failure === 'refuses') return this.#whileAlive(1, () => listener.failed('refused'))
     if (failure === 'drops') return this.#whileAlive(5_000, () => listener.failed('timed out'))
-    return this.#dial(serverId, listener, (engine, link) => {
-      if (failure === undefined) return engine.accept(link)
+    return this.#dial(serverId, listener, ({ engine, member }, link) => {
+      if (failure === undefined) return engine?.accept(link) ?? member!.accept('quorum', link)
       if (failure === 'closes') link.close()
       return { received() {}, drained() {}, closed() {} }
     })
@@ -295,11 +339,11 @@ export class ZabServer implements ConsensusHost {
   #dial(
     serverId: number,
     listener: DialListener,
-    accept: (engine: ZabEngine, link: PeerLink) => PeerLinkListener,
+    accept: (target: ZabServer, link: PeerLink) => PeerLinkListener,
   ): Dialling {
     return this.#whileAlive(this.#world.delayMs(), () => {
       const target = this.#world.servers.get(serverId)
-      if (target?.engine === undefined || this.#world.isCut(this.id, serverId))
+      if (target?.isUp !== true || this.#world.isCut(this.id, serverId))
         return listener.failed('the connection was refused')
       const connection = ++this.#world.connectionCount
       const near = new MemoryLink(this.#world, this, serverId, connection)
@@ -308,7 +352,7 @@ export class ZabServer implements ConsensusHost {
       far.far = near
       this.#links.add(near)
       target.#links.add(far)
-      far.listener = accept(target.engine, far)
+      far.listener = accept(target, far)
       near.listener = listener.opened(near)
     })
   }

@@ -2,7 +2,14 @@
  * Servers of an ensemble with their engines, and a network and disks between and below them, in virtual time. Bytes between two servers
  * arrive in order after a delay; disks complete after a delay; a crash loses what was not synced.
  */
-import type { Membership, Proposal, Term, ZabOptions, ZabReport } from '@quorate/consensus'
+import type {
+  ConsensusName,
+  Membership,
+  Proposal,
+  Term,
+  ZabOptions,
+  ZabReport,
+} from '@quorate/consensus'
 import { ZabServer } from './zab-server.ts'
 
 export { ZabServer }
@@ -31,6 +38,10 @@ interface Event {
 }
 
 export interface ZabWorldOptions {
+  /** Given: the servers run this engine, from the factory. By default they run a bare `ZabEngine`. */
+  readonly consensus?: ConsensusName
+  /** The random source of a server's engine. */
+  readonly random?: (serverId: number) => number
   readonly observer?: ZabObserver
   /** What a message takes; 1 ms by default. */
   readonly delayMs?: () => number
@@ -49,6 +60,8 @@ export class ZabWorld {
   readonly congested = new Set<number>()
   /** Servers whose quorum port does not work, although their election port does. */
   readonly brokenQuorumPorts = new Map<number, PortFailure>()
+  readonly consensus: ConsensusName | undefined
+  readonly random: (serverId: number) => number
   readonly observer: ZabObserver
   readonly delayMs: () => number
   readonly diskDelayMs: () => number
@@ -63,6 +76,8 @@ export class ZabWorld {
   #countAtOnce = 0
 
   constructor(options: ZabWorldOptions = {}) {
+    this.consensus = options.consensus
+    this.random = options.random ?? ((serverId) => (serverId % 10) / 10)
     this.observer = options.observer ?? {}
     this.delayMs = options.delayMs ?? (() => 1)
     this.diskDelayMs = options.diskDelayMs ?? this.delayMs

@@ -1,4 +1,5 @@
 /** An ensemble under observation: runs it until something is so, and ends the run with the first thing that is wrong. */
+import { isNoOp } from '@quorate/consensus'
 import { Agreement, ComplianceViolation } from './agreement.ts'
 import type { EngineEnsemble, EngineUnderTest } from './engine-ensemble.ts'
 import { ObservedServer } from './observed-server.ts'
@@ -28,7 +29,9 @@ export class ObservedEnsemble {
     const parts = {
       agreement: this.agreement,
       syncsAnsweredAt: new Map<string, number>(),
-      historyOf: (serverId: number) => this.#ensemble.history(serverId),
+      // An engine may log no-ops of its own, which it applies but never delivers.
+      historyOf: (serverId: number) =>
+        this.#ensemble.history(serverId).filter(({ bytes }) => !isNoOp(bytes)),
       failed: (violation: Error) => {
         this.#violation ??= violation
       },

@@ -1,6 +1,7 @@
 /** ZabEngine for the compliance suite: the consensus room's ensembles in virtual time, with the suite as their replica. */
 import type {
   ConsensusHost,
+  ConsensusName,
   LeaderTerm,
   LearnerTerm,
   Membership,
@@ -15,6 +16,8 @@ import { ZabServer, ZabWorld } from '../../../consensus/test/zab/zab-world.ts'
 /** Where a wrong engine differs from the right one. */
 export interface ZabFaults {
   readonly name: string
+  /** Given: the engine comes from the factory, and has its own election connections. */
+  readonly consensus?: ConsensusName
   readonly host?: (host: EngineHost) => EngineHost
   readonly history?: (complete: Completion) => MemoryHistory
   readonly membership?: (membership: Membership) => Membership
@@ -45,7 +48,12 @@ class ZabEnsemble implements EngineEnsemble {
 
   constructor({ voters, observers, random, hostOf }: EnsemblePlan, faults: ZabFaults) {
     const delay = (): number => (random() < 0.05 ? random() * 100 : random() * 5)
-    this.#world = new ZabWorld({ delayMs: delay, diskDelayMs: delay })
+    this.#world = new ZabWorld({
+      delayMs: delay,
+      diskDelayMs: delay,
+      random,
+      ...(faults.consensus === undefined ? {} : { consensus: faults.consensus }),
+    })
     const membership = membershipOf({ voters, observers })
     for (const id of [...voters, ...observers]) {
       const server = new HeldServer({
@@ -176,6 +184,7 @@ class HeldServer extends ZabServer {
       if (life !== this.life) return
       this.#isTurnDue = false
       this.engine?.turnEnded()
+      this.member?.turnEnded()
     })
   }
 

@@ -1,0 +1,28 @@
+/** Logs a condition that persists, such as a misconfigured peer that keeps reconnecting, at most once per interval. */
+import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
+import type { LogCode } from '../log-codes/log-codes.ts'
+
+const intervalMs = 30_000
+/** Distinct messages per interval. More are dropped. */
+const messagesMax = 16
+
+export class ReportLimiter {
+  readonly #ports: Pick<EnginePorts, 'clock' | 'report'>
+  readonly #messages = new Set<string>()
+  #sinceMs = Number.NEGATIVE_INFINITY
+
+  constructor(ports: Pick<EnginePorts, 'clock' | 'report'>) {
+    this.#ports = ports
+  }
+
+  report(report: EngineReport<LogCode>): void {
+    const { nowMs } = this.#ports.clock
+    if (nowMs - this.#sinceMs >= intervalMs) {
+      this.#sinceMs = nowMs
+      this.#messages.clear()
+    }
+    if (this.#messages.has(report.message) || this.#messages.size >= messagesMax) return
+    this.#messages.add(report.message)
+    this.#ports.report(report)
+  }
+}

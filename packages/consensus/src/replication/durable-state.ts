@@ -1,0 +1,106 @@
+/**
+ * The hard state in memory and its writes to disk.
+ *
+ * 1. A change takes effect in memory at once. Nothing that depends on it may be sent before {@link DurableState.whenDurable}.
+ * 2. The epoch never decreases, and a final cluster ID never changes.
+ */
+import { assertInvariant } from '@quorate/protocol'
+import type { HardStateStore } from '../engine/engine-ports.ts'
+import type { HardState } from '../engine/hard-state.ts'
+import type { ClusterIdentity } from './network/messages.ts'
+
+export class DurableState {
+  readonly #store: HardStateStore
+  readonly #isDiskless: boolean
+  #current: HardState
+  #isBlank: boolean
+  #isWriting = false
+  /** Callbacks for the write in flight, and for the one after it. */
+  #waiting: (() => void)[] = []
+  #waitingForNext: (() => void)[] | undefined
+
+  constructor(engine: HardState['engine'], store: HardStateStore, isDiskless: boolean) {
+    this.#store = store
+    this.#isDiskless = isDiskless
+    this.#isBlank = store.hardState === undefined
+    this.#current = store.hardState ?? {
+      engine,
+      clusterId: '',
+      standing: 'joining',
+      epoch: 0,
+      votedFor: -1,
+      acceptedEpoch: 0,
+    }
+  }
+
+  get current(): HardState {
+    return this.#current
+  }
+
+  /** Nothing was ever stored: the server is new, or has lost its disk. It cannot tell which. */
+  get isBlank(): boolean {
+    return this.#isBlank
+  }
+
+  get isDurable(): boolean {
+    return !this.#isWriting
+  }
+
+  get identity(): ClusterIdentity {
+    const { clusterId, standing } = this.#current
+    return { clusterId, isClusterFinal: clusterId !== '' && standing !== 'founding' }
+  }
+
+  /** The last process may have been killed before the record that this one has read was durable. */
+  start(): void {
+    if (!this.#isBlank && !this.#isDiskless) this.#write()
+  }
+
+  /** Stores a vote or a promise. The first one makes a blank server a founder of the ensemble. */
+  vote(epoch: number, votedFor: number): void {
+    this.update({ epoch, votedFor, ...(this.#isBlank ? { standing: 'founding' } : {}) })
+  }
+
+  update(change: Partial<Omit<HardState, 'engine'>>): void {
+    const before = this.#current
+    const next = { ...before, ...change }
+    if (Object.entries(change).every(([key, value]) => before[key as keyof HardState] === value))
+      return
+    assertInvariant(
+      next.epoch >= before.epoch,
+      'the epoch never decreases',
+      before.epoch,
+      next.epoch,
+    )
+    assertInvariant(
+      !this.identity.isClusterFinal || next.clusterId === before.clusterId,
+      'a final cluster ID never changes',
+      before.clusterId,
+      next.clusterId,
+    )
+    this.#current = next
+    this.#isBlank = false
+    if (this.#isDiskless) return
+    if (this.#isWriting) this.#waitingForNext ??= []
+    else this.#write()
+  }
+
+  /** Calls `done` when every change made so far is on disk. */
+  whenDurable(done: () => void): void {
+    if (this.#isWriting) (this.#waitingForNext ?? this.#waiting).push(done)
+    else done()
+  }
+
+  #write(): void {
+    this.#isWriting = true
+    this.#store.writeHardState(this.#current, () => {
+      const due = this.#waiting
+      const next = this.#waitingForNext
+      this.#waiting = next ?? []
+      this.#waitingForNext = undefined
+      this.#isWriting = false
+      if (next !== undefined) this.#write()
+      for (const done of due) done()
+    })
+  }
+}

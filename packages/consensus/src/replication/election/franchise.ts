@@ -1,0 +1,65 @@
+/**
+ * Who may vote and stand for election, whatever the protocol.
+ *
+ * A server with an empty disk cannot tell whether it is new or has lost its votes and acknowledged entries. So it takes part only in
+ * the first election of a new ensemble, which it recognises by a candidate without a cluster ID. Otherwise it waits until a leader
+ * admits it (see leader/admission.ts).
+ */
+import { epochLimit } from '../../engine/hard-state.ts'
+import type { ClusterIdentity, ServerState } from '../network/messages.ts'
+import type { Server } from '../protocol.ts'
+
+export class Franchise {
+  readonly #server: Server
+  #epochHeard = 0
+  /** A peer has a final cluster ID, so there is nothing to found. */
+  #hasSeenCluster = false
+  #givesWayUntilMs = Number.NEGATIVE_INFINITY
+
+  constructor(server: Server) {
+    this.#server = server
+  }
+
+  /** The epoch of this server's next campaign. */
+  get nextEpoch(): number {
+    return Math.max(this.#epochHeard, this.#server.state.current.epoch) + 1
+  }
+
+  /** The server has no vote until a leader admits it. */
+  get mustJoin(): boolean {
+    const { isBlank, current } = this.#server.state
+    return isBlank ? this.#hasSeenCluster : current.standing === 'joining'
+  }
+
+  get mayCampaign(): boolean {
+    const { options, ports, state, configurations } = this.#server
+    if (options.isDiskless || this.mustJoin || !state.isDurable) return false
+    if (this.#hasSeenCluster && state.current.clusterId === '') return false
+    if (ports.clock.nowMs < this.#givesWayUntilMs || this.nextEpoch >= epochLimit) return false
+    // A voter that is being removed may be the only one whose log holds that change.
+    const { latest, committed } = configurations
+    return latest.quorums.isVoter(options.serverId) || committed.quorums.isVoter(options.serverId)
+  }
+
+  heard(sender: ServerState): void {
+    this.#epochHeard = Math.max(this.#epochHeard, sender.epoch)
+    this.#hasSeenCluster ||= sender.isClusterFinal
+  }
+
+  /** The server's own role is not considered: an observer may not know yet that it has been promoted. */
+  mayVoteFor(candidate: ServerState): boolean {
+    const { options, state } = this.#server
+    if (options.isDiskless || this.mustJoin || !this.mayFollow(candidate)) return false
+    return !state.isBlank || candidate.clusterId === ''
+  }
+
+  /** Once the cluster ID is final, every possible leader has it. */
+  mayFollow(leader: ClusterIdentity): boolean {
+    const { clusterId, isClusterFinal } = this.#server.state.identity
+    return !isClusterFinal || leader.clusterId === clusterId
+  }
+
+  giveWay(durationMs: number): void {
+    this.#givesWayUntilMs = this.#server.ports.clock.nowMs + durationMs
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * A server without a leader. It polls the voters until one of them says that it leads, or until a majority would support this server
+ * (Raft's pre-vote). Only then is an epoch spent, so an isolated server neither uses up epochs nor deposes a leader when it returns.
+ */
+import type { RoleLife } from '../../parts/role-life.ts'
+import type { Member } from '../../quorum/membership.ts'
+import { type Answer, QuestionKind, type ServerState } from '../network/messages.ts'
+import type { Activity, Server } from '../protocol.ts'
+import type { Franchise } from './franchise.ts'
+import { Poll } from './poll.ts'
+import { electionStepMs, jittered } from './timing.ts'
+
+export interface FoundLeader {
+  readonly member: Member
+  readonly epoch: number
+}
+
+export interface SearchParts {
+  readonly life: RoleLife
+  readonly franchise: Franchise
+  readonly delayMs: number
+  /** Whether the last attempt to connect to this leader failed. Such a leader is tried again only if no other can be elected. */
+  readonly isUnreachable: (leader: FoundLeader) => boolean
+  readonly found: (leader: FoundLeader) => void
+  readonly supported: () => void
+}
+
+export class LeaderSearch implements Activity {
+  readonly state = 'looking'
+  readonly #server: Server
+  readonly #parts: SearchParts
+  readonly #startedMs: number
+  #roundCount = 0
+  #poll: Poll | undefined
+  #supporters = new Set<number>()
+  /** Another server is likely to win: this one skips a round. */
+  #yields = false
+  #hasYielded = false
+  #isOtherCampaigning = false
+  #unreachable: FoundLeader | undefined
+
+  constructor(server: Server, parts: SearchParts) {
+    this.#server = server
+    this.#parts = parts
+    this.#startedMs = server.ports.clock.nowMs
+  }
+
+  start(): void {
+    const { life, delayMs } = this.#parts
+    life.after(delayMs, () => this.#beginRound())
+  }
+
+  /** This server has granted a probe. If two servers probe each other at once, the one with the lower ID yields. */
+  supportedOther(serverId: number): void {
+    const isProbing = this.#poll?.isOpen === true
+    if (!this.#hasYielded && (!isProbing || serverId > this.#server.options.serverId))
+      this.#yields = true
+  }
+
+  #beginRound(): void {
+    const { options, configurations } = this.#server
+    const { life, franchise } = this.#parts
+    this.#supporters = new Set([options.serverId])
+    this.#isOtherCampaigning = false
+    this.#poll = new Poll(this.#server, {
+      life,
+      kind: franchise.mayCampaign && !this.#yields ? QuestionKind.probe : QuestionKind.discover,
+      limitMs: options.tickTimeMs,
+      answered: (from, answer) => this.#take(from, answer),
+      ended: () => this.#endRound(),
+    })
+    this.#poll.askVoters(configurations.latest)
+    this.#poll.askVoters(configurations.committed)
+  }
+
+  #take(from: number, { isGranted, sender }: Answer): void {
+    if (isGranted) this.#supporters.add(from)
+    this.#isOtherCampaigning ||= sender.isCampaigning
+    const member = sender.leaderId === -1 ? undefined : leaderOf(this.#server, sender)
+    if (member !== undefined && member.id !== from) this.#poll?.ask(member)
+    else if (member !== undefined && this.#mayFollow(sender)) {
+      const leader = { member, epoch: sender.epoch }
+      if (!this.#parts.isUnreachable(leader)) return this.#parts.found(leader)
+      this.#unreachable = leader
+    }
+    // A founder waits for all answers: any of them may show that the ensemble already exists.
+    if (this.#server.state.current.clusterId !== '' && this.#isSupported) this.#parts.supported()
+  }
+
+  #endRound(): void {
+    const { options, ports } = this.#server
+    const { life, found, supported } = this.#parts
+    if (this.#isSupported) return supported()
+    // Yielding in every round would let a server that cannot win block this one.
+    this.#hasYielded = this.#yields
+    this.#yields = false
+    this.#reportWaiting()
+    const backoffMs = electionStepMs(options) * 2 ** Math.min(this.#roundCount++, 8)
+    life.after(jittered(Math.min(backoffMs, options.tickTimeMs / 4), ports.random()), () => {
+      if (this.#unreachable === undefined) this.#beginRound()
+      else found(this.#unreachable)
+    })
+  }
+
+  #mayFollow(leader: ServerState): boolean {
+    return (
+      leader.epoch >= this.#server.state.current.epoch && this.#parts.franchise.mayFollow(leader)
+    )
+  }
+
+  get #isSupported(): boolean {
+    if (this.#yields || this.#isOtherCampaigning || !this.#parts.franchise.mayCampaign) return false
+    return this.#server.configurations.latest.quorums.isQuorum((id) => this.#supporters.has(id))
+  }
+
+  #reportWaiting(): void {
+    const { options, ports, channels } = this.#server
+    if (!this.#parts.franchise.mustJoin || ports.clock.nowMs - this.#startedMs < options.tickTimeMs)
+      return
+    channels.reports.report({
+      level: 'warn',
+      code: 'WAITING_TO_JOIN',
+      message:
+        'This server started with an empty data directory in an existing ensemble, so it cannot vote until it has caught up with a leader. ' +
+        'Start the other voters. If a majority has lost its data, run "quorate recover".',
+    })
+  }
+}
+
+/** The leader that a peer names. It may be missing from this server's configuration, which can be out of date. */
+export function leaderOf(
+  { configurations }: Server,
+  { leaderId, membership }: ServerState,
+): Member | undefined {
+  const { latest, committed } = configurations
+  return (
+    latest.memberById.get(leaderId) ??
+    committed.memberById.get(leaderId) ??
+    configurations.parse(membership)?.memberById.get(leaderId)
+  )
+}

@@ -1,0 +1,83 @@
+/** One question put to several servers. It ends when all have answered, shortly after the first refusal, or at its time limit. */
+import type { RoleLife } from '../../parts/role-life.ts'
+import type { Member, Membership } from '../../quorum/membership.ts'
+import type { Answer, Question } from '../network/messages.ts'
+import type { Server } from '../protocol.ts'
+import { electionStepMs } from './timing.ts'
+
+export interface PollParts {
+  readonly life: RoleLife
+  readonly kind: number
+  readonly limitMs: number
+  readonly answered: (from: number, answer: Answer) => void
+  /** Not called after {@link Poll.close}. */
+  readonly ended: () => void
+}
+
+export class Poll {
+  readonly #server: Server
+  readonly #parts: PollParts
+  readonly #question: Question
+  readonly #deadlineMs: number
+  readonly #asked = new Set<number>()
+  #awaitedCount = 0
+  #isOpen = true
+  #wasRefused = false
+
+  constructor(server: Server, parts: PollParts) {
+    this.#server = server
+    this.#parts = parts
+    this.#question = { kind: parts.kind, sender: server.describe() }
+    this.#deadlineMs = server.ports.clock.nowMs + parts.limitMs
+    this.#asked.add(server.options.serverId)
+    parts.life.after(parts.limitMs, () => this.#end())
+    parts.life.after(0, () => this.#endIfComplete())
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen
+  }
+
+  askVoters({ memberById }: Membership): void {
+    for (const member of memberById.values()) if (member.isVoter) this.ask(member)
+  }
+
+  /** Each server is asked once. */
+  ask(member: Member): void {
+    if (this.#asked.has(member.id)) return
+    this.#asked.add(member.id)
+    this.#awaitedCount++
+    this.#server.elections.ask(member, this.#question, (answer) => this.#take(member.id, answer))
+  }
+
+  close(): void {
+    this.#isOpen = false
+  }
+
+  #take(from: number, answer: Answer | undefined): void {
+    const { life, answered } = this.#parts
+    if (!this.#isOpen || life.isOver) return
+    // After a pause, input is handled before timers. The admission of a server that lost its disk relies on this limit.
+    if (this.#server.ports.clock.nowMs > this.#deadlineMs) return this.#end()
+    this.#awaitedCount--
+    if (answer?.isGranted === false && !this.#wasRefused) {
+      this.#wasRefused = true
+      life.after(
+        Math.ceil(this.#server.options.tickTimeMs / 4) + electionStepMs(this.#server.options),
+        () => this.#end(),
+      )
+    }
+    if (answer !== undefined) answered(from, answer)
+    this.#endIfComplete()
+  }
+
+  #endIfComplete(): void {
+    if (this.#awaitedCount === 0) this.#end()
+  }
+
+  #end(): void {
+    if (!this.#isOpen || this.#parts.life.isOver) return
+    this.#isOpen = false
+    this.#parts.ended()
+  }
+}

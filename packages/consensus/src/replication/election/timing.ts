@@ -1,0 +1,17 @@
+/** The delays of an election. They scale with the tick, and are capped so that a long tick does not prolong an outage. */
+import type { EngineOptions } from '../../engine/engine-options.ts'
+
+/** 50 ms with the default tick: several round trips and fsyncs, so that one server usually starts well before the others. */
+export function electionStepMs({ tickTimeMs }: EngineOptions): number {
+  return Math.max(2, Math.min(50, Math.floor(tickTimeMs / 10)))
+}
+
+/** How long a candidate counts the answers to one request for votes. */
+export function candidacyLimitMs({ tickTimeMs, syncLimit }: EngineOptions): number {
+  return tickTimeMs * syncLimit
+}
+
+/** A whole number of milliseconds in [leastMs, 2 × leastMs]. */
+export function jittered(leastMs: number, random: number): number {
+  return Math.round(leastMs * (1 + random))
+}

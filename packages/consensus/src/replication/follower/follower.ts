@@ -1,0 +1,234 @@
+/**
+ * A server that follows or observes. Both log and acknowledge every entry; the leader counts only the voters.
+ *
+ * 1. The leader's epoch and cluster ID are on disk before the log is changed or anything is acknowledged.
+ * 2. Only durable entries are acknowledged, and only when the protocol allows it.
+ * 3. The term starts when everything that has been applied is committed.
+ */
+import {
+  beginQuorumPacket,
+  endQuorumPacket,
+  revalidationReply,
+  string,
+  writeTouch,
+  type Zxid,
+} from '@quorate/protocol'
+import type { EngineState } from '../../engine/engine.ts'
+import type { LearnerHost, Proposal } from '../../engine/terms.ts'
+import type { LogCode } from '../../log-codes/log-codes.ts'
+import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
+import { isFollower } from '../../quorum/membership.ts'
+import type { Franchise } from '../election/franchise.ts'
+import type { FoundLeader } from '../election/leader-search.ts'
+import { dataOf, hex, Message, type Welcome } from '../network/messages.ts'
+import type { PeerChannel } from '../network/peer-channel.ts'
+import type { Activity, Protocol, Server } from '../protocol.ts'
+import { FollowingTerm } from './following-term.ts'
+import { LogReceiver, type ReceiverOwner } from './log-receiver.ts'
+
+export interface FollowerParts {
+  readonly life: RoleLife
+  readonly leader: FoundLeader
+  readonly protocol: Protocol
+  readonly franchise: Franchise
+  readonly termStarting: () => void
+  /** Runs the end of the engine's turn. */
+  readonly turnEnded: () => void
+  readonly ended: (end: RoleEnd) => void
+}
+
+export class Follower implements Activity, ReceiverOwner {
+  readonly leader: { readonly id: number; readonly epoch: number }
+  readonly #server: Server
+  readonly #parts: FollowerParts
+  readonly #receiver: LogReceiver
+  readonly #role: 'following' | 'observing'
+  #host: LearnerHost | undefined
+  #clusterId = ''
+  #startZxid: Zxid = 0
+  #ackedZxid: Zxid = -1
+  #isLeaderEstablished = false
+
+  constructor(server: Server, parts: FollowerParts) {
+    this.#server = server
+    this.#parts = parts
+    const { member, epoch } = parts.leader
+    this.leader = { id: member.id, epoch }
+    this.#role = this.#configuredRole
+    const join = {
+      epoch,
+      isFetch: false,
+      isObserver: this.#role === 'observing',
+      isDiskless: server.options.isDiskless,
+      isJoining: server.state.current.standing === 'joining',
+    }
+    this.#receiver = new LogReceiver(server, {
+      life: parts.life,
+      source: member,
+      join,
+      owner: this,
+    })
+  }
+
+  get state(): EngineState {
+    return this.#receiver.phase === 'connecting' ? 'looking' : this.#role
+  }
+
+  get isServing(): boolean {
+    return this.#host !== undefined
+  }
+
+  start(): void {
+    this.#receiver.start()
+  }
+
+  turnEnded(): void {
+    this.#server.log.syncs.request()
+  }
+
+  end(): void {
+    this.#host = undefined
+    this.#receiver.end()
+  }
+
+  welcomed(welcome: Welcome, startZxid: Zxid): void {
+    const { state } = this.#server
+    const { epoch, clusterId, isClusterFinal } = welcome
+    if (!this.#parts.franchise.mayFollow(welcome) || clusterId === '')
+      return this.failed('LEADER_BROKEN', `server ${this.leader.id} has another cluster ID`)
+    this.#clusterId = clusterId
+    this.#startZxid = startZxid
+    // The epoch has its leader, so no other server may get this server's vote in it.
+    if (epoch > state.current.epoch || state.current.votedFor === -1)
+      state.update({ epoch, votedFor: this.leader.id })
+    if (isClusterFinal) this.#finaliseClusterId()
+    else if (state.current.standing === 'founding') state.update({ clusterId })
+    this.#whenDurable(() => this.#receiver.beginMatching())
+  }
+
+  durable(): void {
+    const { life, protocol } = this.#parts
+    const durableZxid = this.#server.log.syncs.durable
+    if (life.isOver || durableZxid <= this.#ackedZxid) return
+    const prefix = { epoch: this.leader.epoch, startZxid: this.#startZxid, durableZxid }
+    if (!protocol.mayAcknowledge(prefix, this.#retryAcknowledging)) return
+    this.#ackedZxid = durableZxid
+    this.#receiver.send(Message.ack, durableZxid)
+  }
+
+  committed(zxid: Zxid): void {
+    const { log, ports, configurations } = this.#server
+    const { window } = log
+    const { life } = this.#parts
+    while (window.head !== undefined && window.head.zxid <= zxid && !life.isOver)
+      this.#deliver(window.deliverNext())
+    ports.host.requestTurnEnd()
+    if (life.isOver || !this.#isLeaderEstablished) return
+    if (configurations.commitUpTo(zxid)) this.#leaveIfRoleChanged()
+  }
+
+  messageReceived(packet: ReceivedPacket, channel: PeerChannel): void {
+    const { type, zxid } = packet
+    const host = this.#host
+    if (type === Message.ping) return this.#answerPing(zxid, channel)
+    if (this.#receiver.phase !== 'streaming') return channel.unexpected(packet)
+    if (type === Message.established) return this.#takeEstablished(dataOf(string, packet))
+    if (!this.#isLeaderEstablished) return channel.unexpected(packet)
+    if (type === Message.admit) return this.#takeAdmission()
+    if (type === Message.stepDown) return this.#takeStepDown(zxid)
+    if (host === undefined)
+      return type === Message.ready ? this.#serve(channel) : channel.unexpected(packet)
+    if (type === Message.sync) return host.syncAnswered()
+    if (type !== Message.revalidate) return channel.unexpected(packet)
+    const { session, isValid } = dataOf(revalidationReply, packet)
+    host.revalidated(session, isValid)
+  }
+
+  failed(code: LogCode, reason: string): void {
+    this.#parts.ended({ code, reason })
+  }
+
+  readonly #retryAcknowledging = (): void => this.durable()
+
+  get #configuredRole(): 'following' | 'observing' {
+    const { options, configurations } = this.#server
+    return !options.isDiskless && isFollower(configurations.committed, options.serverId)
+      ? 'following'
+      : 'observing'
+  }
+
+  #whenDurable(then?: () => void): void {
+    const { state } = this.#server
+    if (state.isDurable) then?.()
+    else this.#receiver.busy((done) => state.whenDurable(done), then)
+  }
+
+  #finaliseClusterId(): void {
+    const { state } = this.#server
+    const standing = state.current.standing === 'joining' ? 'joining' : 'member'
+    state.update({ clusterId: this.#clusterId, standing })
+  }
+
+  #takeEstablished(configuration: string): void {
+    const { configurations } = this.#server
+    this.#isLeaderEstablished = true
+    const committed = configurations.parse(configuration)
+    if (committed !== undefined) configurations.adopt(committed)
+    this.#finaliseClusterId()
+    this.#leaveIfRoleChanged()
+    // Clients' transactions follow. A log that holds any has a final cluster ID.
+    if (!this.#parts.life.isOver) this.#whenDurable()
+  }
+
+  #takeAdmission(): void {
+    const { state } = this.#server
+    state.update({ standing: 'member' })
+    state.whenDurable(() => this.#receiver.send(Message.admit, 0))
+  }
+
+  #takeStepDown(successorId: number): void {
+    this.#parts.ended({
+      code: 'LEADER_LOST',
+      reason: `server ${this.leader.id} has stepped down`,
+      ...(successorId < 0 ? {} : { designatedLeader: successorId }),
+    })
+  }
+
+  #leaveIfRoleChanged(): void {
+    if (this.#configuredRole !== this.#role)
+      this.failed('MEMBERSHIP_CHANGED', 'the new configuration changes this server’s role')
+  }
+
+  #serve(channel: PeerChannel): void {
+    const { termStarting, turnEnded } = this.#parts
+    const { id: leaderId, epoch } = this.leader
+    channel.send(Message.ready, 0)
+    termStarting()
+    const term = new FollowingTerm({
+      role: this.#role,
+      epoch,
+      leaderId,
+      packets: channel.packets,
+      turnEnded,
+    })
+    this.#host = this.#server.ports.host.learningStarted(term)
+  }
+
+  #answerPing(round: number, { packets }: PeerChannel): void {
+    const { writer } = packets
+    const begun = beginQuorumPacket(writer, Message.ping, round)
+    this.#host?.takeTouches((session, timeoutMs) => writeTouch(writer, session, timeoutMs))
+    endQuorumPacket(writer, begun)
+  }
+
+  /** @throws Error that ends the server. A JuteError would only close the connection, and the entry would be skipped. */
+  #deliver(entry: Proposal): void {
+    try {
+      if (this.#host === undefined) this.#server.ports.log.apply(entry)
+      else this.#host.deliver(entry)
+    } catch (cause) {
+      throw new Error(`cannot apply committed transaction ${hex(entry.zxid)}`, { cause })
+    }
+  }
+}

@@ -1,0 +1,52 @@
+/** The {@link LearnerTerm} of Raft and Paxos. It ends with its connection, so requests arrive in order and none is lost within it. */
+import {
+  encode,
+  OpCode,
+  revalidationRequest,
+  type SessionId,
+  writeRequestPacket,
+} from '@quorate/protocol'
+import type { ForwardedRequest, LearnerTerm } from '../../engine/terms.ts'
+import type { PacketChannel } from '../../parts/packet-channel.ts'
+import { Message } from '../network/messages.ts'
+
+export interface FollowingTermParts extends Pick<LearnerTerm, 'role' | 'epoch' | 'leaderId'> {
+  readonly packets: PacketChannel
+  readonly turnEnded: () => void
+}
+
+export class FollowingTerm implements LearnerTerm {
+  readonly role: LearnerTerm['role']
+  readonly epoch: number
+  readonly leaderId: number
+  readonly hasConfirmedSync = true
+  /** Every learner has its own connection to the leader, which therefore knows where each session is. */
+  readonly fencesMoves = true
+  readonly isLeaderBefore35 = false
+  readonly #packets: PacketChannel
+  readonly #turnEnded: () => void
+
+  constructor({ role, epoch, leaderId, packets, turnEnded }: FollowingTermParts) {
+    this.role = role
+    this.epoch = epoch
+    this.leaderId = leaderId
+    this.#packets = packets
+    this.#turnEnded = turnEnded
+  }
+
+  turnEnded(): void {
+    if (!this.#packets.isOver) this.#turnEnded()
+  }
+
+  forward(request: ForwardedRequest): void {
+    if (!this.#packets.isOver) writeRequestPacket(this.#packets.writer, request, request.identities)
+  }
+
+  sync(request: ForwardedRequest): void {
+    this.forward({ ...request, type: OpCode.sync })
+  }
+
+  revalidate(session: SessionId, timeoutMs: number): void {
+    this.#packets.send(Message.revalidate, 0, encode(revalidationRequest, { session, timeoutMs }))
+  }
+}

@@ -1,0 +1,353 @@
+/**
+ * The connection on which this server takes another server's log: a follower's to its leader, or a Paxos proposer's to an acceptor.
+ * It is the counterpart of `LogSender`.
+ *
+ * 1. The log is truncated only back to an entry that the sender has named, and only if this log holds that entry.
+ * 2. Each entry directly follows the one before it, and has the zxid that its own header gives.
+ * 3. While the disk works on something that later messages depend on, no message is taken.
+ */
+import {
+  counterOf,
+  encode,
+  epochOf,
+  InvariantError,
+  long,
+  readLong,
+  txnHeaderLength,
+  type Zxid,
+} from '@quorate/protocol'
+import type { StateReceiver } from '../../engine/engine-ports.ts'
+import type { Dialling } from '../../engine/peer-link.ts'
+import type { LogCode } from '../../log-codes/log-codes.ts'
+import { LeaderSilence } from '../../parts/leader-silence.ts'
+import { establishedLimits, type ReceivedPacket } from '../../parts/packet-channel.ts'
+import { membershipTextIn } from '../../parts/reconfig-txn.ts'
+import type { RoleLife } from '../../parts/role-life.ts'
+import type { Member } from '../../quorum/membership.ts'
+import {
+  dataOf,
+  hex,
+  type Join,
+  joinCodec,
+  Message,
+  type Welcome,
+  welcomeCodec,
+} from '../network/messages.ts'
+import type { ChannelHandler, PeerChannel } from '../network/peer-channel.ts'
+import type { Server } from '../protocol.ts'
+
+/** The offset of the zxid in a transaction: after the session ID and the cxid. */
+const headerZxidAt = 12
+/** Bytes that may wait for the disk during catch-up before the sender is made to wait. */
+const snapshotBytesMax = 4 * 1_048_576
+const catchUpBytesMax = 8 * 1_048_576
+
+export interface ReceiverOwner {
+  /** Whether the term has started. A serving follower does not make its leader wait. */
+  readonly isServing: boolean
+  /** Calls {@link LogReceiver.beginMatching} to go on. */
+  welcomed(welcome: Welcome, startZxid: Zxid): void
+  /** The log matches the sender's, and more of it may be durable. */
+  durable(): void
+  committed(zxid: Zxid): void
+  /** Any message that does not concern the log. */
+  messageReceived(packet: ReceivedPacket, channel: PeerChannel): void
+  failed(code: LogCode, reason: string): void
+}
+
+export interface ReceiverParts {
+  readonly life: RoleLife
+  readonly source: Member
+  readonly join: Join
+  readonly owner: ReceiverOwner
+}
+
+export class LogReceiver implements ChannelHandler {
+  phase: 'connecting' | 'welcomed' | 'matching' | 'installing' | 'streaming' = 'connecting'
+  /** When the transfer last advanced. */
+  progressedMs: number
+  readonly #server: Server
+  readonly #parts: ReceiverParts
+  readonly #silence: LeaderSilence
+  #dialling: Dialling | undefined
+  #channel: PeerChannel | undefined
+  #snapshot: StateReceiver | undefined
+  #isBusy = false
+  #hasProgressed = false
+  #unsyncedBytes = 0
+
+  constructor(server: Server, parts: ReceiverParts) {
+    this.#server = server
+    this.#parts = parts
+    const { ports, options } = server
+    this.progressedMs = ports.clock.nowMs
+    this.#silence = new LeaderSilence({
+      life: parts.life,
+      clock: ports.clock,
+      options,
+      // The sender pings from the start, but a large backlog may precede a ping: the bytes of that count too.
+      leader: () => 'pinging-steadily',
+      receivedBytes: () => this.#channel?.packets.receivedBytes ?? 0,
+      isDeaf: () => this.#isBusy || this.#channel === undefined,
+      lasted: (limitMs) =>
+        parts.owner.failed(
+          'LEADER_SILENT',
+          `received nothing from server ${parts.source.id} for ${limitMs} ms`,
+        ),
+    })
+  }
+
+  start(): void {
+    const { channels, log, options } = this.#server
+    const { life, source, join, owner } = this.#parts
+    log.syncs.onDurable = () => {
+      this.#unsyncedBytes = 0
+      if (this.phase === 'streaming') owner.durable()
+    }
+    life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
+    this.#dialling = channels.dial('quorum', source, this, (channel) => {
+      this.#channel = channel
+      this.#silence.heard()
+      channel.send(Message.join, 0, encode(joinCodec, join))
+    })
+  }
+
+  end(): void {
+    this.#server.log.syncs.onDurable = undefined
+    if (this.#channel === undefined) this.#dialling?.cancel()
+    else this.#channel.close()
+    this.#snapshot?.abort()
+  }
+
+  send(type: number, zxid: Zxid, data?: Uint8Array): void {
+    this.#channel?.send(type, zxid, data)
+  }
+
+  beginMatching(): void {
+    this.phase = 'matching'
+    this.#sendPosition(this.#server.log.lastZxid)
+  }
+
+  /** Takes no message until the operation is done. */
+  busy(operation: (done: () => void) => void, then?: () => void): void {
+    const { packets } = this.#channel!
+    this.#isBusy = true
+    packets.hold()
+    this.#parts.life.run(operation, () => {
+      this.#isBusy = false
+      this.#silence.heard()
+      then?.()
+      if (!this.#isBusy) packets.release()
+    })
+  }
+
+  packetReceived(packet: ReceivedPacket): void {
+    const { owner } = this.#parts
+    const { type, zxid } = packet
+    this.#silence.heard()
+    if (this.phase === 'streaming') {
+      if (type === Message.entry) return this.#append(packet)
+      if (type === Message.commit) return this.#commit(zxid)
+    } else if (this.phase === 'connecting') return this.#takeWelcome(packet)
+    else if (this.phase === 'matching' && zxid >= 0) {
+      if (type === Message.match) return this.#match(zxid)
+      if (type === Message.append) return this.#beginStream(zxid)
+      if (type === Message.snapshot) return this.#beginSnapshot(zxid)
+    }
+    owner.messageReceived(packet, this.#channel!)
+  }
+
+  rawReceived(bytes: Uint8Array, start: number, end: number): number {
+    const snapshot = this.#snapshot!
+    this.#silence.heard()
+    this.#hasProgressed = true
+    let at: number
+    try {
+      at = snapshot.push(bytes, start, end)
+    } catch (error) {
+      if (error instanceof InvariantError) throw error
+      this.#parts.owner.failed(
+        'SNAP_UNREADABLE',
+        `cannot read the received snapshot: ${(error as Error).message}`,
+      )
+      return -1
+    }
+    if (at !== -1) this.#install(snapshot)
+    else if (snapshot.queuedBytes > snapshotBytesMax) this.#awaitSpool(snapshot)
+    return at
+  }
+
+  channelClosed(reason: string): void {
+    const { owner, source } = this.#parts
+    if (this.phase === 'connecting')
+      owner.failed('LEADER_UNREACHABLE', `cannot connect to server ${source.id}: ${reason}`)
+    else owner.failed('LEADER_LOST', `the connection to server ${source.id} closed: ${reason}`)
+  }
+
+  #takeWelcome(packet: ReceivedPacket): void {
+    const channel = this.#channel!
+    if (packet.type !== Message.welcome) return channel.unexpected(packet)
+    const welcome = dataOf(welcomeCodec, packet)
+    if (welcome.epoch !== this.#parts.join.epoch)
+      return channel.fail(`it is in epoch ${welcome.epoch}`)
+    channel.packets.limit(establishedLimits)
+    this.phase = 'welcomed'
+    this.#parts.owner.welcomed(welcome, packet.zxid)
+  }
+
+  #sendPosition(hint: Zxid): void {
+    this.send(Message.position, this.#server.log.lastZxid, encode(long, hint))
+  }
+
+  #match(zxid: Zxid): void {
+    const { log, ports } = this.#server
+    if (zxid >= log.lastZxid)
+      return this.#broken(`it asked for a truncation to ${hex(zxid)}, which removes nothing`)
+    const own = log.greatestNotAbove(zxid) ?? zxid
+    if (own !== zxid) return this.#sendPosition(own)
+    this.#report('TRUNC', zxid)
+    this.busy(
+      (done) =>
+        ports.log.truncate(
+          zxid,
+          (isDone) => {
+            if (isDone) log.reloaded()
+            done()
+          },
+          () => this.#loadProgressed(),
+        ),
+      () => this.#sendPosition(log.lastZxid === zxid ? zxid : -1),
+    )
+  }
+
+  #beginStream(prevZxid: Zxid): void {
+    const { lastZxid } = this.#server.log
+    if (prevZxid !== lastZxid)
+      return this.#broken(
+        `its entries follow ${hex(prevZxid)}, but this log ends at ${hex(lastZxid)}`,
+      )
+    this.#report('DIFF', prevZxid)
+    this.#streamBegan()
+  }
+
+  #streamBegan(): void {
+    this.phase = 'streaming'
+    this.#parts.owner.durable()
+  }
+
+  #beginSnapshot(zxid: Zxid): void {
+    this.#report('SNAP', zxid)
+    this.phase = 'installing'
+    this.#snapshot = this.#server.ports.snapshots.receiveState(zxid)
+    this.#channel!.packets.beginRaw()
+  }
+
+  #awaitSpool(snapshot: StateReceiver): void {
+    const { packets } = this.#channel!
+    this.#isBusy = true
+    packets.hold()
+    snapshot.onDrained = () => {
+      snapshot.onDrained = undefined
+      this.#isBusy = false
+      this.#silence.heard()
+      packets.release()
+    }
+  }
+
+  #install(snapshot: StateReceiver): void {
+    this.#snapshot = undefined
+    this.busy(
+      (done) =>
+        snapshot.install(
+          () => {
+            this.#server.log.reloaded()
+            done()
+          },
+          () => this.#loadProgressed(),
+        ),
+      () => this.#streamBegan(),
+    )
+  }
+
+  #append({ zxid, bytes, start, end }: ReceivedPacket): void {
+    const { log, ports, configurations, options } = this.#server
+    const { owner, join } = this.#parts
+    const last = log.lastZxid
+    const isNext = zxid === last + 1 || (epochOf(zxid) > epochOf(last) && counterOf(zxid) === 1)
+    if (!isNext || epochOf(zxid) > join.epoch)
+      return owner.failed(
+        'PROPOSAL_GAP',
+        `entry ${hex(zxid)} does not directly follow the last logged transaction, ${hex(last)}`,
+      )
+    if (
+      start < 0 ||
+      end - start < txnHeaderLength ||
+      readLong(bytes, start + headerZxidAt) !== zxid
+    )
+      return owner.failed(
+        'PROPOSAL_MISLABELLED',
+        `entry ${hex(zxid)} does not contain the transaction with that zxid`,
+      )
+    const text = options.reconfigEnabled ? membershipTextIn(bytes, start, end) : undefined
+    if (text !== undefined) {
+      const membership = configurations.parse(text)
+      if (membership === undefined)
+        return this.#broken(`entry ${hex(zxid)} has a configuration that cannot be parsed`)
+      configurations.appended(membership)
+    }
+    log.append(zxid, bytes, start, end)
+    ports.host.requestTurnEnd()
+    this.#hasProgressed = true
+    this.#unsyncedBytes += end - start
+    if (this.#unsyncedBytes > catchUpBytesMax) this.#limitBacklog()
+  }
+
+  #limitBacklog(): void {
+    const { log, options } = this.#server
+    const { owner } = this.#parts
+    if (!owner.isServing) this.busy((done) => log.syncs.flush(done))
+    else if (this.#unsyncedBytes > options.learnerQueueBytesMax)
+      owner.failed(
+        'LOG_BEHIND',
+        `${this.#unsyncedBytes} bytes are waiting to be written to the transaction log (limit: ${options.learnerQueueBytesMax}); use a faster disk`,
+      )
+  }
+
+  #commit(zxid: Zxid): void {
+    const { lastZxid } = this.#server.log
+    if (zxid <= lastZxid) return this.#parts.owner.committed(zxid)
+    this.#parts.owner.failed(
+      'COMMIT_OUT_OF_ORDER',
+      `received a commit for ${hex(zxid)}, but the log ends at ${hex(lastZxid)}`,
+    )
+  }
+
+  #loadProgressed(): void {
+    this.#hasProgressed = true
+  }
+
+  /** Pings wait behind a long transfer or load. The sender is told that it advances, so that only a stuck peer is dropped. */
+  #ticked(): void {
+    if (this.#hasProgressed) this.progressedMs = this.#server.ports.clock.nowMs
+    if (this.#hasProgressed && !this.#parts.owner.isServing) this.send(Message.alive, 0)
+    this.#hasProgressed = false
+    this.#silence.look()
+  }
+
+  #broken(reason: string): void {
+    this.#parts.owner.failed(
+      'LEADER_BROKEN',
+      `server ${this.#parts.source.id} broke the protocol: ${reason}`,
+    )
+  }
+
+  #report(kind: string, zxid: Zxid): void {
+    const serverId = this.#parts.source.id
+    this.#server.ports.report({
+      level: 'info',
+      code: 'SYNCHRONISING',
+      message: `synchronising with server ${serverId} using ${kind} to zxid ${hex(zxid)}`,
+      fields: { kind, zxid, serverId, leaderId: serverId },
+    })
+  }
+}

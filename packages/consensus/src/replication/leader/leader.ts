@@ -1,0 +1,334 @@
+/**
+ * A server that has won an epoch. It replicates its log, and is established once the protocol's commit rule covers everything that it
+ * started with. Only then does its term start.
+ *
+ * 1. It only appends to its log.
+ * 2. Entries are delivered in order, and only when the commit rule says so. Its own log counts once it is durable.
+ * 3. It steps down when a majority is no longer connected (check-quorum).
+ */
+import { assertInvariant, encode, string, type Zxid } from '@quorate/protocol'
+import type { LearnerStatus } from '../../engine/engine.ts'
+import type { LeaderHost } from '../../engine/terms.ts'
+import { DiskLag } from '../../parts/disk-lag.ts'
+import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
+import { type Membership, staysLeader } from '../../quorum/membership.ts'
+import { type Join, Message, QuestionKind, welcomeCodec } from '../network/messages.ts'
+import type { PeerChannel } from '../network/peer-channel.ts'
+import type { Activity, CommitRule, Protocol, Server } from '../protocol.ts'
+import { Admission } from './admission.ts'
+import { LeadingTerm } from './leading-term.ts'
+import type { Peer, PeerOwner } from './peer.ts'
+import { Peers } from './peers.ts'
+import { ReadIndex } from './read-index.ts'
+
+/** How long a new leader waits for a majority to connect. */
+const connectTicks = 2
+
+export interface LeaderParts {
+  readonly life: RoleLife
+  readonly epoch: number
+  readonly protocol: Protocol
+  readonly termStarting: () => void
+  /** Runs the end of the engine's turn. */
+  readonly turnEnded: () => void
+  readonly ended: (end: RoleEnd) => void
+}
+
+export class Leader implements Activity, PeerOwner {
+  readonly state = 'leading'
+  readonly leader: { readonly id: number; readonly epoch: number }
+  host: LeaderHost | undefined
+  readonly #server: Server
+  readonly #parts: LeaderParts
+  readonly #rule: CommitRule
+  readonly #peers: Peers
+  readonly #reads: ReadIndex
+  readonly #admission: Admission
+  readonly #diskLag: DiskLag
+  readonly #startedMs: number
+  #progressedMs: number
+  #isDelivering = false
+  #handingOver: { readonly sinceMs: number; readonly end: RoleEnd } | undefined
+
+  constructor(server: Server, parts: LeaderParts) {
+    this.#server = server
+    this.#parts = parts
+    const { options, ports } = server
+    this.leader = { id: options.serverId, epoch: parts.epoch }
+    this.#startedMs = ports.clock.nowMs
+    this.#progressedMs = this.#startedMs
+    this.#peers = new Peers(server, this)
+    this.#reads = new ReadIndex(server, this.#peers)
+    this.#admission = new Admission(server, this.#peers, this.#reads)
+    this.#diskLag = new DiskLag(options.leaderDiskLagMs, this.#startedMs)
+    this.#rule = parts.protocol.beginLeading(parts.epoch)
+  }
+
+  get round(): number {
+    return this.#reads.round
+  }
+
+  get pendingSyncCount(): number {
+    return this.#reads.pendingCount
+  }
+
+  get hasQueuedEntries(): boolean {
+    for (const { feed } of this.#peers.all) if (!feed.isLive) return true
+    return false
+  }
+
+  learners(): LearnerStatus[] {
+    return this.#peers.statuses()
+  }
+
+  start(): void {
+    const { log, ports, options, configurations, elections } = this.#server
+    log.syncs.onDurable = () => ports.host.requestTurnEnd()
+    this.#parts.life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
+    const announcement = { kind: QuestionKind.announce, sender: this.#server.describe() }
+    for (const member of configurations.latest.memberById.values())
+      if (member.id !== options.serverId) elections.ask(member, announcement, () => {})
+    ports.host.requestTurnEnd()
+  }
+
+  accept(channel: PeerChannel, join: Join): void {
+    const { epoch } = this.leader
+    const peer = this.#peers.add(channel, join)
+    if (peer === undefined) return
+    channel.send(
+      Message.welcome,
+      this.#rule.startZxid,
+      encode(welcomeCodec, { epoch, ...this.#server.state.identity }),
+    )
+    this.#admission.connected(peer)
+  }
+
+  turnEnded(): void {
+    const { log, ports } = this.#server
+    log.syncs.request()
+    if (this.host === undefined) this.#tryEstablish()
+    if (this.host === undefined || this.#isDelivering) return
+    this.#deliverCommitted(this.host)
+    if (this.#parts.life.isOver) return
+    this.#diskLag.observe({
+      committed: log.window.lastDelivered,
+      durable: log.syncs.durable,
+      nowMs: ports.clock.nowMs,
+    })
+    this.#reads.turnEnded()
+    this.#admission.review()
+    for (const peer of this.#peers.all) if (peer.phase === 'streaming') this.#tryServe(peer)
+    this.#tryHandOver()
+  }
+
+  end(): void {
+    this.#server.log.syncs.onDurable = undefined
+    this.host = undefined
+    this.#peers.closeAll()
+  }
+
+  /** See `Engine.transferLeadership`. */
+  transfer(successorId: number | undefined): boolean {
+    const successors = this.#successors().filter(
+      ({ serverId }) => serverId === (successorId ?? serverId),
+    )
+    if (this.host === undefined || this.#handingOver !== undefined || successors.length === 0)
+      return false
+    this.#beginHandOver({
+      code: 'LEADER_HANDED_OVER',
+      reason: 'a leadership transfer was requested',
+      givesWay: true,
+      ...(successorId === undefined ? {} : { designatedLeader: successorId }),
+    })
+    return true
+  }
+
+  peerStreaming(peer: Peer): void {
+    if (this.host !== undefined)
+      peer.feed.send(Message.established, 0, this.#committedConfiguration())
+    this.#server.ports.host.requestTurnEnd()
+  }
+
+  peerProgressed(peer: Peer, isCatchingUp: boolean): void {
+    if (isCatchingUp && peer.isCounted) this.#progressedMs = this.#server.ports.clock.nowMs
+    this.#server.ports.host.requestTurnEnd()
+  }
+
+  peerAdmitted(peer: Peer): void {
+    this.#admission.stored(peer)
+    this.#server.ports.host.requestTurnEnd()
+  }
+
+  peerLeft(peer: Peer, reason: string): void {
+    this.#peers.remove(peer, reason)
+    this.#admission.left(peer)
+    this.host?.learnerLeft(peer)
+    this.#server.ports.host.requestTurnEnd()
+  }
+
+  readonly #ackedBy = (serverId: number): Zxid => {
+    if (serverId === this.leader.id) return this.#server.log.syncs.durable
+    const peer = this.#peers.get(serverId)
+    return peer?.isCounted === true ? peer.ackedZxid : -1
+  }
+
+  get #committedZxid(): Zxid {
+    return this.#rule.committedZxid(this.#server.configurations.latest.quorums, this.#ackedBy)
+  }
+
+  #committedConfiguration(): Uint8Array {
+    return encode(string, this.#server.configurations.committed.text)
+  }
+
+  #tryEstablish(): void {
+    const { state, log, ports, configurations } = this.#server
+    const { life, epoch, termStarting, turnEnded } = this.#parts
+    const { startZxid } = this.#rule
+    if (!state.isDurable || this.#committedZxid < startZxid) return
+    // A majority has this leader's cluster ID, so every later leader will have it too.
+    state.update({ standing: 'member' })
+    if (!state.isDurable) return state.whenDurable(() => ports.host.requestTurnEnd())
+    const before = configurations.committed
+    log.applyUpTo(startZxid)
+    configurations.commitUpTo(startZxid)
+    configurations.versionInitial()
+    this.#peers.sendCommit()
+    this.#peers.broadcast(Message.established, 0, this.#committedConfiguration())
+    termStarting()
+    this.host = ports.host.leadingStarted(
+      new LeadingTerm(this.#server, {
+        epoch,
+        life,
+        peers: this.#peers,
+        reads: this.#reads,
+        turnEnded,
+        isHandingOver: () => this.#handingOver !== undefined,
+        zxidsExhausted: () =>
+          this.#beginHandOver({
+            code: 'ZXID_ROLLOVER',
+            reason: 'the epoch has run out of zxids, so an election will start a new one',
+          }),
+      }),
+    )
+    this.#leaveIfReplaced(before)
+  }
+
+  #deliverCommitted(host: LeaderHost): void {
+    const { log, configurations } = this.#server
+    const { window } = log
+    if (window.head === undefined) return
+    const committedZxid = this.#committedZxid
+    assertInvariant(
+      committedZxid <= log.lastZxid,
+      'only logged entries are committed',
+      committedZxid,
+      log.lastZxid,
+    )
+    this.#isDelivering = true
+    while (
+      window.head !== undefined &&
+      window.head.zxid <= committedZxid &&
+      !this.#parts.life.isOver
+    ) {
+      const entry = window.deliverNext()
+      host.deliver(entry)
+      if (entry.zxid !== configurations.latest.version) continue
+      const before = configurations.committed
+      this.#peers.sendCommit()
+      configurations.commitUpTo(entry.zxid)
+      this.#leaveIfReplaced(before)
+    }
+    this.#isDelivering = false
+    this.#peers.sendCommit()
+  }
+
+  /** A peer may have applied entries that are not committed yet. It serves clients only once they are. */
+  #tryServe(peer: Peer): void {
+    if (
+      peer.sender.matchedZxid > this.#server.log.window.lastDelivered ||
+      this.#admission.isImminent(peer)
+    )
+      return
+    peer.phase = 'ready'
+    peer.feed.send(Message.ready, 0)
+  }
+
+  #ticked(): void {
+    for (const peer of this.#peers.all) peer.ticked()
+    this.#reads.pingAll()
+    this.#server.ports.host.requestTurnEnd()
+    const end = this.host === undefined ? this.#failureToStart() : this.#failureToLead()
+    if (end !== undefined) this.#parts.ended(end)
+    else if (this.host !== undefined) this.#leaveIfDiskIsSlow()
+  }
+
+  #failureToStart(): RoleEnd | undefined {
+    const { tickTimeMs, initLimit } = this.#server.options
+    const { nowMs } = this.#server.ports.clock
+    const end = { code: 'LEADER_WITHOUT_QUORUM', givesWay: true } as const
+    if (nowMs - this.#startedMs >= connectTicks * tickTimeMs && !this.#peers.isQuorum(() => true))
+      return { ...end, reason: 'a quorum is not connected to the quorum port' }
+    if (nowMs - this.#progressedMs <= initLimit * tickTimeMs) return undefined
+    return {
+      ...end,
+      reason: `no quorum was in sync, and there was no progress for ${initLimit} ticks (initLimit)`,
+    }
+  }
+
+  #failureToLead(): RoleEnd | undefined {
+    const { options, ports } = this.#server
+    if (!this.#peers.isQuorum(() => true))
+      return { code: 'LEADER_WITHOUT_QUORUM', reason: 'a quorum is no longer in sync' }
+    const handingOver = this.#handingOver
+    if (handingOver === undefined || ports.clock.nowMs - handingOver.sinceMs < options.tickTimeMs)
+      return undefined
+    const { code, reason } = handingOver.end
+    return { code, reason: `${reason}; no successor had caught up within one tick` }
+  }
+
+  #leaveIfDiskIsSlow(): void {
+    const { ports, configurations } = this.#server
+    const slowness = this.#diskLag.slowness(ports.clock.nowMs)
+    if (slowness === undefined) return
+    if (!configurations.latest.quorums.isQuorum((id) => this.#peers.get(id)?.isInSync === true))
+      return
+    this.#beginHandOver({
+      code: 'LEADER_DISK_SLOW',
+      reason: `${slowness}, so another server should lead`,
+      givesWay: true,
+    })
+  }
+
+  #leaveIfReplaced(before: Membership): void {
+    if (staysLeader(this.leader.id, before, this.#server.configurations.committed)) return
+    this.#beginHandOver({
+      code: 'LEADER_HANDED_OVER',
+      reason: 'another server leads the new configuration',
+      givesWay: true,
+    })
+  }
+
+  #successors(): Peer[] {
+    const { quorums } = this.#server.configurations.latest
+    return this.#peers.all.filter((peer) => peer.isInSync && quorums.isVoter(peer.serverId))
+  }
+
+  #beginHandOver(end: RoleEnd): void {
+    this.#handingOver ??= { sinceMs: this.#server.ports.clock.nowMs, end }
+    this.#server.ports.host.requestTurnEnd()
+  }
+
+  /** Steps down once everything is committed and the successor, which then campaigns at once, has the whole log. */
+  #tryHandOver(): void {
+    const { log } = this.#server
+    if (this.#handingOver === undefined || log.window.head !== undefined) return
+    const { code, reason, designatedLeader, givesWay } = this.#handingOver.end
+    const candidates = this.#successors().filter(
+      ({ serverId }) => serverId === (designatedLeader ?? serverId),
+    )
+    const successor = candidates.find(({ ackedZxid }) => ackedZxid === log.lastZxid)
+    if (successor === undefined && candidates.length > 0) return
+    this.#peers.broadcast(Message.stepDown, successor?.serverId ?? -1)
+    this.#parts.ended({ code, reason, givesWay: givesWay === true && successor !== undefined })
+  }
+}

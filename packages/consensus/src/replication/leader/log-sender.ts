@@ -1,0 +1,137 @@
+/**
+ * Brings one peer's log into line with this server's, then streams entries to it without waiting for acknowledgements.
+ *
+ * The two sides first find the greatest zxid that both logs hold. Each names its own greatest zxid that is not above the other's, until
+ * they name the same one. The peer truncates only what comes after that.
+ *
+ * A snapshot replaces the peer's whole log, so it is sent only if it covers every entry that the two logs share. Otherwise it would
+ * erase entries that the peer has acknowledged.
+ */
+import { long, type Zxid } from '@quorate/protocol'
+import type { ProposalReader } from '../../engine/engine-ports.ts'
+import type { Appointment } from '../../engine/peer-link.ts'
+import { LearnerFeed } from '../../parts/learner-feed.ts'
+import { establishedLimits, type ReceivedPacket } from '../../parts/packet-channel.ts'
+import { dataOf, hex, Message } from '../network/messages.ts'
+import type { PeerChannel } from '../network/peer-channel.ts'
+import type { Server } from '../protocol.ts'
+
+export interface LogSenderParts {
+  readonly channel: PeerChannel
+  /** The ID under which the peer is logged. */
+  readonly serverId: number
+  /** False if reading the log on disk has failed for this peer before. */
+  readonly mayReadDisk: boolean
+  /** The whole log has been queued. New entries must be sent from now on. */
+  readonly streaming: () => void
+}
+
+export class LogSender {
+  readonly feed: LearnerFeed
+  /** The last zxid that the peer had when the stream began; −1 before that. It has applied everything up to there. */
+  matchedZxid: Zxid = -1
+  readonly #server: Server
+  readonly #parts: LogSenderParts
+  #isMatching = true
+  #opening: Appointment | undefined
+
+  constructor(server: Server, parts: LogSenderParts) {
+    this.#server = server
+    this.#parts = parts
+    const { channel } = parts
+    channel.packets.limit(establishedLimits)
+    this.feed = new LearnerFeed({
+      channel: channel.packets,
+      queueBytesMax: server.options.learnerQueueBytesMax,
+      later: (run) => void server.ports.clock.after(0, run),
+      broken: () => channel.fail('the part of the transaction log that it needs has a gap'),
+    })
+  }
+
+  takePosition(packet: ReceivedPacket): void {
+    const { log, options } = this.#server
+    const peerLast = packet.zxid
+    const hint = dataOf(long, packet)
+    if (!this.#isMatching || peerLast < 0 || hint > peerLast)
+      return this.#parts.channel.unexpected(packet)
+    const common = log.greatestNotAbove(hint)
+    if (common === undefined) return this.#sendOlder(peerLast, hint)
+    const isCovered = common <= log.window.lastDelivered
+    if (options.forceSnapshotSync && isCovered) return this.#sendSnapshot(peerLast)
+    if (common !== peerLast) {
+      this.#report('trunc', peerLast, common)
+      return this.feed.send(Message.match, common)
+    }
+    this.#report('diff', peerLast, common)
+    this.feed.send(Message.append, common)
+    this.#stream(common, common)
+  }
+
+  close(): void {
+    this.#opening?.cancel()
+    this.feed.close()
+  }
+
+  /** The logs meet, if at all, before the entries in memory. */
+  #sendOlder(peerLast: Zxid, hint: Zxid): void {
+    const reader = hint === peerLast ? this.#readDisk(peerLast) : undefined
+    if (reader === undefined) return this.#sendSnapshot(peerLast)
+    const last = this.#server.log.window.floor
+    this.#report('diff-from-disk', peerLast, peerLast)
+    this.feed.send(Message.append, peerLast)
+    this.feed.awaitLongPart()
+    this.#stream(peerLast, last)
+    this.feed.begin({ kind: 'log', reader, last })
+  }
+
+  #readDisk(after: Zxid): ProposalReader | undefined {
+    const { options, ports, log } = this.#server
+    const { snapshotSizeFactor, forceSnapshotSync } = options
+    if (forceSnapshotSync || snapshotSizeFactor < 0 || after <= 0 || !this.#parts.mayReadDisk)
+      return undefined
+    if (log.syncs.durable < log.window.floor) return undefined
+    const { snapshotBytes, logBytes } = ports.log.sizesAfter(after)
+    const limitBytes = Math.floor(snapshotBytes * snapshotSizeFactor)
+    return limitBytes === 0 || logBytes <= limitBytes ? ports.log.readAfter(after) : undefined
+  }
+
+  #sendSnapshot(peerLast: Zxid): void {
+    this.#isMatching = false
+    this.#report('snap', peerLast)
+    this.#opening = this.#server.ports.snapshots.openImage((image) => {
+      if (this.#parts.channel.packets.isOver) return image.close()
+      this.feed.send(Message.snapshot, image.zxid)
+      this.feed.awaitLongPart()
+      this.#stream(image.zxid, image.zxid)
+      this.feed.begin({ kind: 'image', image, hasTail: true })
+    })
+  }
+
+  /** Queues the entries in memory that follow `after`. */
+  #stream(matchedZxid: Zxid, after: Zxid): void {
+    const { window } = this.#server.log
+    this.#isMatching = false
+    this.matchedZxid = matchedZxid
+    for (const { zxid, bytes } of window.after(after)) this.feed.send(Message.entry, zxid, bytes)
+    this.feed.send(Message.commit, window.lastDelivered)
+    this.#parts.streaming()
+  }
+
+  #report(kind: string, peerLastZxid: Zxid, zxid?: Zxid): void {
+    const { serverId } = this.#parts
+    const { lastDelivered, outstandingCount } = this.#server.log.window
+    this.#server.ports.report({
+      level: 'info',
+      code: 'LEARNER_SYNC',
+      message: `synchronising server ${serverId} from zxid ${hex(peerLastZxid)} using ${kind}`,
+      fields: {
+        serverId,
+        kind,
+        peerLastZxid,
+        lastDelivered,
+        outstandingCount,
+        ...(zxid === undefined ? {} : { zxid }),
+      },
+    })
+  }
+}

@@ -1,0 +1,169 @@
+/** One follower or observer, as its leader sees it. It lives as long as its connection. */
+import {
+  decodeRequestData,
+  OpCode,
+  readTouches,
+  revalidationRequest,
+  type Zxid,
+} from '@quorate/protocol'
+import type { LeaderHost, Learner } from '../../engine/terms.ts'
+import { disklessIdOf } from '../../parts/diskless-id.ts'
+import type { LearnerFeed } from '../../parts/learner-feed.ts'
+import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import { dataOf, hex, type Join, Message } from '../network/messages.ts'
+import type { ChannelHandler, PeerChannel } from '../network/peer-channel.ts'
+import type { Server } from '../protocol.ts'
+import { LogSender } from './log-sender.ts'
+
+export interface PeerOwner {
+  /** Undefined until the term starts. */
+  readonly host: LeaderHost | undefined
+  /** The last round of pings that was sent. */
+  readonly round: number
+  peerStreaming(peer: Peer): void
+  /** The peer has acknowledged entries, answered a ping, or is still catching up. */
+  peerProgressed(peer: Peer, isCatchingUp: boolean): void
+  peerAdmitted(peer: Peer): void
+  peerLeft(peer: Peer, reason: string): void
+}
+
+export interface PeerParts {
+  readonly owner: PeerOwner
+  readonly channel: PeerChannel
+  readonly join: Join
+  readonly mayReadDisk: boolean
+}
+
+/** matching → streaming (it gets every new entry) → ready (it was told to start its term) → serving (it has). */
+export type PeerPhase = 'matching' | 'streaming' | 'ready' | 'serving'
+
+export class Peer implements Learner, ChannelHandler {
+  /** A diskless server has an ID that no configuration contains. */
+  readonly serverId: number
+  readonly join: Join
+  readonly channel: PeerChannel
+  readonly sender: LogSender
+  readonly feed: LearnerFeed
+  phase: PeerPhase = 'matching'
+  /** Whether its acknowledgements and ping answers count towards a quorum, if it is a voter. */
+  isCounted: boolean
+  ackedZxid: Zxid = -1
+  answeredRound = 0
+  lastContactMs: number
+  readonly #server: Server
+  readonly #owner: PeerOwner
+  /** The peer must acknowledge this zxid within the time limit. */
+  #owedZxid: Zxid = 0
+  #owedSinceMs: number
+
+  constructor(server: Server, { owner, channel, join, mayReadDisk }: PeerParts) {
+    this.#server = server
+    this.#owner = owner
+    this.channel = channel
+    this.join = join
+    this.serverId = join.isDiskless ? disklessIdOf(channel.peerId) : channel.peerId
+    this.isCounted = !join.isDiskless && !join.isJoining
+    this.lastContactMs = server.ports.clock.nowMs
+    this.#owedSinceMs = this.lastContactMs
+    this.sender = new LogSender(server, {
+      channel,
+      serverId: this.serverId,
+      mayReadDisk,
+      streaming: () => {
+        this.phase = 'streaming'
+        owner.peerStreaming(this)
+      },
+    })
+    this.feed = this.sender.feed
+    channel.handler = this
+  }
+
+  get isInSync(): boolean {
+    return this.isCounted && (this.phase === 'ready' || this.phase === 'serving')
+  }
+
+  /** Called every half tick. Disconnects a peer that is silent or too slow. */
+  ticked(): void {
+    const { options, ports, log } = this.#server
+    const { nowMs } = ports.clock
+    const isServing = this.phase === 'serving'
+    const limitMs = options.tickTimeMs * (isServing ? options.syncLimit : options.initLimit)
+    if (this.ackedZxid >= this.#owedZxid || this.phase === 'matching') {
+      this.#owedZxid = log.lastZxid
+      this.#owedSinceMs = nowMs
+    }
+    if (nowMs - this.lastContactMs > limitMs)
+      this.channel.fail(`received nothing from it for ${limitMs} ms`)
+    else if (nowMs - this.#owedSinceMs > limitMs)
+      this.channel.fail(
+        `it did not acknowledge an entry within ${limitMs} ms; its disk may be slow`,
+      )
+    else if (this.feed.isOverfull) this.channel.fail('its send queue is full')
+  }
+
+  packetReceived(packet: ReceivedPacket): void {
+    this.lastContactMs = this.#server.ports.clock.nowMs
+    switch (packet.type) {
+      case Message.ack:
+        return this.#takeAck(packet)
+      case Message.ping:
+        return this.#takePing(packet)
+      case Message.position:
+        return this.sender.takePosition(packet)
+      case Message.alive:
+        this.#owedSinceMs = this.lastContactMs
+        return this.#owner.peerProgressed(this, true)
+      case Message.admit:
+        return this.#owner.peerAdmitted(this)
+      case Message.ready:
+        if (this.phase !== 'ready') return this.channel.unexpected(packet)
+        this.phase = 'serving'
+        this.#owedSinceMs = this.lastContactMs
+        return
+      default:
+        return this.#takeClientWork(packet)
+    }
+  }
+
+  drained(): void {
+    this.feed.drained()
+  }
+
+  channelClosed(reason: string): void {
+    this.sender.close()
+    this.#owner.peerLeft(this, reason)
+  }
+
+  #takeAck({ zxid }: ReceivedPacket): void {
+    if (this.phase === 'matching' || zxid > this.#server.log.lastZxid)
+      return this.channel.fail(`it acknowledged zxid ${hex(zxid)}, which was not sent to it`)
+    if (zxid <= this.ackedZxid) return
+    this.ackedZxid = zxid
+    this.#owner.peerProgressed(this, false)
+  }
+
+  #takePing(packet: ReceivedPacket): void {
+    const { zxid: round, bytes, start, end } = packet
+    if (round > this.#owner.round) return this.channel.unexpected(packet)
+    this.answeredRound = Math.max(this.answeredRound, round)
+    if (this.phase === 'serving')
+      readTouches(bytes, start, end, (session, timeoutMs) =>
+        this.#owner.host?.sessionTouched(this, session, timeoutMs),
+      )
+    this.#owner.peerProgressed(this, false)
+  }
+
+  #takeClientWork(packet: ReceivedPacket): void {
+    const { host } = this.#owner
+    if (host === undefined || this.phase !== 'serving') return this.channel.unexpected(packet)
+    if (packet.type === Message.revalidate) {
+      const { session, timeoutMs } = dataOf(revalidationRequest, packet)
+      return host.revalidationAsked(this, session, timeoutMs)
+    }
+    if (packet.type !== Message.request) return this.channel.unexpected(packet)
+    const { session, cxid, type, body } = decodeRequestData(packet.bytes, packet.start, packet.end)
+    const request = { session, cxid, type, body, identities: packet.authinfo ?? [] }
+    if (type === OpCode.sync) host.syncAsked(this, request)
+    else host.requestForwarded(this, request)
+  }
+}

@@ -1,0 +1,106 @@
+/** The followers and observers that are connected to this leader. Each server has one connection, its newest. */
+import type { Zxid } from '@quorate/protocol'
+import type { LearnerStatus } from '../../engine/engine.ts'
+import type { QuorumSystem } from '../../quorum/quorum-system.ts'
+import { type Join, Message } from '../network/messages.ts'
+import type { PeerChannel } from '../network/peer-channel.ts'
+import type { Server } from '../protocol.ts'
+import { Peer, type PeerOwner } from './peer.ts'
+
+/** Servers outside the configuration, which may be about to join. */
+const strangersMax = 64
+
+export class Peers {
+  /** Replaced on every change, so that a loop is not disturbed by a peer that leaves. */
+  all: readonly Peer[] = []
+  readonly #server: Server
+  readonly #owner: PeerOwner
+  /** Servers for which the log on disk had a gap. They get a snapshot next time. */
+  readonly #withoutLog = new Set<number>()
+  #commitSent: Zxid = -1
+
+  constructor(server: Server, owner: PeerOwner) {
+    this.#server = server
+    this.#owner = owner
+  }
+
+  get(serverId: number): Peer | undefined {
+    for (const peer of this.all) if (peer.serverId === serverId) return peer
+    return undefined
+  }
+
+  /** @returns undefined if the peer was refused */
+  add(channel: PeerChannel, join: Join): Peer | undefined {
+    const { peerId } = channel
+    const { memberById } = this.#server.configurations.latest
+    this.all
+      .find((peer) => peer.channel.peerId === peerId)
+      ?.channel.fail('it has opened a new connection')
+    const strangers = this.all.filter((peer) => !memberById.has(peer.channel.peerId))
+    if (!memberById.has(peerId) && strangers.length >= strangersMax) {
+      channel.close()
+      return undefined
+    }
+    const mayReadDisk = !this.#withoutLog.has(peerId)
+    const peer = new Peer(this.#server, { owner: this.#owner, channel, join, mayReadDisk })
+    this.all = [...this.all, peer]
+    return peer
+  }
+
+  remove(peer: Peer, reason: string): void {
+    const { serverId } = peer
+    this.all = this.all.filter((other) => other !== peer)
+    if (peer.feed.hadGap) this.#withoutLog.add(peer.channel.peerId)
+    this.#server.ports.report({
+      level: 'info',
+      code: 'LEARNER_LEFT',
+      message: `learner ${serverId} disconnected: ${reason}`,
+      fields: { serverId },
+    })
+  }
+
+  /** Sends a message to every peer whose stream has begun. */
+  broadcast(type: number, zxid: Zxid, data?: Uint8Array): void {
+    for (const peer of this.all) if (peer.phase !== 'matching') peer.feed.send(type, zxid, data)
+  }
+
+  /** One message covers everything delivered since the last call. */
+  sendCommit(): void {
+    const { lastDelivered } = this.#server.log.window
+    if (lastDelivered === this.#commitSent) return
+    this.#commitSent = lastDelivered
+    this.broadcast(Message.commit, lastDelivered)
+  }
+
+  /** Whether this server and the peers that satisfy `isIn` are a majority of the voters. */
+  isQuorum(
+    isIn: (peer: Peer) => boolean,
+    quorums: QuorumSystem = this.#server.configurations.latest.quorums,
+  ): boolean {
+    return quorums.isQuorum((serverId) => {
+      if (serverId === this.#server.options.serverId) return true
+      const peer = this.get(serverId)
+      return peer !== undefined && peer.isCounted && isIn(peer)
+    })
+  }
+
+  statuses(): LearnerStatus[] {
+    const { quorums } = this.#server.configurations.latest
+    return this.all.map(({ serverId, join, phase, ackedZxid, lastContactMs }) => ({
+      serverId,
+      isObserver: join.isObserver,
+      isFed: phase !== 'matching',
+      isVoter: quorums.isVoter(serverId),
+      ackedZxid,
+      lastContactMs,
+    }))
+  }
+
+  /** What was sent still leaves. */
+  closeAll(): void {
+    // Connections first: closing a sender passes its snapshot on to the next one that waits.
+    for (const peer of this.all) peer.channel.close()
+    for (const peer of this.all) peer.sender.close()
+    this.all = []
+  }
+}

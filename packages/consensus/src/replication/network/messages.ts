@@ -1,0 +1,184 @@
+/**
+ * The wire format of Raft and Paxos. Messages are framed like Zab's packets: int type · long zxid · buffer data · identities.
+ *
+ * Each connection starts with a hello from both sides, whose type names the engine and whose zxid field is the wire version.
+ *
+ * Election port (the server that dialled asks, the other one answers):
+ *
+ *     question      id          Question
+ *     answer        id          Answer
+ *
+ * Quorum port (a follower dials its leader; > is sent by the follower, < by the leader):
+ *
+ *     > join        -           Join
+ *     < welcome     start zxid  Welcome
+ *     > position    last zxid   long hint: the greatest zxid that may be in both logs, or −1 to ask for a snapshot
+ *     < match       zxid        truncate to this zxid if the log holds it, then report the position again
+ *     < append      prev zxid   the entries that follow continue the log at this zxid
+ *     < snapshot    zxid        followed by the raw snapshot, and then by entries
+ *     < entry       zxid        transaction
+ *     > ack         zxid        the log is durable up to here
+ *     < commit      zxid        apply everything up to here
+ *     < established -           text of the committed configuration; from now on `commit` means committed
+ *     <> admit      -           a joining server may vote from now on; it echoes this once that is on its disk
+ *     <> ready      -           start the term; the follower echoes it
+ *     <> ping       round       the follower echoes the round and appends (long session · int timeout)*
+ *     > alive       -           the follower is still catching up
+ *     < stepDown    server ID   the leader ends its term and names a successor, or −1
+ *
+ * `request`, `sync` and `revalidate` are as in Zab.
+ */
+import {
+  boolean,
+  type Codec,
+  int,
+  JuteError,
+  JuteReader,
+  long,
+  record,
+  string,
+  type Zxid,
+} from '@quorate/protocol'
+import { epochLimit, isClusterId } from '../../engine/hard-state.ts'
+import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+
+export const wireVersion = 1
+
+/** Types below 700 are those of Zab, whose send queue and request codec are shared. */
+export const Message = {
+  request: 1,
+  entry: 2,
+  ack: 3,
+  commit: 4,
+  ping: 5,
+  revalidate: 6,
+  sync: 7,
+  question: 700,
+  answer: 701,
+  join: 702,
+  welcome: 703,
+  position: 704,
+  match: 705,
+  append: 706,
+  snapshot: 707,
+  established: 708,
+  admit: 709,
+  ready: 710,
+  alive: 711,
+  stepDown: 712,
+} as const
+
+export const QuestionKind = {
+  /** Who leads? */
+  discover: 1,
+  /** Would you support me? Raft's pre-vote. It changes nothing. */
+  probe: 2,
+  /** Raft's RequestVote, or Paxos's Prepare. */
+  vote: 3,
+  /** I lead. */
+  announce: 4,
+} as const
+
+export interface ClusterIdentity {
+  /** Empty: none yet. */
+  readonly clusterId: string
+  readonly isClusterFinal: boolean
+}
+
+export interface Hello extends ClusterIdentity {
+  readonly serverId: number
+}
+
+/** What a server says about itself in every question and answer. */
+export interface ServerState extends ClusterIdentity {
+  readonly epoch: number
+  readonly acceptedEpoch: number
+  readonly lastZxid: Zxid
+  /** The server itself if it leads, the leader that it follows, or −1. */
+  readonly leaderId: number
+  /** It is collecting votes or fetching a log, and should not be interrupted. */
+  readonly isCampaigning: boolean
+  /** The text of its latest configuration. */
+  readonly membership: string
+}
+
+/** A vote is asked for, and leadership is announced, in the sender's epoch. */
+export interface Question {
+  readonly kind: number
+  readonly sender: ServerState
+}
+
+export interface Answer {
+  readonly isGranted: boolean
+  readonly sender: ServerState
+}
+
+export interface Join {
+  /** The epoch of the leader, or of the proposer that fetches. */
+  readonly epoch: number
+  /** A Paxos proposer wants the log of this acceptor. */
+  readonly isFetch: boolean
+  readonly isObserver: boolean
+  readonly isDiskless: boolean
+  /** The server has no vote until it is admitted. */
+  readonly isJoining: boolean
+}
+
+export interface Welcome extends ClusterIdentity {
+  readonly epoch: number
+}
+
+function checked<T>(codec: Codec<T>, what: string, isValid: (value: T) => boolean): Codec<T> {
+  return {
+    encode: (writer, value) => codec.encode(writer, value),
+    decode(reader) {
+      const value = codec.decode(reader)
+      if (!isValid(value))
+        throw new JuteError('JUTE_LONG_RANGE', `a message has an invalid ${what}`)
+      return value
+    },
+  }
+}
+
+const epoch = checked(int, 'epoch', (value) => value >= 0 && value < epochLimit)
+const clusterId = checked(string, 'cluster ID', (value) => value === '' || isClusterId(value))
+const serverId = checked(long, 'server ID', (value) => value >= 0 && value < 1e15)
+const identity = { clusterId, isClusterFinal: boolean }
+
+const serverState: Codec<ServerState> = record({
+  ...identity,
+  epoch,
+  acceptedEpoch: epoch,
+  lastZxid: long,
+  leaderId: long,
+  isCampaigning: boolean,
+  membership: string,
+})
+
+export const helloCodec: Codec<Hello> = record({ serverId, ...identity })
+export const questionCodec: Codec<Question> = record({
+  kind: checked(
+    int,
+    'kind',
+    (kind) => kind >= QuestionKind.discover && kind <= QuestionKind.announce,
+  ),
+  sender: serverState,
+})
+export const answerCodec: Codec<Answer> = record({ isGranted: boolean, sender: serverState })
+export const joinCodec: Codec<Join> = record({
+  epoch,
+  isFetch: boolean,
+  isObserver: boolean,
+  isDiskless: boolean,
+  isJoining: boolean,
+})
+export const welcomeCodec: Codec<Welcome> = record({ epoch, ...identity })
+
+/** @throws JuteError, which closes the channel that the packet came from */
+export function dataOf<T>(codec: Codec<T>, { bytes, start, end }: ReceivedPacket): T {
+  return codec.decode(start < 0 ? new JuteReader(bytes, 0, 0) : new JuteReader(bytes, start, end))
+}
+
+export function hex(zxid: Zxid): string {
+  return zxid < 0 ? String(zxid) : `0x${zxid.toString(16)}`
+}

@@ -1,0 +1,102 @@
+/** One connection between two servers. No message reaches the handler before the peer's hello has been checked. */
+import { encode, type Zxid } from '@quorate/protocol'
+import type { PeerLink } from '../../engine/peer-link.ts'
+import {
+  type ChannelOwner,
+  PacketChannel,
+  type ReceivedPacket,
+} from '../../parts/packet-channel.ts'
+import { type Hello, helloCodec, wireVersion } from './messages.ts'
+
+export interface ChannelHandler {
+  packetReceived(packet: ReceivedPacket): void
+  rawReceived?(bytes: Uint8Array, start: number, end: number): number
+  drained?(): void
+  /** Not called after {@link PeerChannel.close}. */
+  channelClosed(reason: string): void
+}
+
+export interface ChannelKeeper {
+  /** The packet type of this engine's hello. */
+  readonly greeting: number
+  hello(): Hello
+  /** @returns the peer's server ID, or the reason why it is refused */
+  check(packet: ReceivedPacket, dialledId: number | undefined): number | string
+  outputAppeared(channel: PeerChannel): void
+  introductionEnded(channel: PeerChannel): void
+}
+
+/** Anyone can connect, so little is buffered for an unknown peer. */
+const helloLimits = { dataLengthMax: 1_024, authinfoCountMax: 0 }
+/** A question carries a configuration. */
+const electionLimits = { dataLengthMax: 524_288, authinfoCountMax: 0 }
+
+export class PeerChannel implements ChannelOwner {
+  readonly packets: PacketChannel
+  /** −1 until the hello has arrived. */
+  peerId = -1
+  handler: ChannelHandler
+  readonly #keeper: ChannelKeeper
+  readonly #dialledId: number | undefined
+
+  /** @param dialledId the server that this one has dialled; undefined for an accepted connection */
+  constructor(link: PeerLink, keeper: ChannelKeeper, handler: ChannelHandler, dialledId?: number) {
+    this.packets = new PacketChannel(link, this, helloLimits)
+    this.handler = handler
+    this.#keeper = keeper
+    this.#dialledId = dialledId
+    if (dialledId !== undefined) this.#sendHello()
+  }
+
+  send(type: number, zxid: Zxid, data?: Uint8Array): void {
+    this.packets.send(type, zxid, data)
+  }
+
+  /** What was sent still leaves. The handler is not notified. */
+  close(): void {
+    this.packets.close()
+    this.#keeper.introductionEnded(this)
+  }
+
+  /** Closes the connection and notifies the handler. */
+  fail(reason: string): void {
+    if (this.packets.isOver) return
+    this.close()
+    this.handler.channelClosed(reason)
+  }
+
+  unexpected({ type }: ReceivedPacket): void {
+    this.fail(`it sent an unexpected message of type ${type}`)
+  }
+
+  packetReceived(packet: ReceivedPacket): void {
+    if (this.peerId !== -1) return this.handler.packetReceived(packet)
+    // A refused peer gets a hello too, so that it can log the reason.
+    if (this.#dialledId === undefined && packet.type === this.#keeper.greeting) this.#sendHello()
+    const verdict = this.#keeper.check(packet, this.#dialledId)
+    if (typeof verdict === 'string') return this.fail(verdict)
+    this.peerId = verdict
+    this.packets.limit(electionLimits)
+  }
+
+  rawReceived(bytes: Uint8Array, start: number, end: number): number {
+    return this.handler.rawReceived?.(bytes, start, end) ?? end
+  }
+
+  drained(): void {
+    this.handler.drained?.()
+  }
+
+  channelClosed(reason: string): void {
+    this.#keeper.introductionEnded(this)
+    this.handler.channelClosed(reason)
+  }
+
+  outputAppeared(): void {
+    this.#keeper.outputAppeared(this)
+  }
+
+  #sendHello(): void {
+    this.send(this.#keeper.greeting, wireVersion, encode(helloCodec, this.#keeper.hello()))
+  }
+}

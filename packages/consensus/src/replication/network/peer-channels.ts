@@ -1,0 +1,162 @@
+/** Opens and accepts this server's connections, checks who is at the other end, and flushes their output once per turn. */
+import type { PeerPort } from '../../engine/engine.ts'
+import type { EngineOptions } from '../../engine/engine-options.ts'
+import type { EnginePorts } from '../../engine/engine-ports.ts'
+import type { Appointment, Dialling, PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
+import {
+  engineMismatch,
+  engineOfGreeting,
+  greetingByEngine,
+  refusingOtherEngines,
+} from '../../parts/engine-greeting.ts'
+import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import { ReportLimiter } from '../../parts/report-limiter.ts'
+import type { Member } from '../../quorum/membership.ts'
+import type { DurableState } from '../durable-state.ts'
+import { type ClusterIdentity, dataOf, type Hello, helloCodec, wireVersion } from './messages.ts'
+import { type ChannelHandler, type ChannelKeeper, PeerChannel } from './peer-channel.ts'
+
+/** Accepted connections whose first message is awaited. The oldest is closed when there are more. */
+const introductionsMax = 64
+
+export class PeerChannels implements ChannelKeeper {
+  readonly greeting: number
+  readonly reports: ReportLimiter
+  readonly #options: EngineOptions
+  readonly #ports: EnginePorts
+  readonly #state: DurableState
+  readonly #introductions = new Map<PeerChannel, Appointment>()
+  readonly #unflushed = new Set<PeerChannel>()
+
+  constructor(options: EngineOptions, ports: EnginePorts, state: DurableState) {
+    this.#options = options
+    this.#ports = ports
+    this.#state = state
+    this.greeting = greetingByEngine[state.current.engine]
+    this.reports = new ReportLimiter(ports)
+  }
+
+  /** @param introduced receives the first message after the hello, and sets the channel's handler or closes it */
+  accept(
+    link: PeerLink,
+    introduced: (channel: PeerChannel, packet: ReceivedPacket) => void,
+  ): PeerLinkListener {
+    const [oldest] = this.#introductions.keys()
+    if (this.#introductions.size >= introductionsMax) oldest?.close()
+    const channel: PeerChannel = new PeerChannel(link, this, {
+      packetReceived: (packet) => {
+        this.introductionEnded(channel)
+        introduced(channel, packet)
+      },
+      channelClosed: (reason) => this.reportClosed(channel, reason),
+    })
+    const { electionHandshakeTimeoutMs: timeoutMs } = this.#options
+    this.#introductions.set(
+      channel,
+      this.#ports.clock.after(timeoutMs, () => channel.close()),
+    )
+    const { engine } = this.#state.current
+    return refusingOtherEngines(engine, link, channel.packets, (peer) =>
+      this.reports.report(engineMismatch(engine, peer)),
+    )
+  }
+
+  /** A failed attempt is reported to the handler as a closed channel. */
+  dial(
+    port: PeerPort,
+    member: Member,
+    handler: ChannelHandler,
+    opened: (channel: PeerChannel) => void,
+  ): Dialling {
+    const { committed, lastSeen } = this.#ports.memberships
+    const isKnown = committed.memberById.has(member.id) || lastSeen.memberById.has(member.id)
+    const addresses = port === 'quorum' ? member.quorumAddresses : member.electionAddresses
+    const listener = {
+      opened: (link: PeerLink): PeerLinkListener => {
+        const channel = new PeerChannel(link, this, handler, member.id)
+        opened(channel)
+        return channel.packets
+      },
+      failed: (reason: string): void => handler.channelClosed(reason),
+    }
+    return this.#ports.dial(port, member.id, listener, isKnown ? [] : addresses)
+  }
+
+  /** Whether the peer belongs to another ensemble. If so, that is logged. */
+  isForeign(serverId: number, peer: ClusterIdentity): boolean {
+    const { clusterId, isClusterFinal } = this.#state.identity
+    if (!isClusterFinal || !peer.isClusterFinal || peer.clusterId === clusterId) return false
+    this.reports.report({
+      level: 'error',
+      code: 'PEER_CLUSTER_MISMATCH',
+      message: `Refused server ${serverId}: it belongs to cluster ${peer.clusterId}, and this server to cluster ${clusterId}. Check the server.N lines and the data directories of both.`,
+      fields: { serverId, clusterId, peerClusterId: peer.clusterId },
+    })
+    return true
+  }
+
+  reportClosed({ peerId }: PeerChannel, reason: string): void {
+    const who = peerId === -1 ? 'an unknown peer' : `server ${peerId}`
+    this.reports.report({
+      level: 'debug',
+      code: 'PEER_DISCONNECTED',
+      message: `the connection from ${who} closed: ${reason}`,
+    })
+  }
+
+  flush(): void {
+    for (const channel of this.#unflushed) channel.packets.flush()
+    this.#unflushed.clear()
+  }
+
+  stop(): void {
+    for (const channel of this.#introductions.keys()) channel.close()
+  }
+
+  hello(): Hello {
+    return { serverId: this.#options.serverId, ...this.#state.identity }
+  }
+
+  check(packet: ReceivedPacket, dialledId: number | undefined): number | string {
+    const { engine } = this.#state.current
+    if (packet.type !== this.greeting) {
+      const peer = engineOfGreeting(packet.type)
+      if (peer === undefined) return this.#refuse('its first message is not a handshake')
+      this.reports.report(engineMismatch(engine, peer))
+      return `it runs the ${peer} engine`
+    }
+    if (packet.zxid !== wireVersion)
+      return this.#refuse(
+        `it uses version ${packet.zxid} of the ${engine} protocol, and this server version ${wireVersion}`,
+      )
+    const hello = dataOf(helloCodec, packet)
+    const { serverId } = hello
+    if (this.isForeign(serverId, hello)) return 'it belongs to another cluster'
+    if (serverId === this.#options.serverId)
+      return this.#refuse('it has the same ID as this server; give each server a unique myid')
+    if (dialledId !== undefined && serverId !== dialledId)
+      return this.#refuse(
+        `server ${serverId} answered at the address of server ${dialledId}; check the server.N lines`,
+      )
+    return serverId
+  }
+
+  outputAppeared(channel: PeerChannel): void {
+    this.#unflushed.add(channel)
+    this.#ports.host.requestTurnEnd()
+  }
+
+  introductionEnded(channel: PeerChannel): void {
+    this.#introductions.get(channel)?.cancel()
+    this.#introductions.delete(channel)
+  }
+
+  #refuse(reason: string): string {
+    this.reports.report({
+      level: 'warn',
+      code: 'PEER_REFUSED',
+      message: `Refused a peer: ${reason}.`,
+    })
+    return reason
+  }
+}

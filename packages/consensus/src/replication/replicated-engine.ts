@@ -1,0 +1,396 @@
+/**
+ * One server of a Raft or Paxos ensemble. It moves between activities: searching for a leader, campaigning, leading, following, and
+ * (in Paxos) lending its log.
+ *
+ * 1. One activity runs at a time. The next one starts when the disk operations of the last are done and the log is settled.
+ * 2. Votes are decided between activities. So a server that has voted in an epoch acknowledges nothing in an earlier one.
+ */
+import { assertInvariant } from '@quorate/protocol'
+import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
+import { EngineError } from '../engine/engine-error.ts'
+import type { EngineOptions } from '../engine/engine-options.ts'
+import type { EnginePorts } from '../engine/engine-ports.ts'
+import type { HardState } from '../engine/hard-state.ts'
+import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
+import type { LogCode } from '../log-codes/log-codes.ts'
+import type { ReceivedPacket } from '../parts/packet-channel.ts'
+import { refuseLink } from '../parts/refuse-link.ts'
+import { type RoleEnd, RoleLife } from '../parts/role-life.ts'
+import { HierarchicalQuorums } from '../quorum/hierarchical-quorums.ts'
+import { Configurations } from './configurations.ts'
+import { DurableState } from './durable-state.ts'
+import { ElectionNetwork } from './election/election-network.ts'
+import { Franchise } from './election/franchise.ts'
+import { type FoundLeader, leaderOf, LeaderSearch } from './election/leader-search.ts'
+import { electionStepMs, jittered } from './election/timing.ts'
+import { Follower } from './follower/follower.ts'
+import { Leader } from './leader/leader.ts'
+import {
+  type Answer,
+  dataOf,
+  joinCodec,
+  Message,
+  type Question,
+  QuestionKind,
+  type ServerState,
+} from './network/messages.ts'
+import type { PeerChannel } from './network/peer-channel.ts'
+import { PeerChannels } from './network/peer-channels.ts'
+import type { Activity, Protocol, Server } from './protocol.ts'
+import { ReplicatedLog } from './replicated-log.ts'
+
+/** How long a leader that has given way does not campaign. An election takes less, and if no other server can lead this one is needed. */
+const giveWayTicks = 2
+/** How many election steps a server waits for another one that is about to win. */
+const courtesySteps = 3
+
+/** Creates the next activity; undefined when the engine has stopped. */
+type NextActivity = (life: RoleLife) => Activity | undefined
+
+export class ReplicatedEngine implements Engine {
+  readonly name: HardState['engine']
+  isSettling = false
+  readonly #server: Server
+  readonly #protocol: Protocol
+  readonly #franchise: Franchise
+  /** The latest request for a vote from each server, while the last activity settles. */
+  readonly #decisionByServerId = new Map<number, () => void>()
+  #activity: Activity | undefined
+  #life: RoleLife
+  #next: NextActivity | undefined
+  #isServing = false
+  #isRunning = false
+  /** The leader to which the last attempt to connect failed. */
+  #unreachable: { readonly id: number; readonly epoch: number } | undefined
+
+  /** @throws EngineError ENGINE_UNSUPPORTED */
+  constructor(
+    name: HardState['engine'],
+    options: EngineOptions,
+    ports: EnginePorts,
+    protocolOf: (server: Server) => Protocol,
+  ) {
+    checkSupported(name, options, ports)
+    this.name = name
+    const state = new DurableState(name, ports.hardState, options.isDiskless)
+    const configurations = new Configurations(options, ports)
+    const channels = new PeerChannels(options, ports, state)
+    const elections = new ElectionNetwork(options, ports, channels, {
+      asked: (from, question, answer) => this.#asked(from, question, answer),
+      heard: (from, sender) => this.#heard(from, sender),
+    })
+    const log = new ReplicatedLog(options, ports, configurations)
+    this.#server = {
+      options,
+      ports,
+      state,
+      log,
+      configurations,
+      channels,
+      elections,
+      describe: () => this.#describe(),
+    }
+    this.#franchise = new Franchise(this.#server)
+    this.#protocol = protocolOf(this.#server)
+    this.#life = new RoleLife(ports.clock)
+  }
+
+  get state(): EngineState {
+    return this.#activity?.state ?? 'looking'
+  }
+
+  start(): void {
+    this.#isRunning = true
+    this.#server.state.start()
+    this.#server.configurations.reloaded()
+    this.#switchTo(this.#search(0), 'the server is starting')
+  }
+
+  stop(done: () => void): void {
+    const { channels, elections, state } = this.#server
+    const finish = (): undefined => void state.whenDurable(done)
+    this.#isRunning = false
+    this.#decisionByServerId.clear()
+    elections.stop()
+    channels.stop()
+    this.#replaceActivity(finish, 'the server is shutting down')
+  }
+
+  accept(port: PeerPort, link: PeerLink): PeerLinkListener {
+    const { elections, channels } = this.#server
+    if (!this.#isRunning || port === 'observer-master') return refuseLink(link)
+    if (port === 'election') return elections.accept(link)
+    return channels.accept(link, (channel, packet) => this.#joined(channel, packet))
+  }
+
+  turnEnded(): void {
+    const { channels, log } = this.#server
+    this.#activity?.turnEnded?.()
+    channels.flush()
+    log.window.turnEnded(this.#activity?.hasQueuedEntries === true)
+  }
+
+  status(): EngineStatus {
+    const { state, elections } = this.#server
+    const activity = this.#activity
+    const leaderId = this.state === 'looking' ? undefined : activity?.leader?.id
+    return {
+      name: this.name,
+      state: this.state,
+      epoch: state.current.epoch,
+      leaderId,
+      clusterId: state.identity.isClusterFinal ? state.current.clusterId : undefined,
+      learners: activity?.learners?.() ?? [],
+      lastContactMsByServerId: elections.lastContactMsByServerId,
+      pendingSyncCount: activity instanceof Leader ? activity.pendingSyncCount : 0,
+      observerMasterId: this.state === 'observing' ? leaderId : undefined,
+    }
+  }
+
+  transferLeadership(successorId?: number): boolean {
+    return this.#activity instanceof Leader && this.#activity.transfer(successorId)
+  }
+
+  // What peers say.
+
+  #describe(): ServerState {
+    const { state, log, configurations } = this.#server
+    const { epoch, acceptedEpoch } = state.current
+    return {
+      ...state.identity,
+      epoch,
+      acceptedEpoch,
+      lastZxid: log.lastZxid,
+      leaderId: this.#trustedLeader?.id ?? -1,
+      isCampaigning: this.#activity?.isCampaigning === true,
+      membership: configurations.latest.text,
+    }
+  }
+
+  /** A second attempt to reach a leader does not keep this server from electing another one. */
+  get #trustedLeader(): Activity['leader'] {
+    const leader = this.#activity?.leader
+    return leader !== undefined && this.state === 'looking' && this.#isUnreachable(leader)
+      ? undefined
+      : leader
+  }
+
+  #isUnreachable({ id, epoch }: NonNullable<Activity['leader']>): boolean {
+    return this.#unreachable?.id === id && this.#unreachable.epoch === epoch
+  }
+
+  #heard(from: number, sender: ServerState): void {
+    this.#franchise.heard(sender)
+    const activity = this.#activity
+    // That server can never follow this leader, so another election is needed to include it.
+    if (activity instanceof Leader && sender.epoch > activity.leader.epoch)
+      this.#roleEnded({
+        code: 'EPOCH_BEHIND',
+        reason: `server ${from} is in epoch ${sender.epoch}, which is newer than this leader's epoch ${activity.leader.epoch}`,
+      })
+  }
+
+  #asked(from: number, { kind, sender }: Question, answer: (answer: Answer) => void): void {
+    if (kind === QuestionKind.vote) return this.#voteAsked(from, sender, answer)
+    const isGranted =
+      kind === QuestionKind.probe &&
+      this.#trustedLeader === undefined &&
+      this.#activity?.isCampaigning !== true &&
+      this.#franchise.mayVoteFor(sender) &&
+      this.#protocol.wouldSupport(sender)
+    answer({ isGranted, sender: this.#describe() })
+    if (isGranted && this.#activity instanceof LeaderSearch) this.#activity.supportedOther(from)
+    if (kind === QuestionKind.announce && sender.leaderId === from) this.#announced(sender)
+  }
+
+  #announced(sender: ServerState): void {
+    const { epoch, leaderId } = sender
+    const member = leaderOf(this.#server, sender)
+    const isNew =
+      epoch >= this.#server.state.current.epoch && epoch > (this.#activity?.leader?.epoch ?? -1)
+    if (member === undefined || !isNew || !this.#franchise.mayFollow(sender)) return
+    this.#interrupt(
+      this.#follow({ member, epoch }),
+      `server ${leaderId} leads the newer epoch ${epoch}`,
+    )
+  }
+
+  #voteAsked(from: number, candidate: ServerState, answer: (answer: Answer) => void): void {
+    const { epoch, votedFor } = this.#server.state.current
+    const isTaken = candidate.epoch === epoch && votedFor !== -1 && votedFor !== from
+    const isStale =
+      candidate.epoch < epoch || candidate.epoch <= (this.#activity?.leader?.epoch ?? 0)
+    if (isTaken || isStale || !this.#franchise.mayVoteFor(candidate))
+      return answer({ isGranted: false, sender: this.#describe() })
+    this.#decisionByServerId.set(from, () => {
+      if (!this.#franchise.mayVoteFor(candidate))
+        return answer({ isGranted: false, sender: this.#describe() })
+      // The answer describes the log as it was at the decision, however long the disk takes.
+      const sender = {
+        ...this.#describe(),
+        epoch: Math.max(candidate.epoch, this.#server.state.current.epoch),
+      }
+      this.#protocol.vote(from, candidate, (isGranted) => answer({ isGranted, sender }))
+    })
+    this.#interrupt(
+      this.#search(courtesySteps),
+      `server ${from} has started an election for epoch ${candidate.epoch}`,
+    )
+  }
+
+  #joined(channel: PeerChannel, packet: ReceivedPacket): void {
+    if (packet.type !== Message.join) return channel.unexpected(packet)
+    const join = dataOf(joinCodec, packet)
+    const activity = this.#activity
+    if (!join.isFetch) {
+      const isLeading = activity instanceof Leader && activity.leader.epoch === join.epoch
+      return isLeading ? activity.accept(channel, join) : channel.close()
+    }
+    const lend =
+      activity instanceof LeaderSearch ? this.#protocol.lending?.(channel.peerId, join) : undefined
+    if (lend === undefined) return channel.close()
+    // A search leaves nothing to settle, so the lending starts at once.
+    this.#switchTo(
+      (life) => lend({ life, channel, ended: () => this.#searchAfter(life, courtesySteps) }),
+      '',
+    )
+  }
+
+  // The activities.
+
+  /** @param steps how many election steps to wait at least. Up to one more is added at random, so that servers rarely collide. */
+  #search(steps: number): NextActivity {
+    const { options, ports } = this.#server
+    const stepMs = electionStepMs(options)
+    return (life) =>
+      new LeaderSearch(this.#server, {
+        life,
+        franchise: this.#franchise,
+        delayMs: (steps - 1) * stepMs + jittered(stepMs, ports.random()),
+        isUnreachable: ({ member, epoch }) => this.#isUnreachable({ id: member.id, epoch }),
+        found: (leader) => this.#switchTo(this.#follow(leader), ''),
+        supported: () => this.#switchTo(this.#campaign(), ''),
+      })
+  }
+
+  #searchAfter(life: RoleLife, steps: number): void {
+    if (!life.isOver) this.#switchTo(this.#search(steps), '')
+  }
+
+  #campaign(): NextActivity {
+    return (life) => {
+      if (!this.#franchise.mayCampaign) return this.#search(0)(life)
+      const epoch = this.#franchise.nextEpoch
+      return this.#protocol.campaign({
+        life,
+        epoch,
+        won: () => {
+          if (!life.isOver) this.#switchTo(this.#lead(epoch), '')
+        },
+        lost: () => this.#searchAfter(life, 0),
+      })
+    }
+  }
+
+  #lead(epoch: number): NextActivity {
+    return (life) => {
+      const { current } = this.#server.state
+      assertInvariant(
+        current.epoch === epoch && current.votedFor === this.#server.options.serverId,
+        'a leader has voted for itself in its epoch',
+        current.epoch,
+        epoch,
+      )
+      return new Leader(this.#server, { ...this.#roleParts(life), epoch })
+    }
+  }
+
+  #follow(leader: FoundLeader): NextActivity {
+    return (life) => {
+      if (leader.epoch < this.#server.state.current.epoch) return this.#search(0)(life)
+      return new Follower(this.#server, {
+        ...this.#roleParts(life),
+        leader,
+        franchise: this.#franchise,
+      })
+    }
+  }
+
+  #roleParts(life: RoleLife) {
+    return {
+      life,
+      protocol: this.#protocol,
+      termStarting: (): void => {
+        assertInvariant(!this.#isServing, 'a term starts only after the last one has ended')
+        this.#isServing = true
+        this.#unreachable = undefined
+      },
+      turnEnded: (): void => this.turnEnded(),
+      ended: (end: RoleEnd): void => {
+        if (!life.isOver) this.#roleEnded(end)
+      },
+    }
+  }
+
+  #roleEnded({ code, reason, designatedLeader, givesWay }: RoleEnd): void {
+    const { options } = this.#server
+    const isUnreachable = this.state === 'looking'
+    if (isUnreachable) this.#unreachable = this.#activity?.leader
+    if (givesWay === true) this.#franchise.giveWay(giveWayTicks * options.tickTimeMs)
+    this.#reportEnd(code, reason)
+    if (designatedLeader === options.serverId) return this.#switchTo(this.#campaign(), reason)
+    const waits = designatedLeader !== undefined || code === 'EPOCH_BEHIND'
+    this.#switchTo(this.#search(waits ? courtesySteps : 0), reason)
+  }
+
+  /** Ends the activity because of a newer epoch. */
+  #interrupt(next: NextActivity, reason: string): void {
+    if (this.#activity?.leader !== undefined && this.state !== 'looking')
+      this.#reportEnd('ELECTION_STARTED', reason)
+    this.#switchTo(next, reason)
+  }
+
+  #reportEnd(code: LogCode, reason: string): void {
+    const { ports, channels } = this.#server
+    if (this.state === 'looking') channels.reports.report({ level: 'warn', code, message: reason })
+    else ports.report({ level: 'warn', code, message: `stopped ${this.state}: ${reason}` })
+  }
+
+  /** @param reason what the host is told if a term ends */
+  #switchTo(next: NextActivity, reason: string): void {
+    if (this.#isRunning) this.#replaceActivity(next, reason)
+  }
+
+  #replaceActivity(next: NextActivity, reason: string): void {
+    this.#next = next
+    if (this.isSettling) return
+    const { ports, log } = this.#server
+    const activity = this.#activity
+    this.#activity = undefined
+    this.isSettling = true
+    if (this.#isServing) ports.host.termEnded(reason)
+    this.#isServing = false
+    activity?.end?.()
+    this.#life.end(() => log.settle(() => this.#settled()))
+  }
+
+  #settled(): void {
+    const decisions = [...this.#decisionByServerId.values()]
+    this.#decisionByServerId.clear()
+    for (const decide of decisions) decide()
+    this.isSettling = false
+    this.#life = new RoleLife(this.#server.ports.clock)
+    this.#activity = this.#next!(this.#life)
+    this.#activity?.start()
+  }
+}
+
+function checkSupported(name: string, options: EngineOptions, { memberships }: EnginePorts): void {
+  const isWeighted = memberships.committed.quorums instanceof HierarchicalQuorums
+  if (!isWeighted && !options.hasObserverMasters) return
+  const keys = isWeighted ? 'group.N and weight.N' : 'observerMasterPort'
+  throw new EngineError(
+    'ENGINE_UNSUPPORTED',
+    `the ${name} engine does not support ${keys}. Remove the setting, or use quorate.consensus=zab`,
+  )
+}

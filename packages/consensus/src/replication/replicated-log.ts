@@ -1,0 +1,77 @@
+/**
+ * This server's log, with its newest entries in memory. An entry is identified by its zxid alone: two logs that hold the same zxid
+ * are equal up to it, because each epoch has one leader and a log is only ever extended by a copy of a leader's log.
+ *
+ * 1. Zxids increase.
+ * 2. Between roles the whole log is durable and applied, so a server votes with exactly what a restart would load.
+ * 3. The log is truncated or replaced only while no fsync is in flight.
+ */
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import type { EngineOptions } from '../engine/engine-options.ts'
+import type { EnginePorts, LogStore } from '../engine/engine-ports.ts'
+import type { Proposal } from '../engine/terms.ts'
+import { LogSync } from '../parts/log-sync.ts'
+import { ProposalWindow } from '../parts/proposal-window.ts'
+import type { Configurations } from './configurations.ts'
+
+export class ReplicatedLog {
+  readonly window: ProposalWindow
+  readonly syncs: LogSync
+  readonly #store: LogStore
+  readonly #configurations: Configurations
+
+  constructor(options: EngineOptions, ports: EnginePorts, configurations: Configurations) {
+    this.#store = ports.log
+    this.#configurations = configurations
+    this.window = new ProposalWindow(options.commitLogCount)
+    this.window.reset(ports.log.recent, ports.log.lastZxid)
+    this.syncs = new LogSync(ports.log)
+  }
+
+  get lastZxid(): Zxid {
+    return this.#store.lastZxid
+  }
+
+  /** Copies `bytes[start, end)`. */
+  append(zxid: Zxid, bytes: Uint8Array, start: number, end: number): Proposal {
+    assertInvariant(
+      zxid > this.#store.lastZxid,
+      'zxids increase in the log',
+      zxid,
+      this.#store.lastZxid,
+    )
+    const entry = this.window.push(zxid, bytes, start, end)
+    this.#store.append(entry)
+    return entry
+  }
+
+  /** The greatest zxid of this log that is not above `zxid`. Undefined if that is older than the entries in memory. */
+  greatestNotAbove(zxid: Zxid): Zxid | undefined {
+    const { window } = this
+    if (zxid < window.floor) return undefined
+    const outstanding = window.outstanding().findLast((entry) => entry.zxid <= zxid)
+    return outstanding?.zxid ?? window.lastNotAfter(zxid) ?? window.floor
+  }
+
+  /** Applies entries outside of a term, where no client sees them. */
+  applyUpTo(zxid: Zxid): void {
+    const { window } = this
+    while (window.head !== undefined && window.head.zxid <= zxid)
+      this.#store.apply(window.deliverNext())
+  }
+
+  /** Makes the log durable and applies all of it. */
+  settle(done: () => void): void {
+    this.syncs.flush(() => {
+      this.applyUpTo(this.lastZxid)
+      done()
+    })
+  }
+
+  /** The store has reloaded its state, after a truncation or a snapshot. */
+  reloaded(): void {
+    this.window.reset(this.#store.recent, this.#store.lastZxid)
+    this.syncs.reset()
+    this.#configurations.reloaded()
+  }
+}
