@@ -1,5 +1,5 @@
 /** When a worker ran and had a connection, by its own account and by that of whoever stopped and killed it. */
-import type { Witness } from './judgement.ts'
+import type { Witness } from './testimony.ts'
 
 export interface Span {
   readonly fromUs: number

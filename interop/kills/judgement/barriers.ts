@@ -8,7 +8,7 @@
 import { OpCode } from '@quorate/protocol'
 import type { TxnHistory } from '@quorate/simulator'
 import { membersPerBarrier, paths, roundPath } from '../words.ts'
-import type { Findings, Testimony } from './judgement.ts'
+import type { Findings, Testimony } from './testimony.ts'
 
 /** A node from one transaction to another. */
 interface Stay {

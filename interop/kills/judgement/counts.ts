@@ -8,7 +8,7 @@
  */
 import type { CommittedTree } from '@quorate/simulator'
 import { paths, sectionPath, soleLocks } from '../words.ts'
-import type { Findings, Statement, Testimony } from './judgement.ts'
+import type { Findings, Statement, Testimony } from './testimony.ts'
 
 interface Tally {
   readonly counter: string

@@ -9,7 +9,7 @@ import type { Zxid } from '@quorate/protocol'
 import { firstState } from '@quorate/simulator'
 import { beatMs, paths } from '../words.ts'
 import { Attendance } from './attendance.ts'
-import type { Findings, Statement, Testimony } from './judgement.ts'
+import type { Findings, Statement, Testimony } from './testimony.ts'
 
 /** Far fewer than make a silence suspicious: some come together behind a stop, and are heard later than they were given. */
 const silentBeats = 2

@@ -12,7 +12,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import type { Pause } from '../worker-process.ts'
 import type { Said, Word } from '../words.ts'
-import type { Findings, Statement, Testimony } from './judgement.ts'
+import type { Findings, Statement, Testimony } from './testimony.ts'
 
 type Granted = Extract<Word, { readonly type: 'granted' }>
 

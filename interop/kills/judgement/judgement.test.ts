@@ -7,7 +7,8 @@ import { test } from 'node:test'
 import { OpCode, openAcl, type SessionId, type Txn, type TxnBody } from '@quorate/protocol'
 import { TxnHistory } from '@quorate/simulator'
 import { paths, roundPath, type Said, sectionPath, ttlMs, type Word } from '../words.ts'
-import { judge, type Witness } from './judgement.ts'
+import { judge } from './judgement.ts'
+import type { Witness } from './testimony.ts'
 
 type Step = readonly [
   op: 'create' | 'set' | 'delete' | 'deleteContainer',

@@ -13,10 +13,8 @@ import {
   type Observation,
   PartitionShares,
   SharedData,
-  type TxnHistory,
 } from '@quorate/simulator'
-import { paths, type Said, sharedItems, type Word } from '../words.ts'
-import type { Pause } from '../worker-process.ts'
+import { paths, sharedItems, type Word } from '../words.ts'
 import { judgeBarriers } from './barriers.ts'
 import { judgeCounts } from './counts.ts'
 import { judgeDetection } from './detection.ts'
@@ -24,52 +22,13 @@ import { judgeHolders } from './holders.ts'
 import { judgeKeepers } from './keepers.ts'
 import { judgeLeases } from './leases.ts'
 import { observationsOf } from './observations.ts'
-
-/** A worker, as far as it is judged. */
-export interface Witness {
-  readonly name: string
-  /** Whether it could not say all. */
-  readonly wasKilled: boolean
-  /** On the clock of the machine. */
-  readonly killedAtUs: number | undefined
-  /** When it stood still. */
-  readonly pauses: readonly Pause[]
-  readonly journal: { readonly said: readonly Said[] }
-}
-
-export interface Evidence {
-  readonly history: TxnHistory
-  readonly workers: readonly Witness[]
-  readonly storeFile: string
-  readonly sessionTimeoutMs: number
-  /** The clock of transactions minus the one of words. */
-  readonly wallClockAheadMs: number
-  /** How often the leader looks for nodes that are due. */
-  readonly containerCheckMs: number
-}
-
-/** One word of one worker. */
-export interface Statement extends Said {
-  readonly by: string
-}
-
-export interface Testimony extends Evidence {
-  readonly committed: CommittedTree
-  /** Of all workers, as they followed each other. */
-  readonly statements: readonly Statement[]
-}
+import type { Evidence, Statement, Testimony } from './testimony.ts'
 
 export interface Judgement {
   /** What is wrong, as sentences. */
   readonly problems: readonly string[]
   /** How much of each there was to judge. */
   readonly figures: ReadonlyMap<string, number>
-}
-
-/** Of one part of the judgement. */
-export interface Findings {
-  readonly problems: readonly string[]
-  readonly figures: readonly (readonly [name: string, count: number])[]
 }
 
 /** Rejections that the pages of the recipes name. */

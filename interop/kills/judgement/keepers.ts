@@ -10,7 +10,7 @@ import { OpCode } from '@quorate/protocol'
 import type { TxnHistory } from '@quorate/simulator'
 import { paths, ttlMs } from '../words.ts'
 import { Attendance } from './attendance.ts'
-import type { Findings, Testimony, Witness } from './judgement.ts'
+import type { Findings, Testimony, Witness } from './testimony.ts'
 
 /** For a leader that stood still for a moment, and a busy machine. */
 const slackMs = 6_000

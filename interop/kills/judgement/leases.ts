@@ -8,7 +8,7 @@
  * the clock before it looks, so that a stop in between makes a claim shorter, and never longer.
  */
 import { holdersMax } from '@quorate/simulator'
-import type { Findings, Statement, Testimony } from './judgement.ts'
+import type { Findings, Statement, Testimony } from './testimony.ts'
 
 interface Claim {
   readonly by: string

@@ -3,7 +3,7 @@ import type { SessionId } from '@quorate/protocol'
 import type { Observation } from '@quorate/simulator'
 import { beginning } from '../../faults/judgement/client-checks.ts'
 import { paths } from '../words.ts'
-import type { Statement, Testimony } from './judgement.ts'
+import type { Statement, Testimony } from './testimony.ts'
 
 export function observationsOf({
   committed,
