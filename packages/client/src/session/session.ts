@@ -1,38 +1,30 @@
 /**
- * The life of one session: finds a server, keeps the session alive on it, moves to another server when the link breaks,
- * and says when the session is lost. It does no I/O of its own; see `world.ts`.
+ * The life cycle of one session as its callers see it: accepts calls, reports state changes, and ends by closing or expiring.
+ * {@link SessionLink} keeps it connected. It does no I/O of its own; see `world.ts`.
  *
- * 1. Every call is settled: by its answer, by its own deadline, or when the session ends. Without a session the calls
- *    wait at most 4/3 of the timeout for one.
- * 2. On a new connection go, in this order: the connect request, the SASL exchange, the credentials, the watches, the
- *    question about the writes that the last connection left unanswered, the calls that it left and are to be sent
- *    again, and the calls that waited; see {@link CallQueue}.
- * 3. A stall of this process is not the death of a server: whatever input is there is handled before the clock is judged.
- * 4. The session counts as expired 4/3 of its timeout after a server was last heard, though no server may have said so:
- *    by then a leader has expired it, and its owner must not go on as if it held locks (ZOOKEEPER-4508).
+ * 1. Every call is settled: by its reply, by its own deadline, or when the session ends. Without a session, calls wait at most 4/3 of
+ *    the timeout for one.
+ * 2. An established connection carries, in this order: the credentials, the watches, the outcome query for writes that the previous
+ *    connection left unanswered, the calls that are sent again, and the calls that waited; see {@link CallQueue}.
+ * 3. The session counts as expired when the link gives up, even if no server has said so. By then a leader has expired it, and the
+ *    application must not continue as if it held its locks (ZOOKEEPER-4508).
  */
 import { OpCode } from '@quorate/protocol'
+import { Credentials } from '../auth/credentials.ts'
 import { Call, type CallOptions, type Operation } from '../calls/call.ts'
 import { CallQueue, isRead } from '../calls/call-queue.ts'
-import { readConnectResponse, readsLinearizably } from '../connection/connect-exchange.ts'
-import {
-  Connection,
-  type Credential,
-  type ServerAbilities,
-  type XidSequence,
-} from '../connection/connection.ts'
-import { Credentials } from '../auth/credentials.ts'
 import { Deadlines } from '../calls/deadlines.ts'
 import { CallerStacks } from '../calls/error-stack.ts'
-import { FrameDecoder } from '../connection/frame-decoder.ts'
-import { LossWitness, type Refusal } from './loss-witness.ts'
-import { PendingBound } from '../calls/pending-bound.ts'
-import { authenticate } from '../auth/sasl.ts'
 import { exists, headerOnly, type NodePath } from '../calls/operations.ts'
-import { ReadWriteSearch } from '../connection/read-write-search.ts'
-import type { SeenZxids } from './seen-zxids.ts'
+import { PendingBound } from '../calls/pending-bound.ts'
+import type { Connection, Credential } from '../connection/connection.ts'
 import type { ServerList } from '../connection/server-list.ts'
+import type { ServerAddress, World } from '../world.ts'
+import type { ZooKeeperError, ZooKeeperErrorCode } from '../zookeeper-error.ts'
+import type { Refusal } from './loss-witness.ts'
+import type { SeenZxids } from './seen-zxids.ts'
 import { SessionClaim } from './session-claim.ts'
+import { type LinkOwner, SessionLink } from './session-link.ts'
 import type {
   Heir,
   SessionListener,
@@ -40,42 +32,31 @@ import type {
   SessionStart,
   WatchSource,
 } from './session-parts.ts'
-import type { SessionPhase } from './session-phase.ts'
 import type { SessionIdentity, SessionState, StateChange } from './session-state.ts'
 import { SessionTimes } from './session-times.ts'
 import { SessionTrace } from './session-trace.ts'
-import { WatchfulAlarm } from './watchful-alarm.ts'
-import { describeServer, type Link, type ServerAddress, type World } from '../world.ts'
-import type { ZooKeeperError, ZooKeeperErrorCode } from '../zookeeper-error.ts'
 
 export class Session implements Heir {
-  readonly #options: SessionOptions
   readonly #world: World
   readonly #watches: WatchSource
   readonly #listener: SessionListener
   readonly #servers: ServerList
-  readonly #xids: XidSequence
   readonly #credentials: Credentials
   readonly #followsAnother: boolean
   readonly #times: SessionTimes
-  readonly #alarm: WatchfulAlarm
   readonly #pending: PendingBound
   readonly #deadlines: Deadlines
   readonly #stacks: CallerStacks
   readonly #calls: CallQueue
-  #phase: SessionPhase = { type: 'unlinked' }
+  readonly #link: SessionLink
   #state: SessionState = 'idle'
   readonly #claim: SessionClaim
   readonly #trace: SessionTrace
-  #isMoving = false
-  /** Servers that have refused the client since one took it. */
+  /** How many servers have rejected the SASL credentials since the last successful connection. */
   #refusalCount = 0
-  #search: ReadWriteSearch | undefined
-  readonly #witness: LossWitness
   readonly #seen: SeenZxids
-  #lastCause: unknown
   #closing: Promise<void> | undefined
-  /** What the server is told last. */
+  /** The final request of a closing session. */
   #last: Call | undefined
 
   constructor(
@@ -85,19 +66,17 @@ export class Session implements Heir {
     watches: WatchSource,
     listener: SessionListener,
   ) {
-    this.#options = options
-    this.#pending = new PendingBound(options, start.openCalls, () => {
-      const linked = this.#phase.type === 'linked' ? this.#phase.connection.inFlightCount : 0
-      return linked + this.#calls.size
-    })
+    this.#pending = new PendingBound(
+      options,
+      start.openCalls,
+      () => (this.#link.connection?.inFlightCount ?? 0) + this.#calls.size,
+    )
     this.#world = world
     this.#deadlines = new Deadlines(world.clock)
     this.#stacks = new CallerStacks(world.clock)
-    this.#alarm = new WatchfulAlarm(world.clock, () => this.#tick())
     this.#watches = watches
     this.#listener = listener
     this.#servers = start.servers
-    this.#xids = start.xids
     this.#followsAnother = start.followsAnother
     this.#credentials = new Credentials(
       {
@@ -112,13 +91,24 @@ export class Session implements Heir {
     this.#claim = new SessionClaim(options)
     this.#trace = new SessionTrace(world.tracer, this.#claim)
     this.#times = new SessionTimes(options.timeoutMs)
-    this.#witness = new LossWitness(world.clock, this.#times, this.#alarm)
+    this.#link = new SessionLink(
+      {
+        options,
+        start,
+        world,
+        watches,
+        claim: this.#claim,
+        times: this.#times,
+        trace: this.#trace,
+      },
+      this.#linkOwner(),
+    )
     this.#calls = new CallQueue({
       platform: world.platform,
       isTakenOver: options.identity !== undefined,
       serverCount: () => this.#servers.size,
       lessened: () => this.#pending.lessened(),
-      moveOn: () => this.#leaveLink('no longer knows the outcome of earlier writes'),
+      moveOn: () => this.#link.leave('no longer knows the outcome of earlier writes'),
     })
   }
 
@@ -150,7 +140,7 @@ export class Session implements Heir {
 
   /** The server of the present connection. */
   get server(): ServerAddress | undefined {
-    return this.#phase.type === 'linked' ? this.#phase.server : undefined
+    return this.#link.server
   }
 
   /** The identities that were claimed so far, for the session after this one. */
@@ -160,10 +150,10 @@ export class Session implements Heir {
 
   /** Starts to connect, if that was not done yet. */
   open(): void {
-    if (this.#phase.type !== 'unlinked') return
+    if (!this.#link.isIdle) return
     this.#times.lastHeardAtMs = this.#world.clock.nowMs()
     this.#enter('connecting')
-    this.#dial()
+    this.#link.dial()
   }
 
   submit<T>(operation: Operation<T>, options: CallOptions = {}): Promise<T> {
@@ -178,27 +168,22 @@ export class Session implements Heir {
   }
 
   /** Why there is no connection; undefined when there is one. One function for all calls that may ask. */
-  readonly whyNoServer = (): unknown => {
-    const phase = this.#phase
-    if (phase.type === 'linked' || phase.type === 'ended') return undefined
-    if (this.#lastCause !== undefined || !('server' in phase)) return this.#lastCause
-    return new Error(`${describeServer(phase.server)} has not accepted the session yet`)
-  }
+  readonly whyNoServer = (): unknown => this.#link.whyNoServer()
 
   /** Leaves this server for the next one once no answer is due; what is called meanwhile waits. No call is cut off. */
   move(): void {
-    // Who closes stays: what is held back could be the end of the session.
-    if (this.#phase.type !== 'linked' || this.#closing !== undefined) return
-    this.#isMoving = true
+    // A closing session does not move, because holding calls back could delay its final request.
+    if (this.#link.connection === undefined || this.#closing !== undefined) return
     this.#calls.hold(true)
-    this.#moveWhenIdle()
+    this.#link.move()
   }
 
   /** Claims an identity on this and every later connection. */
   authenticate(scheme: string, auth: Uint8Array | null, options: CallOptions = {}): Promise<void> {
     const claimed = this.#credentials.claim({ scheme, auth }, options, (credential) => {
       if (this.#refuseWhenOver(credential.call)) return
-      if (this.#phase.type === 'linked') this.#phase.connection.sendAuth(credential)
+      const { connection } = this.#link
+      if (connection !== undefined) connection.sendAuth(credential)
       else this.open()
     })
     return this.#stacks.of(claimed)
@@ -236,7 +221,7 @@ export class Session implements Heir {
 
   /** @param last the request whose answer, or loss, is the end */
   async #leave(last: Operation<unknown>, options: CallOptions, cause?: unknown): Promise<void> {
-    if (this.#phase.type === 'linked') {
+    if (this.#link.connection !== undefined) {
       await new Promise<void>((resolve) => {
         const call = new Call(
           last,
@@ -249,7 +234,7 @@ export class Session implements Heir {
         if (!call.isSettled) this.#calls.submit(call)
       })
     }
-    if (this.#phase.type !== 'ended') this.#end('closed', 'Closed', cause)
+    if (!this.#link.hasEnded) this.#end('closed', 'Closed', cause)
   }
 
   #accept(call: Call): void {
@@ -273,204 +258,38 @@ export class Session implements Heir {
   }
 
   #refuseWhenOver(call: Call): boolean {
-    if (this.#state === 'expired') call.fail('SessionExpired', this.#lastCause)
+    if (this.#state === 'expired') call.fail('SessionExpired', this.#link.lastCause)
     else if (this.#closing !== undefined)
-      call.fail('Closed', this.#phase.type === 'ended' ? this.#lastCause : undefined)
+      call.fail('Closed', this.#link.hasEnded ? this.#link.lastCause : undefined)
     return call.isSettled
   }
 
-  #dial(): void {
-    const server = this.#servers.next()
-    this.#trace.connectionChanged('dialing', server)
-    const decoder = new FrameDecoder(this.#options.replyBytesMax)
-    let isOpen = false
-    const link = this.#world.transport.dial(server, {
-      opened: () => {
-        isOpen = true
-        try {
-          link.send(this.#claim.connectFrame(this.#seen.last, this.#world.platform))
-        } catch (error) {
-          this.#abandonLink(link, error)
-        }
-      },
-      received: (bytes) => this.#received(link, decoder, bytes),
-      closed: (cause) => {
-        const isTurnedAway = isOpen && this.#phase.type === 'dialing'
-        this.#linkClosed(isTurnedAway ? this.#witness.turnedAway(server, cause) : cause)
-      },
-    })
-    const sinceMs = this.#world.clock.nowMs()
-    const untilMs = sinceMs + this.#times.dialMs(this.#servers.size)
-    this.#phase = { type: 'dialing', link, server, sinceMs, untilMs }
-    this.#schedule()
-  }
-
-  #received(link: Link, decoder: FrameDecoder, bytes: Uint8Array): void {
-    if (this.#phase.type === 'linked') {
-      this.#times.lastHeardAtMs = this.#world.clock.nowMs()
-      this.#phase.connection.heard()
-    }
-    try {
-      decoder.push(bytes, {
-        frame: (frameBytes, start, end) => {
-          const phase = this.#phase
-          if (phase.type === 'dialing') this.#welcome(frameBytes, start, end)
-          else if (phase.type === 'linked' || phase.type === 'authenticating')
-            phase.connection.frame(frameBytes, start, end)
-        },
-        oversized: (frameBytes, start, end) => {
-          if (this.#phase.type === 'linked')
-            this.#phase.connection.oversized(frameBytes, start, end)
-        },
-      })
-      this.#pending.lessened()
-    } catch (error) {
-      this.#abandonLink(link, error)
-    }
-    if (this.#isMoving) this.#moveWhenIdle()
-  }
-
-  /** Whatever is thrown while a link is handled ends the link, and never the process. */
-  #abandonLink(link: Link, error: unknown): void {
-    if (this.#phase.type === 'ended') return
-    link.close()
-    this.#linkClosed(error)
-  }
-
-  #moveWhenIdle(): void {
-    const phase = this.#phase
-    if (phase.type !== 'linked' || this.#closing !== undefined) return
-    if (phase.connection.inFlightCount > 0) return
-    phase.link.close()
-    const cause = new Error(
-      `the client left ${describeServer(phase.server)} to connect to another server`,
-    )
-    this.#calls.detach(phase.connection.abandon(), cause)
-    this.#enter('disconnected', { cause })
-    this.#dial()
-  }
-
-  #welcome(bytes: Uint8Array, start: number, end: number): void {
-    if (this.#phase.type !== 'dialing') return
-    const response = readConnectResponse(bytes, start, end)
-    if (response.timeOut <= 0) {
-      // A server that is cut off from the ensemble does not know of the sessions that have begun since.
-      if (this.#claim.lasting === undefined || response.readOnly) {
-        throw this.#witness.turnedAway(this.#phase.server)
-      }
-      this.#phase.link.close()
-      this.#expire({ server: this.#phase.server, refusal: response.refusal })
-      return
-    }
-    const { link, server, sinceMs } = this.#phase
-    this.#claim.granted(response)
-    this.#witness.held()
-    this.#times.timeoutMs = response.timeOut
-    this.#times.lastHeardAtMs = this.#world.clock.nowMs()
-    this.#confirmed(sinceMs)
-    const { outcomes } = response
-    const connection = this.#connect(link, {
-      readsLinearizably: readsLinearizably(response),
-      outcomes,
-      isQuorate: response.capabilities !== undefined,
-    })
-    const { sasl } = this.#options
-    if (sasl === undefined) {
-      this.#established(link, server, connection)
-      return
-    }
-    this.#phase = { ...this.#phase, type: 'authenticating', connection }
-    authenticate(connection, sasl, {
-      authenticated: () => this.#established(link, server, connection),
-      refused: (error) => this.#refused(link, error),
-    })
-  }
-
-  #established(link: Link, server: ServerAddress, connection: Connection): void {
-    this.#lastCause = undefined
-    this.#refusalCount = 0
-    this.#phase = { type: 'linked', link, server, connection }
-    this.#trace.connectionChanged('connected', server)
-    this.#enter('connected', { server })
-    this.#catchUp(connection)
-    this.#schedule()
-    if (this.isReadOnly)
-      this.#search = new ReadWriteSearch(this.#world, this.#servers, (found) => {
-        this.#servers.prefer(found)
-        this.move()
-      })
-  }
-
-  /**
-   * Other servers, or the same one later, may be of another mind. Without a session to lose nobody waits for longer than until all have
-   * refused the client, and for the first session not even that.
-   */
-  #refused(link: Link, error: ZooKeeperError): void {
-    link.close()
-    this.#lastCause = error
-    if (error.code === 'AuthFailed' && this.#state === 'connecting') {
-      this.#claim.startOver()
-      const isLastWord = !this.#followsAnother || ++this.#refusalCount >= this.#servers.size
-      if (isLastWord) this.#failWaiting('AuthFailed')
-    }
-    this.#linkClosed(error)
-  }
-
-  #connect(link: Link, abilities: ServerAbilities): Connection {
-    const options = { ...this.#options, ...abilities, watches: this.#watches }
-    const seen = this.#seen
-    const connection = new Connection(link, this.#world, this.#xids, options, {
-      notified: (event, zxid) => {
-        if (zxid !== undefined && connection.isCatchingUp) seen.reached(zxid)
-        else if (zxid !== undefined) seen.notified(zxid)
-        this.#listener.notified(event, zxid)
-      },
-      answered: (zxid) => (connection.isCatchingUp ? seen.reached(zxid) : seen.answered(zxid)),
-      confirmed: (sentAtMs) => {
-        this.#confirmed(sentAtMs)
-        // Some take the session and close the connection for what comes next: those are to be dialled at intervals.
-        if (this.#phase.type === 'linked') this.#servers.succeeded()
-      },
+  #linkOwner(): LinkOwner {
+    return {
+      isClosing: () => this.#closing !== undefined,
+      established: (server, connection) => this.#established(server, connection),
+      disconnected: (unanswered, cause) => this.#disconnected(unanswered, cause),
+      saslFailed: (error) => this.#saslFailed(error),
+      sessionRefused: (refusal) => this.#expire(refusal),
+      gaveUp: () => this.#giveUp(),
+      readWriteServerFound: () => this.move(),
+      inputHandled: () => this.#pending.lessened(),
+      notified: (event, zxid) => this.#listener.notified(event, zxid),
       roomMade: () => this.#calls.sendNext(),
-      refused: (credential) => this.#credentials.drop(credential),
-      broke: (cause) => this.#abandonLink(link, cause),
-    })
-    return connection
+      credentialRefused: (credential) => this.#credentials.drop(credential),
+    }
   }
 
-  /** Read-only servers before 3.7 take the sessions of the ensemble, and go on with those that it has ended long since. */
-  #confirmed(sentAtMs: number): void {
-    if (!this.isReadOnly) this.#times.confirmedAtMs = sentAtMs
-  }
-
-  #catchUp(connection: Connection): void {
+  #established(server: ServerAddress, connection: Connection): void {
+    this.#refusalCount = 0
+    this.#enter('connected', { server })
     this.#credentials.sendAll(connection)
     for (const request of this.#watches.setWatches(this.#seen.complete))
       connection.sendWatches(request)
     this.#calls.attach(connection)
   }
 
-  /** Leaves a server for another one. @param why what it did, or did not do */
-  #leaveLink(why: string): void {
-    if (!('link' in this.#phase)) return
-    const { link, server } = this.#phase
-    link.close()
-    this.#linkClosed(new Error(`${describeServer(server)} ${why}`))
-  }
-
-  #linkClosed(cause: unknown): void {
-    this.#lastCause = cause
-    const phase = this.#phase
-    if ('server' in phase) this.#trace.connectionChanged('lost', phase.server, cause)
-    if (phase.type === 'authenticating') phase.connection.abandon()
-    if (phase.type === 'dialing' || phase.type === 'authenticating') {
-      this.#witness.dialFailed()
-      this.#pause()
-      return
-    }
-    if (phase.type !== 'linked') return
-
-    const unanswered = phase.connection.abandon()
+  #disconnected(unanswered: readonly Call[], cause: unknown): void {
     if (this.#closing !== undefined) {
       for (const call of unanswered) call.fail('ConnectionLoss', cause)
       this.#calls.failAll('ConnectionLoss', cause)
@@ -478,40 +297,17 @@ export class Session implements Heir {
     }
     this.#calls.detach(unanswered, cause)
     this.#enter('disconnected', { cause })
-    this.#pause()
   }
 
-  #pause(): void {
-    this.#phase = {
-      type: 'pausing',
-      untilMs: this.#world.clock.nowMs() + this.#servers.pauseMs(),
-    }
-    this.#schedule()
-  }
-
-  /** Sets the one alarm of the session to the next moment at which something may have to be done. */
-  #schedule(): void {
-    this.#alarm.set(this.#times.nextAtMs(this.#phase), this.#times.stallsMatterMs)
-  }
-
-  #tick(): void {
-    const phase = this.#phase
-    switch (this.#times.due(phase, this.#world.clock.nowMs())) {
-      case 'giveUp':
-        if ('link' in phase) phase.link.close()
-        return this.#giveUp()
-      case 'dial':
-        return this.#dial()
-      case 'dialOver':
-        return this.#leaveLink('did not accept the session in time')
-      case 'silent':
-        return this.#leaveLink('did not respond for two thirds of the session timeout')
-      case 'ping':
-        if (phase.type === 'linked') phase.connection.sendPing()
-        return this.#schedule()
-      default:
-        this.#schedule()
-    }
+  /**
+   * Another server, or the same one later, may accept the credentials, so an existing session keeps trying. Calls that wait for a
+   * renewed session fail once every server has refused. Calls that wait for the first session fail at the first refusal.
+   */
+  #saslFailed(error: ZooKeeperError): void {
+    if (error.code !== 'AuthFailed' || this.#state !== 'connecting') return
+    this.#claim.startOver()
+    const isFinal = !this.#followsAnother || ++this.#refusalCount >= this.#servers.size
+    if (isFinal) this.#failWaiting('AuthFailed')
   }
 
   #giveUp(): void {
@@ -523,27 +319,19 @@ export class Session implements Heir {
     // session saw would be refused for ever, such as those whose data was wiped: from now on they will do.
     this.#claim.forget()
     this.#seen.forget()
-    this.#phase = { type: 'unlinked' }
-    this.#schedule()
-    this.#enter('idle', { cause: this.#lastCause })
+    this.#link.reset()
+    this.#enter('idle', { cause: this.#link.lastCause })
     this.#failWaiting('ConnectionLoss')
   }
 
   #expire(refused?: Refusal): void {
-    const loss = this.#witness.loss(refused, this.#lastCause, this.#servers.size)
-    this.#end('expired', 'SessionExpired', loss)
+    this.#end('expired', 'SessionExpired', this.#link.loss(refused))
   }
 
   #end(state: 'expired' | 'closed', code: ZooKeeperErrorCode, cause?: unknown): void {
-    const phase = this.#phase
     const { identity } = this
     const writes = state === 'expired' ? this.#calls.takeUnresolved() : []
-    this.#lastCause = cause
-    this.#phase = { type: 'ended' }
-    this.#schedule()
-    this.#enter(state, { cause })
-    if ('link' in phase) phase.link.close()
-    const unanswered = phase.type === 'linked' ? phase.connection.abandon() : []
+    const unanswered = this.#link.end(cause, () => this.#enter(state, { cause }))
     const heir = state === 'expired' ? this.#listener.heir() : undefined
     heir?.inherit([...unanswered.filter(isRead), ...this.#calls.takeReads()])
     for (const call of unanswered) if (heir === undefined || !isRead(call)) call.fail(code, cause)
@@ -554,16 +342,14 @@ export class Session implements Heir {
   }
 
   #failWaiting(code: ZooKeeperErrorCode): void {
-    this.#calls.failAll(code, this.#lastCause)
-    this.#credentials.fail(code, this.#lastCause)
+    this.#calls.failAll(code, this.#link.lastCause)
+    this.#credentials.fail(code, this.#link.lastCause)
     this.#pending.lessened()
   }
 
   #enter(state: SessionState, change: Omit<StateChange, 'state'> = {}): void {
     this.#state = state
-    this.#isMoving = false
-    this.#search?.stop()
-    this.#search = undefined
+    this.#link.cancelMove()
     this.#listener.stateChanged({ state, ...change })
   }
 }

@@ -85,12 +85,12 @@ export const outcomeFaults: readonly PlantedFault[] = [
     explanation: 'The client restarts its request numbers at 1 on each connection.',
     edits: [
       {
-        file: 'client/src/session/session.ts',
+        file: 'client/src/session/session-link.ts',
         original: 'new Connection(link, this.#world, this.#xids, options, {',
         planted: 'new Connection(link, this.#world, new XidSequence(), options, {',
       },
       {
-        file: 'client/src/session/session.ts',
+        file: 'client/src/session/session-link.ts',
         original: '  type XidSequence,',
         planted: '  XidSequence,',
       },
