@@ -14,6 +14,7 @@ export type {
 export type { EnsembleConfig, EnsembleServer, PeerAddress } from './connection/ensemble-config.ts'
 export type { Watched } from './watches/one-shot-watch.ts'
 export type { ReadRequest, ReadResult, ReadResults } from './nodes/multi-read.ts'
+export type { ValueWithStat } from './nodes/read-calls.ts'
 export type { Membership } from './nodes/membership-calls.ts'
 export type {
   AddWatchOptions,
@@ -57,13 +58,8 @@ export type {
   Transport,
   World,
 } from './world.ts'
-export {
-  type OnExpired,
-  type ValueWithStat,
-  ZooKeeper,
-  type ZooKeeperEvents,
-  type ZooKeeperOptions,
-} from './zookeeper.ts'
+export { type OnExpired, ZooKeeper, type ZooKeeperOptions } from './zookeeper.ts'
+export type { ZooKeeperEvents } from './zookeeper-events.ts'
 export {
   type ClientErrorName,
   ZooKeeperError,

@@ -1,17 +1,16 @@
 /**
- * The client: one object per session, or per view of a session. It connects on the first call, and every promise that it returns settles.
- * Asynchronous methods do not throw: invalid arguments reject the promise.
+ * The client's public API: one object per session, or per view of a session. The calls are declared and documented here, and implemented
+ * in `nodes/` and `watches/`. Every returned promise settles. Asynchronous methods do not throw: invalid arguments reject the promise.
  */
 import {
   type Acl,
   type ClientInfo,
-  OpCode,
   type SessionId,
   type Stat,
   utf8Encode,
   type Zxid,
 } from '@quorate/protocol'
-import { type CallOptions, withResult } from './calls/call.ts'
+import type { CallOptions } from './calls/call.ts'
 import { Caller } from './calls/caller.ts'
 import type { Change } from './watches/change.ts'
 import { checkOptions } from './checked-options.ts'
@@ -25,9 +24,9 @@ import {
 } from './codecs/codecs-by-path.ts'
 import { CreateCalls, type CreatedNode } from './nodes/create-calls.ts'
 import { Emitter } from './emitter.ts'
-import type { KeptEphemerals } from './session/kept-ephemerals.ts'
 import { type Membership, readMembership, reconfigure } from './nodes/membership-calls.ts'
-import { type ReadRequest, type ReadResults, readOp, readResult } from './nodes/multi-read.ts'
+import type { ReadRequest, ReadResults } from './nodes/multi-read.ts'
+import { ReadCalls, type ValueWithStat } from './nodes/read-calls.ts'
 import { isViewOrigin, newSession, type ViewOrigin } from './session/new-session.ts'
 import type { Watched } from './watches/one-shot-watch.ts'
 import * as operations from './calls/operations.ts'
@@ -47,7 +46,7 @@ import type {
 import type { Rebuild, SessionRenewal } from './session/renewal.ts'
 import type { Session } from './session/session.ts'
 import type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
-import { removeSubtree, subtreeOf } from './nodes/subtree-calls.ts'
+import { subtreeOf } from './nodes/subtree-calls.ts'
 import { Transaction } from './nodes/transaction.ts'
 import {
   type Change as ValueChange,
@@ -56,16 +55,12 @@ import {
   type Updated,
   type UpdateOptions,
 } from './nodes/update-calls.ts'
-import { isWatched, WatchCalls } from './watches/watch-calls.ts'
+import { WriteCalls } from './nodes/write-calls.ts'
+import { WatchCalls } from './watches/watch-calls.ts'
 import type { WatchStream } from './watches/watch-stream.ts'
 import type { World } from './world.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
-
-/** A node's value and the metadata that was read with it. */
-export interface ValueWithStat<V> {
-  readonly value: V
-  readonly stat: Stat
-}
+import type { ZooKeeperEvents } from './zookeeper-events.ts'
 
 /** Rebuilds the application's state in a new session. See {@link ZooKeeperOptions.onExpired}. */
 export type OnExpired<C extends ClientCodec> = (
@@ -87,27 +82,14 @@ export interface ZooKeeperOptions<C extends ClientCodec> extends ClientOptions<C
   readonly onExpired?: 'end' | 'renew' | OnExpired<C>
 }
 
-/** The events of {@link ZooKeeper.on} and their payloads. */
-export interface ZooKeeperEvents {
-  /** A watch that was set through this client or view fired. */
-  readonly change: Change
-  /** The state of the session changed. */
-  readonly state: StateChange
-  /** A new session has replaced an expired one, and `onExpired` has finished. */
-  readonly renewed: SessionRenewal
-  /**
-   * The client reached no server in its first 2 seconds. The event is emitted once, with the last failure, and the client keeps trying. On
-   * Node.js it becomes a process warning if it has no listener.
-   */
-  readonly unreachable: ZooKeeperError
-}
-
 /** A ZooKeeper client that runs on the transport, clock and random numbers of a {@link World}. It connects on the first call. */
 export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposable {
   readonly #caller: Caller
   readonly #codecs: PathCodecs
   readonly #creates: CreateCalls
   readonly #watchCalls: WatchCalls
+  readonly #reads: ReadCalls
+  readonly #writes: WriteCalls
   readonly #changes = new Emitter<Pick<ZooKeeperEvents, 'change'>>()
   readonly #isView: boolean
 
@@ -127,6 +109,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     this.#watchCalls = new WatchCalls(this.#caller, (change) =>
       this.#changes.emit('change', change),
     )
+    this.#reads = new ReadCalls(this.#caller, this.#codecs, this.#watchCalls)
+    this.#writes = new WriteCalls(this.#caller, this.#codecs)
   }
 
   /** The environment that the client runs in. Recipes use its clock and random numbers. */
@@ -283,13 +267,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: P,
     options: WatchOptions & CodecOption<K> = {},
   ): Promise<ValueAt<K, P>> {
-    return this.#caller.read(options, () => {
-      const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofRead('data', node, options)
-      const decode = (data: Uint8Array | null): ValueAt<K, P> =>
-        this.#codecs.decode(path, data, options.codec) as ValueAt<K, P>
-      return operations.getValue(node, isWatched(options), decode, keeper)
-    })
+    return this.#reads.get(path, options)
   }
 
   /** Reads a node's value and its Stat. Throws the same errors as {@link get}. */
@@ -297,14 +275,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: P,
     options: WatchOptions & CodecOption<K> = {},
   ): Promise<ValueWithStat<ValueAt<K, P>>> {
-    return this.#caller.read(options, () => {
-      const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofRead('data', node, options)
-      return withResult(operations.getData(node, isWatched(options), keeper), ({ data, stat }) => ({
-        value: this.#codecs.decode(path, data, options.codec) as ValueAt<K, P>,
-        stat,
-      }))
-    })
+    return this.#reads.getWithStat(path, options)
   }
 
   /**
@@ -317,13 +288,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     value: ValueAt<K, P>,
     options: SetOptions & CodecOption<K> = {},
   ): Promise<Stat> {
-    try {
-      const node = this.#caller.chroot.resolve(path)
-      const data = this.#codecs.encode(path, value, options.codec)
-      return this.#caller.set(node, data, operations.versionOf(options), options)
-    } catch (error) {
-      return Promise.reject(error)
-    }
+    return this.#writes.set(path, value, options)
   }
 
   /**
@@ -367,22 +332,12 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `BadVersion`; `NotEmpty` if the node has children and `recursive` is not set; `NoAuth`
    */
   delete(path: string, options: DeleteOptions = {}): Promise<void> {
-    if (options.recursive) return removeSubtree(this.#caller, path, options)
-    const version = operations.versionOf(options)
-    const deleted = this.#caller.call(options, () =>
-      operations.remove(this.#caller.chroot.resolve(path), version),
-    )
-    const server = this.#caller.chroot.toServer(path)
-    return this.#kept.following(deleted, () => [{ type: OpCode.delete, path: server, version }])
+    return this.#writes.delete(path, options)
   }
 
   /** Returns a node's Stat, or null if the node does not exist. A watch on a missing node reports its creation. */
   exists(path: string, options: WatchOptions = {}): Promise<Stat | null> {
-    return this.#caller.read(options, () => {
-      const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofExists(node, options)
-      return operations.exists(node, isWatched(options), keeper)
-    })
+    return this.#reads.exists(path, options)
   }
 
   /**
@@ -390,11 +345,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `NoAuth`; `ReplyTooLarge`
    */
   children(path: string, options: WatchOptions = {}): Promise<readonly string[]> {
-    return this.#caller.read(options, () => {
-      const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofRead('child', node, options)
-      return operations.getChildren(node, isWatched(options), keeper)
-    })
+    return this.#reads.children(path, options)
   }
 
   /** Like {@link children}, but also returns the parent's Stat. */
@@ -402,11 +353,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: string,
     options: WatchOptions = {},
   ): Promise<{ readonly children: readonly string[]; readonly stat: Stat }> {
-    return this.#caller.read(options, () => {
-      const node = this.#caller.chroot.resolve(path)
-      const keeper = this.#watchCalls.ofRead('child', node, options)
-      return operations.getChildrenWithStat(node, isWatched(options), keeper)
-    })
+    return this.#reads.childrenWithStat(path, options)
   }
 
   /**
@@ -439,12 +386,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     path: string,
     options: ReadOptions = {},
   ): Promise<{ readonly acl: readonly Acl[]; readonly stat: Stat }> {
-    return this.#caller.read(options, () =>
-      withResult(operations.getAcl(this.#caller.chroot.resolve(path)), ({ acl, stat }) => ({
-        acl: acl ?? [],
-        stat,
-      })),
-    )
+    return this.#reads.getAcl(path, options)
   }
 
   /**
@@ -452,9 +394,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    * @throws ZooKeeperError `NoNode`; `BadVersion`; `InvalidACL`; `NoAuth`
    */
   setAcl(path: string, acl: readonly Acl[], options: SetOptions = {}): Promise<Stat> {
-    return this.#caller.call(options, () =>
-      operations.setAcl(this.#caller.chroot.resolve(path), acl, operations.versionOf(options)),
-    )
+    return this.#writes.setAcl(path, acl, options)
   }
 
   /** Resolves when the connected server has applied every transaction that the leader had committed when it received this request. */
@@ -479,15 +419,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     requests: R,
     options: ReadOptions = {},
   ): Promise<ReadResults<C, R>> {
-    return this.#caller.read(options, () =>
-      withResult(
-        operations.multiRead(requests.map((request) => readOp(request, this.#caller.chroot))),
-        (results) =>
-          requests.map((request, i) =>
-            readResult(request, results[i], this.#codecs),
-          ) as unknown as ReadResults<C, R>,
-      ),
-    )
+    return this.#reads.multiRead(requests, options)
   }
 
   /**
@@ -514,22 +446,12 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
 
   /** Lists the paths of this session's ephemeral nodes that start with the string `prefix`. Requires ZooKeeper 3.6 or later. */
   ephemerals(prefix = '/', options: CallOptions = {}): Promise<readonly string[]> {
-    const { chroot } = this.#caller
-    return this.#caller.call(options, () => {
-      const { client } = chroot.resolve(prefix, true)
-      const listed = operations.getEphemerals({ server: chroot.toServer(client), client })
-      // The server compares texts: to it /app2 starts with the root /app.
-      return withResult(listed, (paths) =>
-        paths.filter((path) => chroot.contains(path)).map((path) => chroot.toClient(path)),
-      )
-    })
+    return this.#reads.ephemerals(prefix, options)
   }
 
   /** Counts all descendants of a node. Requires ZooKeeper 3.6 or later. */
   allChildrenNumber(path: string, options: ReadOptions = {}): Promise<number> {
-    return this.#caller.read(options, () =>
-      operations.getAllChildrenNumber(this.#caller.chroot.resolve(path)),
-    )
+    return this.#reads.allChildrenNumber(path, options)
   }
 
   /**
@@ -615,9 +537,5 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   #rebuild({ onExpired = 'end' }: ZooKeeperOptions<C>): Rebuild | undefined {
     if (onExpired === 'end') return undefined
     return onExpired === 'renew' ? () => {} : (renewal) => onExpired(this, renewal)
-  }
-
-  get #kept(): KeptEphemerals {
-    return this.#caller.shared.kept
   }
 }

@@ -1,0 +1,45 @@
+/** The calls of one view that change or delete an existing node. `zookeeper.ts` documents them. */
+import { type Acl, OpCode, type Stat } from '@quorate/protocol'
+import type { Caller } from '../calls/caller.ts'
+import * as operations from '../calls/operations.ts'
+import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
+import type { DeleteOptions, SetOptions } from '../options.ts'
+import { removeSubtree } from './subtree-calls.ts'
+
+export class WriteCalls {
+  readonly #caller: Caller
+  readonly #codecs: PathCodecs
+
+  constructor(caller: Caller, codecs: PathCodecs) {
+    this.#caller = caller
+    this.#codecs = codecs
+  }
+
+  set(path: string, value: unknown, options: SetOptions & CodecOption<ClientCodec>): Promise<Stat> {
+    try {
+      const node = this.#caller.chroot.resolve(path)
+      const data = this.#codecs.encode(path, value, options.codec)
+      return this.#caller.set(node, data, operations.versionOf(options), options)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
+  delete(path: string, options: DeleteOptions): Promise<void> {
+    if (options.recursive) return removeSubtree(this.#caller, path, options)
+    const version = operations.versionOf(options)
+    const deleted = this.#caller.call(options, () =>
+      operations.remove(this.#caller.chroot.resolve(path), version),
+    )
+    const server = this.#caller.chroot.toServer(path)
+    return this.#caller.shared.kept.following(deleted, () => [
+      { type: OpCode.delete, path: server, version },
+    ])
+  }
+
+  setAcl(path: string, acl: readonly Acl[], options: SetOptions): Promise<Stat> {
+    return this.#caller.call(options, () =>
+      operations.setAcl(this.#caller.chroot.resolve(path), acl, operations.versionOf(options)),
+    )
+  }
+}
