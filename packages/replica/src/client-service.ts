@@ -162,11 +162,9 @@ export class ClientService<A extends Authority = Authority>
   /** The peer sent `bytes[start, end)`, which the caller may use again afterwards. */
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     connection.receivedAtMs = this.nowMs
-    // What was on its way when the reading was stopped may not pass the write that waits.
-    if (connection.parkedRequest === undefined && !connection.isConnecting)
-      this.#takeInput(connection, bytes, start, end)
-    else connection.splitter.keep(bytes, start, end)
-    if (connection.isConnecting) this.#boundEarlyInput(connection)
+    if (connection.flow.isBuffering) connection.splitter.keep(bytes, start, end)
+    else this.#takeInput(connection, bytes, start, end)
+    if (connection.flow.phase === 'connecting') this.#boundEarlyInput(connection)
   }
 
   disconnected(connection: ClientConnection): void {
@@ -178,9 +176,8 @@ export class ClientService<A extends Authority = Authority>
 
   /** The peer has taken everything that was queued for it. */
   drained(connection: ClientConnection): void {
-    if (!connection.isBacklogged) return
-    connection.isBacklogged = false
-    connection.largeReplies.count = connection.largeReplies.bytes = 0
+    if (!connection.flow.isBacklogged) return
+    connection.flow.endBacklog()
     this.#unread.forget(connection)
     this.#router.resume(connection)
     this.#considerParked(connection)
@@ -298,8 +295,9 @@ export class ClientService<A extends Authority = Authority>
 
   isKeptFromReading(session: Session): boolean {
     const connection = this.#connectionsBySession.get(session.id)
-    if (connection === undefined || connection.isClosed || connection.isBacklogged) return false
-    return connection.isThrottled || connection.parkedRequest !== undefined
+    if (connection === undefined || connection.isClosed) return false
+    const { isBacklogged, isThrottled, phase } = connection.flow
+    return !isBacklogged && (isThrottled || phase === 'parked')
   }
 
   requestTurnEnd(): void {
@@ -332,13 +330,14 @@ export class ClientService<A extends Authority = Authority>
   }
 
   welcome(connection: ClientConnection, session: Session): void {
-    connection.session = session
+    const wasConnecting = connection.flow.phase === 'connecting'
+    connection.attachSession(session)
     this.#connectionsBySession.set(session.id, connection)
     this.#connecting.writeResponse(connection, session, this.authority.isReadOnly)
     connection.sentCount++
     const request = { type: OpCode.createSession, xid: 0, receivedAtMs: this.nowMs }
     this.#stats.recordAnswer(connection, request, this)
-    if (connection.isConnecting) this.#endConnecting(connection)
+    if (wasConnecting) this.#endConnecting(connection)
   }
 
   refuse(connection: ClientConnection, id: SessionId): void {
@@ -368,16 +367,16 @@ export class ClientService<A extends Authority = Authority>
     const { session } = connection
     if (session === undefined) {
       this.#connect(connection, bytes, start, end)
-      return !connection.isConnecting
+      return connection.flow.phase !== 'connecting'
     }
     this.authority.touch(session)
     this.#router.route(connection, bytes, start, end)
-    if (connection.isClosed || connection.isBacklogged) return false
+    if (connection.isClosed || connection.flow.isBacklogged) return false
     return !this.#isParked(connection) && !this.#throttle.stopsInput(connection)
   }
 
   #isParked(connection: ClientConnection): boolean {
-    if (connection.parkedRequest === undefined) return false
+    if (connection.flow.phase !== 'parked') return false
     connection.link.pause()
     this.#considerParked(connection)
     return true
@@ -397,28 +396,26 @@ export class ClientService<A extends Authority = Authority>
           this.drop(before, 'SESSION_MOVED', 'The session has reconnected on another connection')
         this.authority.reattach(connection, outcome.sessionId, outcome.timeoutMs)
       }
-      connection.isConnecting = connection.session === undefined && !connection.isClosed
+      if (connection.session === undefined && !connection.isClosed) connection.flow.awaitSession()
     }
   }
 
-  /** While it waits for its session a little is read all the same: of a socket that is not, nobody hears that its client has gone on. */
+  /** Keep reading, up to `earlyBytesMax`, during the session handshake. A paused socket would not report a client disconnect. */
   #boundEarlyInput({ link, splitter }: ClientConnection): void {
     if (splitter.keptLength > earlyBytesMax) link.pause()
   }
 
-  /** The client has its session: what it sent meanwhile is taken when the turn or the deliveries end. */
+  /** Input that was buffered during the handshake is handled when the current deliveries or event-loop iteration end. */
   #endConnecting(connection: ClientConnection): void {
-    connection.isConnecting = false
     this.#resumable.push(connection)
     this.#ports.requestTurnEnd()
   }
 
   #writeAnswered(request: OrderedRequest): void {
     const { connection, type } = request
-    if (type === OpCode.sync || type === OpCode.linearizableRead) connection.barrierCount--
-    else if (type === OpCode.reconfig) this.#ports.reconfigAnswered?.(connection)
+    if (type === OpCode.reconfig) this.#ports.reconfigAnswered?.(connection)
     this.#stats.recordAnswer(connection, request, this)
-    if (connection.deferred.length > 0) this.#router.resume(connection)
+    if (connection.requests.deferred.length > 0) this.#router.resume(connection)
     if (connection.isClosed) this.#router.forget(connection)
     else this.#considerParked(connection)
   }
@@ -435,11 +432,10 @@ export class ClientService<A extends Authority = Authority>
     const resumable = this.#resumable
     this.#resumable = []
     for (const connection of resumable) {
-      const { parkedRequest } = connection
       if (connection.isClosed) continue
-      if (parkedRequest !== undefined && isUnparkable(connection)) {
-        connection.parkedRequest = undefined
-        this.#router.routeParked(connection, parkedRequest, 0, parkedRequest.length)
+      if (isUnparkable(connection)) {
+        const request = connection.flow.unpark()
+        this.#router.routeParked(connection, request, 0, request.length)
       }
       this.#resumeReading(connection)
     }
@@ -465,7 +461,7 @@ export class ClientService<A extends Authority = Authority>
   }
 
   #forget(connection: ClientConnection): void {
-    connection.isClosed = true
+    connection.flow.close()
     this.#connections.delete(connection.ordinal, connection)
     this.#throttle.forget(connection)
     this.#unread.forget(connection)
@@ -488,17 +484,17 @@ export class ClientService<A extends Authority = Authority>
 
   /** A client that does not read costs bounded memory: first its requests are no longer read, then it is disconnected. */
   #boundOutput(connection: ClientConnection): void {
-    const { link, largeReplies } = connection
+    const { link, flow } = connection
     const { queuedReplyBytesMax, queuedBytesMax, queuedBytesTotalMax } = this.#options
-    if (link.queuedBytes <= queuedReplyBytesMax) largeReplies.count = largeReplies.bytes = 0
+    if (link.queuedBytes <= queuedReplyBytesMax) flow.forgetLargeReplies()
     else if (!connection.isClosed) {
       this.#unread.grew(connection)
-      if (link.queuedBytes > queuedBytesMax + largeReplies.bytes)
+      if (link.queuedBytes > queuedBytesMax + flow.largeReplyBytes)
         this.#cutOff(connection, `the limit is ${queuedBytesMax}`)
       for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
         this.#cutOff(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)
-      if (connection.isClosed || connection.isBacklogged) return
-      connection.isBacklogged = true
+      if (flow.isClosed || flow.isBacklogged) return
+      flow.beginBacklog()
       link.pause()
     }
   }
@@ -518,10 +514,10 @@ export class ClientService<A extends Authority = Authority>
 }
 
 function isUnparkable(connection: ClientConnection): boolean {
-  const { parkedRequest, barrierCount, deferredAnswerBytes, isBacklogged } = connection
+  const { parkedRequest, isBacklogged } = connection.flow
   if (parkedRequest === undefined || isBacklogged) return false
   if (isLongRead(parkedRequest, 0, parkedRequest.length)) return connection.outstandingCount === 0
-  return barrierCount === 0 && deferredAnswerBytes === 0
+  return connection.requests.barrierCount === 0 && connection.requests.answerBytes === 0
 }
 
 const noBytes = new Uint8Array(0)

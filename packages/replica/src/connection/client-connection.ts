@@ -1,8 +1,8 @@
 /**
- * One client connection: who it is, what it has asked for, and the replies on their way to it.
+ * One client connection: its identities, its flow control, its outstanding requests and the replies that it has yet to send.
  *
- * 1. Replies leave in the order of the requests. A request that is no write waits here while writes before it are under way.
- * 2. A watch event is put out before the reply that shows its change.
+ * 1. Replies are sent in request order. A read is deferred while an earlier write is in flight; see `reply-order.ts`.
+ * 2. A watch event is sent before any reply that shows its change.
  */
 import {
   ErrorCode,
@@ -19,23 +19,17 @@ import {
 } from '@quorate/protocol'
 import { identitiesLength, type Identity, ipIdentity, isSuper, type Watcher } from '@quorate/tree'
 import type { ClientLink } from '../driver-port.ts'
+import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import type { ConnectionView } from '../monitoring/inspection.ts'
 import { Latency } from '../monitoring/latency.ts'
+import {
+  type DeferredRequest,
+  OutstandingRequests,
+  type RequestLoad,
+} from './outstanding-requests.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
 import type { Session } from '../sessions/session-tracker.ts'
-
-/** A request that waits for writes of its session. */
-export interface DeferredRequest {
-  /** How many writes of the connection must have been answered first. */
-  readonly afterWrites: number
-  readonly bytes: Uint8Array
-  readonly receivedAtMs: number
-  /** About how long its answer will be. */
-  readonly answerBytes: number
-  /** Of an auth packet, which takes effect when it comes and is answered in its turn: what became of it. */
-  readonly authErr?: number
-}
 
 /** What a connection needs of the replica that it belongs to. */
 export interface ConnectionHost {
@@ -60,40 +54,15 @@ export class ClientConnection implements ConnectionView, Watcher {
   readonly splitter: FrameSplitter
   readonly establishedAtMs: number
   readonly latency: Latency = new Latency()
-  session: Session | undefined
-  /** The session's creation is under way: nothing is read until it is answered. */
-  isConnecting = false
+  /** Whether input is read, and why not. */
+  readonly flow: FlowControl = new FlowControl()
+  readonly requests: OutstandingRequests = new OutstandingRequests()
   /** The first frame had the readOnly byte, so the answer has it. */
   hasReadOnlyByte = false
   /** Bits of Capability that both sides have; undefined when its first frame announced none, so that the answer has none either. */
   capabilities: number | undefined
-  isClosed = false
-  /** An auth packet was refused: nothing more is taken, and the connection is closed behind the answer. */
-  isRefused = false
   /** When the last input came, on the monotonic clock; requests in it may be taken later. */
   receivedAtMs: number
-  /** Reading is stopped until requests under way become fewer. */
-  isThrottled = false
-  /** Reading is stopped until the peer takes its replies. */
-  isBacklogged = false
-  /** The large replies to reads since the client last read everything. They do not count against `queuedBytesMax`. */
-  readonly largeReplies: { count: number; bytes: number } = { count: 0, bytes: 0 }
-  writesSubmitted = 0
-  writesAnswered = 0
-  readonly deferred: DeferredRequest[] = []
-  /** How long these are. */
-  deferredBytes = 0
-  /** How many of these wait for writes, and how long they are: all, or none when only the peer is waited for. */
-  deferredBehindWrites = { count: 0, bytes: 0 }
-  /** The estimated size of the replies to these, and to linearizable reads in flight. */
-  deferredAnswerBytes = 0
-  /** Syncs and linearizable reads that are not yet answered: they may wait for more than the writes behind them would. */
-  barrierCount = 0
-  /**
-   * A request that waits, and nothing behind it is read: a read that takes long, or a write that must not be seen by reads in front of
-   * it, which wait for a barrier or have more answers than their peer can be sent at once.
-   */
-  parkedRequest: Uint8Array | undefined
   receivedCount = 0
   sentCount = 0
   lastOperation: number | undefined
@@ -104,6 +73,7 @@ export class ClientConnection implements ConnectionView, Watcher {
   lastLatencyMs = 0
   readonly #host: ConnectionHost
   readonly #out: JuteWriter
+  #session: Session | undefined
   #identities: readonly Identity[]
   #isDirty = false
   #lastFlushBytes = 0
@@ -129,6 +99,11 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.link.remotePort
   }
 
+  /** Undefined until the handshake has succeeded. */
+  get session(): Session | undefined {
+    return this.#session
+  }
+
   get sessionId(): SessionId {
     return this.session?.id ?? (0n as SessionId)
   }
@@ -138,7 +113,7 @@ export class ClientConnection implements ConnectionView, Watcher {
   }
 
   get outstandingCount(): number {
-    return this.writesSubmitted - this.writesAnswered + this.deferred.length
+    return this.requests.count
   }
 
   /** All output that the client has read, or that the operating system has accepted for it. */
@@ -147,12 +122,71 @@ export class ClientConnection implements ConnectionView, Watcher {
   }
 
   get isReading(): boolean {
-    return (
-      !this.isThrottled &&
-      !this.isBacklogged &&
-      !this.isConnecting &&
-      this.parkedRequest === undefined
-    )
+    return this.flow.isReading
+  }
+
+  get isClosed(): boolean {
+    return this.flow.isClosed
+  }
+
+  /** @deprecated Use `flow.phase`. */
+  get isConnecting(): boolean {
+    return this.flow.phase === 'connecting'
+  }
+
+  /** @deprecated Use `flow.phase`. */
+  get isRefused(): boolean {
+    return this.flow.phase === 'refused'
+  }
+
+  /** @deprecated Use `flow.isThrottled`. */
+  get isThrottled(): boolean {
+    return this.flow.isThrottled
+  }
+
+  /** @deprecated Use `flow.isBacklogged`. */
+  get isBacklogged(): boolean {
+    return this.flow.isBacklogged
+  }
+
+  /** @deprecated Use `flow.parkedRequest`. */
+  get parkedRequest(): Uint8Array | undefined {
+    return this.flow.parkedRequest
+  }
+
+  /** @deprecated Use `requests.submittedCount`. */
+  get writesSubmitted(): number {
+    return this.requests.submittedCount
+  }
+
+  /** @deprecated Use `requests.answeredCount`. */
+  get writesAnswered(): number {
+    return this.requests.answeredCount
+  }
+
+  /** @deprecated Use `requests.barrierCount`. */
+  get barrierCount(): number {
+    return this.requests.barrierCount
+  }
+
+  /** @deprecated Use `requests.deferred`. */
+  get deferred(): readonly DeferredRequest[] {
+    return this.requests.deferred
+  }
+
+  /** @deprecated Use `requests.deferredBytes`. */
+  get deferredBytes(): number {
+    return this.requests.deferredBytes
+  }
+
+  /** @deprecated Use `requests.blocked`. */
+  get deferredBehindWrites(): RequestLoad {
+    return this.requests.blocked
+  }
+
+  /** @deprecated Use `requests.answerBytes`. */
+  get deferredAnswerBytes(): number {
+    return this.requests.answerBytes
   }
 
   get identities(): readonly Identity[] {
@@ -169,6 +203,12 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.session === undefined
       ? { remote }
       : { remote, sessionId: formatSessionId(this.session.id) }
+  }
+
+  /** Completes the handshake. */
+  attachSession(session: Session): void {
+    this.flow.serve()
+    this.#session = session
   }
 
   /**
@@ -310,7 +350,7 @@ export class ClientConnection implements ConnectionView, Watcher {
   close(ending?: 'asked'): void {
     if (this.isClosed) return
     this.flush()
-    this.isClosed = true
+    this.flow.close()
     this.link.close(ending)
   }
 }

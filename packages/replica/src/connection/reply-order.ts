@@ -32,7 +32,7 @@ export class ReplyOrder {
   end(request: OrderedRequest): void {
     const { connection } = request
     if (connection.isClosed) this.#count(request)
-    else if (request.ordinal === connection.writesAnswered + 1) {
+    else if (request.ordinal === connection.requests.answeredCount + 1) {
       connection.endReply()
       this.#count(request)
       this.#release(connection)
@@ -43,7 +43,7 @@ export class ReplyOrder {
   ready(request: OrderedRequest, answer: () => void): void {
     const { connection } = request
     if (connection.isClosed) this.#count(request)
-    else if (request.ordinal === connection.writesAnswered + 1) {
+    else if (request.ordinal === connection.requests.answeredCount + 1) {
       answer()
       this.#count(request)
       this.#release(connection)
@@ -73,7 +73,7 @@ export class ReplyOrder {
     const held = this.#heldByConnection.get(connection)
     if (held === undefined) return
     while (!connection.isClosed) {
-      const next = held.get(connection.writesAnswered + 1)
+      const next = held.get(connection.requests.answeredCount + 1)
       if (next === undefined) return
       held.delete(next.request.ordinal)
       this.#countHeld(next.answer, -1)
@@ -85,7 +85,7 @@ export class ReplyOrder {
   }
 
   #count(request: OrderedRequest): void {
-    request.connection.writesAnswered++
+    request.connection.requests.answered(request.type)
     this.#answered(request)
   }
 }

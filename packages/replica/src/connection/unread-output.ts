@@ -40,7 +40,7 @@ export class UnreadOutput {
     if (this.#bytes <= this.#bytesMax) return undefined
     const [connection] = [...this.#backlogs].reduce((a, b) => (isWorse(b[1], a[1]) ? b : a))
     // A single reply may exceed the limit while no other client has a backlog.
-    const isOneReply = this.#backlogs.size === 1 && connection.largeReplies.count === 1
+    const isOneReply = this.#backlogs.size === 1 && connection.flow.largeReplyCount === 1
     return isOneReply ? undefined : connection
   }
 
@@ -61,7 +61,7 @@ export class UnreadOutput {
 
   /** Includes the requests that wait until the client has read the earlier replies. */
   #measure(connection: ClientConnection, backlog: Backlog): void {
-    const bytes = connection.link.queuedBytes + connection.deferredBytes
+    const bytes = connection.link.queuedBytes + connection.requests.deferredBytes
     this.#bytes += bytes - backlog.bytes
     backlog.bytes = bytes
   }

@@ -57,10 +57,7 @@ export class ReadHandler {
     const err = this.#body(connection, type, reader, out)
     const bodyBytes = out.position - start
     if (err !== ErrorCode.Ok) connection.failReply(err)
-    else if (bodyBytes > this.#options.queuedReplyBytesMax) {
-      connection.largeReplies.count++
-      connection.largeReplies.bytes += bodyBytes
-    }
+    else if (bodyBytes > this.#options.queuedReplyBytesMax) connection.flow.addLargeReply(bodyBytes)
     connection.endReply()
     return true
   }

@@ -83,8 +83,8 @@ export class RequestRouter {
       )
       return
     }
-    if (connection.isRefused) return
-    if (isLongRead(bytes, start, end)) connection.parkedRequest = bytes.slice(start, end)
+    if (connection.flow.phase === 'refused') return
+    if (isLongRead(bytes, start, end)) connection.flow.park(bytes.slice(start, end))
     else this.routeParked(connection, bytes, start, end)
   }
 
@@ -95,15 +95,15 @@ export class RequestRouter {
     else if (this.#authority.takes(type)) {
       if (this.#isOverdue(type, connection.receivedAtMs))
         this.#answerInTurn(connection, bytes, start)
-      else if (this.#mustWait(connection, type)) connection.parkedRequest = bytes.slice(start, end)
+      else if (this.#mustWait(connection, type)) connection.flow.park(bytes.slice(start, end))
       else this.#write(connection, type, bytes, start, end)
     } else if (isExtension(type) && this.#hasLongAnswers(connection)) {
-      connection.parkedRequest = bytes.slice(start, end)
+      connection.flow.park(bytes.slice(start, end))
     } else if (type === OpCode.linearizableRead && isLinearizableReader(connection)) {
       this.#readLinearizably(connection, bytes.slice(start, end))
     } else if (type === OpCode.outcomes && asksOutcomes(connection)) {
       this.#askOutcomes(connection, bytes, start, end)
-    } else if (connection.writesSubmitted === connection.writesAnswered) {
+    } else if (!connection.requests.hasInFlight) {
       this.#answer(connection, bytes, start, end, connection.receivedAtMs)
     } else {
       const reader = this.#reader.reset(bytes, start + 8, end)
@@ -114,7 +114,7 @@ export class RequestRouter {
 
   /** The connection is gone: nothing of it waits any more. */
   forget(connection: ClientConnection): void {
-    this.#forgetDeferred(connection, connection.deferred.length)
+    this.#forgetDeferred(connection, connection.requests.deferred.length)
   }
 
   /**
@@ -122,13 +122,14 @@ export class RequestRouter {
    * not take its replies waits, but for reads before a write that is under way: they may not show it, nor be answered behind it.
    */
   resume(connection: ClientConnection): void {
-    const { deferred } = connection
+    const { flow, requests } = connection
+    const { deferred } = requests
     let count = 0
     while (
       count < deferred.length &&
-      deferred[count]!.afterWrites <= connection.writesAnswered &&
-      !connection.isClosed &&
-      (!connection.isBacklogged || deferred[count]!.afterWrites < connection.writesSubmitted)
+      deferred[count]!.afterWrites <= requests.answeredCount &&
+      !flow.isClosed &&
+      (!flow.isBacklogged || deferred[count]!.afterWrites < requests.submittedCount)
     ) {
       const { bytes, receivedAtMs, authErr } = deferred[count++]!
       if (authErr !== undefined) this.#answerAuth(connection, readInt32(bytes, 0), authErr)
@@ -137,36 +138,30 @@ export class RequestRouter {
     this.#forgetDeferred(connection, count)
   }
 
-  /** The first so many wait no more. */
   #forgetDeferred(connection: ClientConnection, count: number): void {
-    for (const { bytes, answerBytes } of connection.deferred.splice(0, count)) {
-      connection.deferredBytes -= bytes.length
-      connection.deferredAnswerBytes -= answerBytes
-    }
+    connection.requests.removeDeferred(count)
     this.#countDeferred(connection)
   }
 
-  #countDeferred(connection: ClientConnection): void {
-    const { deferred, deferredBytes, deferredBehindWrites: before } = connection
-    const isBehindWrites = connection.writesSubmitted !== connection.writesAnswered
-    const now = isBehindWrites
-      ? { count: deferred.length, bytes: deferredBytes }
-      : { count: 0, bytes: 0 }
+  #countDeferred({ requests }: ClientConnection): void {
+    const before = requests.blocked
+    const now = requests.recountBlocked()
     this.deferredCount += now.count - before.count
     this.deferredBytes += now.bytes - before.bytes
-    connection.deferredBehindWrites = now
   }
 
   /** A write may not show in reads that came before it and wait. */
   #mustWait(connection: ClientConnection, type: number): boolean {
     const isBehindBarrier =
-      connection.barrierCount > 0 && type !== OpCode.sync && this.#authority.canWritesPassBarriers
+      connection.requests.barrierCount > 0 &&
+      type !== OpCode.sync &&
+      this.#authority.canWritesPassBarriers
     return isBehindBarrier || this.#hasLongAnswers(connection)
   }
 
   /** Once something is under way behind them, the reads that wait are answered in one go, be their peer as slow as it may. */
-  #hasLongAnswers({ deferredAnswerBytes }: ClientConnection): boolean {
-    return deferredAnswerBytes > this.#options.queuedReplyBytesMax
+  #hasLongAnswers({ requests }: ClientConnection): boolean {
+    return requests.answerBytes > this.#options.queuedReplyBytesMax
   }
 
   #write(
@@ -181,15 +176,13 @@ export class RequestRouter {
     reader.readInt()
     if (this.#refuseUnauthenticated(connection, xid)) return
     const request = this.#ordered(connection, xid, type)
-    if (type === OpCode.sync) connection.barrierCount++
     try {
       this.#authority.write(request, reader)
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
       if (type === OpCode.multi) this.#authority.fail(request, ErrorCode.MarshallingError)
       else {
-        connection.writesSubmitted--
-        if (type === OpCode.sync) connection.barrierCount--
+        connection.requests.withdraw(type, request.ordinal)
         this.#answerInTurn(connection, bytes, start)
       }
     }
@@ -204,7 +197,7 @@ export class RequestRouter {
       receivedAtMs: connection.receivedAtMs,
       timeMs: this.#host.wallMs,
       identities: connection.identities,
-      ordinal: ++connection.writesSubmitted,
+      ordinal: connection.requests.submit(type),
     }
   }
 
@@ -216,7 +209,6 @@ export class RequestRouter {
     const xid = readInt32(bytes, 0)
     if (this.#refuseUnauthenticated(connection, xid)) return
     const request = this.#ordered(connection, xid, OpCode.linearizableRead)
-    connection.barrierCount++
     const answerBytes =
       bytes.length < 12
         ? 0
@@ -224,10 +216,10 @@ export class RequestRouter {
             readInt32(bytes, 8),
             this.#reader.reset(bytes, 12, bytes.length),
           )
-    connection.deferredAnswerBytes += answerBytes
+    connection.requests.reserveAnswerBytes(answerBytes)
     this.#authority.confirmRead(request, (err) =>
       this.#order.ready(request, () => {
-        connection.deferredAnswerBytes -= answerBytes
+        connection.requests.releaseAnswerBytes(answerBytes)
         if (err === ErrorCode.Ok) this.#answerLinearizably(connection, xid, bytes)
         else connection.reply(xid, this.#host.lastZxid, err)
       }),
@@ -257,7 +249,7 @@ export class RequestRouter {
    */
   #answerInTurn(connection: ClientConnection, bytes: Uint8Array, start: number): void {
     const header = bytes.slice(start, start + 8)
-    if (connection.writesSubmitted === connection.writesAnswered)
+    if (!connection.requests.hasInFlight)
       this.#answer(connection, header, 0, 8, connection.receivedAtMs)
     else this.#defer(connection, header)
   }
@@ -267,11 +259,9 @@ export class RequestRouter {
     bytes: Uint8Array,
     more: { readonly authErr?: number; readonly answerBytes?: number } = {},
   ): void {
-    connection.deferredBytes += bytes.length
     const { answerBytes = 0 } = more
-    connection.deferredAnswerBytes += answerBytes
-    connection.deferred.push({
-      afterWrites: connection.writesSubmitted,
+    connection.requests.defer({
+      afterWrites: connection.requests.submittedCount,
       bytes,
       receivedAtMs: connection.receivedAtMs,
       ...more,
@@ -324,9 +314,8 @@ export class RequestRouter {
     const xid = reader.readInt()
     reader.readInt()
     const authErr = this.#authError(connection, reader)
-    connection.isRefused = authErr !== ErrorCode.Ok
-    if (connection.writesSubmitted === connection.writesAnswered)
-      this.#answerAuth(connection, xid, authErr)
+    if (authErr !== ErrorCode.Ok) connection.flow.refuse()
+    if (!connection.requests.hasInFlight) this.#answerAuth(connection, xid, authErr)
     else this.#defer(connection, bytes.slice(start, start + 8), { authErr })
   }
 

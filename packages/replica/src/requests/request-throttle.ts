@@ -57,8 +57,8 @@ export class RequestThrottle {
   /** After the input of a connection: it is not read on if there are too many requests, and some are its own. */
   inputEnded(connection: ClientConnection): void {
     if (!this.#isCrowded() || connection.outstandingCount === 0) return
-    if (connection.isThrottled || connection.isClosed) return
-    connection.isThrottled = true
+    if (connection.flow.isThrottled || connection.isClosed) return
+    connection.flow.throttle()
     this.#stopped.add(connection)
     connection.link.pause()
     this.waitCount++
@@ -70,7 +70,7 @@ export class RequestThrottle {
       if (this.#isCrowded()) return
       // A connection that is stopped again on the spot comes back behind the others.
       this.#stopped.delete(connection)
-      connection.isThrottled = false
+      connection.flow.unthrottle()
       this.#resume(connection)
     }
   }

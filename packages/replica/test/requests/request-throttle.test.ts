@@ -122,7 +122,7 @@ test('connections that wait take turns', () => {
   let turnCount = 0
   for (; world.replica.view().outstandingCount > 0; turnCount++) {
     world.completeSync()
-    const answered = clients.map((client) => client.connection.writesAnswered)
+    const answered = clients.map((client) => client.connection.requests.answeredCount)
     assert.ok(
       Math.max(...answered) - Math.min(...answered) <= 1,
       `after ${turnCount} syncs the clients have ${answered.join(', ')} answers`,
@@ -220,11 +220,11 @@ test('what waits only for its peer to take replies keeps nobody else waiting', (
   )
   slow.sendRaw(joined(createFrame(slow, '/a'), ...reads))
   world.completeSync()
-  assert.ok(slow.connection.deferred.length > 10)
+  assert.ok(slow.connection.requests.deferred.length > 10)
   other.sendRaw(createFrame(other, '/b'))
   world.completeSync()
   assert.deepEqual([xids(other).length, other.isPaused], [1, false])
-  while (slow.connection.deferred.length > 0) slow.drain()
+  while (slow.connection.requests.deferred.length > 0) slow.drain()
   assert.deepEqual([xids(slow).length, slow.isPaused], [31, false])
 })
 
@@ -241,7 +241,7 @@ test('nor do long requests that wait only for that', () => {
   const long = Array.from({ length: 10 }, () => readFrame(slow, `/${'long'.repeat(1_000)}`))
   slow.sendRaw(joined(createFrame(slow, '/a'), ...large, ...long))
   world.completeSync()
-  assert.ok(slow.connection.deferred.length > 4)
+  assert.ok(slow.connection.requests.deferred.length > 4)
   other.sendRaw(createFrame(other, '/b'))
   assert.equal(other.isPaused, false)
 })

@@ -61,7 +61,7 @@ export const readFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/requests/request-router.ts',
-        original: `} else if (connection.writesSubmitted === connection.writesAnswered) {
+        original: `} else if (!connection.requests.hasInFlight) {
       this.#answer(connection, bytes, start, end, connection.receivedAtMs)`,
         planted: `} else if (true) {
       this.#answer(connection, bytes, start, end, connection.receivedAtMs)`,
@@ -75,14 +75,14 @@ export const readFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'replica/src/connection/reply-order.ts',
-        original: `else if (request.ordinal === connection.writesAnswered + 1) {
+        original: `else if (request.ordinal === connection.requests.answeredCount + 1) {
       connection.endReply()`,
         planted: `else if (true) {
       connection.endReply()`,
       },
       {
         file: 'replica/src/connection/reply-order.ts',
-        original: `else if (request.ordinal === connection.writesAnswered + 1) {
+        original: `else if (request.ordinal === connection.requests.answeredCount + 1) {
       answer()`,
         planted: `else if (true) {
       answer()`,

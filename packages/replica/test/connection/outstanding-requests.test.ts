@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { InvariantError, OpCode } from '@quorate/protocol'
+import { OutstandingRequests } from '../../src/connection/outstanding-requests.ts'
+
+test('syncs and linearizable reads are barriers until they are answered or withdrawn', () => {
+  const requests = new OutstandingRequests()
+  const types = [OpCode.linearizableRead, OpCode.create, OpCode.sync]
+  assert.deepEqual(
+    types.map((type) => requests.submit(type)),
+    [1, 2, 3],
+  )
+  assert.equal(requests.barrierCount, 2)
+  requests.withdraw(OpCode.sync, 3)
+  requests.answered(OpCode.linearizableRead)
+  assert.deepEqual([requests.barrierCount, requests.count], [0, 1])
+})
+
+test('deferred requests count as blocked only while an ordered request is in flight', () => {
+  const requests = new OutstandingRequests()
+  const afterWrites = requests.submit(OpCode.create)
+  requests.defer({ afterWrites, bytes: new Uint8Array(8), receivedAtMs: 0, answerBytes: 100 })
+  assert.deepEqual(requests.recountBlocked(), { count: 1, bytes: 8 })
+  requests.answered(OpCode.create)
+  assert.deepEqual(requests.recountBlocked(), { count: 0, bytes: 0 })
+  assert.deepEqual([requests.count, requests.deferredBytes, requests.answerBytes], [1, 8, 100])
+  requests.removeDeferred(1)
+  assert.deepEqual([requests.count, requests.deferredBytes, requests.answerBytes], [0, 0, 0])
+})
+
+test('answering, withdrawing or releasing what is not outstanding violates an invariant', () => {
+  const requests = new OutstandingRequests()
+  assert.throws(() => requests.answered(OpCode.create), InvariantError)
+  assert.throws(() => requests.releaseAnswerBytes(1), InvariantError)
+  requests.submit(OpCode.create)
+  requests.submit(OpCode.create)
+  assert.throws(() => requests.withdraw(OpCode.create, 1), InvariantError)
+  assert.throws(() => requests.answered(OpCode.sync), InvariantError)
+})
