@@ -1,19 +1,26 @@
 /**
- * The ACL lists of the tree, each held once and known to nodes by a number (ReferenceCountedACLCache in Apache ZooKeeper).
- * Most trees have a handful of lists and a great many nodes.
+ * The tree's ACLs. Each is stored once, and nodes refer to it by an id (ReferenceCountedACLCache in Apache ZooKeeper). Most trees have
+ * few ACLs and many nodes.
  *
- * 1. An id means the same list for as long as it is in use, and is never given to another list: ids only grow.
- * 2. Id −1 is the open ACL of /, /zookeeper and /zookeeper/quota. It is in no snapshot's table and is not counted. The
- *    same list given to an ordinary node gets an ordinary id.
- * 3. A list has one id, but for a loaded table that has it twice: then the first is found.
- * 4. A node whose list is not known is open to nobody: {@link AclTable.loadLost}.
- * 5. Of the lists that no node refers to, the {@link unreferencedMax} youngest stay, so that a list need not be referred to at
- *    once after it was interned. While a hold is on, all of them stay.
+ * 1. An id denotes the same ACL while it is in use and is never given to another one: ids only grow.
+ * 2. Id −1 is the open ACL of /, /zookeeper and /zookeeper/quota. It is in no snapshot's table and is not reference-counted. The same
+ *    ACL on an ordinary node gets an ordinary id.
+ * 3. An ACL has one id, unless a loaded table contains it twice. Lookups then find the first.
+ * 4. A node whose ACL is unknown is accessible to nobody: {@link AclTable.loadLost}.
+ * 5. The {@link unreferencedMax} newest unreferenced ACLs are kept, so a caller need not reference an ACL immediately after interning
+ *    it. During a hold, all are kept.
  *
- * Lists are found by their encoding, which is how requests and transactions bring them: neither decodes a list that is
- * known already.
+ * ACLs are looked up by their encoding, as requests and transactions carry them, so a known ACL is never decoded.
  */
-import { type Acl, aclList, encode, JuteReader, type JuteWriter, openAcl } from '@quorate/protocol'
+import {
+  type Acl,
+  aclList,
+  assertInvariant,
+  encode,
+  JuteReader,
+  type JuteWriter,
+  openAcl,
+} from '@quorate/protocol'
 import { aclSchemes, fixAcl, openPermsOf } from './acl-check.ts'
 import { HashedPathMap } from '../store/hashed-path-map.ts'
 import { pathHash } from '../store/path-hash.ts'
@@ -137,7 +144,7 @@ export class AclTable {
   }
 
   releaseHold(): void {
-    if (this.#holdCount === 0) throw new Error('the ACL table was released without being held')
+    assertInvariant(this.#holdCount > 0, 'the ACL table is not released without being held')
     this.#holdCount--
     this.#trim()
   }
@@ -230,6 +237,7 @@ export class AclTable {
 
   #free(entry: AclEntry): void {
     const { id, vector } = entry
+    assertInvariant(entry.references === 0, 'an ACL that is in use keeps its id', id)
     this.#unreferenced.delete(entry)
     this.#entriesById.delete(id)
     const hash = pathHash(vector, 0, vector.length)

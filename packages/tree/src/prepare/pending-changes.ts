@@ -1,13 +1,13 @@
 /**
- * The tree as it will be when everything proposed has been applied: what the leader checks requests against.
+ * The state of the tree after all proposals in flight have been applied. The leader checks requests against it.
  *
- * 1. A node that a proposal in flight changes has one {@link PendingNode} with its state after the last such proposal; every
- *    other node is as the tree has it.
- * 2. A pending node goes when the last proposal that changes it has been applied.
+ * 1. A node that a proposal in flight changes has one {@link PendingNode}, with its state after the last such proposal. Every other
+ *    node is read from the tree.
+ * 2. A pending node is removed when the last proposal that changes it has been applied.
  * 3. {@link digest} is the tree's digest after the last proposal.
- * 4. What {@link find} gives is good until the next {@link beginRequest}, unless it was edited.
+ * 4. The result of {@link find} is valid until the next {@link beginRequest}, unless it was edited.
  */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { EphemeralBirths } from '../sessions/ephemeral-births.ts'
 import { DigestSum, isBelowSystemRoot } from '../store/node-digest.ts'
 import { absent } from '../store/node-store.ts'
@@ -72,6 +72,12 @@ export class PendingChanges {
 
   /** Opens a node that {@link find} gave for changes by the proposal `zxid`; {@link commit} ends them. */
   edit(node: PendingNode, zxid: Zxid): void {
+    assertInvariant(
+      zxid >= node.changedBy,
+      'a pending node is edited in zxid order',
+      zxid,
+      node.changedBy,
+    )
     if (this.#journal !== undefined) {
       const before = new PendingNode()
       before.setStateFrom(node)
@@ -161,6 +167,11 @@ export class PendingChanges {
       // An edit of the same proposal may have been its last one already.
       if (node.changedBy !== 0 && node.changedBy <= zxid) this.#forget(node)
     }
+    assertInvariant(
+      this.#editsApplied < this.#editedBy.length || this.#nodes.all().length === 0,
+      'no pending node outlives the proposals that change it',
+      zxid,
+    )
     if (this.#editsApplied > 1024 && this.#editsApplied * 2 > this.#editedBy.length) {
       this.#editedNodes = this.#editedNodes.slice(this.#editsApplied)
       this.#editedBy = this.#editedBy.slice(this.#editsApplied)

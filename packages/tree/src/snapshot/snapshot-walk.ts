@@ -1,14 +1,15 @@
 /**
- * Writes a tree out as it was at one moment, in slices, while it goes on changing.
+ * Serialises a tree as it was at one moment, in slices, while the tree keeps changing.
  *
- * 1. Each node that existed when the walk began is written exactly once, as it was then.
+ * 1. Each node that existed when the walk began is written exactly once, in the state that it had then.
  * 2. A node is written after its parent.
+ * 3. A tree has at most one walk at a time.
  *
- * The walk goes through the tree in pre-order. A node that is about to change before the walk has come to it is written ahead,
- * its unwritten ancestors first; nodes born later carry the walk's number from birth and are passed over. So no copy
- * of the tree and no old versions are kept, and a change costs at most one early write per node.
+ * The walk visits the tree in pre-order. A node that is about to change before the walk reaches it is written ahead, after its unwritten
+ * ancestors. Nodes created later carry the walk's number and are skipped. No copy of the tree and no old versions are kept, and a change
+ * costs at most one early write per node.
  */
-import { JuteWriter, type Platform, type Zxid } from '@quorate/protocol'
+import { assertInvariant, JuteWriter, type Platform, type Zxid } from '@quorate/protocol'
 import { absent, IntField, LongField, rootNode } from '../store/node-store.ts'
 import type { OutcomeTable } from '../outcomes/outcome-table.ts'
 import type { OutcomeImage } from '../outcomes/outcome-walk.ts'
@@ -28,11 +29,14 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
   readonly #ahead: JuteWriter
   /** The node that comes next in pre-order. */
   #cursor: number = rootNode
+  #unwrittenCount: number
   #isWalking = true
   #isClosed = false
 
   constructor(state: TreeState, outcomes: OutcomeTable, platform: Platform) {
+    assertInvariant(state.walk === undefined, 'a tree has at most one open snapshot')
     this.#state = state
+    this.#unwrittenCount = state.nodes.count
     this.#number = ++state.walkNumber
     this.#ahead = new JuteWriter(aheadBytesLeast, platform)
     this.zxid = state.lastZxid
@@ -54,6 +58,11 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
       this.#writeOnce(writer, node)
     }
     if (this.#cursor !== absent) return true
+    assertInvariant(
+      this.#unwrittenCount === 0 || !this.#isWalking,
+      'a snapshot contains each node of its moment exactly once',
+      this.#unwrittenCount,
+    )
     writer.writeString('/')
     this.#endWalk()
     return false
@@ -106,8 +115,15 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
     const { nodes } = this.#state
     if (nodes.int(node, IntField.writtenTo) === this.#number) return
     nodes.setInt(node, IntField.writtenTo, this.#number)
+    this.#unwrittenCount--
     if (node === rootNode) writer.writeInt(0)
     else {
+      const parent = nodes.int(node, IntField.parent)
+      assertInvariant(
+        nodes.int(parent, IntField.writtenTo) === this.#number || !this.#isWalking,
+        'a snapshot contains a node after its parent',
+        node,
+      )
       const at = nodes.pathOffset(node)
       writer.writeSpan(nodes.pathChunk(node), at, at + nodes.int(node, IntField.pathLength))
     }

@@ -1,16 +1,17 @@
 /**
- * The memory that paths and data live in: blocks of bytes inside large chunks, so that a million znodes cost the garbage
- * collector nothing and freeing one is a few stores.
+ * The memory for paths and data: blocks of bytes inside large chunks. A million znodes cost the garbage collector nothing, and freeing
+ * a block takes a few stores.
  *
- * 1. A block is named by a ref: the number of its first 16-byte unit over all chunks. 0 is no block.
- * 2. A chunk is cut into pages of 64 KiB. A page holds blocks of one size class, or is part of a run of pages that holds one
- *    large block. A page whose last block is freed goes back to be used for any class.
- * 3. Free blocks of a page form a list through their own first two bytes.
+ * 1. A block is identified by a ref: the index of its first 16-byte unit across all chunks. 0 means no block.
+ * 2. A chunk is divided into 64 KiB pages. A page holds blocks of one size class, or is part of a run of pages that holds one large
+ *    block. When its last block is freed, a page becomes available to any class.
+ * 3. The free blocks of a page form a list through their first two bytes.
  *
- * The first chunks are short ones, each twice as long as the one before, as most trees of a process that has many are small and
- * use a page for each of some sizes: the numbers of their other pages stay unused. What is larger than a chunk gets a chunk of its
- * own, which is dropped when it is freed.
+ * The first chunks are short, each twice as long as the previous one, because a process with many trees has mostly small ones. The
+ * remaining page numbers of a short chunk stay unused. A block larger than a chunk gets its own chunk, which is dropped when it is freed.
  */
+import { assertInvariant } from '@quorate/protocol'
+
 const unitShift = 4
 const unitsPerPageShift = 12
 const unitsPerPage = 1 << unitsPerPageShift
@@ -85,6 +86,7 @@ export class ByteSlab {
     if (ref === 0) return
     const page = ref >>> unitsPerPageShift
     const sizeClass = this.#pages.sizeClass[page]!
+    assertInvariant(sizeClass !== freePage, 'a block that is freed is on a page in use', ref)
     if (sizeClass === largePage) {
       this.#freeLarge(page, length)
       return

@@ -1,12 +1,12 @@
 /**
- * The znodes as records in typed arrays: a node is a number, its fields stand at an offset, its path and data in a slab.
- * Nothing here is an object per znode, so the collector's pauses do not grow with the tree.
+ * Stores znodes as records in typed arrays: a node is a number, its fields are at an offset, and its path and data are in a slab.
+ * There is no object per znode, so garbage collection pauses do not grow with the tree.
  *
  * 1. The root is node 0, with the path "/". Every other node has a parent.
- * 2. Siblings are linked in the order of their creation; a new node is the last child.
- * 3. A node's number stays the same while it exists and is used again afterwards.
+ * 2. Siblings are linked in creation order; a new node is the last child.
+ * 3. A node keeps its number while it exists. The number is reused afterwards.
  */
-import { lastSlash, type Platform, writeInt32, writeLong } from '@quorate/protocol'
+import { assertInvariant, lastSlash, type Platform, writeInt32, writeLong } from '@quorate/protocol'
 import { ByteSlab } from './byte-slab.ts'
 import { keepPathHash, pathHash } from './path-hash.ts'
 import { PathIndex } from './path-index.ts'
@@ -131,6 +131,12 @@ export class NodeStore {
   /** Adds a node with this path as the last child of `parent`; all other fields are 0, the data null. */
   add(parent: number, bytes: Uint8Array, start: number, end: number): number {
     const node = this.#takeNumber()
+    assertInvariant(
+      (parent === absent) === (node === rootNode),
+      'every node but the root has a parent',
+      node,
+      parent,
+    )
     const hash = pathHash(bytes, start, end)
     const pathRef = this.#store(bytes, start, end)
     this.setInt(node, IntField.pathRef, pathRef)
@@ -147,6 +153,11 @@ export class NodeStore {
 
   /** Removes a node without children. */
   remove(node: number): void {
+    assertInvariant(
+      node !== rootNode && this.int(node, IntField.firstChild) === absent,
+      'only a leaf other than the root is removed',
+      node,
+    )
     this.#unlinkFromParent(node)
     this.#index.remove(this.int(node, IntField.hash), node)
     this.setData(node, noBytes, 0, -1)

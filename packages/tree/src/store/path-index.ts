@@ -1,10 +1,12 @@
 /**
- * Finds nodes by the hash of their path: an extendible hash table. It grows one segment of 4 KiB at a time, so no create
- * ever waits for a table of millions to be rebuilt.
+ * Finds nodes by the hash of their path, with an extendible hash table. It grows by one 4 KiB segment at a time, so no create waits for
+ * millions of entries to be rehashed.
  *
- * 1. The upper bits of a hash choose the segment through the directory, the lower ones the slot in it.
- * 2. A slot holds node + 1; 0 is empty. Within a segment there is no empty slot between a node and its home slot.
+ * 1. The upper bits of a hash select the segment through the directory. The lower bits select the slot in it.
+ * 2. A slot holds node + 1, or 0 if it is empty. There is no empty slot between a node and its home slot.
  */
+import { assertInvariant } from '@quorate/protocol'
+
 const segmentSlots = 1024
 /** Beyond this the directory no longer doubles; a segment that hashes crowd into grows by itself. */
 const depthMax = 20
@@ -68,7 +70,7 @@ export class PathIndex {
     const mask = slots.length - 1
     let hole = hash & mask
     while (slots[hole] !== node + 1) {
-      if (slots[hole] === 0) throw new Error(`node ${node} is not in the path index`)
+      assertInvariant(slots[hole] !== 0, 'a node that is removed is in the path index', node)
       hole = (hole + 1) & mask
     }
     // Pull back what probed past the hole, so that rule 2 holds without tombstones.

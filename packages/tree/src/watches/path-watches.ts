@@ -1,16 +1,16 @@
 /**
- * One table of watches: who watches which path, in which modes. It knows nothing of events; {@link WatchTable} holds two
- * of these, one for data and one for children.
+ * One table of watches: which watcher watches which path, in which modes. It knows nothing about events. {@link WatchTable} has one
+ * table for data and one for children.
  *
- * 1. There is at most one watch for a watcher and a path; its modes are one or more bits of {@link WatchMode}.
- * 2. A watch is in the list of its path, in the order of registration, and in its watcher's map, or in neither.
- * 3. No list and no map is empty: a path or watcher without watches is not in the table.
- * 4. `recursiveCount` of a path is how many of its watches are recursive, and the table's is the sum of the paths'.
+ * 1. There is at most one watch per watcher and path. Its modes are one or more bits of {@link WatchMode}.
+ * 2. A watch is either in both its path's list (in registration order) and its watcher's map, or in neither.
+ * 3. No list or map is empty: a path or watcher without watches is not in the table.
+ * 4. A path's `recursiveCount` is the number of its recursive watches, and the table's is the sum over all paths.
  *
- * A watch costs some 100 bytes, and the first one on a path some 400 more, most of it for the key. A path's first
- * watch is what a table is full of, when each connection watches nodes of its own.
+ * A watch takes about 100 bytes. The first watch on a path takes about 400 more, mostly for the key; that cost dominates when each
+ * connection watches its own nodes.
  */
-import { slash } from '@quorate/protocol'
+import { assertInvariant, slash } from '@quorate/protocol'
 import { HashedPathMap } from '../store/hashed-path-map.ts'
 import { extendHash, finishHash, hashStart, pathHash } from '../store/path-hash.ts'
 
@@ -87,6 +87,7 @@ export class PathWatches<W> {
       this.#watchCount++
     }
     this.#setModes(watch, watch.modes | mode)
+    assertInvariant(watch.modes !== 0, 'a watch has at least one mode')
   }
 
   /** The modes in which `watcher` watches the path; 0 when it does not. */
@@ -199,7 +200,8 @@ export class PathWatches<W> {
       return
     }
     const watches = this.#watchesByWatcher.get(watch.watcher)!
-    watches.delete(watch.watched)
+    const wasListed = watches.delete(watch.watched)
+    assertInvariant(wasListed, "a watch in its path's list is in its watcher's map")
     if (watches.size === 0) this.#watchesByWatcher.delete(watch.watcher)
     this.#unlink(watch)
   }
@@ -223,6 +225,11 @@ export class PathWatches<W> {
     else next.previous = previous
     this.#watchCount--
     if (watched.first !== undefined) return
+    assertInvariant(
+      watched.recursiveCount === 0,
+      'a path without watches has no recursive ones',
+      watched.recursiveCount,
+    )
     this.#watchedPaths.delete(watched.hash, watched.path, 0, watched.path.length)
     this.#longPathBytes -= excessBytes(watched.path.length)
   }

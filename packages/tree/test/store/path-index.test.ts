@@ -102,5 +102,5 @@ test('it grows to many nodes and shrinks again', () => {
 test('removing what is not there is an error, not a loop', () => {
   const fixture = new Fixture()
   fixture.add('/a', 5)
-  assert.throws(() => fixture.index.remove(5, 17), /not in the path index/)
+  assert.throws(() => fixture.index.remove(5, 17), { code: 'INVARIANT_VIOLATED' })
 })
