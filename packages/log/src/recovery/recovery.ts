@@ -1,16 +1,22 @@
 /**
- * How a server finds its state again: the newest snapshot that is whole, then the log after it.
+ * Restores a server's state: loads the newest intact snapshot, then replays the log after it.
  *
- * 1. What was recovered is durable before `done`, if that is wanted: a record that a killed process wrote without a sync may sit in
- *    the page cache only, and may not vanish after others have seen it.
- * 2. Nothing is skipped: a hole, damage, or a missing file refuses the start with the place and what to do.
- * 3. An older snapshot is taken only when the log reaches from it to the zxid of each newer one that failed; what the newer one
- *    held is then all there.
+ * 1. Unless the caller opts out, the recovered state is durable before `done`. A record that a killed process wrote without an fsync
+ *    may be only in the page cache, and must not disappear after others have seen it.
+ * 2. Nothing is skipped. A gap, damage or a missing file fails the start with the location and a remedy.
+ * 3. An older snapshot is used only if the log reaches from it to the zxid of every newer snapshot that failed to load.
  *
- * Compatibility: Apache falls back to an older snapshot without asking whether the log in between is complete, ends silently
- * at a damaged end marker in the middle of the log, and doesn't sync what it recovers.
+ * Compatibility: Apache ZooKeeper falls back to an older snapshot without checking that the log in between is complete, stops silently
+ * at a damaged end marker in the middle of the log, and does not fsync what it recovers.
  */
-import { counterOf, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import {
+  assertInvariant,
+  counterOf,
+  InvariantError,
+  type Platform,
+  purePlatform,
+  type Zxid,
+} from '@quorate/protocol'
 import type { TreeLoader } from '@quorate/tree'
 import type { Decompressor } from '../snapshot/compression.ts'
 import {
@@ -147,6 +153,11 @@ class RecoveryRun {
   *#loadState(): SlicedLoad<void> {
     const loaded = yield* this.#loadNewest()
     const reader = yield* this.#replay(loaded?.snapshot.zxid ?? 0)
+    assertInvariant(
+      this.#failed.every(({ zxid }) => zxid <= reader.zxid),
+      'recovery reaches the zxid of every snapshot that it skipped',
+      reader.zxid,
+    )
     this.#recovery = {
       snapshotZxid: loaded?.snapshot.zxid,
       sections: loaded?.sections,
@@ -243,6 +254,8 @@ class RecoveryRun {
         platform: platform ?? purePlatform,
       })
     } catch (error) {
+      // A bug is not a damaged file, and no reason to fall back to an older snapshot.
+      if (error instanceof InvariantError) throw error
       this.#failed.push(snapshot)
       const { message } = asError(error)
       const offset = error instanceof LogError ? error.offset : undefined

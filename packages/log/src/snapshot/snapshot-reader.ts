@@ -5,6 +5,7 @@
  */
 import {
   type Acl,
+  InvariantError,
   type Platform,
   purePlatform,
   readInt32,
@@ -106,7 +107,7 @@ export function* readSnapshotInSlices(options: ReadSnapshotOptions): SlicedLoad<
     loader.finish(snapshot.zxid, sections.digest?.zxid)
     return sections
   } catch (error) {
-    if (error instanceof LogError) throw error
+    if (error instanceof LogError || error instanceof InvariantError) throw error
     throw new LogError('SNAPSHOT_REFUSED', `cannot load the snapshot: ${asError(error).message}`, {
       file: snapshot.path,
       cause: error,

@@ -1,13 +1,13 @@
 /**
- * Writes a snapshot in slices, so that no turn of the loop is long: the driver calls {@link SnapshotWriter.step} again after each
- * `done`, and lets other work in between.
+ * Writes a snapshot in slices, so that no event-loop iteration takes long. The driver calls {@link SnapshotWriter.step} again after each
+ * `done`, and runs other work in between.
  *
- * 1. The file gets its name only when all of it is durable; a crash leaves a `.tmp`, never half a snapshot.
- * 2. The image is closed when the last slice is encoded, and on any failure.
+ * 1. The file gets its final name only when all of it is durable. A crash leaves a `.tmp` file, never a partial snapshot.
+ * 2. The image is closed when the last slice has been encoded, and on any failure.
  *
- * Compatibility: Apache writes periodic snapshots in place and without a sync; a crash may leave half of one behind.
+ * Compatibility: Apache ZooKeeper writes periodic snapshots in place and without an fsync, so a crash can leave a partial one.
  */
-import { JuteWriter, type Platform, purePlatform } from '@quorate/protocol'
+import { InvariantError, JuteWriter, type Platform, purePlatform } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'
 import type { Compressor } from './compression.ts'
 import { snapshotName } from '../disk/data-directories.ts'
@@ -84,13 +84,18 @@ export class SnapshotWriter {
     return this.#writtenBytes
   }
 
-  /** Encodes and writes the next slice, or finishes the file. Not to be called again before `done`. */
+  /**
+   * Encodes and writes the next slice, or finishes the file. Do not call it again before `done`.
+   * @throws InvariantError if the tree is inconsistent. Errors passed to `done` let the server keep running, and this one must not.
+   */
   step(done: StepDone): void {
     try {
       if (this.#isEncoded) this.#publish(done)
       else this.#writeSlice(done)
     } catch (error) {
-      this.#fail(asError(error), done)
+      if (!(error instanceof InvariantError)) return this.#fail(asError(error), done)
+      this.abort()
+      throw error
     }
   }
 

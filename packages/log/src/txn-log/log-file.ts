@@ -1,10 +1,12 @@
 /**
  * One log file that is being appended to.
  *
- * 1. Records never overlap zeros that are being written: a write that would waits until the zeros are there.
- * 2. At most one write of zeros is under way, and none is when the file is closed.
- * 3. No more than {@link unsyncedBytesMax} bytes are ever written without a sync.
+ * 1. Records never overlap preallocated zeros that are still being written. Such a write waits for the zeros.
+ * 2. At most one write of zeros is in flight, and none when the file is closed.
+ * 3. At most {@link unsyncedBytesMax} bytes are written without an fsync: each write is limited to that size, and starts only after the
+ *    previous one has been fsynced.
  */
+import { assertInvariant } from '@quorate/protocol'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
 import { asError } from '../log-error.ts'
 import { unsyncedBytesMax } from './log-format.ts'
@@ -23,6 +25,8 @@ export class LogFile {
   /** Records and the zeros that are there or under way. */
   #size = 0
   #lastWriteBytes = 0
+  /** Whether the last write of records still awaits a successful fsync. */
+  #isUnsynced = false
   #zerosFrom = -1
   #afterZeros: (() => void) | undefined
   /** Zeros that could not be written (a full disk, say) are done without. */
@@ -50,6 +54,12 @@ export class LogFile {
       this.#afterZeros = () => this.append(bytes, start, end, done)
       return
     }
+    assertInvariant(
+      !this.#isUnsynced,
+      'a log write starts after the previous one was fsynced',
+      this.path,
+    )
+    this.#isUnsynced = true
     const stop = Math.min(end, start + unsyncedBytesMax)
     this.#lastWriteBytes = stop - start
     // Before the write is done: zeros that are asked for meanwhile go behind it.
@@ -58,6 +68,7 @@ export class LogFile {
       if (writeError !== undefined) return done(writeError)
       this.#position += stop - start
       this.#sync((syncError) => {
+        this.#isUnsynced = syncError !== undefined
         if (syncError !== undefined || stop === end) done(syncError)
         else this.append(bytes, stop, end, done)
       })
@@ -70,6 +81,12 @@ export class LogFile {
     const step = this.#preallocation.nextStep(this.#position, this.#size, this.#lastWriteBytes)
     if (step === 0) return
     this.#zerosFrom = this.#size
+    assertInvariant(
+      this.#zerosFrom >= this.#position,
+      'preallocated zeros never overwrite records',
+      this.#zerosFrom,
+      this.#position,
+    )
     this.#size += step
     this.#write(zeros, 0, step, this.#zerosFrom, (error) => {
       this.#zerosFrom = -1

@@ -1,13 +1,12 @@
 /**
- * The transaction log, written.
+ * Writes the transaction log.
  *
- * 1. `done` of a sync is called without an error only when all that was appended before the sync is durable, and with it the
- *    name of its file.
- * 2. Records are on disk in the order of the appends; a crash leaves a prefix of them.
- * 3. After one failed write or sync nothing is appended any more: what a failed fsync leaves behind is unknown, and a second
- *    one that succeeds proves nothing about the first one's pages.
+ * 1. A sync succeeds only when everything appended before it is durable, including the name of its file. Syncs do not overlap.
+ * 2. Records are on disk in append order. A crash leaves a prefix of them.
+ * 3. After a failed write or fsync, nothing more is appended. The state after a failed fsync is unknown, and a later successful one
+ *    proves nothing about the earlier pages.
  */
-import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
+import { assertInvariant, type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { logName } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'
@@ -62,6 +61,7 @@ export class TxnLog {
   #startsFile = true
   #lastZxid: Zxid = -1
   #bytesSinceRoll = 0
+  #isSyncing = false
   #failure: LogError | undefined
 
   /** @param directory the version-2 folder of dataLogDir; it must be there */
@@ -104,6 +104,8 @@ export class TxnLog {
   /** Makes all appended so far durable, with one write and one sync (but after a roll), then calls `done`. One at a time. */
   sync(done: Done): void {
     if (this.#failure !== undefined) return done(this.#failure)
+    assertInvariant(!this.#isSyncing, 'syncs of the transaction log do not overlap')
+    this.#isSyncing = true
     const batches = this.#pending
     this.#pending = []
     this.#writeBatches(batches, 0, done)
@@ -175,6 +177,7 @@ export class TxnLog {
     const { fileSizeMax } = this.#options
     if (fileSizeMax > 0 && (this.#file?.position ?? 0) > fileSizeMax && !this.#hasNewFilePending())
       this.roll()
+    this.#isSyncing = false
     done()
     // After done: the sync that it may have begun goes first.
     if (this.#failure === undefined && !this.#startsFile) this.#file?.extend()
