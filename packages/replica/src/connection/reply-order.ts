@@ -1,10 +1,10 @@
 /**
- * Keeps the answers of each connection in the order of its requests, where those that wait for a confirmation by others may be
- * overtaken by writes behind them.
+ * Keeps each connection's replies in request order. A request that waits for a quorum's confirmation can complete after later writes.
  *
- * 1. An answer goes out when all of its connection with a lower ordinal have.
- * 2. An answer made too early is held as bytes: it shows the state of its own moment. A read that waits is made when its turn comes.
+ * 1. A reply is sent only after all replies of its connection that have a lower ordinal, and each request is answered once.
+ * 2. A reply that is ready early is held as bytes, so it shows the state of that moment. A read that waits is executed when it is next.
  */
+import { assertInvariant } from '@quorate/protocol'
 import type { ClientConnection } from './client-connection.ts'
 import type { OrderedRequest } from '../requests/write.ts'
 
@@ -59,6 +59,11 @@ export class ReplyOrder {
 
   #hold(request: OrderedRequest, answer: HeldAnswer['answer']): void {
     const held = this.#heldByConnection.get(request.connection) ?? new Map<number, HeldAnswer>()
+    assertInvariant(
+      request.ordinal > request.connection.requests.answeredCount && !held.has(request.ordinal),
+      'each request is answered once',
+      request.ordinal,
+    )
     this.#heldByConnection.set(request.connection, held.set(request.ordinal, { request, answer }))
     this.#countHeld(answer, 1)
   }
@@ -85,7 +90,14 @@ export class ReplyOrder {
   }
 
   #count(request: OrderedRequest): void {
-    request.connection.requests.answered(request.type)
+    const { flow, requests } = request.connection
+    assertInvariant(
+      request.ordinal === requests.answeredCount + 1 || flow.isClosed,
+      'replies are sent in request order',
+      request.ordinal,
+      requests.answeredCount,
+    )
+    requests.answered(request.type)
     this.#answered(request)
   }
 }

@@ -1,18 +1,21 @@
 /**
- * The leader's way of a write: prepared against the tree as it will be, proposed, and answered once the engine delivers it.
+ * The leader's write path: a write is prepared against the tree's future state, proposed, and answered when the engine delivers it.
  *
- * 1. What is in flight stands in the order of the zxids, and each delivery is for the first of it.
- * 2. Nothing is answered before its delivery, and the engine delivers only what is durable.
- * 3. A transaction's bytes stay as they are until the turn in which it was delivered has ended.
+ * 1. Proposals are in flight in zxid order, and each delivery is for the oldest one. An engine applies all earlier transactions before
+ *    the term starts, so it never delivers one that this pipeline did not submit. An engine that is about to end its term may drop
+ *    proposals, but then drops all later ones too; they stay in flight, undelivered, until the term ends.
+ * 2. Nothing is answered before its delivery, and the engine delivers only durable transactions.
+ * 3. A transaction's bytes stay unchanged until the end of the event-loop iteration in which it was delivered.
  */
 import type { Proposal, ProposalSink, ReconfigurationRequest } from '@quorate/consensus'
 import {
+  assertInvariant,
   ErrorCode,
   type JuteReader,
   JuteWriter,
   OpCode,
-  sessionIdOf,
   type SessionId,
+  sessionIdOf,
   txnType,
   type Zxid,
 } from '@quorate/protocol'
@@ -160,17 +163,21 @@ export class WritePipeline {
     this.#propose(write, context.zxid, err === ErrorCode.Ok ? { membership: plan } : {})
   }
 
-  /** The engine delivers: apply, tell watches, answer. */
+  /** Applies a committed proposal, which fires its watches, and then answers its request. */
   deliver(proposal: Proposal): void {
     const { bytes, zxid } = proposal
     const head = this.#inFlight.first
-    const own = head !== undefined && head.zxid === zxid ? head : undefined
-    this.#tree.apply(bytes, 0, bytes.length, own?.contentCrc ?? -1)
+    assertInvariant(
+      head?.zxid === zxid,
+      'a leader is delivered its oldest proposal in flight',
+      zxid,
+      head?.zxid,
+    )
+    this.#tree.apply(bytes, 0, bytes.length, head.contentCrc)
     this.#preparer.applied(zxid)
     this.#listener.txnApplied(bytes.length)
-    if (own === undefined) return
     this.#inFlight.shift()
-    this.#answer(own, bytes)
+    this.#answer(head, bytes)
   }
 
   #context(write: Write): RequestContext {

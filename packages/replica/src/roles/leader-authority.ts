@@ -1,12 +1,10 @@
 /**
- * Leading, alone or with others: this server decides. It puts its own clients' writes and those that learners forward into one
- * order, and lets sessions expire.
+ * The authority of a leader or a standalone server. It orders the writes of its own clients and those that learners forward, and
+ * expires sessions.
  *
- * 1. Every request that a learner forwards becomes a transaction, be it an error: the learner waits for one.
- * 2. A session has one owner, the connection or the learner that it came to last; a write from elsewhere fails with
- *    SessionMoved.
- * 3. At the start of a term every session has its full time, and after a pause of this server every session that is heard of
- *    through learners.
+ * 1. Every forwarded request becomes a transaction, if only an error, because the learner waits for one.
+ * 2. A session has one owner: the connection or learner that it last connected to. A write from elsewhere fails with SessionMoved.
+ * 3. Every session gets its full timeout at the start of a term. After a pause of this server, so does every session that a learner owns.
  */
 import type {
   ForwardedRequest,
@@ -16,6 +14,7 @@ import type {
   Proposal,
 } from '@quorate/consensus'
 import {
+  assertInvariant,
   ErrorCode,
   formatSessionId,
   JuteError,
@@ -269,6 +268,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
       identities: request.identities,
     }
     const reader = this.#reader.reset(request.body, 0, request.body.length)
+    const proposedCount = this.#pipeline.inFlightCount
     try {
       if (type === OpCode.createSession) {
         const timeoutMs = reader.readInt()
@@ -282,6 +282,11 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener,
       if (!(error instanceof JuteError)) throw error
       this.#pipeline.submitError(write, ErrorCode.MarshallingError)
     }
+    assertInvariant(
+      this.#pipeline.inFlightCount > proposedCount,
+      'every forwarded request becomes a transaction',
+      type,
+    )
     this.#host.requestTurnEnd()
   }
 

@@ -1,8 +1,8 @@
 /**
- * What servers have in common that can propose nothing: one that is cut off from any quorum, and one alone whose log takes nothing.
- * New sessions are the server's own and end when it can write again. Nothing changes the tree meanwhile.
+ * The shared behaviour of servers that cannot propose: a member without a quorum, and a standalone server whose disk is full. New
+ * sessions are local, and end when the server can write again. The tree does not change in the meantime.
  */
-import { ErrorCode, type JuteReader, type SessionId } from '@quorate/protocol'
+import { assertInvariant, ErrorCode, type JuteReader, type SessionId } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { LocalSessions } from '../sessions/local-sessions.ts'
@@ -83,7 +83,7 @@ export abstract class WritelessAuthority implements Authority {
   ): void
 
   deliver(): void {
-    throw new Error('A transaction was delivered to a server that cannot write.')
+    assertInvariant(false, 'no transaction is delivered to a server that cannot write')
   }
 
   ticked(): void {

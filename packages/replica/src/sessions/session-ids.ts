@@ -5,7 +5,7 @@
  * 1. No id starts with 0xff, which marks TTL nodes and other extended types.
  * 2. No id is 0 or the owner that marks containers. The counter never carries into the server's byte.
  */
-import { firstSessionId, type SessionId, sessionIdHigh } from '@quorate/protocol'
+import { assertInvariant, firstSessionId, type SessionId, sessionIdHigh } from '@quorate/protocol'
 
 /** The first byte of the ids of a server whose own id ends in 0xff. It is below 0x80, which 3.5.3 uses for TTL nodes. */
 const substitutePrefix = 0x7f
@@ -30,6 +30,7 @@ export class SessionIds {
   next(isTaken: (id: SessionId) => boolean): SessionId {
     let id = this.#next
     while ((id & counterMask) === 0n || isTaken(id)) id = following(id)
+    assertInvariant(id >> 56n !== 0xffn, 'no session id starts with 0xff', id)
     this.#next = following(id)
     return id
   }

@@ -1,13 +1,13 @@
 /**
- * The sessions that this server must keep alive, in buckets by the time of their expiry.
+ * The sessions that this server must keep alive, in buckets by expiry time.
  *
- * 1. A session is in exactly one bucket, but in none once it is closing.
- * 2. A bucket's time is a multiple of the tick, and never earlier than the last touch plus the timeout; so a session dies between its
- *    timeout and one tick later.
+ * 1. A session is in exactly one bucket until it is closing, and in none afterwards.
+ * 2. A bucket's time is a multiple of the tick and is never earlier than the last touch plus the timeout. A session therefore expires
+ *    at most one tick after its timeout.
  *
- * Times are ms on a monotonic clock.
+ * Times are in milliseconds on a monotonic clock.
  */
-import { type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol'
+import { assertInvariant, type SessionId, sessionIdHigh, sessionIdLow } from '@quorate/protocol'
 import { TransientMap } from '../collections/transient-map.ts'
 
 /** A session id in two halves, as transactions carry it. */
@@ -86,6 +86,7 @@ export class SessionTracker {
   #enterBucket(session: Session, nowMs: number): void {
     const expiresAtMs = (Math.floor((nowMs + session.timeoutMs) / this.#tickMs) + 1) * this.#tickMs
     if (expiresAtMs === session.expiresAtMs) return
+    assertInvariant(!session.isClosing, 'a closing session is in no bucket', session.id)
     this.#leaveBucket(session)
     session.expiresAtMs = expiresAtMs
     const bucket = this.#sessionsByExpiry.get(expiresAtMs)
@@ -121,7 +122,12 @@ export class SessionTracker {
 
   #leaveBucket(session: Session): void {
     const bucket = this.#sessionsByExpiry.get(session.expiresAtMs)
-    bucket?.delete(session)
+    const wasInBucket = bucket?.delete(session) === true
+    assertInvariant(
+      wasInBucket || session.expiresAtMs === 0,
+      'a session is in the bucket of its expiry time',
+      session.id,
+    )
     if (bucket?.size === 0) this.#sessionsByExpiry.delete(session.expiresAtMs)
     session.expiresAtMs = 0
   }
