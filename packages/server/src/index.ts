@@ -37,3 +37,15 @@ export { packageVersion } from './monitoring/server-version.ts'
 export { missingDataWarnings } from './storage/missing-data.ts'
 export { isDiskFull } from './disk/disk-full.ts'
 export { editConfigBytes } from './config/sources/config-text.ts'
+// For tools that read or change the engine of a stopped server.
+export {
+  type ConsensusName,
+  consensusNames,
+  formatHardState,
+  type HardState,
+  hardStateFileName,
+  memberHardState,
+} from '@quorate/consensus'
+export { setZooCfgKey, zooCfgValue } from './membership-store/zoo-cfg-edit.ts'
+export * from './storage/data-engine.ts'
+export { checkDirectoryEngine } from './storage/engine-check.ts'

@@ -1,5 +1,6 @@
 /** Turns the text of a value into what it means, or into a sentence that says what would be allowed. */
 import type { ConfigKey, ValueKind } from './config-key.ts'
+import { nearestWord } from './suggestion.ts'
 
 export type ConfigValue = number | boolean | string
 
@@ -11,10 +12,20 @@ export type ParsedValue =
 export function parseValue(key: ConfigKey, raw: string): ParsedValue {
   const value = valueOf(key.kind, raw)
   if (value !== undefined) return { value }
+  const meant = key.kind.type === 'choice' ? suggestChoice(raw, key.kind.choices) : undefined
+  if (meant !== undefined)
+    return { problem: `Expected ${describeKind(key.kind)}. Did you mean ${key.name}=${meant}?` }
   const example = exampleOf(key)
   return {
     problem: `Expected ${describeKind(key.kind)}${example === undefined ? '' : `, for example ${key.name}=${example}`}.`,
   }
+}
+
+/** The choice that `raw` misspells or contains, as in `multi-paxos`. Short choices are too easily matched by accident. */
+export function suggestChoice(raw: string, choices: readonly string[]): string | undefined {
+  const words = choices.filter(({ length }) => length > 2)
+  const contained = words.find((word) => raw.toLowerCase().includes(word.toLowerCase()))
+  return contained ?? nearestWord(raw, words, raw.length > 3 ? 2 : 1)
 }
 
 function valueOf(kind: ValueKind, raw: string): ConfigValue | undefined {

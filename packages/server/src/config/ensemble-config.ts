@@ -1,7 +1,7 @@
 /** What a server needs to know to be a member of an ensemble. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { type Member, zabDefaults, type ZabOptions } from '@quorate/consensus'
+import { type ConsensusName, type Member, zabDefaults, type ZabOptions } from '@quorate/consensus'
 import type { MembershipFiles } from '../membership-store/membership-files.ts'
 import { ConfigError } from './config-problem.ts'
 import { hasDatabase } from './directories.ts'
@@ -14,6 +14,10 @@ import type { ReadFile } from './sources/config-text.ts'
 export interface EnsembleConfig {
   /** From the file `myid` in the data directory. */
   readonly serverId: number
+  /** `quorate.consensus`. Default: `zab`. */
+  readonly consensus?: ConsensusName
+  /** `quorate.clusterId`: the cluster that the data directory must belong to. Default: any. */
+  readonly clusterId?: string | undefined
   readonly zab: Omit<ZabOptions, 'serverId' | 'tickTimeMs' | 'isDiskless'>
   /** Whether the peer ports are bound to all addresses and not just to those of the server's line. */
   readonly listensOnAllIps: boolean

@@ -2,7 +2,7 @@
 export type { ConfigArea, ConfigKey, ValueKind } from './config-key.ts'
 export { configKeys } from './config-keys.ts'
 export { ConfigError, type ConfigErrorCode, type ConfigNotice } from './config-problem.ts'
-export { describeKind } from './config-value.ts'
+export { describeKind, suggestChoice } from './config-value.ts'
 export type { EnsembleConfig } from './ensemble-config.ts'
 export { parseJvmFlags, type SystemProperty } from './jvm-flags.ts'
 export { parseMyId } from './my-id.ts'

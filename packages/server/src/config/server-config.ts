@@ -2,6 +2,7 @@
 import type { ConnectionThrottleOptions } from '../network/client-port/connection-throttle.ts'
 import { clientAddressOf, staticClientAddressOf } from './client-address.ts'
 import { ConfigError, type ConfigNotice, printable } from './config-problem.ts'
+import { consensusOf } from './consensus-config.ts'
 import { directoriesOf } from './directories.ts'
 import { type EnsembleConfig, ensembleOf, ensembleOptionsOf } from './ensemble-config.ts'
 import { findMembership, type FoundMembership, standaloneMember } from './membership.ts'
@@ -196,7 +197,8 @@ function configOf(settings: Settings, reading: Reading) {
     fourLetterWords: whitelistOf(settings),
     logLevel: settings.text('quorate.logLevel'),
   }
-  const options = found.isEnsemble ? ensembleOptionsOf(settings) : undefined
+  const consensus = consensusOf(settings, found)
+  const options = found.isEnsemble ? { ...ensembleOptionsOf(settings), ...consensus } : undefined
   settings.throwProblems()
   const { dataDir } = common
   if (dataDir === '') throw missing('dataDir', fileName, 'dataDir=/var/lib/quorate')

@@ -239,6 +239,7 @@ export class EnsembleServer {
     const { serverId, zab, isReadOnlyModeEnabled, ...sessions } = this.#ensemble
     const config = this.#config
     return {
+      consensus: this.#ensemble.consensus ?? 'zab',
       replica: {
         ...replicaOptionsOf(config),
         serverId,

@@ -49,6 +49,10 @@ export class InspectedMember implements InspectedReplica {
     return modes[this.#sources.driver.member.state]
   }
 
+  get clusterId(): string | undefined {
+    return this.#sources.driver.member.engineStatus()?.clusterId
+  }
+
   get meters(): MemberMeters {
     return this.#sources.driver.meters
   }

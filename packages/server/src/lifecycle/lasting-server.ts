@@ -18,6 +18,7 @@ import type { RunningServer } from './running-server.ts'
 import type { ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { anchoredConfig } from '../storage/anchored-config.ts'
+import { claimDirectory } from '../storage/engine-check.ts'
 import { openDirectories } from '../storage/open-directories.ts'
 
 export interface LastingServerOptions {
@@ -71,6 +72,8 @@ export class LastingServer implements RunningServer {
     const { config, begin, log } = options
     const lock = openDirectories(config, machineOf(options), log)
     try {
+      const disk = machineOf(options).openDisk({ chooseSyncMode: () => 'blocking' })
+      await claimDirectory(disk, config)
       return new LastingServer(options, lock, await begin({ config, isDiskless: false }))
     } catch (error) {
       lock.release()

@@ -5,6 +5,14 @@ export type ServerErrorCode =
   | 'DATA_DIRECTORY_IN_USE'
   /** The data directory or the log directory cannot be created, read or written. */
   | 'DATA_DIRECTORY_UNUSABLE'
+  /** The data directory belongs to another consensus engine. Correct `quorate.consensus`, or run `quorate convert`. */
+  | 'DATA_ENGINE_MISMATCH'
+  /** The data directory belongs to another cluster than `quorate.clusterId` names. */
+  | 'DATA_CLUSTER_MISMATCH'
+  /** `quorate convert` has not finished with this server. Run the command that the message shows. */
+  | 'CONVERSION_UNFINISHED'
+  /** The file `consensusState` of a Raft or Paxos server is damaged or missing, or is all that remains of the server's data. */
+  | 'HARD_STATE_BAD'
   /** The snapshots and transaction logs cannot be loaded. The message names the file and the remedy. */
   | 'RECOVERY_FAILED'
   /** The client port cannot be bound. */

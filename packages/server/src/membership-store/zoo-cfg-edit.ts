@@ -6,6 +6,7 @@
  * configuration if a later one omits it, so the server still has a client port after a restart.
  */
 import type { HostPort } from '@quorate/consensus'
+import { findKey } from '../config/config-keys.ts'
 import { parseZooCfg } from '../config/zoo-cfg.ts'
 
 export interface ZooCfgEdit {
@@ -35,20 +36,53 @@ const byteOrderMark = '\u00ef\u00bb\u00bf'
  * @throws ConfigError CONFIG_UNREADABLE
  */
 export function editZooCfg(text: string, edit: ZooCfgEdit): string {
+  return replaceLines(
+    text,
+    (key) => isErased(key, edit),
+    (keys) => [...restoredLines(keys, edit), `dynamicConfigFile=${escaped(edit.dynamicFile)}`],
+  )
+}
+
+/**
+ * Sets one key, or removes it if `value` is undefined. Returns the same text if nothing has to change.
+ * @param text as for {@link editZooCfg}
+ */
+export function setZooCfgKey(
+  text: string,
+  { name, value }: { readonly name: string; readonly value: string | undefined },
+): string {
+  if (zooCfgValue(text, name) === value) return text
+  return replaceLines(
+    text,
+    (key) => findKey(key)?.name === name,
+    () => (value === undefined ? [] : [`${name}=${value}`]),
+  )
+}
+
+/** The value of the last line that sets a key. */
+export function zooCfgValue(text: string, name: string): string | undefined {
+  const content = text.startsWith(byteOrderMark) ? text.slice(byteOrderMark.length) : text
+  return parseZooCfg(content, 'zoo.cfg').findLast(({ key }) => findKey(key)?.name === name)?.value
+}
+
+function replaceLines(
+  text: string,
+  isRemoved: (key: string) => boolean,
+  linesToAdd: (keys: ReadonlySet<string>) => readonly string[],
+): string {
   const mark = text.startsWith(byteOrderMark) ? byteOrderMark : ''
   const content = text.slice(mark.length)
   const lines = content.split(/(?<=\r\n|\n|\r(?!\n))/)
   const keys = new Set<string>()
   for (const { key, line, lastLine } of parseZooCfg(content, 'zoo.cfg')) {
     keys.add(key)
-    if (isErased(key, edit)) lines.fill('', line - 1, lastLine)
+    if (isRemoved(key)) lines.fill('', line - 1, lastLine)
   }
   let kept = lines.join('')
   if (kept !== '' && !/[\r\n]$/.test(kept)) kept += '\n'
   // A line that is continued by the end of the file must not be continued by the new one.
   if (isContinuedAtEnd(kept)) kept += kept.endsWith('\r') ? '\r' : '\n'
-  const added = [...restoredLines(keys, edit), `dynamicConfigFile=${escaped(edit.dynamicFile)}`]
-  return `${mark}${kept}${added.join('\n')}\n`
+  return [mark, kept, ...linesToAdd(keys).map((line) => `${line}\n`)].join('')
 }
 
 function isErased(key: string, edit: ZooCfgEdit): boolean {

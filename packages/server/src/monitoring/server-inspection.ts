@@ -39,6 +39,8 @@ export interface InspectedReplica {
   readonly mode: ServerMode
   /** Of a member of an ensemble. */
   readonly ensemble?: EnsembleView
+  /** The ID of a Raft or Paxos cluster. */
+  readonly clusterId?: string | undefined
   /** An ensemble member's elections and synchronisations. */
   readonly meters?: MemberMeters
   /** Transactions committed as the leader of an ensemble. */
@@ -162,7 +164,14 @@ export class ServerInspection implements InspectedServer {
   }
 
   *metrics(): Iterable<readonly [string, string]> {
-    const { port, meters, replica } = this.#sources
+    const { config, port, meters, replica } = this.#sources
+    const { ensemble } = config
+    yield [
+      'quorate_consensus',
+      ensemble === undefined ? 'standalone' : (ensemble.consensus ?? 'zab'),
+    ]
+    const { clusterId } = replica
+    if (clusterId !== undefined) yield ['quorate_cluster_id', clusterId]
     // ZooKeeper's uptime restarts with each term.
     yield ['uptime', String(monotonicMs() - (replica.termStartedAtMs ?? meters.startedAtMs))]
     yield ['process_uptime', String(Math.round(process.uptime() * 1_000))]

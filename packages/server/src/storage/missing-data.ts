@@ -23,6 +23,7 @@ import {
 import type { Zxid } from '@quorate/protocol'
 import { NodeDisk } from '../disk/node-disk.ts'
 import type { LogLine } from '../logging/server-log.ts'
+import { readEngineMarker } from './data-engine.ts'
 import { type Directories, type LogMarker, readLogMarker } from './log-marker.ts'
 
 /** How many entries of a directory are searched for misplaced data. */
@@ -89,7 +90,8 @@ function dataMissing(found: Findings): LogLine<LogCode> | undefined {
   const { disk, dataDir, dataLogDir, marker, newestLogZxid } = found
   if (newestLogZxid !== undefined) return undefined
   const directory = versionDirectory(dataDir)
-  const epoch = readEpoch(disk, directory, 'currentEpoch') ?? 0
+  const isZab = readEngineMarker(disk, dataDir) === undefined
+  const epoch = isZab ? (readEpoch(disk, directory, 'currentEpoch') ?? 0) : 0
   if (epoch <= 0 && marker?.newestLogZxid === undefined) return undefined
   const sign = epoch > 0 ? `its currentEpoch file says ${epoch}` : 'this server has had data before'
   return {

@@ -17,7 +17,7 @@ export class MemoryMachine implements Machine {
   /** A repaired disk always takes writes, so the server need not slow down its checks. */
   readonly isFreeSpaceExact = true
   readonly connect: Connect
-  readonly #disk = new MemoryDisk()
+  #disk = new MemoryDisk()
   readonly #configurationFiles = new Map<string, Uint8Array>()
   readonly #clock: Pick<Clock, 'wakeAfter'>
   #life: DiskLife
@@ -71,5 +71,10 @@ export class MemoryMachine implements Machine {
     this.#life.end()
     this.#life = new DiskLife(this.#clock)
     this.#disk.crash()
+  }
+
+  /** Replaces the data disk with an empty one. The configuration files remain. No server may be running. */
+  wipe(): void {
+    this.#disk = new MemoryDisk()
   }
 }

@@ -6,7 +6,7 @@
  */
 import { nodeWorld } from '@quorate/client'
 import type { CodecChoice, ZooKeeper, ZooKeeperOptions } from '@quorate/client/core'
-import type { LogSink } from '@quorate/server'
+import type { ConsensusName, LogSink } from '@quorate/server'
 import { endSession, type Expirable, sessionIdOf } from '../client/session-ender.ts'
 import { type AnyZooKeeper, type IsolateOptions, TestClients } from '../client/test-clients.ts'
 import { freePorts } from '../network/free-ports.ts'
@@ -17,6 +17,8 @@ import { TestMember } from './test-member.ts'
 
 /** Options of {@link startEnsemble}. */
 export interface StartEnsembleOptions {
+  /** The consensus engine: `zab`, `raft` or `paxos`. Default `zab`. */
+  readonly consensus?: ConsensusName
   /** The number of non-voting members, in addition to the voters. Default 0. */
   readonly observers?: number
   /** `zoo.cfg` settings for every member. */
@@ -73,7 +75,11 @@ export class TestEnsemble implements AsyncDisposable {
   }
 
   private constructor(size: number, ports: readonly number[], options: StartEnsembleOptions) {
-    const { settings = {}, log = () => silence } = options
+    const { consensus, log = () => silence } = options
+    const settings = {
+      ...options.settings,
+      ...(consensus === undefined ? {} : { 'quorate.consensus': consensus }),
+    }
     this.#network = new PeerNetwork()
     this.#clients = new TestClients(nodeWorld)
     const ids = Array.from({ length: ports.length / 3 }, (_, i) => i + 1)

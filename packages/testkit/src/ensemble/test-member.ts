@@ -1,11 +1,5 @@
 /** One member of an ensemble under test. */
-import {
-  type ConfigurationDisk,
-  type LogLine,
-  type LogSink,
-  type Membership,
-  startServer,
-} from '@quorate/server'
+import { type LogLine, type LogSink, type Membership, startServer } from '@quorate/server'
 import type { TestClients } from '../client/test-clients.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
 import type { PeerNetwork } from '../network/peer-network.ts'
@@ -35,7 +29,7 @@ export class TestMember extends HostedServer {
   readonly id: number
   readonly isObserver: boolean
   readonly #term: TermLog
-  readonly #disk: ConfigurationDisk
+  readonly #machine: MemoryMachine
   #seen: { readonly config: Uint8Array | undefined; readonly membership: Membership } | undefined
 
   /** Creates a stopped member. Use `startEnsemble` instead. */
@@ -54,15 +48,22 @@ export class TestMember extends HostedServer {
     this.id = id
     this.isObserver = parts.isObserver
     this.#term = term
-    this.#disk = machine.configurationDisk
+    this.#machine = machine
+  }
+
+  /** Kills the server and erases its data, as if its disk were replaced. `start()` makes it rejoin. */
+  async wipe(): Promise<void> {
+    await this.kill()
+    this.#machine.wipe()
   }
 
   /** The active configuration of the ensemble, as known to this member. */
   get membership(): Membership {
     // It is read again and again while somebody waits, and zoo.cfg is replaced when it changes.
-    const config = this.#disk.read(configFile)
+    const disk = this.#machine.configurationDisk
+    const config = disk.read(configFile)
     if (this.#seen === undefined || this.#seen.config !== config)
-      this.#seen = { config, membership: membershipIn(this.#disk) }
+      this.#seen = { config, membership: membershipIn(disk) }
     return this.#seen.membership
   }
 

@@ -1,5 +1,7 @@
 /** Keys of ensembles. Those without effect are listed too, so that they are not reported as unknown. */
+import { consensusNames } from '@quorate/consensus'
 import {
+  choice,
   type ConfigKey,
   decimal,
   inertReason,
@@ -31,6 +33,19 @@ const quorumSasl = 'Quorate does not support SASL between servers'
 export const quorumKeys: readonly ConfigKey[] = keysOf(
   'quorum',
   ofEnsembles([
+    {
+      name: 'quorate.consensus',
+      kind: choice(...consensusNames),
+      default: 'zab',
+      property: 'quorate.consensus',
+      doc: 'Consensus engine. All members must use the same one, and only `zab` can mix with Apache ZooKeeper servers. Use `quorate convert` to change the engine of an ensemble that has data.',
+    },
+    {
+      name: 'quorate.clusterId',
+      kind: text('16 hexadecimal digits'),
+      property: 'quorate.clusterId',
+      doc: 'With `raft` or `paxos`, refuse to start on the data of any other cluster. The first leader generates the ID, and `mntr` shows it as `zk_quorate_cluster_id`.',
+    },
     {
       name: 'syncEnabled',
       kind: onOff,

@@ -1,0 +1,152 @@
+/**
+ * Which consensus engine a data directory belongs to (ADR 28). These files in `dataDir/version-2` decide:
+ *
+ *     consensusState    the hard state of Raft or Paxos, with the engine's name and the cluster ID
+ *     currentEpoch      a number for Zab; otherwise a marker: "quorate/1 raft", "quorate/1 paxos" or "quorate/1 converting"
+ *     conversion.json   exists while `quorate convert` has not finished with this server
+ *
+ * A directory with data and none of the new files is Zab's. The marker is in `currentEpoch` because Apache ZooKeeper and Quorate 0.1.0
+ * ignore unknown files but refuse to join an ensemble with an epoch that is not a number.
+ */
+import {
+  type ConsensusName,
+  type HardState,
+  hardStateFileName,
+  parseHardState,
+} from '@quorate/consensus'
+import {
+  type Disk,
+  type Done,
+  listLogs,
+  listSnapshots,
+  pendingReceivedState,
+  versionDirectory,
+  writeFileAtomically,
+} from '@quorate/log'
+import { ExitCode } from '../lifecycle/exit-code.ts'
+import { ServerError } from '../lifecycle/server-error.ts'
+import type { Directories } from './log-marker.ts'
+
+export const conversionFileName = 'conversion.json'
+
+export type EngineMarker = 'raft' | 'paxos' | 'converting'
+
+export interface DataEngine {
+  /** Undefined: no engine has stored anything, so any engine may use the directory. */
+  readonly engine: ConsensusName | undefined
+  readonly hardState: HardState | undefined
+}
+
+/** How to discard a member's data. Removing only some files would leave a voter that has forgotten what it acknowledged. */
+export const rejoinAdvice =
+  'If the other servers have a quorum, move version-2 out of dataDir and dataLogDir, so that this server rejoins as an empty member.'
+
+/**
+ * Only reads.
+ * @throws ServerError CONVERSION_UNFINISHED, HARD_STATE_BAD
+ */
+export function readDataEngine(disk: Disk, directories: Directories): DataEngine {
+  const marker = readEngineMarker(disk, directories.dataDir)
+  const record = readSmallFile(disk, versionDirectory(directories.dataDir), conversionFileName)
+  if (marker === 'converting' || record !== undefined) throw unfinished(directories.dataDir, record)
+  return readStoredEngine(disk, directories)
+}
+
+/**
+ * Like {@link readDataEngine}, but ignores a conversion that has not changed the directory yet.
+ * @throws ServerError HARD_STATE_BAD
+ */
+export function readStoredEngine(disk: Disk, { dataDir, dataLogDir }: Directories): DataEngine {
+  const directory = versionDirectory(dataDir)
+  const marker = readEngineMarker(disk, dataDir)
+  const hardState = readHardState(disk, directory)
+  const snapshots = listSnapshots(disk, directory)
+  const hasTransactions =
+    snapshots.some(({ zxid }) => zxid > 0) ||
+    listLogs(disk, versionDirectory(dataLogDir)).length > 0 ||
+    pendingReceivedState(disk, directory) !== undefined
+  if (hardState !== undefined) {
+    if (hardState.standing === 'member' && !hasTransactions && snapshots.length === 0)
+      throw badState(
+        `${directory} has the file ${hardStateFileName} but no snapshot or log, so this server could vote without the writes that it acknowledged. Restore the files.`,
+      )
+    return { engine: hardState.engine, hardState }
+  }
+  if (marker !== undefined && hasTransactions)
+    throw badState(
+      `${directory} holds data of the ${marker} engine, but the file ${hardStateFileName} is missing. Restore the file.`,
+    )
+  const hasLeader = Number(readSmallFile(disk, directory, 'currentEpoch')) > 0
+  return { engine: hasTransactions || hasLeader ? 'zab' : undefined, hardState }
+}
+
+/** @throws ServerError HARD_STATE_BAD for a marker of an unknown version */
+export function readEngineMarker(disk: Disk, dataDir: string): EngineMarker | undefined {
+  const directory = versionDirectory(dataDir)
+  const text = readSmallFile(disk, directory, 'currentEpoch')
+  if (text?.startsWith('quorate/') !== true) return undefined
+  const marker = /^quorate\/1 (raft|paxos|converting)$/.exec(text.trimEnd())?.[1]
+  if (marker !== undefined) return marker as EngineMarker
+  throw badState(
+    `${directory}/currentEpoch contains ${JSON.stringify(text.slice(0, 40))}. It is damaged, or was written by a newer version of Quorate.`,
+  )
+}
+
+export function writeEngineMarker(
+  disk: Disk,
+  dataDir: string,
+  marker: EngineMarker,
+  done: Done,
+): void {
+  const path = `${versionDirectory(dataDir)}/currentEpoch`
+  writeFileAtomically(disk, path, Buffer.from(`quorate/1 ${marker}\n`), done)
+}
+
+const smallFileBytesMax = 1_048_576
+
+/** The text of a file, or undefined if it does not exist. */
+export function readSmallFile(disk: Disk, directory: string, name: string): string | undefined {
+  if (!disk.list(directory).includes(name)) return undefined
+  const file = disk.openForRead(`${directory}/${name}`)
+  try {
+    const bytes = Buffer.alloc(Math.min(file.size(), smallFileBytesMax))
+    return bytes.toString('utf8', 0, file.read(bytes, 0, bytes.length, 0))
+  } finally {
+    file.close()
+  }
+}
+
+function readHardState(disk: Disk, directory: string): HardState | undefined {
+  const text = readSmallFile(disk, directory, hardStateFileName)
+  try {
+    return text === undefined ? undefined : parseHardState(text)
+  } catch (cause) {
+    throw badState(
+      `${directory}/${hardStateFileName} is damaged, or was written by a newer version of Quorate.`,
+      cause,
+    )
+  }
+}
+
+function badState(problem: string, cause?: unknown): ServerError {
+  return new ServerError('HARD_STATE_BAD', ExitCode.dataDirectory, `${problem} ${rejoinAdvice}`, {
+    cause,
+  })
+}
+
+function unfinished(dataDir: string, record: string | undefined): ServerError {
+  return new ServerError(
+    'CONVERSION_UNFINISHED',
+    ExitCode.dataDirectory,
+    `The conversion of ${dataDir} to another consensus engine has not finished. To finish it, run: ${commandIn(record) ?? 'quorate convert'}`,
+  )
+}
+
+function commandIn(record: string | undefined): string | undefined {
+  try {
+    const { command } = JSON.parse(record ?? '') as { readonly command?: unknown }
+    return typeof command === 'string' ? command : undefined
+  } catch {
+    return undefined
+  }
+}

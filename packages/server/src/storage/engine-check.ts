@@ -1,0 +1,86 @@
+/** Keeps a server from starting on the data of another consensus engine or another cluster. */
+import { type Disk, handOver, type Step, versionDirectory } from '@quorate/log'
+import type { ServerConfig } from '../config/server-config.ts'
+import { describeDiskError } from '../disk/disk-full.ts'
+import { ExitCode } from '../lifecycle/exit-code.ts'
+import { ServerError } from '../lifecycle/server-error.ts'
+import {
+  type DataEngine,
+  readDataEngine,
+  readEngineMarker,
+  writeEngineMarker,
+} from './data-engine.ts'
+
+/**
+ * Only reads, and leaves unreadable directories for recovery to report.
+ * @throws ServerError DATA_ENGINE_MISMATCH, DATA_CLUSTER_MISMATCH, CONVERSION_UNFINISHED, HARD_STATE_BAD
+ */
+export function checkDirectoryEngine(disk: Disk, config: ServerConfig): void {
+  const found = ifReadable(() => readDataEngine(disk, config))
+  if (found?.engine === undefined) return
+  if (found.engine !== (config.ensemble?.consensus ?? 'zab')) throw otherEngine(config, found)
+  const expected = config.ensemble?.clusterId
+  const { hardState } = found
+  if (expected === undefined || hardState?.standing !== 'member') return
+  if (hardState.clusterId === expected) return
+  throw new ServerError(
+    'DATA_CLUSTER_MISMATCH',
+    ExitCode.dataDirectory,
+    `The data in ${config.dataDir} belongs to cluster ${hardState.clusterId}, but quorate.clusterId is ${expected}. Check dataDir and its volume, or correct quorate.clusterId.`,
+  )
+}
+
+/**
+ * Checks the locked directories, and marks them for the configured engine.
+ * @throws ServerError DATA_DIRECTORY_UNUSABLE, and as {@link checkDirectoryEngine}
+ */
+export async function claimDirectory(disk: Disk, config: ServerConfig): Promise<void> {
+  checkDirectoryEngine(disk, config)
+  const { dataDir, ensemble } = config
+  const consensus = ensemble?.consensus ?? 'zab'
+  if ((ifReadable(() => readEngineMarker(disk, dataDir)) ?? 'zab') === consensus) return
+  const directory = versionDirectory(dataDir)
+  const mark: Step = (done) => {
+    if (consensus === 'zab') {
+      // Another engine was configured before, but never stored anything.
+      disk.remove(`${directory}/currentEpoch`)
+      disk.syncNames(directory, done)
+    } else {
+      disk.makeDirectory(directory)
+      writeEngineMarker(disk, dataDir, consensus, done)
+    }
+  }
+  await new Promise<void>((resolve, reject) =>
+    handOver(mark, (cause) => {
+      if (cause === undefined) return resolve()
+      const message = `Cannot write ${directory}/currentEpoch: ${describeDiskError(cause)}. Fix the disk error and start the server again.`
+      reject(new ServerError('DATA_DIRECTORY_UNUSABLE', ExitCode.dataDirectory, message, { cause }))
+    }),
+  )
+}
+
+function ifReadable<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof ServerError) throw error
+    return undefined
+  }
+}
+
+function otherEngine(
+  { dataDir, ensemble }: ServerConfig,
+  { engine, hardState }: DataEngine,
+): ServerError {
+  const cluster = hardState?.standing === 'member' ? ` (cluster ${hardState.clusterId})` : ''
+  const wanted = ensemble?.consensus ?? 'zab'
+  const conflict =
+    ensemble === undefined
+      ? 'this server is standalone. Restore its server lines'
+      : `quorate.consensus is ${wanted}. Set quorate.consensus=${engine}`
+  return new ServerError(
+    'DATA_ENGINE_MISMATCH',
+    ExitCode.dataDirectory,
+    `The data in ${dataDir} belongs to the ${engine} engine${cluster}, but ${conflict}, or stop the ensemble and run "quorate convert --to ${wanted}".`,
+  )
+}
