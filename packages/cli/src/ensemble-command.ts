@@ -17,13 +17,15 @@ SIGTERM stops all servers. The read-only four-letter words are enabled.
 options
   --size N            number of voting servers, 1 to 9 (default 3)
   --observers N       number of observers (default 0)
+  --consensus ENGINE  zab, raft or paxos (default zab)
   --data-dir DIR      directory for data, configuration and logs
                       (default ./quorate-data)
   --client-port PORT  client port of the first server; 0 picks free ports for all
                       (default 2181, 2182 and so on, where they are free)
   --help              show this help
 
-Starting again with the same directory restores the same servers, ports and data.
+Starting again with the same directory restores the same servers, engine, ports and
+data. To change the engine, run "quorate convert --to ENGINE DIR".
 Exit codes: 0 stopped, 1 could not start, 2 invalid arguments.
 `
 
@@ -65,6 +67,7 @@ function stopSignal(): Promise<void> {
 async function runEnsemble(options: EnsembleOptions, asked: Promise<void>): Promise<void> {
   const folder = EnsembleFolder.open(options.folder)
   try {
+    folder.checkNotConverting()
     const kept = await choosePlan(options, folder.readPlan())
     folder.keep(kept)
     const plan = folder.withoutRemoved(kept)

@@ -35,6 +35,10 @@ const commands: Readonly<Record<string, Command>> = {
     summary: 'restore an ensemble that has permanently lost its majority',
     load: () => import('./recover-command.ts'),
   },
+  convert: {
+    summary: 'change the consensus engine of a stopped ensemble',
+    load: () => import('./convert-command.ts'),
+  },
   simulate: {
     summary: 'test an ensemble in a deterministic simulation with injected faults',
     load: () => import('./simulate-command.ts'),

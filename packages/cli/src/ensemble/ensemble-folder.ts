@@ -2,7 +2,7 @@
  * The folder of an ensemble on this machine:
  *
  *     quorate.lock              held while the ensemble runs
- *     ensemble.json             its members and their ports, and the folder's own path
+ *     ensemble.json             its members, their ports and engine, and the folder's own path
  *     server1/zoo.cfg           the configuration of server 1
  *     server1/data/myid         its id
  *     server1/data/version-2/   its data
@@ -22,9 +22,11 @@ import {
   type MembershipFiles,
   blockingConfigurationDisk,
   readConfigFile,
+  readDataEngine,
   resolveConfig,
   ServerError,
 } from '@quorate/server'
+import { toolDisk } from '../tool-disk.ts'
 import { EnsembleError } from './ensemble-error.ts'
 import {
   checkedPlan,
@@ -34,7 +36,7 @@ import {
   zooCfg,
 } from './ensemble-plan.ts'
 
-const planName = 'ensemble.json'
+export const planName = 'ensemble.json'
 
 export interface MemberFiles {
   readonly directory: string
@@ -107,8 +109,34 @@ export class EnsembleFolder {
       writeFile(join(this.#dataDirectoryOf(member), 'myid'), `${member.id}\n`)
     for (const member of stale)
       writeFile(this.filesOf(member).configuration, this.#configurationOf(plan, member))
-    const text = JSON.stringify({ path: this.path, members: plan.members }, undefined, 2)
+    this.writePlan(plan)
+  }
+
+  /** Writes only `ensemble.json`. */
+  writePlan(plan: EnsemblePlan): void {
+    const text = JSON.stringify({ path: this.path, ...plan }, undefined, 2)
     writeFile(join(this.path, planName), `${text}\n`)
+  }
+
+  /** Where the folder was at its last start, if it has been moved or copied since. */
+  get formerPath(): string | undefined {
+    const description = parsed(readIfThere(join(this.path, planName)) ?? '')
+    const before = (description as { readonly path?: string } | undefined)?.path
+    return before === this.path ? undefined : before
+  }
+
+  /** @throws EnsembleError ENSEMBLE_FOLDER_UNUSABLE if `quorate convert` has not finished */
+  checkNotConverting(): void {
+    for (const member of this.readPlan()?.members ?? []) {
+      const dataDir = this.#dataDirectoryOf(member)
+      try {
+        readDataEngine(toolDisk, { dataDir, dataLogDir: dataDir })
+      } catch (error) {
+        // The server reports other problems itself.
+        if (!(error instanceof ServerError) || error.code !== 'CONVERSION_UNFINISHED') continue
+        throw new EnsembleError('ENSEMBLE_FOLDER_UNUSABLE', error.message, { cause: error })
+      }
+    }
   }
 
   /**
@@ -118,7 +146,7 @@ export class EnsembleFolder {
   withoutRemoved(plan: EnsemblePlan): EnsemblePlan {
     const newest = this.#newestMembership(plan)?.found
     if (newest === undefined || newest.version === 0) return plan
-    return { members: plan.members.filter(({ id }) => newest.memberById.has(id)) }
+    return { ...plan, members: plan.members.filter(({ id }) => newest.memberById.has(id)) }
   }
 
   /**
@@ -167,9 +195,8 @@ export class EnsembleFolder {
 
   /** After the folder was moved or copied, its servers would take the data of the place before, or begin without any. */
   #checkPlace(configuration: string, text: string): void {
-    const description = parsed(readIfThere(join(this.path, planName)) ?? '')
-    const before = (description as { readonly path?: string } | undefined)?.path
-    if (before === undefined || before === this.path || !text.includes(`${before}/server`)) return
+    const before = this.formerPath
+    if (before === undefined || !text.includes(`${before}/server`)) return
     throw new EnsembleError(
       'ENSEMBLE_CONTRADICTION',
       `${configuration} was edited and still refers to ${before}, where this directory was before it was moved or copied. Replace that path with ${this.path}.`,

@@ -1,5 +1,7 @@
 /** What `quorate ensemble` was asked for. Undefined: what the folder holds, and for a new folder the default. */
 import { parseArgs } from 'node:util'
+import type { ConsensusName } from '@quorate/server'
+import { parseConsensusOption } from '../consensus-option.ts'
 
 export interface EnsembleOptions {
   readonly folder: string
@@ -8,6 +10,7 @@ export interface EnsembleOptions {
   readonly observers: number | undefined
   /** Of the first member; 0 takes free ones for all. */
   readonly clientPort: number | undefined
+  readonly consensus?: ConsensusName
 }
 
 const membersMax = 9
@@ -19,6 +22,7 @@ export function parseEnsembleArguments(args: readonly string[]): EnsembleOptions
     options: {
       size: { type: 'string' },
       observers: { type: 'string' },
+      consensus: { type: 'string' },
       'data-dir': { type: 'string', default: 'quorate-data' },
       'client-port': { type: 'string' },
     },
@@ -28,6 +32,9 @@ export function parseEnsembleArguments(args: readonly string[]): EnsembleOptions
     size: whole('--size', values.size, { min: 1, max: membersMax }),
     observers: whole('--observers', values.observers, { min: 0, max: membersMax }),
     clientPort: whole('--client-port', values['client-port'], { min: 0, max: 65_000 }),
+    ...(values.consensus !== undefined && {
+      consensus: parseConsensusOption('--consensus', values.consensus),
+    }),
   }
 }
 

@@ -3,6 +3,7 @@
  * second start comes back as the same ensemble. What is read from there is checked, since people edit files.
  */
 import { createHash } from 'node:crypto'
+import { type ConsensusName, consensusNames } from '@quorate/server'
 import { EnsembleError } from './ensemble-error.ts'
 import { loopback } from './port-choice.ts'
 
@@ -17,6 +18,12 @@ export interface MemberPlan {
 
 export interface EnsemblePlan {
   readonly members: readonly MemberPlan[]
+  /** Absent for Zab, so that its folders stay as earlier versions wrote them. */
+  readonly consensus?: Exclude<ConsensusName, 'zab'>
+}
+
+export function planOf(members: readonly MemberPlan[], consensus: ConsensusName): EnsemblePlan {
+  return consensus === 'zab' ? { members } : { members, consensus }
 }
 
 export function connectString({ members }: EnsemblePlan): string {
@@ -35,6 +42,7 @@ export function zooCfg(plan: EnsemblePlan, member: MemberPlan, dataDirectory: st
     `clientPort=${member.clientPort}`,
     `clientPortAddress=${loopback}`,
     ...(plan.members.length === 1 ? [] : ensembleLines(plan)),
+    ...(plan.consensus === undefined ? [] : [`quorate.consensus=${plan.consensus}`]),
   ]
   const text = lines.map((line) => `${line}\n`).join('')
   return signature(text) + text
@@ -44,6 +52,13 @@ export function zooCfg(plan: EnsemblePlan, member: MemberPlan, dataDirectory: st
 export function isUnchangedZooCfg(text: string): boolean {
   const end = text.indexOf('\n') + 1
   return text.slice(0, end) === signature(text.slice(end))
+}
+
+/** Edits a zoo.cfg on behalf of `quorate ensemble`: a file that was unchanged still counts as unchanged. */
+export function editOwnZooCfg(text: string, edit: (text: string) => string): string {
+  if (!isUnchangedZooCfg(text)) return edit(text)
+  const edited = edit(text.slice(text.indexOf('\n') + 1))
+  return signature(edited) + edited
 }
 
 /** The wording is part of the stored format: existing files are recognized by this exact line. */
@@ -69,7 +84,13 @@ export function checkedPlan(value: unknown, origin: string): EnsemblePlan {
       `${origin} is invalid: expected "members", each with an id, a role and three ports. Restore the file, or choose another directory with --data-dir.`,
     )
   }
-  return { members }
+  const stored = (value as Readonly<Record<string, unknown>>)['consensus'] ?? 'zab'
+  const consensus = consensusNames.find((name) => name === stored)
+  if (consensus !== undefined) return planOf(members, consensus)
+  throw new EnsembleError(
+    'ENSEMBLE_FOLDER_UNUSABLE',
+    `${origin} names the unknown consensus engine ${JSON.stringify(stored)}. Restore the file, or use the version of Quorate that wrote it.`,
+  )
 }
 
 function isMember(value: unknown): value is MemberPlan {

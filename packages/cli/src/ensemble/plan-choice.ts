@@ -7,7 +7,13 @@ import { randomInt } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { EnsembleError } from './ensemble-error.ts'
 import type { EnsembleOptions } from './ensemble-options.ts'
-import { connectString, type EnsemblePlan, type MemberPlan, voterCount } from './ensemble-plan.ts'
+import {
+  connectString,
+  type EnsemblePlan,
+  type MemberPlan,
+  planOf,
+  voterCount,
+} from './ensemble-plan.ts'
 import { loopback, PortChoice } from './port-choice.ts'
 
 /** What ZooKeeper's documentation uses; taken when it is free. */
@@ -46,6 +52,7 @@ export async function choosePlan(
 }
 
 function checkWishes(options: EnsembleOptions, kept: EnsemblePlan): void {
+  checkConsensus(options, kept)
   const size = voterCount(kept)
   const observers = kept.members.length - size
   const port = kept.members[0]!.clientPort
@@ -61,8 +68,26 @@ function checkWishes(options: EnsembleOptions, kept: EnsemblePlan): void {
   )
 }
 
+function checkConsensus({ consensus, folder }: EnsembleOptions, kept: EnsemblePlan): void {
+  const current = kept.consensus ?? 'zab'
+  if (consensus === undefined || consensus === current) return
+  if (kept.members.length === 1) throw standaloneHasNoEngine(consensus)
+  throw new EnsembleError(
+    'ENSEMBLE_CONTRADICTION',
+    `${folder} holds an ensemble that uses ${current}. Start it without --consensus, or change its engine first: quorate convert --to ${consensus} --yes ${folder}`,
+  )
+}
+
+function standaloneHasNoEngine(consensus: string): EnsembleError {
+  return new EnsembleError(
+    'ENSEMBLE_CONTRADICTION',
+    `Cannot use --consensus ${consensus} with one server, which runs standalone. Start a new ensemble with --size 2 or more.`,
+  )
+}
+
 async function newPlan(options: EnsembleOptions, ports: PortChoice): Promise<EnsemblePlan> {
-  const { size = defaultSize, observers = 0, clientPort } = options
+  const { size = defaultSize, observers = 0, clientPort, consensus = 'zab' } = options
+  if (size < 2 && consensus !== 'zab') throw standaloneHasNoEngine(consensus)
   if (observers > 0 && size < 2) {
     throw new EnsembleError(
       'ENSEMBLE_CONTRADICTION',
@@ -79,7 +104,7 @@ async function newPlan(options: EnsembleOptions, ports: PortChoice): Promise<Ens
       electionPort: await ports.takeAny(anyPeerPort()),
     })
   }
-  return { members }
+  return planOf(members, consensus)
 }
 
 function anyPeerPort(): number {
@@ -116,7 +141,7 @@ async function samePlan(
     const electionPort = await ports.takeAny(member.electionPort)
     members.push({ ...member, quorumPort, electionPort })
   }
-  return { members }
+  return { ...kept, members }
 }
 
 function portTaken(port: number): EnsembleError {

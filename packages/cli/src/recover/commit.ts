@@ -6,9 +6,11 @@
  * 3. Epochs before memberships: nobody can lead in the new membership before the new epoch is accepted everywhere. acceptedEpoch before
  *    currentEpoch, as ever.
  * 4. Only who has the chosen history gets the new currentEpoch, since servers of one currentEpoch have one history.
+ *    Raft and Paxos store both epochs in one file, together with a new cluster ID that keeps the lost servers out.
  * 5. The same command again after a failure at any point finishes the work, with a still later epoch.
  */
 import { Buffer } from 'node:buffer'
+import { randomBytes } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { type EpochName, rethrow, versionDirectory, writeEpoch } from '@quorate/log'
@@ -17,11 +19,15 @@ import {
   editConfigBytes,
   FileMembershipStore,
   formatDynamicFile,
+  formatHardState,
+  hardStateFileName,
   lockDirectories,
   makeDurableDirectory,
+  memberHardState,
   blockingConfigurationDisk,
   type Releasable,
 } from '@quorate/server'
+import { editConfigFile, withClusterId } from '../config-edit.ts'
 import { toolDisk } from '../tool-disk.ts'
 import { type CommitRecord, recordFolder, recordPath } from './commit-record.ts'
 import { hasSameHistory } from './new-membership.ts'
@@ -70,16 +76,41 @@ class Commit {
   }
 
   async run(): Promise<void> {
-    const { survivors, start, epoch } = this.#plan
+    const { consensus, survivors } = this.#plan
     for (const survivor of survivors) {
       this.#backUp(survivor)
       this.#writeRecord(survivor, 'begun')
     }
+    if (consensus === 'zab') await this.#raiseEpochs()
+    else this.#writeHardStates(consensus)
+    for (const survivor of survivors) this.#writeMembership(survivor)
+    for (const survivor of survivors) this.#writeRecord(survivor, 'finished')
+  }
+
+  async #raiseEpochs(): Promise<void> {
+    const { survivors, start, epoch } = this.#plan
     for (const survivor of survivors) await raiseEpoch(survivor, 'acceptedEpoch', epoch)
     for (const survivor of survivors)
       if (hasSameHistory(survivor, start)) await raiseEpoch(survivor, 'currentEpoch', epoch)
-    for (const survivor of survivors) this.#writeMembership(survivor)
-    for (const survivor of survivors) this.#writeRecord(survivor, 'finished')
+  }
+
+  #writeHardStates(engine: 'raft' | 'paxos'): void {
+    const { survivors, start, epoch } = this.#plan
+    const clusterId = randomBytes(8).toString('hex')
+    const raised = memberHardState({ engine, clusterId, epoch })
+    for (const survivor of survivors) {
+      const { dataDir, history, configuration } = survivor
+      if (configuration !== undefined)
+        editConfigFile(blockingConfigurationDisk, configuration.path, (text) =>
+          withClusterId(text, clusterId),
+        )
+      // An empty server gets its hard state from the leader.
+      if (history.hardState === undefined) continue
+      const { acceptedEpoch } = hasSameHistory(survivor, start) ? raised : history.hardState
+      const path = join(versionDirectory(dataDir), hardStateFileName)
+      const text = formatHardState({ ...raised, acceptedEpoch })
+      blockingConfigurationDisk.replace(path, Buffer.from(text), rethrow)
+    }
   }
 
   #backUp(survivor: Survivor): void {
@@ -97,8 +128,9 @@ class Commit {
     const { dataDir, configuration } = survivor
     const kept = this.#keptFiles(survivor)
     const version = versionDirectory(dataDir)
-    const epochs = [join(version, 'acceptedEpoch'), join(version, 'currentEpoch')]
-    const files = kept.length > 0 ? kept : epochs
+    const names =
+      this.#plan.consensus === 'zab' ? ['acceptedEpoch', 'currentEpoch'] : [hardStateFileName]
+    const files = kept.length > 0 ? kept : names.map((name) => join(version, name))
     // That attempt may have been without the configuration.
     if (configuration === undefined || kept.some((file) => isCopyOf(file, configuration.path)))
       return files

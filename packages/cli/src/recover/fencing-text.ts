@@ -3,7 +3,8 @@
  *
  * A server that comes back asks every server of its old membership for a leader. A survivor answers with the new membership, whose
  * version is later; with `reconfigEnabled` the server adopts it, has no vote in it, and is brought to the new history. Nothing stops
- * servers that never hear of a survivor, or do not adopt memberships, when they are a quorum of the old one.
+ * servers that never hear of a survivor, or do not adopt memberships, when they are a quorum of the old one. With Raft and Paxos the
+ * survivors have a new cluster ID, so they refuse such a server instead.
  */
 import { isReconfigEnabled } from './plan-report.ts'
 import type { RecoveryPlan } from './recovery-plan.ts'
@@ -12,10 +13,16 @@ export function fencingLines(plan: RecoveryPlan): readonly string[] {
   const voters = plan.lost.filter(({ isVoter }) => isVoter).map(({ id }) => id)
   if (voters.length === 0) return []
   const names = voters.join(', ')
+  const isZab = plan.consensus === 'zab'
+  const condition = isZab
+    ? 'while they cannot reach the survivors, or without reconfigEnabled=true'
+    : 'with their old data'
   return [
     'If lost servers return with their old data:',
-    ...adoptionLines(isReconfigEnabled(plan)),
-    `  WARNING: The survivors cannot prevent the old voters from forming a quorum. If enough of servers ${names} start while they cannot reach the survivors, or without reconfigEnabled=true, they run as the OLD ENSEMBLE with the OLD HISTORY, in parallel with the new one. Disable their automatic start. Before you start one of them again, do this on it:`,
+    ...(isZab
+      ? adoptionLines(isReconfigEnabled(plan))
+      : ['  The survivors refuse them, because they have the old cluster ID.']),
+    `  WARNING: The survivors cannot prevent the old voters from forming a quorum. If enough of servers ${names} start ${condition}, they run as the OLD ENSEMBLE with the OLD HISTORY, in parallel with the new one. Disable their automatic start. Before you start one of them again, do this on it:`,
     '    mv <dataDir>/version-2 <dataDir>/version-2.lost     # and <dataLogDir>/version-2, if it is separate',
     '    # in zoo.cfg, replace the old server lines with the new ones (without "version="), and keep its own line',
     '  Then start it. To make it a voter again, run "reconfig -add server.N=…" as the superuser, or add its server line to every zoo.cfg.',

@@ -3,6 +3,7 @@
  * mounted read-only can be looked at.
  */
 import {
+  type Disk,
   isPlausibleSnapshot,
   listLogs,
   listSnapshots,
@@ -14,15 +15,26 @@ import {
   versionDirectory,
 } from '@quorate/log'
 import { epochOf, formatZxid, readLong, type Zxid } from '@quorate/protocol'
-import { nativeDecompressor, nativePlatform } from '@quorate/server'
+import {
+  type DataEngine,
+  nativeDecompressor,
+  nativePlatform,
+  readDataEngine,
+} from '@quorate/server'
 import { toolDisk } from '../tool-disk.ts'
 import { MembershipTrace } from './membership-trace.ts'
 import { ZxidRanges } from './zxid-ranges.ts'
 
-export interface HistorySurvey {
-  /** As the server would vote with it. */
+export interface HistorySurvey extends TransactionSurvey, Partial<DataEngine>, Epochs {}
+
+export interface Epochs {
+  /** The epoch that ranks the history in an election: Zab's `currentEpoch`, the term of Raft's last entry, or the accepted Paxos ballot. */
   readonly currentEpoch: number
+  /** The highest epoch that the server has promised: Zab's `acceptedEpoch`, Raft's term, or the promised Paxos ballot. */
   readonly acceptedEpoch: number
+}
+
+export interface TransactionSurvey {
   /** The newest one that is whole; undefined: there is none. */
   readonly snapshotZxid: Zxid | undefined
   /** Of the last whole transaction; 0 when there is none. */
@@ -46,11 +58,45 @@ export interface HistoryPlaces {
 
 const timeAt = 20
 
-export function surveyHistory({ dataDir, dataLogDir }: HistoryPlaces): HistorySurvey {
-  return new Survey(versionDirectory(dataDir), versionDirectory(dataLogDir)).run()
+export function surveyHistory(places: HistoryPlaces): HistorySurvey {
+  const transactions = surveyTransactions(toolDisk, places)
+  const unusable = { ...transactions, currentEpoch: 0, acceptedEpoch: 0 }
+  if (transactions.problem !== undefined) return unusable
+  try {
+    const found = readDataEngine(toolDisk, places)
+    const epochs = epochsOf(toolDisk, places, found, transactions.lastZxid)
+    return { ...transactions, ...found, ...epochs }
+  } catch (error) {
+    return { ...unusable, problem: (error as Error).message }
+  }
+}
+
+/** Reads only snapshots and logs, which are the same for every engine. */
+export function surveyTransactions(disk: Disk, places: HistoryPlaces): TransactionSurvey {
+  return new Survey(disk, places).run()
+}
+
+export function epochsOf(
+  disk: Disk,
+  { dataDir }: HistoryPlaces,
+  { engine, hardState }: DataEngine,
+  lastZxid: Zxid,
+): Epochs {
+  if (engine === 'zab') return readEpochs(disk, versionDirectory(dataDir), lastZxid)
+  const epoch = epochOf(lastZxid)
+  return {
+    currentEpoch: hardState?.engine === 'paxos' ? hardState.acceptedEpoch : epoch,
+    acceptedEpoch: Math.max(hardState?.epoch ?? acceptedWithoutData(disk, dataDir), epoch),
+  }
+}
+
+/** A Zab server can accept an epoch before it has any data. */
+function acceptedWithoutData(disk: Disk, dataDir: string): number {
+  return readEpoch(disk, versionDirectory(dataDir), 'acceptedEpoch') ?? 0
 }
 
 class Survey {
+  readonly #disk: Disk
   readonly #data: string
   readonly #log: string
   readonly #trace = new MembershipTrace()
@@ -60,22 +106,20 @@ class Survey {
   #lastZxid: Zxid = 0
   #lastTimeMs: number | undefined
 
-  constructor(data: string, log: string) {
-    this.#data = data
-    this.#log = log
+  constructor(disk: Disk, { dataDir, dataLogDir }: HistoryPlaces) {
+    this.#disk = disk
+    this.#data = versionDirectory(dataDir)
+    this.#log = versionDirectory(dataLogDir)
   }
 
-  run(): HistorySurvey {
+  run(): TransactionSurvey {
     let problem: string | undefined
-    let epochs = { currentEpoch: 0, acceptedEpoch: 0 }
     try {
       this.#readHistory()
-      epochs = readEpochs(this.#data, this.#lastZxid)
     } catch (error) {
       problem = (error as Error).message
     }
     return {
-      ...epochs,
       snapshotZxid: this.#snapshotZxid,
       lastZxid: this.#lastZxid,
       lastTimeMs: this.#lastTimeMs,
@@ -87,11 +131,11 @@ class Survey {
   }
 
   #readHistory(): void {
-    const received = pendingReceivedState(toolDisk, this.#data)
+    const received = pendingReceivedState(this.#disk, this.#data)
     if (received !== undefined) return this.#takeReceived({ ...received, compression: 'none' })
     const failed = this.#readSnapshots()
     const base = this.#snapshotZxid
-    const hasLog = listLogs(toolDisk, this.#log).length > 0
+    const hasLog = listLogs(this.#disk, this.#log).length > 0
     if (base === undefined && hasLog)
       throw new Error(`there are log files in ${this.#log}, but no snapshot in ${this.#data}`)
     if (base !== undefined && !hasLog)
@@ -118,9 +162,9 @@ class Survey {
   /** @returns the newest one that failed */
   #readSnapshots(): SnapshotFile | undefined {
     let failed: SnapshotFile | undefined
-    for (const snapshot of listSnapshots(toolDisk, this.#data)) {
+    for (const snapshot of listSnapshots(this.#disk, this.#data)) {
       try {
-        if (!isPlausibleSnapshot(toolDisk, snapshot)) throw new Error('it is incomplete')
+        if (!isPlausibleSnapshot(this.#disk, snapshot)) throw new Error('it is incomplete')
         this.#loadSnapshot(snapshot)
         return failed
       } catch (error) {
@@ -135,7 +179,7 @@ class Survey {
   #loadSnapshot(snapshot: SnapshotFile): void {
     this.#trace.forget()
     readSnapshot({
-      disk: toolDisk,
+      disk: this.#disk,
       platform: nativePlatform,
       decompressor: nativeDecompressor,
       snapshot,
@@ -147,7 +191,7 @@ class Survey {
 
   /** What the logs tell of the time before the snapshot. The server would not read them, so damage there does not count. */
   #readOlderLog(base: Zxid): void {
-    const oldest = listLogs(toolDisk, this.#log)[0]?.zxid
+    const oldest = listLogs(this.#disk, this.#log)[0]?.zxid
     const known = new ZxidRanges()
     if (oldest !== undefined && oldest <= base) {
       if (oldest > 1) known.add(oldest - 1, 0)
@@ -187,7 +231,7 @@ class Survey {
 
   #readerAfter(after: Zxid): TxnLogReader {
     return new TxnLogReader({
-      disk: toolDisk,
+      disk: this.#disk,
       directory: this.#log,
       after,
       platform: nativePlatform,
@@ -196,13 +240,10 @@ class Survey {
 }
 
 /** What a missing file stands for is what a start would write. */
-function readEpochs(
-  directory: string,
-  lastZxid: Zxid,
-): { readonly currentEpoch: number; readonly acceptedEpoch: number } {
+function readEpochs(disk: Disk, directory: string, lastZxid: Zxid): Epochs {
   const epoch = epochOf(lastZxid)
-  const currentEpoch = readEpoch(toolDisk, directory, 'currentEpoch') ?? epoch
-  const accepted = readEpoch(toolDisk, directory, 'acceptedEpoch') ?? currentEpoch
+  const currentEpoch = readEpoch(disk, directory, 'currentEpoch') ?? epoch
+  const accepted = readEpoch(disk, directory, 'acceptedEpoch') ?? currentEpoch
   if (accepted < currentEpoch)
     throw new Error(
       `${directory}: acceptedEpoch is ${accepted}, but currentEpoch is ${currentEpoch}`,

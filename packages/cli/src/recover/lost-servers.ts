@@ -21,7 +21,8 @@ export async function checkLost(lost: readonly Member[]): Promise<void> {
   )
 }
 
-function isAnswered(host: string, port: number): Promise<boolean> {
+/** Whether the address accepts a connection. */
+export function isAnswered(host: string, port: number): Promise<boolean> {
   // For clients, and a server line may leave it out: this machine would answer for another one.
   if (host === '0.0.0.0' || host === '::') return Promise.resolve(false)
   return new Promise((resolve) => {

@@ -6,10 +6,12 @@
  * 2. Its version is later than that of any membership of the old ensemble.
  */
 import { epochOf, type Zxid } from '@quorate/protocol'
-import { type Member, type Membership, membershipOf } from '@quorate/server'
+import { type ConsensusName, type Member, type Membership, membershipOf } from '@quorate/server'
 import type { Survivor } from './survivor.ts'
 
 export interface MembershipChoice {
+  /** Default: `zab`. */
+  readonly consensus?: ConsensusName
   /** Best history first. */
   readonly survivors: readonly Survivor[]
   /** Its history is chosen. */
@@ -19,10 +21,12 @@ export interface MembershipChoice {
 }
 
 export function chooseMembership(choice: MembershipChoice): Membership {
-  const { survivors, start, memberById, version } = choice
-  const electable = survivors.filter(
-    ({ serverId }) => serverId === start.serverId || memberById.get(serverId)?.isVoter,
-  )
+  const { consensus = 'zab', survivors, start, memberById, version } = choice
+  // Without hard state, a Raft or Paxos server cannot take part in the first election.
+  const mayVote = ({ serverId, history }: Survivor): boolean =>
+    memberById.get(serverId)?.isVoter === true &&
+    (consensus === 'zab' || history.hardState !== undefined)
+  const electable = survivors.filter((one) => one.serverId === start.serverId || mayVote(one))
   const level = electable.filter((survivor) => hasSameHistory(survivor, start))
   const lagging = electable.filter((survivor) => !hasSameHistory(survivor, start))
   const voters = new Set([...level, ...lagging.slice(0, level.length)])
@@ -33,7 +37,7 @@ export function chooseMembership(choice: MembershipChoice): Membership {
   return membershipOf({ members, version })
 }
 
-/** Zab: histories that end alike are alike. */
+/** In every engine, two histories that end with the same zxid are equal. */
 export function hasSameHistory(a: Survivor, b: Survivor): boolean {
   return epochOfHistory(a) === epochOfHistory(b) && a.history.lastZxid === b.history.lastZxid
 }

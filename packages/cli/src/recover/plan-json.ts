@@ -9,6 +9,7 @@ import type { Survivor } from './survivor.ts'
 export function planToJson(plan: PlanReport): Readonly<Record<string, unknown>> {
   return {
     needsRecovery: !plan.hasQuorum,
+    consensus: plan.consensus,
     membership: membershipToJson(plan.membership),
     ...(plan.proposed && { proposedMembership: membershipToJson(plan.proposed) }),
     survivors: plan.survivors.map(survivorToJson),

@@ -54,15 +54,21 @@ function survivorLines({ survivors, start }: PlanReport): readonly string[] {
 
 function survivorText(survivor: Survivor, start: Survivor): readonly string[] {
   const { serverId, dataDir, history } = survivor
-  const { currentEpoch, acceptedEpoch, lastZxid, snapshotZxid } = history
+  const { lastZxid, snapshotZxid } = history
   const chosen = survivor === start ? '  <- the best history' : ''
   const snapshot = snapshotZxid === undefined ? 'none' : hex(snapshotZxid)
   return [
     `  server ${serverId}  ${dataDir}`,
-    `    last zxid ${hex(lastZxid)}${timeText(history.lastTimeMs)}, currentEpoch ${currentEpoch}, acceptedEpoch ${acceptedEpoch}, newest snapshot ${snapshot}${chosen}`,
+    `    last zxid ${hex(lastZxid)}${timeText(history.lastTimeMs)}, ${epochsText(history)}, newest snapshot ${snapshot}${chosen}`,
     ...history.notices.map((notice) => `    note: ${notice}`),
     ...(history.problem === undefined ? [] : [`    CANNOT BE USED: ${history.problem}`]),
   ]
+}
+
+function epochsText({ engine, currentEpoch, acceptedEpoch }: Survivor['history']): string {
+  if (engine === 'raft') return `Raft term ${acceptedEpoch}`
+  if (engine === 'paxos') return `accepted Paxos ballot ${currentEpoch}, promised ${acceptedEpoch}`
+  return `currentEpoch ${currentEpoch}, acceptedEpoch ${acceptedEpoch}`
 }
 
 function quorumLines({ membership, survivors, start }: PlanReport): readonly string[] {
@@ -125,7 +131,8 @@ function loneText(
   ]
 }
 
-function commitLines({ start, epoch, newMembership, survivors }: PlanReport): readonly string[] {
+function commitLines(plan: PlanReport): readonly string[] {
+  const { consensus, start, epoch, newMembership, survivors } = plan
   const { voterIds } = newMembership.quorums
   const observers = [...newMembership.memberById.values()].filter(({ isVoter }) => !isVoter)
   const others = survivors
@@ -135,6 +142,7 @@ function commitLines({ start, epoch, newMembership, survivors }: PlanReport): re
     'A commit backs up the files that it changes, and then has these effects:',
     `  The ensemble uses the history of server ${start.serverId}${others.length === 0 ? '' : `; ${others.map((id) => `server ${id}`).join(', ')} will synchronise with it on joining`}.`,
     `  Every survivor accepts epoch ${epoch}: the highest known epoch, plus ${epochGap} for elections that only the lost servers may have seen.`,
+    ...(consensus === 'zab' ? [] : ['  The survivors get a new cluster ID.']),
     `  The new configuration 0x${formatZxid(newMembership.version)} has voters ${voterIds.join(', ')}${observers.length === 0 ? '' : ` and observers ${observers.map(({ id }) => id).join(', ')}`}:`,
     ...newMembership.text.split('\n').map((line) => `    ${line}`),
     ...(voterIds.length < 3

@@ -8,7 +8,7 @@
  */
 import { join } from 'node:path'
 import { epochOf, makeZxid, type Zxid } from '@quorate/protocol'
-import { type Member, type Membership, membershipInNode } from '@quorate/server'
+import { type ConsensusName, type Member, type Membership, membershipInNode } from '@quorate/server'
 import { recordFolder } from './commit-record.ts'
 import { byHistory, chooseMembership } from './new-membership.ts'
 import { RecoverError } from './recover-error.ts'
@@ -21,6 +21,7 @@ export const epochGap = 1_000
 const epochMax = 2 ** 21 - 1
 
 export interface RecoveryPlan {
+  readonly consensus: ConsensusName
   /** Best history first. */
   readonly survivors: readonly Survivor[]
   /** In force in the old ensemble, as far as the survivors know. */
@@ -56,10 +57,17 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
   const usable = survivors.filter(({ history }) => history.problem === undefined)
   const [start] = usable
   if (start === undefined) throw damaged(survivors[0]!)
-  const ids = new Set(usable.map(({ serverId }) => serverId))
+  const consensus = commonEngine(usable, known.isRepeated)
+  // A Raft or Paxos server that lost its disk does not vote until a leader has admitted it.
+  const voting = usable.filter(
+    ({ history: { hardState } }) =>
+      consensus === 'zab' || (hardState !== undefined && hardState.standing !== 'joining'),
+  )
+  const ids = new Set(voting.map(({ serverId }) => serverId))
   const isIn = (serverId: number): boolean => ids.has(serverId)
   const epoch = nextEpoch(survivors, known)
   return {
+    consensus,
     survivors,
     membership,
     proposed: known.proposed,
@@ -74,6 +82,7 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
     commonZxid: lastCommonZxid(usable.map(({ history }) => history.held)),
     epoch,
     newMembership: chooseMembership({
+      consensus,
       survivors: usable,
       start,
       memberById,
@@ -94,6 +103,25 @@ function damaged({ name, history }: Survivor): RecoverError {
     'RECOVER_HISTORY_DAMAGED',
     `${name.text}: ${history.problem?.replace(/\.$/, '')}. Repair its files, or omit this server so that it counts as lost.`,
   )
+}
+
+/** @param isRepeated an unfinished commit may have given only some survivors a new cluster ID */
+function commonEngine(survivors: readonly Survivor[], isRepeated: boolean): ConsensusName {
+  const checkSame = (what: string, valueOf: (survivor: Survivor) => string | undefined): void => {
+    const [first, ...others] = survivors.filter((one) => valueOf(one) !== undefined)
+    const other = others.find((one) => valueOf(one) !== valueOf(first!))
+    if (first === undefined || other === undefined) return
+    throw new RecoverError(
+      'RECOVER_CONTRADICTION',
+      `${first.name.text} belongs to ${what} ${valueOf(first)}, but ${other.name.text} belongs to ${what} ${valueOf(other)}. List only the survivors of one ensemble.`,
+    )
+  }
+  checkSame('the engine', ({ history }) => history.engine)
+  if (!isRepeated)
+    checkSame('the cluster', ({ history: { hardState } }) =>
+      hardState?.standing === 'member' ? hardState.clusterId : undefined,
+    )
+  return survivors.find(({ history }) => history.engine !== undefined)?.history.engine ?? 'zab'
 }
 
 function checkNamedOnce(survivors: readonly Survivor[]): void {
@@ -119,7 +147,7 @@ function notAMember({ serverId, name }: Survivor, survivors: readonly Survivor[]
   const advice =
     folders.length === 0
       ? 'Omit it.'
-      : `An earlier recovery excluded it, so its writes are lost unless you undo that recovery. If no server has started since, restore the files in ${folders.join(', ')} (epoch files to version-2, the others next to zoo.cfg) and try again. Otherwise, omit this server.`
+      : `An earlier recovery excluded it, so its writes are lost unless you undo that recovery. If no server has started since, restore the files in ${folders.join(', ')} (epoch files and consensusState to version-2, the others next to zoo.cfg) and try again. Otherwise, omit this server.`
   return new RecoverError(
     'RECOVER_CONTRADICTION',
     `${name.text} is server ${serverId}, which is not in any configuration known to the survivors. ${advice}`,

@@ -49,7 +49,7 @@ export interface SurvivorConfiguration {
 /** Where its files are, and what its configuration says. */
 export type LocatedSurvivor = Omit<Survivor, 'history' | 'commits'>
 
-const readOnlyDisk: ConfigurationDisk = {
+export const readOnlyDisk: ConfigurationDisk = {
   read: (path) => blockingConfigurationDisk.read(path),
   // What a server would tidy up at its start stays.
   replace: (_path, _bytes, done) => done(),

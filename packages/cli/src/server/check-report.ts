@@ -3,11 +3,15 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { printableText } from '@quorate/log'
 import {
+  checkDirectoryEngine,
   type EffectiveSetting,
   ExitCode,
   missingDataWarnings,
   type ResolvedConfig,
+  type ServerConfig,
+  ServerError,
 } from '@quorate/server'
+import { toolDisk } from '../tool-disk.ts'
 
 interface Finding {
   readonly level: string
@@ -39,6 +43,7 @@ export function checkReport({ config, notices, settings }: ResolvedConfig): Chec
   const errors = [...new Set(Object.values(directories))].flatMap(
     (directory) => directoryProblem(directory, config.createsDataDir) ?? [],
   )
+  errors.push(...engineProblems(config))
   const verdict =
     errors.length === 0
       ? `The configuration is valid for ${role}, with ${count === 0 ? 'no' : count} warning${count === 1 ? '' : 's'}.\n`
@@ -66,6 +71,16 @@ export function checkReport({ config, notices, settings }: ResolvedConfig): Chec
     .filter((part) => part !== '')
     .join('\n')
   return { text, exitCode: errors.length === 0 ? ExitCode.finished : ExitCode.dataDirectory }
+}
+
+function engineProblems(config: ServerConfig): readonly string[] {
+  try {
+    checkDirectoryEngine(toolDisk, config)
+    return []
+  } catch (error) {
+    if (!(error instanceof ServerError)) throw error
+    return [`${error.message} (${error.code})`]
+  }
 }
 
 function directoryProblem(directory: string, isCreated: boolean): string | undefined {

@@ -65,6 +65,8 @@ describe('the survey of a history', () => {
     ])
     const { held, ...found } = survey(directory)
     assert.deepEqual(found, {
+      engine: 'zab',
+      hardState: undefined,
       currentEpoch: 2,
       acceptedEpoch: 2,
       snapshotZxid: 0,

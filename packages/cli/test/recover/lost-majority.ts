@@ -1,9 +1,9 @@
 /** An ensemble in this process whose members are stopped for good, one by one. */
-import { EventEmitter, on } from 'node:events'
+import { EventEmitter, on, once } from 'node:events'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZooKeeper } from '@quorate/client'
-import { resolveConfig, type RunningServer, startServer } from '@quorate/server'
+import { type LogLine, resolveConfig, type RunningServer, startServer } from '@quorate/server'
 import { freePorts } from '../../../server/test/free-ports.ts'
 import { memberMode } from '../../src/ensemble/member-mode.ts'
 
@@ -68,9 +68,20 @@ export class LostMajority {
     for (const id of ids) {
       const path = this.configuration(id)
       const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
-      const log = { write: (entry: unknown) => void this.#logs.emit(String(id), entry) }
+      const log = {
+        write: (entry: LogLine): void => {
+          this.#logs.emit(String(id), entry)
+          this.#logs.emit(entry.code, entry.message)
+        },
+      }
       this.#running.set(id, await startServer({ config, log }))
     }
+  }
+
+  /** The next message that any server logs with this code. */
+  async nextMessage(code: string): Promise<string> {
+    const [message] = await once(this.#logs, code)
+    return message as string
   }
 
   /** Starts a server, and waits until it has a role, or has looked so long that it has tried an absent one again. */
@@ -86,8 +97,7 @@ export class LostMajority {
     let attempts = 0
     for await (const [entry] of entries) {
       const { code, message } = entry as { readonly code: string; readonly message: string }
-      if (code === 'ELECTION_CONNECT_FAILED' && message.includes(`server ${absentId}:`))
-        attempts++
+      if (code === 'ELECTION_CONNECT_FAILED' && message.includes(`server ${absentId}:`)) attempts++
       if (code === 'TERM_STARTED' || attempts === 2) return
     }
   }

@@ -1,0 +1,117 @@
+/**
+ * Decides the outcome of a conversion from the servers' reports. Reads and writes nothing.
+ *
+ * 1. The servers that take part include a quorum of intact voters, or all voters, so the best history has every acknowledged write.
+ * 2. All reports name the same participants, and no decision is made without all of them, so there is only one decision.
+ */
+import { createHash } from 'node:crypto'
+import type { Decision, Roster, ServerReport } from './conversion-files.ts'
+import { ConvertError } from './convert-error.ts'
+
+/** Epochs are below this. */
+const epochLimit = 2 ** 21
+
+export function rosterText({ voters, observers }: Roster): string {
+  const others = observers.length === 0 ? '' : ` and observers ${observers.join(', ')}`
+  return `voters ${voters.join(', ')}${others}`
+}
+
+export function serversText(ids: readonly number[]): string {
+  return `server${ids.length === 1 ? '' : 's'} ${ids.join(', ')}`
+}
+
+/** The ids of all servers that take part. */
+export function participantsOf({ voters, observers, without }: ServerReport): readonly number[] {
+  return [...voters, ...observers].filter((id) => !without.includes(id)).toSorted((a, b) => a - b)
+}
+
+/** For sorting: the best history first. */
+export function byHistory(a: ServerReport, b: ServerReport): number {
+  return b.historyEpoch - a.historyEpoch || b.lastZxid - a.lastZxid
+}
+
+/**
+ * Checks the reports that are known so far.
+ * @returns the ids of the participants that have not reported
+ * @throws ConvertError CONVERT_CONTRADICTION, CONVERT_MEMBERS_MISSING
+ */
+export function checkReports(reports: readonly ServerReport[]): readonly number[] {
+  checkSame(reports, ({ to }) => `is being converted to ${to}`, sameOptions)
+  checkSame(reports, withoutText, sameOptions)
+  checkSame(
+    reports,
+    (report) => `has the ${rosterText(report)}`,
+    'Abort any conversion, and run the ensemble until all servers have the same configuration.',
+  )
+  const foreign = 'Check its dataDir, or leave it out with --without.'
+  checkSame(reports, ({ from }) => from && `has data of the ${from} engine`, foreign)
+  checkSame(reports, ({ clusterId }) => clusterId && `belongs to cluster ${clusterId}`, foreign)
+  const first = reports[0]!
+  const stranger = first.without.find((id) => ![...first.voters, ...first.observers].includes(id))
+  if (stranger !== undefined)
+    throw contradiction(
+      `--without names server ${stranger}, but the ensemble has the ${rosterText(first)}.`,
+    )
+  const participants = participantsOf(first)
+  const excluded = reports.find(({ serverId }) => !participants.includes(serverId))
+  if (excluded !== undefined)
+    throw contradiction(
+      `Server ${excluded.serverId} is both listed and named in --without. Remove one of the two.`,
+    )
+  checkQuorum(reports)
+  return participants.filter((id) => !reports.some(({ serverId }) => serverId === id))
+}
+
+const sameOptions = 'Use the same --to and --without for every server.'
+
+function withoutText({ without }: ServerReport): string {
+  return `leaves out ${without.length === 0 ? 'no server' : serversText(without)}`
+}
+
+/** @param describe returns null for a report that has no opinion */
+function checkSame(
+  reports: readonly ServerReport[],
+  describe: (report: ServerReport) => string | null,
+  remedy: string,
+): void {
+  const [first, ...others] = reports.filter((report) => describe(report) !== null)
+  const other = others.find((report) => describe(report) !== describe(first!))
+  if (first === undefined || other === undefined) return
+  throw contradiction(
+    `Server ${first.serverId} ${describe(first)}, but server ${other.serverId} ${describe(other)}. ${remedy}`,
+  )
+}
+
+function checkQuorum(reports: readonly ServerReport[]): void {
+  const { voters, without } = reports[0]!
+  const present = voters.filter((id) => !without.includes(id))
+  if (present.length === voters.length) return
+  const intact = present.filter((id) =>
+    reports.every(({ serverId, isIntact }) => serverId !== id || isIntact),
+  )
+  if (2 * intact.length > voters.length) return
+  throw new ConvertError(
+    'CONVERT_MEMBERS_MISSING',
+    `Without ${serversText(without)}, only ${intact.length} of the ${voters.length} voters would take part with their data, so acknowledged writes could be lost. Include more servers. If their disks are gone, run "quorate recover" first.`,
+  )
+}
+
+/** @param reports of all participants, accepted by {@link checkReports} */
+export function decide(reports: readonly ServerReport[]): Decision {
+  const byId = reports.toSorted((a, b) => a.serverId - b.serverId)
+  const { serverId: sourceId, lastZxid } = byId.toSorted(byHistory)[0]!
+  const epoch = Math.max(...reports.map(({ highestEpoch }) => highestEpoch)) + 1
+  // The first leader needs one more.
+  if (epoch + 1 >= epochLimit)
+    throw new ConvertError(
+      'CONVERT_UNSUPPORTED',
+      `The ensemble is at epoch ${epoch - 1}, too close to the maximum of ${epochLimit - 1}. Copy its data into a new ensemble instead.`,
+    )
+  const tokens = byId.map(({ token }) => token).join()
+  const clusterId = createHash('sha256').update(tokens).digest('hex').slice(0, 16)
+  return { sourceId, lastZxid, epoch, clusterId }
+}
+
+export function contradiction(message: string): ConvertError {
+  return new ConvertError('CONVERT_CONTRADICTION', message)
+}

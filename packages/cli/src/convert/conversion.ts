@@ -1,0 +1,218 @@
+/**
+ * Converts the servers on this machine as far as the known reports allow (ADR 28). The same request resumes after any failure.
+ *
+ * 1. A report is published only after its server is frozen, so no write is acknowledged by a server after it has reported.
+ * 2. Nothing that an abort cannot undo happens before all participants have reported.
+ * 3. No local server is released before all are installed, so the chosen history does not change while it is copied.
+ */
+import type { Disk } from '@quorate/log'
+import type { ConsensusName } from '@quorate/server'
+import type { Decision, ServerReport } from './conversion-files.ts'
+import {
+  byHistory,
+  checkReports,
+  contradiction,
+  decide,
+  participantsOf,
+  serversText,
+} from './conversion-plan.ts'
+import type { Request } from './convert-arguments.ts'
+import { ConvertError } from './convert-error.ts'
+import { Exchange } from './exchange.ts'
+import { type HistoryFiles, verifiedHistory } from './history-files.ts'
+import { type ConfiguredServer, LocalServer, storedClusterId } from './local-server.ts'
+
+/** What the servers' configuration files must say after the conversion. */
+export interface EngineSettings {
+  readonly consensus: ConsensusName
+  readonly clusterId: string | undefined
+}
+
+export interface ConversionPlan {
+  /** Best history first. Empty if the servers already use the engine. */
+  readonly reports: readonly ServerReport[]
+  /** The participants that have not reported. */
+  readonly missing: readonly number[]
+  /** Undefined while reports are missing, or if there is nothing to convert. */
+  readonly decision: Decision | undefined
+}
+
+export class Conversion {
+  readonly servers: readonly LocalServer[]
+  readonly plan: ConversionPlan
+  readonly #disk: Disk
+  readonly #request: Request
+  readonly #exchange: Exchange | undefined
+  /** The reports of the local servers that are not frozen yet. */
+  readonly #newReports = new Map<LocalServer, ServerReport>()
+  #source: HistoryFiles | undefined
+
+  /**
+   * Reads and checks everything, and changes nothing.
+   * @param disk a blocking one
+   * @throws ConvertError
+   */
+  constructor(disk: Disk, configured: readonly ConfiguredServer[], request: Request) {
+    this.#disk = disk
+    this.#request = request
+    this.#exchange =
+      request.exchange === undefined ? undefined : new Exchange(disk, request.exchange)
+    this.servers = configured.map((server) => new LocalServer(disk, server))
+    this.plan = this.#makePlan()
+  }
+
+  /**
+   * The servers must be locked.
+   * @param configure updates the configuration files
+   * @throws ConvertError, or the error of a disk
+   */
+  run(configure: (settings: EngineSettings) => void): void {
+    const { to: consensus, command } = this.#request
+    const { reports, missing, decision } = this.plan
+    for (const server of this.#held) server.syncNames()
+    for (const [server, report] of this.#newReports) server.freeze(report, command)
+    for (const report of reports) {
+      const server = this.#held.find(({ id }) => id === report.serverId)
+      if (server?.record?.phase === 'frozen') this.#exchange?.publish(report, server.configured)
+    }
+    if (missing.length > 0) return
+    if (decision === undefined) {
+      const clusterId = this.servers.map((server) => server.clusterId).find(Boolean)
+      configure({ consensus, clusterId })
+    } else {
+      for (const server of this.#held) server.accept(decision)
+      for (const server of this.#held) server.install(() => this.#chosenHistory(decision))
+      configure({ consensus, clusterId: storedClusterId(consensus, decision) })
+      for (const server of this.#held) server.release()
+    }
+    for (const server of this.servers) server.removeRecord()
+  }
+
+  get #held(): readonly LocalServer[] {
+    return this.servers.filter(({ record }) => record !== undefined)
+  }
+
+  #makePlan(): ConversionPlan {
+    const records = this.#held.map(({ record }) => record!)
+    for (const server of this.#held) this.#checkSameRequest(server)
+    const published = this.#exchange?.reports() ?? []
+    const decided = records.find(({ decision }) => decision !== null)?.decision ?? undefined
+    for (const server of this.#unconverted(published, decided !== undefined))
+      this.#newReports.set(server, server.survey(this.#request))
+    const local = [...records.map(({ report }) => report), ...this.#newReports.values()]
+    if (local.length === 0) return { reports: [], missing: [], decision: undefined }
+    this.#checkNotStale(local, published)
+    const remote = published.filter((one) => local.every(({ token }) => token !== one.token))
+    const reports = [...local, ...remote].toSorted(
+      (a, b) => byHistory(a, b) || a.serverId - b.serverId,
+    )
+    const missing = checkReports(reports)
+    if (this.#exchange === undefined) this.#checkAllListed(reports[0]!)
+    if (decided !== undefined) return { reports, missing: [], decision: decided }
+    return { reports, missing, decision: missing.length === 0 ? decide(reports) : undefined }
+  }
+
+  /** The local servers that are neither held nor finished. */
+  #unconverted(published: readonly ServerReport[], isDecided: boolean): readonly LocalServer[] {
+    const { to } = this.#request
+    const free = this.servers.filter(({ record }) => record === undefined)
+    const finished = free.filter(({ engine }) => engine === to)
+    const others = free.filter(({ engine }) => engine !== undefined && engine !== to)
+    const [other] = others
+    if (other !== undefined && (isDecided || finished.length > 0))
+      throw contradiction(
+        `Server ${other.id} has data of the ${other.engine} engine, but other servers have been converted to ${to} without it. Move version-2 out of its dataDir and dataLogDir, and set quorate.consensus=${to}, so that it rejoins as an empty member.`,
+      )
+    if (isDecided || finished.length > 0) return []
+    if (this.#exchange === undefined)
+      return other === undefined && this.#held.length === 0 ? [] : free
+    // A server without data looks the same before and after, but it has a report afterwards.
+    const isEmpty = published.every(({ lastZxid }) => lastZxid === 0)
+    const isComplete =
+      published.length > 0 && participantsOf(published[0]!).length === published.length
+    return other === undefined && isEmpty && isComplete ? [] : free
+  }
+
+  #checkSameRequest({ id, record }: LocalServer): void {
+    const { report, command, phase } = record!
+    const { to, without } = this.#request
+    if (report.to === to && report.without.join() === without.join()) return
+    const abort = phase === 'frozen' ? ' (or cancel it with --abort)' : ''
+    throw contradiction(
+      `Server ${id} is in the middle of a different conversion. Finish that one first${abort}: ${command}`,
+    )
+  }
+
+  /** Reports from an earlier attempt describe servers that may have accepted writes since. */
+  #checkNotStale(local: readonly ServerReport[], published: readonly ServerReport[]): void {
+    const stale = published.find((one) =>
+      local.some(({ serverId, token }) => serverId === one.serverId && token !== one.token),
+    )
+    if (stale === undefined) return
+    throw new ConvertError(
+      'CONVERT_EXCHANGE_UNUSABLE',
+      `${this.#exchange!.path} has a report of server ${stale.serverId} from another conversion. Use a new, empty exchange directory for each conversion.`,
+    )
+  }
+
+  #checkAllListed(report: ServerReport): void {
+    const unlisted = participantsOf(report).filter((id) =>
+      this.servers.every((one) => one.id !== id),
+    )
+    const isDecided = this.#held.some(({ record }) => record!.decision !== null)
+    const absent = isDecided
+      ? unlisted
+      : participantsOf(report).filter(
+          (id) => ![...this.#held, ...this.#newReports.keys()].some((one) => one.id === id),
+        )
+    if (absent.length === 0) return
+    throw new ConvertError(
+      'CONVERT_MEMBERS_MISSING',
+      `The conversion also needs ${serversText(absent)}. List the zoo.cfg of every member, or use --exchange DIR if the members are on different machines. A member that is lost can be left out with --without ID.`,
+    )
+  }
+
+  #chosenHistory({ lastZxid, sourceId }: Decision): HistoryFiles {
+    if (this.#source !== undefined) return this.#source
+    const exchange = this.#exchange
+    const holders = this.plan.reports.filter((report) => report.lastZxid === lastZxid)
+    const local = this.#held.filter(({ record }) => record!.report.lastZxid === lastZxid)
+    const problems: string[] = []
+    for (const places of [
+      ...local.map(({ configured }) => configured),
+      ...(exchange === undefined
+        ? []
+        : holders.map(({ serverId }) => exchange.historyOf(serverId))),
+    ]) {
+      const files = verifiedHistory(this.#disk, places, lastZxid)
+      if (typeof files !== 'string') return (this.#source = files)
+      problems.push(files)
+    }
+    const reason = problems.length === 0 ? '' : ` (${problems.join('; ')})`
+    throw new ConvertError(
+      exchange === undefined ? 'CONVERT_SERVER_UNUSABLE' : 'CONVERT_EXCHANGE_UNUSABLE',
+      `No complete copy of the history of server ${sourceId} was found${reason}. ${exchange === undefined ? 'Restore its files' : `Copy all of ${exchange.path} to this machine again`}, and run the same command again.`,
+    )
+  }
+}
+
+/**
+ * Returns frozen servers to their old engine. The servers must be locked.
+ * @returns the ids of the servers that were frozen
+ * @throws ConvertError CONVERT_CONTRADICTION if it is too late, or the error of a disk
+ */
+export function abortConversion(
+  disk: Disk,
+  configured: readonly ConfiguredServer[],
+): readonly number[] {
+  const servers = configured.map((server) => new LocalServer(disk, server))
+  const held = servers.filter(({ record }) => record !== undefined)
+  const decided = held.find(({ record }) => record!.phase !== 'frozen')
+  if (decided !== undefined)
+    throw contradiction(
+      `The conversion of server ${decided.id} can no longer be aborted. Finish it, and then convert back if necessary: ${decided.record!.command}`,
+    )
+  for (const server of held) server.thaw()
+  for (const server of servers) server.removeRecord()
+  return held.map(({ id }) => id)
+}

@@ -1,0 +1,59 @@
+/**
+ * The directory through which the machines of an ensemble learn about each other. It is shared, or copied from machine to machine.
+ *
+ *     server-<id>.json          the report of a frozen server
+ *     server-<id>/version-2/    its history, unless an equal or better one was there first
+ *
+ * Each server writes only its own files, and its history before its report. Copies from different machines can therefore be merged.
+ */
+import type { Disk } from '@quorate/log'
+import type { HistoryPlaces } from '../recover/history-survey.ts'
+import { readReport, type ServerReport, writeJson } from './conversion-files.ts'
+import { byHistory } from './conversion-plan.ts'
+import { ConvertError } from './convert-error.ts'
+import { copyHistory, verifiedHistory } from './history-files.ts'
+
+export class Exchange {
+  readonly path: string
+  readonly #disk: Disk
+
+  constructor(disk: Disk, path: string) {
+    this.#disk = disk
+    this.path = path
+  }
+
+  /** @throws ConvertError CONVERT_EXCHANGE_UNUSABLE */
+  reports(): readonly ServerReport[] {
+    return this.#disk
+      .list(this.path)
+      .filter((name) => /^server-\d+\.json$/.test(name))
+      .toSorted()
+      .flatMap((name) => {
+        const report = readReport(this.#disk, `${this.path}/${name}`)
+        if (report === undefined || name === `server-${report.serverId}.json`) return report ?? []
+        throw new ConvertError(
+          'CONVERT_EXCHANGE_UNUSABLE',
+          `${this.path}/${name} is the report of server ${report.serverId}. Restore its original name.`,
+        )
+      })
+  }
+
+  historyOf(serverId: number): HistoryPlaces {
+    const directory = `${this.path}/server-${serverId}`
+    return { dataDir: directory, dataLogDir: directory }
+  }
+
+  /** The server must be frozen. */
+  publish(report: ServerReport, places: HistoryPlaces): void {
+    const { serverId, lastZxid } = report
+    const known = this.reports()
+    if (known.some((other) => other.serverId === serverId)) return
+    this.#disk.makeDirectory(this.path)
+    if (lastZxid > 0 && known.every((other) => byHistory(report, other) < 0)) {
+      const files = verifiedHistory(this.#disk, places, lastZxid)
+      if (typeof files === 'string') throw new Error(files)
+      copyHistory(this.#disk, files, this.historyOf(serverId))
+    }
+    writeJson(this.#disk, `${this.path}/server-${serverId}.json`, report)
+  }
+}

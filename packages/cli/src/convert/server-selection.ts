@@ -1,0 +1,202 @@
+/** The servers that the command line names: their configurations, and the checks that they are stopped. */
+import { existsSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import {
+  blockingConfigurationDisk,
+  ConfigError,
+  type ConsensusName,
+  DataLock,
+  FileMembershipStore,
+  lockDirectories,
+  readConfigFile,
+  type Releasable,
+  resolveConfig,
+  ServerError,
+  setZooCfgKey,
+  zooCfgValue,
+} from '@quorate/server'
+import { editConfigFile, withClusterId } from '../config-edit.ts'
+import { EnsembleError } from '../ensemble/ensemble-error.ts'
+import { EnsembleFolder, planName } from '../ensemble/ensemble-folder.ts'
+import { editOwnZooCfg, planOf } from '../ensemble/ensemble-plan.ts'
+import { isAnswered } from '../recover/lost-servers.ts'
+import { readOnlyDisk } from '../recover/survivor.ts'
+import type { EngineSettings } from './conversion.ts'
+import { contradiction } from './conversion-plan.ts'
+import { ConvertError } from './convert-error.ts'
+import type { ConfiguredServer } from './local-server.ts'
+
+interface SelectedServer extends ConfiguredServer {
+  readonly createsDataDir: boolean
+}
+
+export class ServerSelection {
+  /** Set if the directory of a `quorate ensemble` was named. It is locked until {@link release}. */
+  readonly folder: EnsembleFolder | undefined
+  readonly #configFiles: readonly string[]
+  readonly #to: ConsensusName
+  readonly #locks: Releasable[] = []
+  #servers: readonly SelectedServer[]
+
+  /**
+   * @param to the engine that the configurations must be valid for
+   * @param without members of an ensemble directory to skip
+   * @throws ConvertError
+   */
+  constructor(paths: readonly string[], to: ConsensusName, without: readonly number[]) {
+    this.#to = to
+    this.folder = openFolder(paths)
+    try {
+      this.#configFiles = this.folder === undefined ? paths : configFilesIn(this.folder, without)
+      this.#servers = this.#read()
+      for (const { dataDir, dataLogDir, serverId } of this.#servers)
+        for (const directory of [dataDir, dataLogDir])
+          locking(serverId, () => DataLock.checkFree(directory))
+    } catch (error) {
+      this.release()
+      throw error
+    }
+  }
+
+  get servers(): readonly ConfiguredServer[] {
+    return this.#servers
+  }
+
+  /** Apache ZooKeeper takes no lock, so a running one shows only by its election port. */
+  async checkPortsClosed(): Promise<void> {
+    for (const { serverId, committed } of this.#servers) {
+      for (const { host, port } of committed.memberById.get(serverId)!.electionAddresses) {
+        if (!(await isAnswered(host === '0.0.0.0' ? '127.0.0.1' : host, port))) continue
+        throw new ConvertError(
+          'CONVERT_SERVER_RUNS',
+          `Server ${serverId} seems to be running: its election port ${host}:${port} accepts connections. Stop the whole ensemble first.`,
+        )
+      }
+    }
+  }
+
+  lock(): void {
+    for (const server of this.#servers)
+      this.#locks.push(locking(server.serverId, () => lockDirectories(server)))
+    // A server may have run, and been reconfigured, since the files were read.
+    this.#servers = this.#read()
+  }
+
+  release(): void {
+    for (const lock of this.#locks.splice(0)) lock.release()
+    this.folder?.close()
+  }
+
+  configure({ consensus, clusterId }: EngineSettings): void {
+    const name = 'quorate.consensus'
+    const edit = (text: string): string => {
+      const isSet = (zooCfgValue(text, name) ?? 'zab') === consensus
+      const value = consensus === 'zab' ? undefined : consensus
+      return withClusterId(isSet ? text : setZooCfgKey(text, { name, value }), clusterId)
+    }
+    const { folder } = this
+    for (const path of this.#configFiles) {
+      try {
+        editConfigFile(blockingConfigurationDisk, path, (text) =>
+          folder === undefined ? edit(text) : editOwnZooCfg(text, edit),
+        )
+      } catch (cause) {
+        throw new ConvertError(
+          'CONVERT_WRITE_FAILED',
+          `Cannot update ${path}: ${(cause as Error).message}. Make it writable, or set ${name}=${consensus} and remove any quorate.clusterId yourself. Then run the same command again.`,
+          { cause },
+        )
+      }
+    }
+    folder?.writePlan(planOf(folder.readPlan()!.members, consensus))
+  }
+
+  #read(): readonly SelectedServer[] {
+    const servers = this.#configFiles.map((path) => readServer(path, this.#to))
+    for (const [at, { serverId, configFile }] of servers.entries()) {
+      const twin = servers.slice(0, at).find((other) => other.serverId === serverId)
+      if (twin === undefined) continue
+      throw contradiction(
+        `${twin.configFile} and ${configFile} are both server ${serverId}. List each member once.`,
+      )
+    }
+    return servers
+  }
+}
+
+function openFolder(paths: readonly string[]): EnsembleFolder | undefined {
+  const path = paths.find((each) => existsSync(each) && statSync(each).isDirectory())
+  if (path === undefined) return undefined
+  if (paths.length > 1 || !existsSync(join(path, planName)))
+    throw contradiction(
+      `${path} is a directory. Name either the zoo.cfg of each server, or one directory that "quorate ensemble" has created.`,
+    )
+  return translatingFolderErrors(() => EnsembleFolder.open(path))
+}
+
+function configFilesIn(folder: EnsembleFolder, without: readonly number[]): readonly string[] {
+  if (folder.formerPath !== undefined)
+    throw contradiction(
+      `${folder.path} was moved or copied, and its servers still use the data in ${folder.formerPath}. Start and stop it once with "quorate ensemble" first.`,
+    )
+  const { members } = translatingFolderErrors(() => folder.withoutRemoved(folder.readPlan()!))
+  return members
+    .filter(({ id }) => !without.includes(id))
+    .map((member) => folder.filesOf(member).configuration)
+}
+
+function translatingFolderErrors<T>(work: () => T): T {
+  try {
+    return work()
+  } catch (cause) {
+    if (!(cause instanceof EnsembleError)) throw cause
+    if (cause.code !== 'ENSEMBLE_FOLDER_IN_USE')
+      throw new ConvertError('CONVERT_SERVER_UNUSABLE', cause.message, { cause })
+    const message = 'The ensemble in this directory is running. Stop "quorate ensemble" first.'
+    throw new ConvertError('CONVERT_SERVER_RUNS', message, { cause })
+  }
+}
+
+function readServer(configFile: string, to: ConsensusName): SelectedServer {
+  try {
+    const flags = [{ name: 'quorate.consensus', value: to, origin: '--to' }]
+    const { config } = resolveConfig({ file: readConfigFile(configFile), flags })
+    if (config.ensemble === undefined)
+      throw new ConvertError(
+        'CONVERT_UNSUPPORTED',
+        `${configFile} describes a standalone server, which has no consensus engine. To make it an ensemble of one, add its server line and standaloneEnabled=false.`,
+      )
+    const { serverId, membershipFiles } = config.ensemble
+    const { committed, lastSeen } = FileMembershipStore.open(
+      membershipFiles,
+      () => {},
+      readOnlyDisk,
+    )
+    return {
+      serverId,
+      configFile,
+      dataDir: resolve(config.dataDir),
+      dataLogDir: resolve(config.dataLogDir),
+      createsDataDir: config.createsDataDir,
+      committed,
+      lastSeen,
+      isReconfigEnabled: config.reconfigEnabled,
+    }
+  } catch (cause) {
+    if (!(cause instanceof ConfigError)) throw cause
+    const code =
+      cause.code === 'CONFIG_UNSUPPORTED' ? 'CONVERT_UNSUPPORTED' : 'CONVERT_SERVER_UNUSABLE'
+    throw new ConvertError(code, cause.message, { cause })
+  }
+}
+
+function locking<T>(serverId: number, work: () => T): T {
+  try {
+    return work()
+  } catch (cause) {
+    if (!(cause instanceof ServerError) || cause.code !== 'DATA_DIRECTORY_IN_USE')
+      throw new ConvertError('CONVERT_SERVER_UNUSABLE', (cause as Error).message, { cause })
+    const message = `Server ${serverId} is running, or another tool is using its data. Stop the whole ensemble first.`
+    throw new ConvertError('CONVERT_SERVER_RUNS', message, { cause })
+  }
+}
