@@ -1,6 +1,12 @@
 /** `quorate simulate`: runs servers in a simulated world, one run for each seed. */
 import { parseArgs } from 'node:util'
-import { faultNames, faultsByName, workloadNames } from '@quorate/simulator'
+import {
+  type ConsensusName,
+  consensusNames,
+  faultNames,
+  faultsByName,
+  workloadNames,
+} from '@quorate/simulator'
 import { printSeeds, type SeedRuns } from '@quorate/simulator/node'
 import { withProgress } from './terminal/polled-progress.ts'
 import { goOnUnread } from './unread-output.ts'
@@ -17,6 +23,7 @@ options                                                            default
   --seeds K            run K seeds, starting at --seed
   --seeds A..B         run all seeds from A to B
   --minutes M          start no new seed after M minutes           no limit
+  --consensus E        the engine: zab, raft or paxos              zab
   --voters V           number of voting servers                    set by the seed
   --observers O        number of observers                         set by the seed
   --standalone         simulate a standalone server
@@ -79,6 +86,7 @@ export function parseSimulateArguments(args: readonly string[]): SeedRuns {
       seed: { type: 'string' },
       seeds: { type: 'string' },
       minutes: { type: 'string' },
+      consensus: { type: 'string' },
       voters: { type: 'string' },
       observers: { type: 'string' },
       standalone: { type: 'boolean', default: false },
@@ -102,11 +110,14 @@ export function parseSimulateArguments(args: readonly string[]): SeedRuns {
   const observerCount = optionalWhole('--observers', values.observers)
   if (values.standalone && (voterCount ?? observerCount) !== undefined)
     throw new Error('--standalone cannot be combined with --voters or --observers.')
+  if (values.standalone && values.consensus !== undefined)
+    throw new Error('--standalone cannot be combined with --consensus.')
   return {
     ...seedsOf(values.seed, values.seeds, minutes),
     minutes,
     request: {
       topology: values.standalone ? { isStandalone: true } : { voterCount, observerCount },
+      consensus: consensusOf(values.consensus),
       durationMs: optionalWhole('--duration-ms', values['duration-ms']),
       stepsMax: optionalWhole('--steps', values.steps),
       clientCount: optionalPositive('--clients', values.clients),
@@ -154,6 +165,13 @@ function faultNamesOf(text: string | undefined): readonly string[] | undefined {
   if (text === undefined) return undefined
   if (text === 'none') return []
   return faultsByName(text.split(',')).map(({ name }) => name)
+}
+
+function consensusOf(text: string | undefined): ConsensusName | undefined {
+  const name = consensusNames.find((it) => it === text)
+  if (text !== undefined && name === undefined)
+    throw new Error(`Invalid --consensus "${text}": expected one of ${consensusNames.join(', ')}.`)
+  return name
 }
 
 function workloadOf(name: string | undefined): string | undefined {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { argumentsOf } from '@quorate/simulator'
 import { parseSimulateArguments } from '../src/simulate-command.ts'
 
 test('one seed, some from one on, or a range of seeds is asked for', () => {
@@ -27,6 +28,11 @@ test('servers, faults, workload and processes can be said', () => {
   assert.deepEqual([alone.request.topology, alone.request.faultNames], [{ isStandalone: true }, []])
 })
 
+test('the engine is part of the command that repeats a run', () => {
+  const { request } = parseSimulateArguments(['--seed', '1', '--consensus', 'paxos'])
+  assert.deepEqual(argumentsOf({ ...request, seed: 1 }), ['--seed 1', '--consensus paxos'])
+})
+
 test('arguments that say nothing clear are refused', () => {
   const wrong = [
     [],
@@ -40,6 +46,8 @@ test('arguments that say nothing clear are refused', () => {
     ['--seed', '1', '--workload', 'idleness'],
     ['--seed', '1', '--standalone', '--voters', '3'],
     ['--seed', '1', '--jobs', '0'],
+    ['--seed', '1', '--consensus', 'gossip'],
+    ['--seed', '1', '--consensus', 'raft', '--standalone'],
   ]
   for (const args of wrong) assert.throws(() => parseSimulateArguments(args), args.join(' '))
 })

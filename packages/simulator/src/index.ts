@@ -1,4 +1,5 @@
 /** The public API of the simulator. */
+export { type ConsensusName, consensusNames } from '@quorate/consensus'
 export type { Checker } from './checkers/checker.ts'
 export { standardCheckers } from './checkers/standard-checkers.ts'
 export { type FaultKind, faultKinds } from './faults/fault-counts.ts'

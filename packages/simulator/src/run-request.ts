@@ -1,4 +1,5 @@
 /** A run as the command line asks for it: plain data, that a child process can be handed. */
+import type { ConsensusName } from '@quorate/consensus'
 import type { LineSink } from './event-log.ts'
 import type { Fault } from './faults/fault.ts'
 import { allFaults } from './faults/nemesis.ts'
@@ -14,6 +15,7 @@ import type { TopologyOptions } from './topology.ts'
 export interface RunRequest {
   readonly seed: number
   readonly topology: TopologyOptions
+  readonly consensus?: ConsensusName | undefined
   readonly durationMs?: number | undefined
   /** Events under faults, at most. */
   readonly stepsMax?: number | undefined
@@ -55,6 +57,7 @@ export function argumentsOf(request: RunRequest): readonly string[] {
   return [
     `--seed ${request.seed}`,
     ...(topology.isStandalone === true ? ['--standalone'] : []),
+    ...option('consensus', request.consensus),
     ...option('voters', topology.voterCount),
     ...option('observers', topology.observerCount),
     ...option('duration-ms', request.durationMs),

@@ -6,7 +6,7 @@
  *
  * The run ends at the first thing that a checker finds wrong.
  */
-import { parseMembership } from '@quorate/consensus'
+import { type ConsensusName, parseMembership } from '@quorate/consensus'
 import { type Checker, isRead } from './checkers/checker.ts'
 import { standardCheckers } from './checkers/standard-checkers.ts'
 import {
@@ -40,6 +40,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly seed: number
   /** What is not said is drawn from the seed. */
   readonly topology: TopologyOptions
+  /** The engine of an ensemble. A standalone server has no choice of engine. */
+  readonly consensus: ConsensusName
   /** Virtual time under faults. */
   readonly durationMs: number
   /** Events under faults, if fewer; later phases have what they need. */
@@ -65,6 +67,7 @@ export interface SimulationOptions extends ApplicationCounts {
 
 export const simulationDefaults: Omit<SimulationOptions, 'seed'> = {
   topology: {},
+  consensus: 'zab',
   durationMs: 20_000,
   stepsMax: Infinity,
   clientCount: 12,
@@ -188,7 +191,8 @@ class Simulation {
     this.#options = options
     this.#log = new EventLog(options.trace)
     this.#scheduler = new Scheduler(this.#log)
-    this.#checkers = options.createCheckers(options)
+    const consensus = options.topology.isStandalone === true ? 'zab' : options.consensus
+    this.#checkers = options.createCheckers({ ...options, consensus })
     const random = new Prng(`seed ${options.seed}`)
     const world: World = {
       scheduler: this.#scheduler,
@@ -203,7 +207,7 @@ class Simulation {
     this.#fleet = createFleet(world, network, {
       topology: this.#topology,
       createDriver,
-      ensemble: { ...memberTiming, createMember, parse: parseMembership },
+      ensemble: { ...memberTiming, consensus, createMember, parse: parseMembership },
     })
     this.#clients = this.#createClients(world, network)
     const { machines, ensemble } = this.#fleet

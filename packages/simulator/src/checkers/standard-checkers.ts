@@ -1,3 +1,4 @@
+import type { ConsensusName } from '@quorate/consensus'
 import { CommittedTree } from '../history/committed-tree.ts'
 import { TxnHistory } from '../history/txn-history.ts'
 import { AcknowledgedWrites } from './consensus/acknowledged-writes.ts'
@@ -10,7 +11,9 @@ import { ConfigVersions } from './recipes/config-versions.ts'
 import { EpochsOnDisk } from './consensus/epochs-on-disk.ts'
 import { FencingTokens } from './recipes/fencing-tokens.ts'
 import { EphemeralOwners } from './sessions/ephemeral-owners.ts'
+import { HardStates } from './consensus/hard-states.ts'
 import { KeptNodes } from './recipes/kept-nodes.ts'
+import { LeaderCompleteness } from './consensus/leader-completeness.ts'
 import { LeaderEpochs } from './consensus/leader-epochs.ts'
 import { Linearizability } from './linearizability.ts'
 import { Liveness } from './consensus/liveness.ts'
@@ -37,6 +40,7 @@ import { configPath, firstSetting, settingText } from '../client/jobs/config-job
 import { memberRoot } from '../client/jobs/member-job.ts'
 import { partitionItems, partitionPath } from '../client/jobs/partition-job.ts'
 import { SessionRefusals } from './sessions/session-refusals.ts'
+import { SingleChangeQuorum } from './consensus/single-change-quorum.ts'
 import { TotalOrder } from './consensus/total-order.ts'
 import { WatchOrder } from './watch-order.ts'
 import { WriteOutcomes } from './write-outcomes.ts'
@@ -46,16 +50,19 @@ import { ZxidOrder } from './consensus/zxid-order.ts'
  * The checkers of every run, new. Total order comes first: it finds out the history that the others ask for. Lost writes
  * are looked for before it, as they say more of what went wrong.
  */
-export function standardCheckers(options: { readonly livenessBoundMs: number }): Checker[] {
+export function standardCheckers(options: {
+  readonly livenessBoundMs: number
+  readonly consensus?: ConsensusName
+}): Checker[] {
+  const { consensus = 'zab' } = options
   const history = new TxnHistory()
   const committed = new CommittedTree(history)
   return [
     new ServerFailures(),
     new LeaderEpochs(),
     new AcknowledgedWrites(history),
-    new TotalOrder(history),
-    new CommitQuorum(history),
-    new EpochsOnDisk(history),
+    new TotalOrder(history, consensus),
+    ...durabilityCheckers(history, consensus),
     new ReplyOrder(),
     new WriteOutcomes(history),
     new ClientPromises(),
@@ -73,7 +80,7 @@ export function standardCheckers(options: { readonly livenessBoundMs: number }):
     new MultiAtomicity(),
     new NodeRemovals(committed),
     new QuotaLimits(history),
-    new Memberships(history),
+    new Memberships(history, consensus),
     new RecoveredState(committed),
     new FencingTokens(history),
     new LockExclusion(committed),
@@ -86,5 +93,15 @@ export function standardCheckers(options: { readonly livenessBoundMs: number }):
     new BarrierPassages(committed, { root: doubleBarrierRoot }),
     new Linearizability(history),
     new Liveness(options.livenessBoundMs),
+  ]
+}
+
+/** What must be on which disks depends on the engine's rules for elections and reconfiguration. */
+function durabilityCheckers(history: TxnHistory, consensus: ConsensusName): readonly Checker[] {
+  if (consensus === 'zab') return [new CommitQuorum(history), new EpochsOnDisk(history)]
+  return [
+    new SingleChangeQuorum(history, consensus),
+    new HardStates(history, consensus),
+    new LeaderCompleteness(history),
   ]
 }

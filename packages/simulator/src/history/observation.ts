@@ -13,6 +13,7 @@
  * Outside of a term a member may apply what is in its log and not committed, and that may vanish again with `historyCut` or
  * `loaded`. In a term every transaction that is applied is committed.
  */
+import type { HardState } from '@quorate/consensus'
 import type { EventType, SessionId, Txn, Zxid } from '@quorate/protocol'
 import type { Answer, Operation } from '../client/operation.ts'
 import type { MemberObservation } from './member-observation.ts'
@@ -161,6 +162,13 @@ export interface EpochOnDisk {
   readonly type: 'epochOnDisk'
   readonly server: string
   readonly epoch: number
+}
+
+/** The durable hard state of a Raft or Paxos server has changed. */
+export interface HardStateOnDisk {
+  readonly type: 'hardStateOnDisk'
+  readonly server: string
+  readonly state: HardState
 }
 
 /** A server of an ensemble has come to serve in this role; until its {@link TermEnded}, or until its process ends. */
@@ -417,6 +425,7 @@ export type Observation =
   | Synchronised
   | MembershipChanged
   | EpochOnDisk
+  | HardStateOnDisk
   | TermStarted
   | TermEnded
   | ServerEnded

@@ -1,5 +1,5 @@
 /** A machine whose process is a member of an ensemble. */
-import type { Membership, Role } from '@quorate/consensus'
+import type { ConsensusName, Membership, Role } from '@quorate/consensus'
 import { utf8Decode, type Zxid } from '@quorate/protocol'
 import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
@@ -9,6 +9,7 @@ import { usPerMs, type World } from '../world.ts'
 import { memberOptions } from './ensemble-member-factory.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { KnownTxns } from './known-txns.ts'
+import { HardStateWatcher } from './hard-state-watcher.ts'
 import { codeOf, Machine } from './machine.ts'
 import {
   type LoadCause,
@@ -25,6 +26,7 @@ const epochPath = '/data/version-2/currentEpoch'
 
 /** What the operator of an ensemble knows and decides. */
 export interface EnsembleOperator {
+  readonly consensus: ConsensusName
   readonly knownTxns: KnownTxns
   readonly tickTimeMs: number
   readonly parse: MembershipParser
@@ -42,6 +44,7 @@ export interface EnsembleOperator {
 export class EnsembleServer extends Machine implements MemberListener {
   readonly serverId: number
   readonly #operator: EnsembleOperator
+  readonly #hardState: HardStateWatcher
   #driver: SimulatedMemberDriver | undefined
   #memberships: SimulatedMemberships | undefined
   #role: Role | undefined
@@ -71,7 +74,11 @@ export class EnsembleServer extends Machine implements MemberListener {
     super(parts.operator.nameOf(serverId), parts)
     this.serverId = serverId
     this.#operator = parts.operator
-    this.disk.onDirectorySynced = () => this.#tellEpochOnDisk()
+    this.#hardState = new HardStateWatcher(this.host.name, this.disk, this.world)
+    this.disk.onDirectorySynced = (directory) => {
+      this.#tellEpochOnDisk()
+      this.#hardState.directorySynced(directory)
+    }
   }
 
   /** What it serves as; undefined: it looks for a leader, or is down. */
@@ -86,6 +93,11 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   get epoch(): number {
     return this.#epoch
+  }
+
+  /** Whether it could vote after a restart. A Raft or Paxos server that started empty cannot until a leader has admitted it. */
+  get mayVote(): boolean {
+    return this.#operator.consensus === 'zab' || this.#hardState.state?.standing === 'member'
   }
 
   /** The log on its disk holds everything up to here. */
@@ -144,6 +156,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.#role = undefined
     this.#driver = undefined
     this.#isDiskless = false
+    if (losesDisk) this.#hardState.forget()
     super.end(losesPower, losesDisk)
   }
 
@@ -293,7 +306,8 @@ export class EnsembleServer extends Machine implements MemberListener {
       digestMismatched: (zxid) =>
         world.observe({ type: 'digestMismatched', server: host.name, zxid }),
     })
-    return { ...options, zab: { ...options.zab, isDiskless: this.#isDiskless } }
+    const { consensus } = this.#operator
+    return { ...options, consensus, zab: { ...options.zab, isDiskless: this.#isDiskless } }
   }
 
   #tellEpochOnDisk(): void {
@@ -322,6 +336,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   }
 
   #becomeDoubtful(): void {
+    this.#hardState.forget()
     if (this.isDown)
       this.world.observe({
         type: 'serverEnded',

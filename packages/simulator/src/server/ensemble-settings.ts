@@ -1,4 +1,5 @@
 /** How the servers of an ensemble are configured, all alike: drawn from the seed, so that every switch is in every position sometimes. */
+import type { ConsensusName } from '@quorate/consensus'
 import type { Prng } from '../prng.ts'
 
 export interface EnsembleSettings {
@@ -44,7 +45,9 @@ const containerCheckIntervalsMs = [100, 500]
 const loadSlicesBytes = [500, 2_000, 1_048_576, 1_048_576]
 const leaderDiskLagsMs = [0, 50, 150]
 
-export function drawSettings(random: Prng): EnsembleSettings {
+/** A seed draws the same settings for every engine, except that only Zab has groups and observer masters. */
+export function drawSettings(random: Prng, consensus: ConsensusName = 'zab'): EnsembleSettings {
+  const isZab = consensus === 'zab'
   return {
     commitLogCount: random.pick(commitLogCounts),
     snapshotSizeFactor: random.pick(snapshotSizeFactors),
@@ -57,13 +60,13 @@ export function drawSettings(random: Prng): EnsembleSettings {
       'upgraded',
       'upgraded',
     ]),
-    hasGroups: random.chance(0.15),
+    hasGroups: random.chance(0.15) && isZab,
     snapCount: random.pick(snapCounts),
     snapshotSliceBytes: random.pick(snapshotSlicesBytes),
     snapshotPauseUs: random.pick(snapshotPausesUs),
     containerCheckIntervalMs: random.pick(containerCheckIntervalsMs),
     leaderDiskLagMs: random.pick(leaderDiskLagsMs),
-    hasObserverMasters: random.fork('observer masters').chance(0.4),
+    hasObserverMasters: random.fork('observer masters').chance(0.4) && isZab,
     snapshotsHaveOutcomes: random.fork('outcomes in snapshots').chance(0.7),
     loadSliceBytes: random.fork('load slices').pick(loadSlicesBytes),
   }

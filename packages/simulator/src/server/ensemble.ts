@@ -9,12 +9,12 @@
  * 2. when a leader that still counts on an epoch which it accepted must have given up.
  *
  * Until it has been brought into step nobody else loses anything. While a reconfiguration is under way, all of this is asked of
- * both memberships.
+ * both memberships. A Raft or Paxos server counts towards these quorums only once its disk says that it may vote.
  *
  * Servers that are no members (yet, or any more) run on beside the ensemble: they may be taken in at any time.
  */
 import type { Zxid } from '@quorate/protocol'
-import type { Membership } from '@quorate/consensus'
+import type { ConsensusName, Membership } from '@quorate/consensus'
 import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica'
 import type { Network } from '../network/network.ts'
 import { groupLines, type ReconfigurationSettings } from '../workload/reconfigurations.ts'
@@ -26,6 +26,8 @@ import type { Member } from './simulated-member-driver.ts'
 import type { MembershipParser } from './simulated-memberships.ts'
 
 export interface EnsembleOptions {
+  /** The default is Zab. */
+  readonly consensus?: ConsensusName
   readonly voterCount: number
   readonly observerCount: number
   /** Servers that run beside the ensemble, for a reconfiguration to take them in. */
@@ -42,6 +44,7 @@ const changeMostUs = 2_500_000
 
 export class Ensemble implements EnsembleOperator {
   readonly knownTxns: KnownTxns = new KnownTxns()
+  readonly consensus: ConsensusName
   readonly tickTimeMs: number
   readonly parse: MembershipParser
   readonly settings: EnsembleSettings
@@ -60,8 +63,9 @@ export class Ensemble implements EnsembleOperator {
     this.#options = options
     this.tickTimeMs = options.tickTimeMs
     this.parse = options.parse
+    this.consensus = options.consensus ?? 'zab'
     const random = world.random.fork('settings')
-    this.settings = drawSettings(random)
+    this.settings = drawSettings(random, this.consensus)
     world.scheduler.note('operator', 'configures servers with %', JSON.stringify(this.settings))
     const voters = Array.from({ length: options.voterCount }, (_, at) => at + 1)
     this.#groupLines = this.settings.hasGroups ? groupLines(voters, random) : []
@@ -93,7 +97,12 @@ export class Ensemble implements EnsembleOperator {
       addresses: `server.${server.serverId}=${server.host.name}:2888:3888`,
       clientAddress: `${server.host.name}:2181`,
     }))
-    return { servers, votersUsual: this.#options.voterCount, mayChange: () => this.#mayChange() }
+    return {
+      servers,
+      votersUsual: this.#options.voterCount,
+      changesOneVoter: this.consensus !== 'zab',
+      mayChange: () => this.#mayChange(),
+    }
   }
 
   nameOf(serverId: number): string {
@@ -172,7 +181,7 @@ export class Ensemble implements EnsembleOperator {
     return quorums.isQuorum((id) => {
       const other = this.servers[id - 1]
       if (other === undefined || other === server || other.role === undefined) return false
-      return other.durableZxid >= this.#lostAtZxid && other.epoch === leader.epoch
+      return other.mayVote && other.durableZxid >= this.#lostAtZxid && other.epoch === leader.epoch
     })
   }
 }

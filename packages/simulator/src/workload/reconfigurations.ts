@@ -4,6 +4,7 @@
  * seen. Where votes have groups and weights these go along, and are changed too.
  *
  * 1. One voter at least is asked for; mostly as many as there usually are.
+ * 2. Raft and Paxos change one voter at a time and have no groups. A few requests ask for more, which the leader must refuse.
  */
 import { ErrorCode, type Zxid } from '@quorate/protocol'
 import type { Answer, Operation } from '../client/operation.ts'
@@ -21,6 +22,8 @@ export interface ReconfigurableServer {
 export interface ReconfigurationSettings {
   readonly servers: readonly ReconfigurableServer[]
   readonly votersUsual: number
+  /** Whether the engine accepts only changes of a single voter. */
+  readonly changesOneVoter?: boolean
   /** Asked before each change: not while the operator has to do without a server whose disk is lost, or nobody could. */
   mayChange(): boolean
 }
@@ -29,6 +32,7 @@ export interface ReconfigurationSettings {
 type Part = 'participant' | 'observer' | undefined
 
 const configPath = '/zookeeper/config'
+const unsupportedChance = 0.2
 
 export class Reconfigurations implements Workload {
   readonly #random: Prng
@@ -86,8 +90,10 @@ export class Reconfigurations implements Workload {
       : this.#random.between(2, Math.max(2, servers.length))
     for (let i = 0; i < count; i++) {
       const server = this.#random.pick(servers)
+      const part = this.#part(wanted)
+      if (!this.#mayAsk(new Map(wanted).set(server.serverId, part))) continue
       changed.add(server)
-      wanted.set(server.serverId, this.#part(wanted))
+      wanted.set(server.serverId, part)
     }
     if (votersIn(wanted) === 0) return undefined
     const version = this.#random.chance(0.5) ? this.#version : -1
@@ -106,6 +112,14 @@ export class Reconfigurations implements Workload {
       ...(leaving.length > 0 ? { leaving: leaving.join(',') } : {}),
       version,
     }
+  }
+
+  #mayAsk(wanted: ReadonlyMap<number, Part>): boolean {
+    if (this.#settings.changesOneVoter !== true) return true
+    const changes = [...wanted].filter(
+      ([id, part]) => (part === 'participant') !== (this.#parts.get(id) === 'participant'),
+    )
+    return changes.length <= 1 || this.#random.chance(unsupportedChance)
   }
 
   /** Few voters, and many, draw back to as many as there usually are. */

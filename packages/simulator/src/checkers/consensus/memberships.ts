@@ -1,3 +1,4 @@
+import type { ConsensusName } from '@quorate/consensus'
 import type {
   Applied,
   MembershipChanged,
@@ -21,7 +22,8 @@ import type { Checker } from '../checker.ts'
  * 2. Versions grow on each server, except that a restart may go back to what was durable, and a lost disk to the beginning.
  * 3. A later membership than the first is that of a transaction, which is committed when it comes into force.
  * 4. Who leads is a voter: of the last membership, or of one that its own history has behind that.
- * 5. A leader delivers nothing behind the transaction that takes its vote.
+ * 5. A Zab leader delivers nothing after the transaction that takes its vote. A Raft or Paxos leader still commits what is in flight,
+ *    with a quorum of the new configuration, but proposes nothing more.
  */
 export class Memberships implements Checker {
   readonly name = 'memberships'
@@ -29,10 +31,12 @@ export class Memberships implements Checker {
     'serverEnded',
     'termEnded',
     'termStarted',
+    'proposed',
     'applied',
     'membershipChanged',
   ]
   readonly #history: TxnHistory
+  readonly #consensus: ConsensusName
   readonly #cursor: CommittedCursor
   readonly #texts = new Map<string, { readonly server: string; readonly text: string }>()
   readonly #versions = new Map<string, number>()
@@ -41,7 +45,8 @@ export class Memberships implements Checker {
   readonly #leaders = new Map<string, 'voter' | 'removed'>()
   #inForce: Electorate | undefined
 
-  constructor(history: TxnHistory) {
+  constructor(history: TxnHistory, consensus: ConsensusName = 'zab') {
+    this.#consensus = consensus
     this.#history = history
     this.#cursor = new CommittedCursor(history)
   }
@@ -57,6 +62,10 @@ export class Memberships implements Checker {
         return undefined
       case 'termStarted':
         return observation.role === 'leading' ? this.#leaderStarted(observation) : undefined
+      case 'proposed':
+        return this.#consensus !== 'zab' && this.#leaders.get(observation.server) === 'removed'
+          ? `${observation.server} proposes ${formatZxid(observation.zxid)} after losing its vote`
+          : undefined
       case 'applied':
         return this.#applied(observation)
       case 'membershipChanged':
@@ -99,7 +108,7 @@ export class Memberships implements Checker {
     this.#advance()
     const state = this.#leaders.get(server)
     if (state === undefined) return undefined
-    if (state === 'removed')
+    if (state === 'removed' && this.#consensus === 'zab')
       return `${server} delivers ${formatZxid(zxid)} as leader after losing its vote`
     if (reconfigurationIn(txn)?.voters.includes(server) === false)
       this.#leaders.set(server, 'removed')

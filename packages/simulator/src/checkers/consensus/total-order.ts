@@ -1,4 +1,5 @@
-import type { Txn, Zxid } from '@quorate/protocol'
+import type { ConsensusName } from '@quorate/consensus'
+import { OpCode, type Txn, type Zxid } from '@quorate/protocol'
 import type {
   Applied,
   HistoryCut,
@@ -14,6 +15,7 @@ import {
   epochOf,
   formatZxid,
   type HistoryEntry,
+  isEpochStart,
   isSuccessor,
   lastCommittedIn,
   type TxnHistory,
@@ -35,7 +37,7 @@ interface ServerLog {
   cutFrom: HistoryEntry | undefined
   /** It was told to take another state; until it tells what it has loaded, or is told something else. */
   isReplacing: boolean
-  /** What the leaders that planned its synchronisations had committed then, by leader. */
+  /** By leader: the histories to which that leader planned to bring this server. */
   plans: Map<string, readonly HistoryEntry[]>
   /** Whether it has told anything that only members of ensembles tell. */
   isMember: boolean
@@ -55,15 +57,19 @@ interface ServerLog {
  *    another has all of it. What else the leader commits
  *    meanwhile it commits without this server, and sends it again; commit-quorum has an eye on that. A server that crashes while it
  *    cuts its log, or replaces its state, comes back with that done or not.
+ * 7. Raft and Paxos compare with the leader's whole log instead: a server keeps every entry that it shares with that log, whether it
+ *    truncates its own or receives a snapshot. A Raft leader starts with the no-op of its term, and with nothing else of that term.
  */
 export class TotalOrder implements Checker {
   readonly name = 'total-order'
   readonly #history: TxnHistory
+  readonly #consensus: ConsensusName
   readonly #servers = new Map<string, ServerLog>()
   readonly #startByEpoch = new Map<number, HistoryEntry>()
 
-  constructor(history: TxnHistory) {
+  constructor(history: TxnHistory, consensus: ConsensusName = 'zab') {
     this.#history = history
+    this.#consensus = consensus
   }
 
   observe(observation: Observation): string | undefined {
@@ -174,10 +180,21 @@ export class TotalOrder implements Checker {
     if (cutFrom !== undefined) return this.#cutProblem(server, entry, cutFrom, isStart)
     // A state that a leader sent may leave a branch that was never committed, or what was not yet when it was planned.
     const isReplaced = cause === 'replaced' || (isStart && isReplacing)
+    if (isReplaced && this.#consensus !== 'zab')
+      return this.#erasureProblem(server, entry, durableZxid)
     const isNoOlder = isReplaced && this.#hasAllOfAPlan(server, entry)
     return this.#history.isCommitted(durableZxid) && !isNoOlder
       ? `loads ${formatZxid(entry.zxid)} after making the committed ${formatZxid(durableZxid)} durable`
       : undefined
+  }
+
+  #erasureProblem(server: ServerLog, entry: HistoryEntry, durableZxid: Zxid): string | undefined {
+    const before = this.#history.entryOf(durableZxid) ?? this.#history.root
+    const plans = server.plans.get(server.synchronisedBy ?? '') ?? [lastCommittedIn(before)]
+    const common = plans.map((plan) => this.#history.lastCommon(plan, before))
+    return common.some((last) => this.#history.isPrefix(last, entry))
+      ? undefined
+      : `replaces its log with a snapshot at ${formatZxid(entry.zxid)}, although it matches its leader's history up to ${formatZxid(common.at(-1)!.zxid)}`
   }
 
   #historyCut({ server: name, zxid }: HistoryCut): string | undefined {
@@ -218,7 +235,8 @@ export class TotalOrder implements Checker {
   }
 
   #planned({ server, learner, committedZxid }: SyncPlanned): void {
-    const entry = this.#history.entryOf(committedZxid)
+    const entry =
+      this.#consensus === 'zab' ? this.#history.entryOf(committedZxid) : this.#server(server).logged
     if (entry === undefined) return
     const { plans } = this.#server(learner)
     plans.set(server, [...(plans.get(server) ?? []), entry].slice(-plansMax))
@@ -246,7 +264,7 @@ export class TotalOrder implements Checker {
     const problem = this.#history.commit(entry)
     if (problem !== undefined) return `starts to lead epoch ${epoch}: ${problem}`
     this.#startByEpoch.set(epoch, entry)
-    if (epochOf(entry.zxid) >= epoch)
+    if (epochOf(entry.zxid) >= epoch && !(this.#consensus === 'raft' && isNoOpOf(epoch, entry)))
       return `starts to lead epoch ${epoch} with ${formatZxid(entry.zxid)} in its history`
     return entry.position >= required.position
       ? undefined
@@ -303,6 +321,11 @@ export class TotalOrder implements Checker {
     this.#servers.set(name, server)
     return server
   }
+}
+
+function isNoOpOf(epoch: number, { zxid, txn }: HistoryEntry): boolean {
+  const isFirst = epochOf(zxid) === epoch && isEpochStart(zxid - 1)
+  return isFirst && txn?.body.type === OpCode.error && txn.header.clientId === 0n
 }
 
 function told(server: string, problem: string | undefined): string | undefined {

@@ -1,0 +1,55 @@
+/** Reports the hard state of a Raft or Paxos server to the checkers whenever a new record has become durable. */
+import { EngineError, type HardState, hardStateFileName, parseHardState } from '@quorate/consensus'
+import { utf8Decode } from '@quorate/protocol'
+import type { SimulatedDisk } from '../disk/simulated-disk.ts'
+import type { World } from '../world.ts'
+
+const stateDirectory = '/data/version-2'
+
+export class HardStateWatcher {
+  readonly #server: string
+  readonly #disk: SimulatedDisk
+  readonly #world: World
+  #text: string | undefined
+  #state: HardState | undefined
+
+  constructor(server: string, disk: SimulatedDisk, world: World) {
+    this.#server = server
+    this.#disk = disk
+    this.#world = world
+  }
+
+  /** The last record that was durable. */
+  get state(): HardState | undefined {
+    return this.#state
+  }
+
+  /** The disk is lost or damaged. */
+  forget(): void {
+    this.#text = undefined
+    this.#state = undefined
+  }
+
+  /** The file is replaced by a rename, so a record is durable once its directory has been fsynced. */
+  directorySynced(directory: string): void {
+    if (directory !== stateDirectory) return
+    const bytes = this.#disk.contents(`${directory}/${hardStateFileName}`)
+    const text = bytes && utf8Decode(bytes)
+    if (text === undefined || text === this.#text) return
+    this.#text = text
+    const state = parseIntact(text)
+    this.#state = state
+    if (state !== undefined)
+      this.#world.observe({ type: 'hardStateOnDisk', server: this.#server, state })
+  }
+}
+
+/** A damaged record is for the server to report. */
+function parseIntact(text: string): HardState | undefined {
+  try {
+    return parseHardState(text)
+  } catch (error) {
+    if (error instanceof EngineError) return undefined
+    throw error
+  }
+}
