@@ -1,40 +1,24 @@
-/**
- * A server without peers, as a pure composition: the service for its clients in front, an engine that is alone in the middle, the
- * tree behind. It knows no socket, file or clock; the driver brings events and carries out what {@link ReplicaDriver} is asked.
- *
- * The driver calls {@link Replica.advanceClock} before every event, so that one event has one time.
- */
-import { type ConsensusEngine, type LogCode, StandaloneEngine } from '@quorate/consensus'
+/** The form of a standalone replica whose caller recovers the tree and writes the log. It adds no behaviour to `ServerReplica`. */
 import type { Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
+import { ServerReplica } from './composition/server-replica.ts'
 import type { ClientConnection } from './connection/client-connection.ts'
-import { ClientService, serviceMemory } from './client-service.ts'
-import type { ClientLink, ReplicaDriver, ReplicaReport } from './driver-port.ts'
-import type { ServerView, SessionsView, WatchesView } from './monitoring/inspection.ts'
+import type { ClientLink, ReplicaDriver } from './driver-port.ts'
+import { DriverHistory } from './history/driver-history.ts'
+import type { Replayed } from './history/snapshot-schedule.ts'
+import type { Counters, ServerView, SessionsView, WatchesView } from './monitoring/inspection.ts'
 import type { ReplicaOptions } from './replica-options.ts'
-import { FullDiskAuthority } from './roles/full-disk-authority.ts'
-import { LeaderAuthority } from './roles/leader-authority.ts'
-import { SessionIds } from './sessions/session-ids.ts'
-import { type Replayed, SnapshotSchedule } from './history/snapshot-schedule.ts'
 
+/** @deprecated Use {@link ServerReplica}, which also recovers the tree and writes the log. */
 export class Replica {
-  readonly #driver: ReplicaDriver<LogCode>
-  readonly #tree: Tree
-  readonly #engine: ConsensusEngine
-  readonly #service: ClientService
-  /** Undefined: the log takes nothing, and only reads are served. */
-  readonly #leader: LeaderAuthority | undefined
-  readonly #snapshots: SnapshotSchedule
-  readonly #memory = serviceMemory()
-  #isSnapshotDue = false
-  #isTakingSnapshot = false
-  #isStartingSync = false
-  #isTurnEndRequested = false
+  readonly #history: DriverHistory
+  readonly #replica: ServerReplica
+  readonly #now: { monotonicMs: number; wallMs: number }
+  #snapshotEnded: (() => void) | undefined
 
   /**
-   * @param tree as recovered from disk
-   * @param start the time now (ms on the monotonic clock that `advanceClock` goes on with, and ms since 1970), and
-   *   what recovery replayed. With `isDiskless` the log takes nothing: only reads are served
+   * @param tree the tree recovered from disk
+   * @param start the current time, as for {@link advanceClock}, and what recovery replayed. With `isDiskless` only reads are served
    */
   constructor(
     options: ReplicaOptions,
@@ -46,155 +30,107 @@ export class Replica {
       readonly isDiskless?: boolean
     } & Partial<Replayed>,
   ) {
-    this.#driver = driver
-    this.#tree = tree
-    this.#snapshots = new SnapshotSchedule(options, start)
-    this.#engine = new StandaloneEngine(tree.lastZxid, {
-      append: (proposal) => driver.append(proposal.zxid, proposal.bytes),
-      sync: (upTo) => driver.sync(upTo),
-      deliver: (proposal) => this.#service.authority.deliver(proposal),
-    })
-    const { serverId } = options
-    const sessionIds = new SessionIds({ serverId, wallMs: start.wallMs })
-    const service = {
+    const now = { monotonicMs: start.monotonicMs, wallMs: start.wallMs }
+    this.#now = now
+    this.#history = new DriverHistory(driver, tree, start)
+    this.#replica = new ServerReplica({
       options,
-      tree,
-      ports: {
-        requestTurnEnd: () => this.#requestTurnEnd(),
-        after: (delayMs: number, run: () => void) => driver.after?.(delayMs, run),
-        txnApplied: (lengthBytes: number) => this.#txnApplied(lengthBytes),
-        report: (report: ReplicaReport<LogCode>) => driver.report(report),
+      storage: this.#history,
+      isDiskless: start.isDiskless === true,
+      driver: {
+        get monotonicMs() {
+          return now.monotonicMs
+        },
+        get wallMs() {
+          return now.wallMs
+        },
+        after(delayMs, run) {
+          driver.after?.(delayMs, run)
+          return { cancel() {} }
+        },
+        requestTurnEnd: () => driver.requestTurnEnd(),
+        writeSnapshot: (image, ended) => {
+          this.#snapshotEnded = ended
+          driver.takeSnapshot(image)
+        },
+        abortSnapshot() {},
+        report: (report) => driver.report(report),
+        failed(error) {
+          throw error
+        },
       },
-      memory: this.#memory,
-      now: start,
-    }
-    const common = { tree, options, sessionIds }
-    if (start.isDiskless === true) {
-      this.#service = new ClientService({
-        ...service,
-        authority: (host, order) => new FullDiskAuthority({ ...common, host, order }),
-      })
-      return
-    }
-    const leading = new ClientService({
-      ...service,
-      authority: (host, order) =>
-        new LeaderAuthority({ ...common, host, order, term: this.#engine, isAlone: true }),
     })
-    this.#service = leading
-    this.#leader = leading.authority
-    this.#leader.expireOrphans()
+    this.#replica.start(() => {})
   }
 
   get lastZxid(): Zxid {
-    return this.#tree.lastZxid
+    return this.#replica.lastZxid
   }
 
+  /** Call this before every event, with milliseconds on a monotonic clock and since 1970. */
   advanceClock(monotonicMs: number, wallMs: number): void {
-    this.#service.advanceClock(monotonicMs, wallMs)
+    this.#now.monotonicMs = monotonicMs
+    this.#now.wallMs = wallMs
   }
 
   connected(link: ClientLink): ClientConnection {
-    return this.#service.connected(link)
+    return this.#replica.clientConnected(link)!
   }
 
-  /** The peer sent `bytes[start, end)`, which the caller may use again afterwards. */
+  /** The client sent `bytes[start, end)`, which the caller may reuse afterwards. */
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
-    this.#service.received(connection, bytes, start, end)
+    this.#replica.received(connection, bytes, start, end)
   }
 
   disconnected(connection: ClientConnection): void {
-    this.#service.disconnected(connection)
+    this.#replica.disconnected(connection)
   }
 
-  /** The peer has taken everything that was queued for it. */
+  /** The client has read everything that was queued for it. */
   drained(connection: ClientConnection): void {
-    this.#service.drained(connection)
+    this.#replica.drained(connection)
   }
 
-  synced(upTo: Zxid): void {
-    this.#engine.synced(upTo)
-    this.#service.deliveriesEnded()
-    this.#takeDueSnapshot()
-    this.#startSync()
+  /** Completes the call of `ReplicaDriver.sync` that is in flight. */
+  synced(_upTo: Zxid): void {
+    this.#history.synced()
   }
 
   turnEnded(): void {
-    this.#isTurnEndRequested = false
-    this.#startSync()
-    this.#service.turnEnded()
+    this.#replica.turnEnded()
   }
 
-  /** Some time has passed: expire sessions, clean containers and TTL nodes. Call it every half tick or so. */
+  /** Expires sessions, and deletes containers and TTL nodes that are due. Call it every half tick. */
   ticked(): void {
-    this.#service.ticked()
+    this.#replica.ticked()
   }
 
-  /** The snapshot that was asked for is on disk, or could not be written (the driver said why). */
+  /** The requested snapshot is on disk, or could not be written. */
   snapshotEnded(): void {
-    this.#isTakingSnapshot = false
+    this.#snapshotEnded?.()
   }
 
   connections(): Iterable<ClientConnection> {
-    return this.#service.connections()
+    return this.#replica.inspection.connections()
   }
 
   view(): ServerView {
-    return this.#service.view()
+    return this.#replica.inspection.view()
   }
 
   sessionsView(): SessionsView {
-    return this.#service.sessionsView()
+    return this.#replica.inspection.sessionsView()!
   }
 
   watchesView(): WatchesView {
-    return this.#service.watchesView()
+    return this.#replica.inspection.watchesView()!
   }
 
-  /** Counters that only grow, by Apache's metric names. */
-  counters(): Readonly<Record<string, number>> {
-    const { queued, removed } = this.#leader?.changeCounts ?? { queued: 0, removed: 0 }
-    const { waits, refusals } = this.#service.throttleCounts
-    return {
-      ...this.#memory.stats.counters,
-      request_throttle_wait_count: waits,
-      throttled_ops: refusals,
-      outstanding_changes_queued: queued,
-      outstanding_changes_removed: removed,
-    }
+  counters(): Counters {
+    return this.#replica.inspection.counters()
   }
 
-  /** `srst`: the server's latencies and counts start anew. */
   resetStats(): void {
-    this.#memory.stats.reset()
-  }
-
-  #requestTurnEnd(): void {
-    if (this.#isTurnEndRequested) return
-    this.#isTurnEndRequested = true
-    this.#driver.requestTurnEnd()
-  }
-
-  #txnApplied(lengthBytes: number): void {
-    if (this.#snapshots.isDueAfter(lengthBytes)) this.#isSnapshotDue = true
-  }
-
-  /** What was proposed meanwhile goes to disk. A disk that is done at once gets the next sync with the next turn, not deeper in the stack. */
-  #startSync(): void {
-    if (this.#isStartingSync) {
-      this.#service.requestTurnEndIfNeeded()
-      return
-    }
-    this.#isStartingSync = true
-    this.#engine.turnEnded()
-    this.#isStartingSync = false
-  }
-
-  #takeDueSnapshot(): void {
-    if (!this.#isSnapshotDue || this.#isTakingSnapshot) return
-    this.#isSnapshotDue = false
-    this.#isTakingSnapshot = true
-    this.#snapshots.taken()
-    this.#driver.takeSnapshot(this.#tree.openImage())
+    this.#replica.inspection.resetStats()
   }
 }

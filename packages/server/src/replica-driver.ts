@@ -1,128 +1,126 @@
 /**
- * Carries out what the replica asks for, and brings it what happens: the only place where the two meet.
+ * Hosts the replica on Node's event loop: it carries out the replica's requests, and passes it the events of clients and timers.
  *
- * 1. Every event has the time of its own moment: the clock is advanced before it.
- * 2. A sync that failed is the end: nothing is acknowledged after it, and the server stops.
- * 3. After {@link ReplicaDriver.stop} the replica hears of nothing new but the end of the sync under way.
+ * 1. The replica is entered by one call at a time, and by none after it has stopped or failed.
+ * 2. A timer runs after the input that has arrived, so that a pause of the process is not mistaken for a failure of others.
+ * 3. A disk failure is final: nothing is acknowledged after it, and the server stops.
+ * 4. The clocks are read at most once per event.
  */
-import type { LogCode } from '@quorate/consensus'
-import type { TxnLog } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
+import type { Appointment, LogCode } from '@quorate/consensus'
 import {
   type ClientConnection,
-  type Counters,
-  type Replayed,
-  Replica,
-  type ReplicaDriver as ReplicaDriverPort,
-  type ReplicaOptions,
+  type HistoryObserver,
   type ReplicaReport,
-  type ServerView,
-  type SessionsView,
-  type WatchesView,
+  type ServerDriver,
+  ServerReplica,
+  type ServerReplicaParts,
+  type TermObserver,
 } from '@quorate/replica'
-import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { SnapshotImage } from '@quorate/tree'
+import { monotonicMs } from './event-loop/monotonic-ms.ts'
+import { Timers } from './event-loop/timers.ts'
+import { atTurnEnd } from './event-loop/turn-end.ts'
+import type { LogSink } from './logging/server-log.ts'
 import type { ClientPortHandler } from './network/client-port/client-port.ts'
 import type { SocketLink } from './network/client-port/socket-link.ts'
-import { DigestHistory } from './monitoring/digest-history.ts'
-import { MemberTimers } from './ensemble/member-timers.ts'
-import type { ServerMode } from './four-letter-words/inspected-server.ts'
-import { monotonicMs } from './event-loop/monotonic-ms.ts'
-import type { InspectedReplica } from './monitoring/server-inspection.ts'
-import type { LogSink } from './logging/server-log.ts'
-import { atTurnEnd } from './event-loop/turn-end.ts'
 
 export interface ReplicaDriverOptions {
-  readonly replica: ReplicaOptions
-  readonly tree: Tree
-  /** What recovery replayed into the tree. */
-  readonly replayed?: Replayed
-  /** The log takes nothing: only reads are served. */
-  readonly isDiskless?: boolean
-  readonly txnLog: TxnLog
+  readonly replica: (driver: ServerDriver) => ServerReplicaParts
+  /** Whether clients may connect while this server leads. Default true. */
+  readonly leaderServes?: boolean | undefined
   readonly log: LogSink<LogCode>
-  /** Writes the image and calls `ended`. */
-  readonly takeSnapshot: (image: SnapshotImage, ended: () => void) => void
+  readonly historyObserver?: HistoryObserver | undefined
+  readonly termObserver?: TermObserver | undefined
+  /** Called after each event that may have changed the replica's state. */
+  readonly eventEnded?: () => void
+  readonly writeSnapshot: (image: SnapshotImage, ended: () => void) => void
+  readonly abortSnapshot: () => void
   readonly answerWord: ClientPortHandler<ClientConnection>['answer']
-  /** The log can no longer be written. */
+  /** The replica cannot continue. Called at most once. */
   readonly failed: (error: Error) => void
 }
 
-export class ReplicaDriver
-  implements ReplicaDriverPort, ClientPortHandler<ClientConnection>, InspectedReplica
-{
-  readonly mode: ServerMode
-  readonly replica: Replica
-  readonly digests: DigestHistory = new DigestHistory()
+export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConnection> {
+  readonly replica: ServerReplica
+  readonly historyObserver: HistoryObserver | undefined
+  readonly termObserver: TermObserver | undefined
   readonly #options: ReplicaDriverOptions
-  readonly #timers = new MemberTimers()
-  #isTurnEndDue = false
-  #isSyncing = false
-  #isStopped = false
-  #hasFailed = false
-  #idle: (() => void) | undefined
+  readonly #timers = new Timers()
+  readonly #endTurn = (): void => this.replica.turnEnded()
+  #isOver = false
+  /** Resolves the promise of {@link stop}. */
+  #ended: () => void = () => {}
+  /** The time of the current event; undefined until the replica asks for it. */
+  #nowMs: number | undefined
+  #nowWallMs: number | undefined
+  #isEntered = false
 
   constructor(options: ReplicaDriverOptions) {
     this.#options = options
-    const { isDiskless = false } = options
-    this.mode = isDiskless ? 'read-only' : 'standalone'
-    const clock = { monotonicMs: monotonicMs(), wallMs: Date.now() }
-    this.replica = new Replica(options.replica, this, options.tree, {
-      ...clock,
-      ...options.replayed,
-      isDiskless,
+    this.historyObserver = options.historyObserver
+    this.termObserver = options.termObserver
+    this.replica = new ServerReplica(options.replica(this))
+  }
+
+  get isServing(): boolean {
+    return !this.#isOver && this.replica.isServing
+  }
+
+  get admitsClients(): boolean {
+    if (this.#isOver) return false
+    return this.#options.leaderServes !== false || this.replica.state !== 'leading'
+  }
+
+  /** Stops the replica. Resolves when its log is durable and closed, or when the disk has failed. */
+  async stop(): Promise<void> {
+    if (this.#isOver) return
+    await new Promise<void>((resolve) => {
+      this.#ended = resolve
+      this.replica.stop(() => this.#end())
     })
   }
 
-  // What the replica asks for.
-
-  append(zxid: Zxid, txn: Uint8Array): void {
-    if (this.#options.replica.digestEnabled) this.digests.record(zxid, txn, 0, txn.length)
-    try {
-      this.#options.txnLog.append(zxid, txn)
-    } catch (error) {
-      this.#fail(error as Error)
-    }
+  /** Runs an event of the replica, unless the replica has stopped. */
+  enter(event: () => void): void {
+    if (this.#isOver) return
+    this.#begin()
+    event()
+    this.#isEntered = false
+    this.#options.eventEnded?.()
   }
 
-  sync(upTo: Zxid): void {
-    if (this.#hasFailed) return
-    this.#isSyncing = true
-    this.#options.txnLog.sync((error) => {
-      this.#isSyncing = false
-      if (error !== undefined || this.#hasFailed) {
-        if (error !== undefined) this.#fail(error)
-        this.#tellWhenIdle()
-        return
-      }
-      this.#advanceClock()
-      this.replica.synced(upTo)
-      this.#tellWhenIdle()
-    })
+  // Requests of the replica.
+
+  get monotonicMs(): number {
+    return this.#isEntered ? (this.#nowMs ??= monotonicMs()) : monotonicMs()
+  }
+
+  get wallMs(): number {
+    return this.#isEntered ? (this.#nowWallMs ??= Date.now()) : Date.now()
+  }
+
+  after(delayMs: number, run: () => void): Appointment {
+    return this.#timers.after(delayMs, () => this.enter(run))
+  }
+
+  yieldToInput(run: () => void): void {
+    setImmediate(() => this.enter(run))
+  }
+
+  runSyncCompletion(run: () => void): void {
+    this.enter(run)
   }
 
   requestTurnEnd(): void {
-    if (this.#isTurnEndDue) return
-    this.#isTurnEndDue = true
-    atTurnEnd(() => {
-      this.#isTurnEndDue = false
-      if (this.#hasFailed) return
-      this.#advanceClock()
-      this.replica.turnEnded()
-      this.#tellWhenIdle()
-    })
+    atTurnEnd(() => this.enter(this.#endTurn))
   }
 
-  after(delayMs: number, run: () => void): void {
-    this.#timers.after(delayMs, () => {
-      if (!this.isServing) return
-      this.#advanceClock()
-      run()
-    })
+  writeSnapshot(image: SnapshotImage, ended: () => void): void {
+    this.#options.writeSnapshot(image, () => this.enter(ended))
   }
 
-  takeSnapshot(image: SnapshotImage): void {
-    this.#options.txnLog.roll()
-    this.#options.takeSnapshot(image, () => this.replica.snapshotEnded())
+  abortSnapshot(): void {
+    this.#options.abortSnapshot()
   }
 
   report(report: ReplicaReport<LogCode>): void
@@ -133,35 +131,35 @@ export class ReplicaDriver
     )
   }
 
-  // What happens.
+  failed(error: Error): void {
+    if (this.#isOver) return
+    this.#end()
+    this.#options.failed(error)
+  }
 
-  connected(link: SocketLink<ClientConnection>): ClientConnection {
-    this.#advanceClock()
-    return this.replica.connected(link)
+  // Events of the ticker and the client port.
+
+  ticked(): void {
+    this.enter(() => this.replica.ticked())
+  }
+
+  connected(link: SocketLink<ClientConnection>): ClientConnection | undefined {
+    return this.admitsClients ? this.replica.clientConnected(link) : undefined
   }
 
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
-    if (this.#isStopped) return
-    this.#advanceClock()
+    if (this.#isOver) return
+    this.#begin()
     this.replica.received(connection, bytes, start, end)
+    this.#isEntered = false
   }
 
-  /** What the peer had sent meanwhile is input too. */
   drained(connection: ClientConnection): void {
-    if (this.#isStopped) return
-    this.#advanceClock()
-    this.replica.drained(connection)
+    if (!this.#isOver) this.replica.drained(connection)
   }
 
   disconnected(connection: ClientConnection): void {
-    this.#advanceClock()
-    this.replica.disconnected(connection)
-  }
-
-  ticked(): void {
-    if (this.#isStopped) return
-    this.#advanceClock()
-    this.replica.ticked()
+    if (!this.#isOver) this.replica.disconnected(connection)
   }
 
   hasSession(connection: ClientConnection): boolean {
@@ -169,63 +167,18 @@ export class ReplicaDriver
   }
 
   answer(...request: Parameters<ClientPortHandler<ClientConnection>['answer']>): string {
-    this.#advanceClock()
     return this.#options.answerWord(...request)
   }
 
-  get isServing(): boolean {
-    return !this.#isStopped && !this.#hasFailed
+  #begin(): void {
+    this.#isEntered = true
+    this.#nowMs = undefined
+    this.#nowWallMs = undefined
   }
 
-  // What it shows.
-
-  view(): ServerView {
-    return this.replica.view()
-  }
-
-  sessionsView(): SessionsView {
-    return this.replica.sessionsView()
-  }
-
-  watchesView(): WatchesView {
-    return this.replica.watchesView()
-  }
-
-  counters(): Counters {
-    return {
-      ...this.replica.counters(),
-      serving_without_disk: this.#options.isDiskless === true ? 1 : 0,
-    }
-  }
-
-  resetStats(): void {
-    this.replica.resetStats()
-  }
-
-  /** Takes no more input; resolves when what was under way is durable and answered. */
-  async stop(): Promise<void> {
-    this.#isStopped = true
+  #end(): void {
+    this.#isOver = true
     this.#timers.cancelAll()
-    if (this.#isIdle) return
-    await new Promise<void>((resolve) => (this.#idle = resolve))
-  }
-
-  get #isIdle(): boolean {
-    return !this.#isSyncing && (this.#hasFailed || !this.#isTurnEndDue)
-  }
-
-  #tellWhenIdle(): void {
-    if (this.#isStopped && this.#isIdle) this.#idle?.()
-  }
-
-  #fail(error: Error): void {
-    if (this.#hasFailed) return
-    this.#hasFailed = true
-    this.#tellWhenIdle()
-    this.#options.failed(error)
-  }
-
-  #advanceClock(): void {
-    this.replica.advanceClock(monotonicMs(), Date.now())
+    this.#ended()
   }
 }

@@ -1,91 +1,91 @@
 /**
- * One running server: lock, recovery, replica and client port, put together in that order and taken apart in the other.
+ * One running server, standalone or a member of an ensemble: its lock, disk, replica and ports. They are assembled in that order and
+ * taken apart in reverse.
  */
 import type { LogCode } from '@quorate/consensus'
-import { TxnLog, versionDirectory } from '@quorate/log'
-import type { ClientConnection } from '@quorate/replica'
-import { ClientPort } from './network/client-port/client-port.ts'
+import type { Disk } from '@quorate/log'
+import type { ClientConnection, ReplicaOptions } from '@quorate/replica'
+import type { EnsembleConfig } from './config/ensemble-config.ts'
 import type { ServerConfig } from './config/server-config.ts'
-import type { Releasable } from './storage/data-lock.ts'
 import { describeDiskError } from './disk/disk-full.ts'
-import { ExitCode } from './lifecycle/exit-code.ts'
+import type { SyncMode } from './disk/sync-mode.ts'
+import { SyncPolicy } from './disk/sync-policy.ts'
+import { Ensemble } from './ensemble/ensemble.ts'
+import { InspectedMember } from './ensemble/inspected-member.ts'
+import { monotonicMs } from './event-loop/monotonic-ms.ts'
+import { Ticker } from './event-loop/ticker.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
-import { type Machine, thisMachine } from './machine.ts'
-import { nativePlatform } from './platform/native-platform.ts'
-import { RateLimitedLog } from './logging/rate-limited-log.ts'
-import { type RecoveredTree, recoverTree } from './storage/recovered-tree.ts'
-import { monotonicMs } from './event-loop/monotonic-ms.ts'
-import { ReplicaDriver } from './replica-driver.ts'
+import { ExitCode } from './lifecycle/exit-code.ts'
 import type { RunningServer } from './lifecycle/running-server.ts'
 import { ServerError } from './lifecycle/server-error.ts'
-import { ServerInspection } from './monitoring/server-inspection.ts'
-import type { LogSink } from './logging/server-log.ts'
-import { ServerMeters } from './monitoring/server-meters.ts'
+import { clientPortOptionsOf, replicaOptionsOf, storageOf } from './lifecycle/server-options.ts'
+import { RateLimitedLog } from './logging/rate-limited-log.ts'
+import type { LogLine, LogSink } from './logging/server-log.ts'
 import { ServerReports } from './logging/server-reports.ts'
-import { clientPortOptionsOf, replicaOptionsOf } from './lifecycle/server-options.ts'
-import { SnapshotKeeper } from './storage/snapshot-keeper.ts'
+import { type Machine, thisMachine } from './machine.ts'
+import { DigestHistory } from './monitoring/digest-history.ts'
+import { ObservedHistory } from './monitoring/observed-history.ts'
+import { ReplicaView } from './monitoring/replica-view.ts'
+import { ServerInspection } from './monitoring/server-inspection.ts'
+import { ServerMeters } from './monitoring/server-meters.ts'
+import { type BoundAddress, ClientPort } from './network/client-port/client-port.ts'
+import { ReplicaDriver } from './replica-driver.ts'
 import { anchoredConfig } from './storage/anchored-config.ts'
+import type { Releasable } from './storage/data-lock.ts'
 import { LogMarkerWriter } from './storage/log-marker.ts'
 import { openDirectories } from './storage/open-directories.ts'
-import { SyncPolicy } from './disk/sync-policy.ts'
-import { Ticker } from './event-loop/ticker.ts'
+import { recoveryFailed } from './storage/recovered-tree.ts'
+import { SnapshotKeeper } from './storage/snapshot-keeper.ts'
 
 export interface ServerOptions {
   readonly config: ServerConfig
+  /** Makes the server a member of this ensemble, normally `config.ensemble`. Default: the server is standalone. */
+  readonly ensemble?: EnsembleConfig | undefined
   readonly log: LogSink
   /** Default: the real machine. */
   readonly machine?: Machine
   /** Whether the caller has already locked the directories. Default false. */
   readonly isLocked?: boolean
-  /** Whether the disk is full. The server then only reads it, and refuses writes. */
+  /** Whether the disk is full. A standalone server then refuses writes, and a member observes from memory. Default false. */
   readonly isDiskless?: boolean
-}
-
-/** What a server is made on. */
-interface Ground {
-  readonly machine: Machine
-  /** Undefined: the directories are locked by somebody else. */
-  readonly lock: Releasable | undefined
-  readonly isDiskless: boolean
-  readonly log: LogSink<LogCode>
-  readonly meters: ServerMeters
-  readonly reports: ServerReports
-  readonly recovered: RecoveredTree
 }
 
 export class Server implements RunningServer {
   /** Resolves with the error if the server stops because of a failure. */
   readonly failure: Promise<ServerError>
   readonly #config: ServerConfig
-  readonly #log: LogSink<LogCode>
+  /** Undefined if the caller holds the lock. */
   readonly #lock: Releasable | undefined
+  readonly #unlimitedLog: LogSink<LogCode>
+  readonly #log: LogSink<LogCode>
+  readonly #meters = new ServerMeters(monotonicMs())
+  readonly #digests = new DigestHistory()
+  readonly #syncPolicy = new SyncPolicy(() => this.#clientPort.connectionCount)
   readonly #reports: ServerReports
-  readonly #txnLog: TxnLog
+  /** Undefined on a standalone server. */
+  readonly #ensemble: Ensemble | undefined
+  readonly #snapshots: SnapshotKeeper
   readonly #driver: ReplicaDriver
   readonly #clientPort: ClientPort<ClientConnection>
-  readonly #snapshots: SnapshotKeeper
-  #bound = { address: '', port: 0 }
+  readonly #inspection: ServerInspection
+  #bound: BoundAddress = { address: '', port: 0 }
   #ticker: Ticker | undefined
+  #isRecovered = false
   #stopping: Promise<void> | undefined
   #reportFailure: (error: ServerError) => void = () => {}
 
   /**
-   * Loads the data and opens the client port.
+   * Loads the data and opens the ports. When this resolves, a standalone server is serving, and a member has begun leader election.
    * @throws ServerError; nothing is left running or locked
    */
   static async start(options: ServerOptions): Promise<Server> {
-    const { machine = thisMachine, isLocked = false, isDiskless = false } = options
+    const { machine = thisMachine, isLocked = false } = options
     const config = anchoredConfig(options.config)
     const lock = isLocked ? undefined : openDirectories(config, machine, options.log)
-    const meters = new ServerMeters(monotonicMs())
-    const log = new RateLimitedLog(options.log, monotonicMs)
-    const reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
     let server: Server | undefined
     try {
-      const ground = { machine, isDiskless, meters, reports }
-      const recovered = await recover({ ...ground, config, log: options.log })
-      server = new Server(config, { ...ground, lock, log, recovered })
+      server = new Server({ ...options, config }, lock)
       await server.#open()
       return server
     } catch (error) {
@@ -95,58 +95,41 @@ export class Server implements RunningServer {
     }
   }
 
-  private constructor(config: ServerConfig, ground: Ground) {
-    const { machine, lock, isDiskless, log, meters, reports, recovered } = ground
+  private constructor(options: ServerOptions, lock: Releasable | undefined) {
+    const { config, machine = thisMachine, isDiskless = false } = options
+    const log = new RateLimitedLog(options.log, monotonicMs)
+    const meters = this.#meters
     this.#config = config
-    this.#log = log
-    this.#reports = reports
     this.#lock = lock
+    this.#unlimitedLog = options.log
+    this.#log = log
+    this.#reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
-    const policy = new SyncPolicy(() => this.#clientPort.connectionCount)
-    const marker = new LogMarkerWriter(config)
-    const disk = machine.openDisk({
-      isLogDirect: config.isLogDirect,
-      onFileChanged: (path) => marker.fileChanged(path),
-      onDirectRefused: (path) => reports.directRefused(path),
-      chooseSyncMode: () => policy.choose(),
-      onSynced: (durationMs) => {
-        policy.recordSync(durationMs)
-        reports.synced(durationMs)
-      },
-    })
-    this.#txnLog = new TxnLog(disk, versionDirectory(config.dataLogDir), {
-      platform: nativePlatform,
-      preallocateBytes: config.preAllocBytes,
-      fileSizeMax: config.txnLogSizeLimitBytes,
-      isSyncForced: config.forceSync,
-    })
+    const ensemble =
+      options.ensemble &&
+      new Ensemble({
+        config: options.ensemble,
+        machine,
+        log,
+        unlimitedLog: options.log,
+        driver: () => this.#driver,
+      })
+    this.#ensemble = ensemble
+    const disk = this.#openDisk(machine)
     this.#snapshots = new SnapshotKeeper({ config, machine, log, meters })
-    for (const { type, file } of recovered.recovery.reports)
-      if (type === 'snapshotFailed') this.#snapshots.skipped(file)
-    this.#driver = new ReplicaDriver({
-      replica: {
-        ...replicaOptionsOf(config),
-        admitSession: (attempt) => this.#clientPort.admitSession(attempt),
-      },
-      tree: recovered.tree,
-      replayed: recovered.recovery,
-      isDiskless,
-      txnLog: this.#txnLog,
-      log: this.#log,
-      takeSnapshot: (image, ended) => this.#snapshots.take(image, ended),
-      answerWord: (word, argument) =>
-        answerWord(word, argument, inspection, config.fourLetterWords),
-      failed: (error) => this.#fail(error),
-    })
+    this.#driver = this.#newDriver(disk, isDiskless)
     this.#clientPort = new ClientPort(clientPortOptionsOf(config), this.#driver)
-    const inspection = new ServerInspection({
+    this.#inspection = new ServerInspection({
       config,
       meters,
       disk,
-      // As a standalone server of Apache's.
-      serverId: 0,
-      replica: this.#driver,
-      digests: this.#driver.digests,
+      // A standalone server of Apache ZooKeeper reports 0 too.
+      serverId: ensemble?.config.serverId ?? 0,
+      replica:
+        ensemble === undefined
+          ? new ReplicaView(this.#driver, isDiskless)
+          : new InspectedMember(this.#driver, isDiskless, ensemble),
+      digests: this.#digests,
       port: this.#clientPort,
       clientPortNumber: () => this.port,
     })
@@ -154,37 +137,16 @@ export class Server implements RunningServer {
 
   /** The address the client port is bound to. */
   get address(): string {
-    return this.#bound.address
+    return (this.#ensemble?.bound ?? this.#bound).address
   }
 
   get port(): number {
-    return this.#bound.port
+    return (this.#ensemble?.bound ?? this.#bound).port
   }
 
   /** See {@link RunningServer.mode}. */
   get mode(): ServerMode | undefined {
-    return this.#driver.isServing ? this.#driver.mode : undefined
-  }
-
-  async #open(): Promise<void> {
-    this.#bound = await this.#clientPort.listen()
-    this.#snapshots.startPurging()
-    this.#ticker = new Ticker({
-      intervalMs: Math.max(1, Math.floor(this.#config.tickTimeMs / 2)),
-      ticked: () => {
-        this.#driver.ticked()
-        this.#clientPort.sweep(performance.now())
-      },
-      stalled: (lateMs) => this.#reports.stalled(lateMs),
-    })
-  }
-
-  #fail(cause: Error): void {
-    const message = `Cannot write the transaction log: ${describeDiskError(cause)}. No further writes are acknowledged.`
-    const error = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, message, { cause })
-    this.#log.write({ level: 'fatal', code: error.code, message })
-    this.#reportFailure(error)
-    void this.stop()
+    return this.#driver.isServing ? this.#inspection.mode : undefined
   }
 
   /** See {@link RunningServer.stop}. */
@@ -195,53 +157,150 @@ export class Server implements RunningServer {
 
   /** See {@link RunningServer.halt}. */
   async halt(): Promise<void> {
-    this.#clientPort.stopAccepting()
+    this.#closePorts()
     this.#clientPort.destroyAll()
+    this.#ensemble?.destroyConnections()
     await this.stop()
+  }
+
+  /** Whether this is a standalone server that is loading its data. It has no clients or peers to attend to meanwhile. */
+  get #isOffline(): boolean {
+    return this.#ensemble === undefined && !this.#isRecovered
+  }
+
+  #openDisk(machine: Machine): Disk {
+    const marker = new LogMarkerWriter(this.#config)
+    return machine.openDisk({
+      isLogDirect: this.#config.isLogDirect,
+      onFileChanged: (path) => marker.fileChanged(path),
+      onDirectRefused: (path) => this.#reports.directRefused(path),
+      chooseSyncMode: () => this.#chooseSyncMode(),
+      onSynced: (durationMs) => {
+        if (this.#isOffline) return
+        this.#syncPolicy.recordSync(durationMs)
+        this.#reports.synced(durationMs)
+      },
+    })
+  }
+
+  #chooseSyncMode(): SyncMode {
+    // A member's pings and elections must go on while its disk works.
+    if (this.#ensemble !== undefined) return 'threaded'
+    return this.#isOffline ? 'blocking' : this.#syncPolicy.choose()
+  }
+
+  #newDriver(disk: Disk, isDiskless: boolean): ReplicaDriver {
+    const config = this.#config
+    const ensemble = this.#ensemble
+    return new ReplicaDriver({
+      replica: (driver) => ({
+        driver,
+        options: this.#replicaOptions(),
+        isDiskless,
+        storage: storageOf(config, disk, {
+          digestMismatched: (mismatch) => this.#reports.digestMismatched(mismatch),
+          softQuotaExceeded: (excess) => this.#reports.softQuotaExceeded(excess),
+        }),
+        ensemble: ensemble?.replicaParts(config, isDiskless),
+      }),
+      leaderServes: ensemble?.config.leaderServes,
+      log: { write: (line) => this.#report(line) },
+      historyObserver: new ObservedHistory({
+        digests: config.digestEnabled ? this.#digests : undefined,
+        ensemble: ensemble?.terms,
+      }),
+      termObserver: ensemble?.terms,
+      eventEnded: () => ensemble?.eventEnded(),
+      writeSnapshot: (image, ended) => this.#snapshots.take(image, ended),
+      abortSnapshot: () => this.#snapshots.abort(),
+      answerWord: (word, argument) =>
+        answerWord(word, argument, this.#inspection, config.fourLetterWords),
+      failed: (error) => this.#fail(error),
+    })
+  }
+
+  #replicaOptions(): ReplicaOptions {
+    const options: ReplicaOptions = {
+      ...replicaOptionsOf(this.#config),
+      admitSession: (attempt) => this.#clientPort.admitSession(attempt),
+    }
+    if (this.#ensemble === undefined) return options
+    const { serverId, localSessionsEnabled, localSessionsUpgradingEnabled } = this.#ensemble.config
+    return { ...options, serverId, localSessionsEnabled, localSessionsUpgradingEnabled }
+  }
+
+  /** A member opens its ports before it loads its data, and a standalone server afterwards, as in Apache ZooKeeper. */
+  async #open(): Promise<void> {
+    await this.#ensemble?.openPorts(this.#clientPort)
+    await this.#recover()
+    if (this.#ensemble === undefined) this.#bound = await this.#clientPort.listen()
+    // The first write may have failed already.
+    if (this.#stopping !== undefined) return this.#closePorts()
+    // Also on a full disk: purging may free the space that the server is waiting for.
+    this.#snapshots.startPurging()
+    this.#ticker = new Ticker({
+      intervalMs: Math.max(1, Math.floor(this.#config.tickTimeMs / 2)),
+      ticked: () => {
+        this.#driver.ticked()
+        this.#ensemble?.ticked()
+        this.#clientPort.sweep(performance.now())
+      },
+      stalled: (lateMs) => this.#reports.stalled(lateMs),
+    })
+  }
+
+  async #recover(): Promise<void> {
+    const { replica } = this.#driver
+    const startedAtMs = performance.now()
+    await new Promise<void>((resolve, reject) => {
+      void this.failure.then(reject)
+      replica.start(() => {
+        this.#ensemble?.recovered()
+        resolve()
+      })
+    })
+    // A member that is a quorum by itself may have led and failed by now.
+    if (this.#stopping !== undefined) return
+    this.#isRecovered = true
+    this.#meters.recoveryMs = Math.round(performance.now() - startedAtMs)
+    const { lastZxid, replayedCount } = replica
+    const figures = this.#ensemble === undefined ? { replayedCount } : {}
+    this.#reports.recovered(this.#config.dataDir, { lastZxid, ...figures })
+  }
+
+  #report(line: LogLine<LogCode>): void {
+    if (line.code === 'SNAPSHOT_SKIPPED') this.#snapshots.skipped(String(line.fields?.['file']))
+    this.#ensemble?.reported(line)
+    if (this.#isOffline) this.#unlimitedLog.write(line)
+    else this.#log.write(line)
+  }
+
+  #fail(cause: Error): void {
+    // A member that is a quorum by itself leads before its start is complete.
+    if (this.#isRecovered || this.#driver.replica.state === 'leading') {
+      const files = this.#ensemble === undefined ? '' : ' or another data file'
+      const message = `Cannot write the transaction log${files}: ${describeDiskError(cause)}. No further writes are acknowledged.`
+      this.#log.write({ level: 'fatal', code: 'LOG_WRITE_FAILED', message })
+      this.#reportFailure(
+        new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, message, { cause }),
+      )
+    } else this.#reportFailure(recoveryFailed(cause))
+    void this.stop()
+  }
+
+  #closePorts(): void {
+    this.#clientPort.stopAccepting()
+    this.#ensemble?.closePorts()
   }
 
   async #takeApart(): Promise<void> {
     this.#ticker?.stop()
-    this.#clientPort.stopAccepting()
+    this.#closePorts()
     await this.#driver.stop()
     this.#snapshots.stop()
     await this.#clientPort.closeAll()
-    // A log that failed says so again here; it was reported when it did.
-    await new Promise<void>((resolve) => this.#txnLog.close(() => resolve()))
+    await this.#ensemble?.close()
+    await new Promise<void>((resolve) => this.#driver.replica.whenLogIdle(resolve))
     this.#lock?.release()
   }
-}
-
-async function recover(
-  parts: Omit<Ground, 'lock' | 'recovered'> & { readonly config: ServerConfig },
-): Promise<RecoveredTree> {
-  const { config, machine, log, meters, reports } = parts
-  const startedAtMs = performance.now()
-  const marker = new LogMarkerWriter(config)
-  const disk = machine.openDisk({
-    chooseSyncMode: () => 'blocking',
-    onFileChanged: (path) => marker.fileChanged(path),
-  })
-  const { tree, recovery } = await recoverTree(
-    config,
-    disk,
-    {
-      digestMismatched: (mismatch) => reports.digestMismatched(mismatch),
-      softQuotaExceeded: (excess) => reports.softQuotaExceeded(excess),
-    },
-    log,
-  )
-  meters.recoveryMs = Math.round(performance.now() - startedAtMs)
-  for (const report of recovery.reports) {
-    const code = report.type === 'tailCut' ? 'LOG_TAIL_CUT' : 'SNAPSHOT_SKIPPED'
-    log.write({
-      level: 'warn',
-      code,
-      message: `${report.file}: ${report.reason}`,
-      fields: { offset: report.offset },
-    })
-  }
-  const { lastZxid, replayedCount } = recovery
-  reports.recovered(config.dataDir, { lastZxid, replayedCount })
-  return { tree, recovery }
 }

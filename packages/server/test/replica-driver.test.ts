@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { MemoryDisk, type MemoryDiskOptions, TxnLog } from '@quorate/log'
+import { MemoryDisk, type MemoryDiskOptions } from '@quorate/log'
 import {
   connectRequest,
   createRequest,
@@ -12,7 +12,6 @@ import {
   writeInt32,
 } from '@quorate/protocol'
 import { type ClientConnection, type ClientLink, replicaDefaults } from '@quorate/replica'
-import { Tree } from '@quorate/tree'
 import type { SocketLink } from '../src/network/client-port/socket-link.ts'
 import { nativePlatform } from '../src/platform/native-platform.ts'
 import { ReplicaDriver } from '../src/replica-driver.ts'
@@ -38,21 +37,29 @@ class FakeLink implements ClientLink {
 
 function setUp(diskOptions: MemoryDiskOptions) {
   const disk = new MemoryDisk(diskOptions)
-  disk.makeDirectory('/d')
-  const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
-  tree.createSystemNodes()
   const failures: Error[] = []
   const driver = new ReplicaDriver({
-    replica: { ...replicaDefaults, random: () => 0 },
-    tree,
-    txnLog: new TxnLog(disk, '/d', { preallocateBytes: 0 }),
+    replica: (port) => ({
+      driver: port,
+      options: { ...replicaDefaults, random: () => 0 },
+      storage: {
+        disk,
+        dataDirectory: '/d',
+        logDirectory: '/d',
+        treeOptions: { platform: nativePlatform, extendedTypesEnabled: true },
+        logOptions: { preallocateBytes: 0 },
+      },
+    }),
     log: { write() {} },
-    takeSnapshot() {},
+    writeSnapshot() {},
+    abortSnapshot() {},
     answerWord: () => '',
     failed: (error) => failures.push(error),
   })
+  driver.replica.start(() => {})
+  while (disk.completeNext());
   const link = new FakeLink()
-  const connection = driver.connected(link as unknown as SocketLink<ClientConnection>)
+  const connection = driver.connected(link as unknown as SocketLink<ClientConnection>)!
   return { disk, driver, failures, link, connection }
 }
 
@@ -105,7 +112,9 @@ describe('ReplicaDriver', () => {
   })
 
   it('acknowledges nothing after a sync that failed', async () => {
-    const { driver, failures, link, connection } = setUp({ failsSync: () => true })
+    let isBroken = false
+    const { driver, failures, link, connection } = setUp({ failsSync: () => isBroken })
+    isBroken = true
     const frame = connectFrame()
     driver.received(connection, frame, 0, frame.length)
     await turnEnd()

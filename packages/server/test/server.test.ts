@@ -49,6 +49,22 @@ async function open(port: number, options: Parameters<typeof RawClient.open>[1] 
 }
 
 describe('Server', () => {
+  it('shows no trace of an ensemble in its files, log or metrics when it is standalone', async () => {
+    const { port, log } = await start('no-ensemble')
+    assert.match(await ask(port, 'mntr'), /zk_cnt_fsynctime\t0\n/)
+    await open(port)
+    const names = readdirSync(join(root, 'no-ensemble', 'version-2'))
+    assert.deepEqual(names.filter((name) => !name.startsWith('quorate.')).toSorted(), [
+      'log.1',
+      'snapshot.0',
+    ])
+    assert.equal((await log.until('RECOVERED')).fields?.['replayedCount'], 0)
+    assert.ok(!log.lines.some(({ code }) => code === 'TERM_STARTED'))
+    const metrics = await ask(port, 'mntr')
+    assert.match(metrics, /zk_looking_count\t0\n/)
+    assert.match(metrics, /zk_outstanding_changes_queued\t/)
+  })
+
   it('closes clients that are more than the connection throttle lets through, without an answer', async () => {
     const { port, log } = await start(
       'throttled',
@@ -234,7 +250,7 @@ describe('Server', () => {
     )
     const { client } = await open(port)
     for (let i = 0; i < 5; i++) await client.create(`/n${i}`, 'data')
-    assert.match((await log.until('SNAPSHOT_WRITTEN')).message, /\.gz\.$/)
+    assert.match((await log.until('SNAPSHOT_WRITTEN')).message, /\.gz$/)
     await server.stop()
     const second = await start('gzip')
     const again = await open(second.port)

@@ -1,5 +1,5 @@
 /**
- * The history of one member of an ensemble: its log, its epochs and the tree that they end in, on a Disk.
+ * The history of a replica on a Disk: its log, its engine's hard state, and the tree that the log leads to.
  *
  * 1. What was synced is in every state that is loaded later, until a leader has it truncated or replaced.
  * 2. The disk holds one history at any moment: a crash in a truncation leaves a longer part of the old one, a crash in an
@@ -26,6 +26,7 @@ import {
   LogError,
   LogPlaces,
   recover,
+  type Recovery,
   type RecoveryReport,
   SnapshotWriter,
   snapshotWriterDefaults,
@@ -48,7 +49,7 @@ import { HistoryLoadPacer } from './history-load-pacer.ts'
 import { HistoryLoader } from './history-loader.ts'
 import { type HistoryLogOptions, historySizes, openHistoryLog } from './history-log-reader.ts'
 import { HistoryStateReceiver } from './history-state-receiver.ts'
-import type { HistoryObserver } from '../member/member-driver.ts'
+import type { HistoryObserver } from '../composition/server-driver.ts'
 import type { MemberHistory } from './member-history.ts'
 
 type LoadCause = Parameters<HistoryObserver['loaded']>[1]
@@ -102,6 +103,7 @@ export class DiskHistory implements MemberHistory {
   #durableZxid: Zxid = 0
   #recent: readonly Proposal[] = []
   #replayed: Replayed = { replayedCount: 0, replayedBytes: 0 }
+  #recovery: Recovery | undefined
   #receivedCount = 0
   #isSyncing = false
   /** Told by the next sync. */
@@ -168,6 +170,11 @@ export class DiskHistory implements MemberHistory {
   /** What the last load had to replay. */
   get replayed(): Replayed {
     return this.#replayed
+  }
+
+  /** The result of the last load from the snapshots and the log; undefined before the first. */
+  get recovery(): Recovery | undefined {
+    return this.#recovery
   }
 
   /** The first recovery. A first start leaves an empty snapshot behind, without which logs are worth nothing to the next start. */
@@ -382,7 +389,7 @@ export class DiskHistory implements MemberHistory {
   /** Loads what is on disk into a new tree and begins a new log after it. */
   #load(cause: LoadCause, progressed: (() => void) | undefined, loaded: () => void): void {
     const { treeOptions, recentCountMax, observer } = this.#options
-    const keepsAll = observer !== undefined
+    const keepsAll = observer !== undefined && observer.ignoresReplay !== true
     const loader = new HistoryLoader(treeOptions, { recentCountMax, keepsAll })
     this.#leaveTree()
     recover(
@@ -395,6 +402,7 @@ export class DiskHistory implements MemberHistory {
         for (const { zxid, bytes } of loader.replayed)
           observer?.applied(zxid, bytes, 0, bytes.length, true)
         this.#replayed = recovery
+        this.#recovery = recovery
         const adopt = (): void => {
           this.#adopt(loader.tree, recovery.lastZxid, loader.recent)
           observer?.loaded(this.#tree, cause)

@@ -68,7 +68,7 @@ export class DisklessHistory implements MemberHistory {
 
   start(done: () => void): void {
     const { treeOptions, recentCountMax, observer } = this.#options
-    const keepsAll = observer !== undefined
+    const keepsAll = observer !== undefined && observer.ignoresReplay !== true
     const loader = new HistoryLoader(treeOptions, { recentCountMax, keepsAll })
     const options = { ...this.#options, ...this.#loads.pacing(), target: loader, settlesLog: false }
     recover(options, (error, recovery) => {

@@ -58,6 +58,7 @@ export class HistoryLoader implements RecoveryTarget {
 
   replay(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     this.tree.apply(bytes, start, end)
+    if (this.#recentCountMax === 0 && !this.#keepsAll) return
     const proposal = { zxid, bytes: bytes.slice(start, end) }
     if (this.#keepsAll) this.#all.push(proposal)
     const last = this.#recent.at(-1)

@@ -1,10 +1,14 @@
-/** What a member asks of its history, wherever that is kept. */
+/** What a replica needs of its history, wherever that is kept. */
 import type { HardStateStore, LogStore, SnapshotStore } from '@quorate/consensus'
 import type { Tree } from '@quorate/tree'
+import type { SnapshotSource } from './periodic-snapshots.ts'
+import type { Replayed } from './snapshot-schedule.ts'
 
-export interface MemberHistory extends LogStore, SnapshotStore, HardStateStore {
-  /** Another one after each load. */
+export interface ReplicaHistory {
+  /** A new tree after each load. */
   readonly tree: Tree
+  /** What the last load had to replay. */
+  readonly replayed?: Replayed
   /** The first recovery. */
   start(done: () => void): void
   /** Calls `done` when what was appended is as durable as it will be. Nothing is to be called afterwards. */
@@ -12,3 +16,11 @@ export interface MemberHistory extends LogStore, SnapshotStore, HardStateStore {
   /** After a failure: calls `done` once no log write is in flight, so that another instance can recover the log. */
   whenLogIdle(done: () => void): void
 }
+
+/** A standalone server only appends to its history. */
+export type StandaloneHistory = ReplicaHistory &
+  SnapshotSource &
+  Pick<LogStore, 'lastZxid' | 'append' | 'sync'> &
+  Pick<HardStateStore, 'hardState'>
+
+export interface MemberHistory extends ReplicaHistory, LogStore, SnapshotStore, HardStateStore {}

@@ -3,13 +3,13 @@
  * Who has the answer may retire the servers that it has removed, and a start from the old files would wait for them.
  */
 import type { LogCode } from '@quorate/consensus'
+import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
 import type { ClientLink } from '../driver-port.ts'
-import type { MemberDriver } from './member-driver.ts'
 
 /** Who asks for more behind its reconfiguration loses the connection. */
 const heldBytesMax = 16 * 1_048_576
 
-type Driver = Pick<MemberDriver<LogCode>, 'membershipWrites' | 'report'>
+type Driver = Pick<PeerDriver, 'membershipWrites'> & Pick<ServerDriver<LogCode>, 'report'>
 
 export class HeldLink implements ClientLink {
   readonly remoteAddress: string

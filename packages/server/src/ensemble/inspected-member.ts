@@ -1,100 +1,84 @@
 /** What the four-letter words see of a member of an ensemble. */
-import type { MembershipStore } from '@quorate/consensus'
-import type { Counters, ServerView, SessionsView, WatchesView } from '@quorate/replica'
-import type { EnsembleConfig } from '../config/ensemble-config.ts'
+import type { EngineStatus } from '@quorate/consensus'
+import type { MemberState } from '@quorate/replica'
 import type {
   EnsembleView,
   LeadingView,
   ServerMode,
 } from '../four-letter-words/inspected-server.ts'
-import type { InspectedReplica } from '../monitoring/server-inspection.ts'
-import type { EnsembleDriver } from './ensemble-driver.ts'
+import { ReplicaView } from '../monitoring/replica-view.ts'
+import type { ReplicaDriver } from '../replica-driver.ts'
+import type { Ensemble } from './ensemble.ts'
 import type { MemberMeters } from './member-meters.ts'
-import type { ProposalSizes } from './proposal-sizes.ts'
 
-export interface InspectedMemberSources {
-  readonly driver: EnsembleDriver
-  readonly ensemble: EnsembleConfig
-  readonly memberships: MembershipStore
-  readonly proposalSizes: ProposalSizes
-  /** It serves without its disk. */
-  readonly isDiskless: boolean
-}
-
-const modes: Readonly<Record<EnsembleDriver['member']['state'], ServerMode>> = {
+const modes: Readonly<Record<MemberState, ServerMode>> = {
   leading: 'leader',
   following: 'follower',
   observing: 'observer',
   'read-only': 'read-only',
-  // Nobody is shown it: a server that looks for a leader does not serve.
+  // Never shown: a server that is looking for a leader does not serve.
   looking: 'read-only',
 }
 
-export class InspectedMember implements InspectedReplica {
-  readonly #sources: InspectedMemberSources
+export class InspectedMember extends ReplicaView {
+  readonly #ensemble: Ensemble
 
-  constructor(sources: InspectedMemberSources) {
-    this.#sources = sources
+  constructor(driver: ReplicaDriver, isDiskless: boolean, ensemble: Ensemble) {
+    super(driver, isDiskless)
+    this.#ensemble = ensemble
   }
 
-  get isServing(): boolean {
-    return this.#sources.driver.isServing
-  }
-
-  get admitsClients(): boolean {
-    return this.#sources.driver.admitsClients
-  }
-
-  get mode(): ServerMode {
-    return modes[this.#sources.driver.member.state]
+  override get mode(): ServerMode {
+    return modes[this.driver.replica.state]
   }
 
   get clusterId(): string | undefined {
-    return this.#sources.driver.member.engineStatus()?.clusterId
+    return this.driver.replica.engineStatus()?.clusterId
   }
 
   get meters(): MemberMeters {
-    return this.#sources.driver.meters
+    return this.#ensemble.terms.meters
   }
 
   get leaderCommitCount(): number {
-    return this.#sources.driver.leaderCommitCount
+    return this.#ensemble.terms.leaderCommitCount
   }
 
   get termStartedAtMs(): number | undefined {
-    const { driver } = this.#sources
-    return driver.member.state === 'read-only' ? undefined : driver.termStartedAtMs
+    return this.driver.replica.state === 'read-only' ? undefined : this.#ensemble.terms.startedAtMs
   }
 
   get ensemble(): EnsembleView {
-    const { driver, ensemble, memberships } = this.#sources
+    const { config, memberships } = this.#ensemble
     const { committed } = memberships
-    const own = committed.memberById.get(ensemble.serverId)
-    const { state } = driver.member
+    const own = committed.memberById.get(config.serverId)
+    const { state } = this.driver.replica
+    const status = this.driver.replica.engineStatus()
+    const servesObservers = state === 'following' && config.zab.hasObserverMasters
     return {
-      initLimit: ensemble.zab.initLimit,
-      syncLimit: ensemble.zab.syncLimit,
+      initLimit: config.zab.initLimit,
+      syncLimit: config.zab.syncLimit,
       electionPorts: own?.electionAddresses.map(({ port }) => port) ?? [],
       quorumPorts: own?.quorumAddresses.map(({ port }) => port) ?? [],
       isObserver: own?.isVoter === false,
       membershipText: committed.text,
       voterCount: [...committed.memberById.values()].filter(({ isVoter }) => isVoter).length,
       peerState: `${state} - broadcast`,
-      leading: state === 'leading' ? this.#leading() : undefined,
-      observerMasterId: driver.member.observerMasterId,
-      servedObserverCount: state === 'following' ? this.#servedObserverCount : undefined,
+      leading: status?.state === 'leading' ? this.#leading(status) : undefined,
+      observerMasterId: status?.observerMasterId,
+      servedObserverCount: servesObservers
+        ? status?.learners.filter(({ isFed }) => isFed).length
+        : undefined,
     }
   }
 
-  get #servedObserverCount(): number | undefined {
-    const { driver, ensemble } = this.#sources
-    if (!ensemble.zab.hasObserverMasters) return undefined
-    return [...driver.member.learners()].filter(({ isFed }) => isFed).length
+  override resetStats(): void {
+    super.resetStats()
+    this.#ensemble.terms.proposalSizes.reset()
   }
 
-  #leading(): LeadingView {
-    const { driver, proposalSizes } = this.#sources
-    const learners = [...driver.member.learners()]
+  #leading({ learners, pendingSyncCount }: EngineStatus): LeadingView {
+    const { proposalSizes, startedAtMs } = this.#ensemble.terms
     const followers = learners.filter(({ isFed, isObserver }) => isFed && !isObserver)
     const { last, min, max } = proposalSizes
     return {
@@ -102,31 +86,9 @@ export class InspectedMember implements InspectedReplica {
       followerCount: followers.length,
       nonVoterCount: followers.filter(({ isVoter }) => !isVoter).length,
       observerCount: learners.filter(({ isFed, isObserver }) => isFed && isObserver).length,
-      pendingSyncCount: driver.member.pendingSyncCount,
-      leadingForMs: driver.monotonicMs - driver.termStartedAtMs,
+      pendingSyncCount,
+      leadingForMs: this.driver.monotonicMs - startedAtMs,
       proposalBytes: { last, min, max },
     }
-  }
-
-  view(): ServerView {
-    return this.#sources.driver.member.view()
-  }
-
-  sessionsView(): SessionsView {
-    return this.#sources.driver.member.sessionsView()!
-  }
-
-  watchesView(): WatchesView {
-    return this.#sources.driver.member.watchesView()!
-  }
-
-  counters(): Counters {
-    const { driver, isDiskless } = this.#sources
-    return { ...driver.member.counters(), serving_without_disk: isDiskless ? 1 : 0 }
-  }
-
-  resetStats(): void {
-    this.#sources.driver.member.resetStats()
-    this.#sources.proposalSizes.reset()
   }
 }

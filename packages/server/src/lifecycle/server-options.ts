@@ -1,8 +1,11 @@
 /** What the configuration means for the replica and for the client port. */
 import { hash } from 'node:crypto'
-import { replicaDefaults, type ReplicaOptions } from '@quorate/replica'
+import type { Disk } from '@quorate/log'
+import { type DiskStorage, replicaDefaults, type ReplicaOptions } from '@quorate/replica'
+import type { TreeOptions } from '@quorate/tree'
 import type { ClientPortOptions } from '../network/client-port/client-port.ts'
 import type { ServerConfig } from '../config/server-config.ts'
+import { nativeDecompressor } from '../platform/native-gzip.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 
 /** The options of a standalone server. An ensemble member adds its own. */
@@ -38,6 +41,34 @@ export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
         ? nativePlatform
         : { ...nativePlatform, sha1: (bytes) => hash(digestAlgorithm, bytes, 'buffer') },
     random: Math.random,
+  }
+}
+
+/** Receives the tree's warnings. */
+export type TreeNotices = Required<Pick<TreeOptions, 'digestMismatched' | 'softQuotaExceeded'>>
+
+/** Where and how a replica with this configuration keeps its log and its snapshots. */
+export function storageOf(config: ServerConfig, disk: Disk, notices: TreeNotices): DiskStorage {
+  return {
+    disk,
+    dataDirectory: config.dataDir,
+    logDirectory: config.dataLogDir,
+    treeOptions: {
+      platform: nativePlatform,
+      extendedTypesEnabled: config.extendedTypesEnabled,
+      ...notices,
+    },
+    logOptions: {
+      preallocateBytes: config.preAllocBytes,
+      fileSizeMax: config.txnLogSizeLimitBytes,
+      isSyncForced: config.forceSync,
+    },
+    snapshotOptions: {
+      writesDigest: config.digestEnabled,
+      writesLastZxid: config.snapshotsHaveLastZxid,
+    },
+    decompressor: nativeDecompressor,
+    trustsEmptySnapshot: config.trustsEmptySnapshot,
   }
 }
 

@@ -1,5 +1,4 @@
-/** Either kind of server, as the configuration wants it. */
-import { EnsembleServer } from '../ensemble/ensemble-server.ts'
+/** Starts a server that keeps running on a full disk. */
 import { LastingServer, type LastingServerOptions } from './lasting-server.ts'
 import type { RunningServer } from './running-server.ts'
 import { Server, type ServerOptions } from '../server.ts'
@@ -35,17 +34,12 @@ export async function startStandaloneServer(
  * @throws ServerError; nothing is left running or locked
  */
 export async function startServer(options: StartOptions): Promise<RunningServer> {
-  return options.config.ensemble === undefined
-    ? await startStandaloneServer({
-        ...options,
-        begin: (how) => Server.start({ ...options, ...how, isLocked: true }),
-      })
-    : await LastingServer.start({
-        ...options,
-        texts: textsOfMember,
-        begin: (how) =>
-          EnsembleServer.start({ ...options, ...how, ensemble: how.config.ensemble! }),
-      })
+  return await LastingServer.start({
+    ...options,
+    texts: options.config.ensemble === undefined ? textsOfServer : textsOfMember,
+    begin: (how) =>
+      Server.start({ ...options, ...how, ensemble: how.config.ensemble, isLocked: true }),
+  })
 }
 
 /** @deprecated Use {@link startStandaloneServer}. */

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { after, afterEach, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { resolveConfig } from '../../src/config/server-config.ts'
-import { EnsembleServer } from '../../src/ensemble/ensemble-server.ts'
+import { Server } from '../../src/server.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
 import { ask, RawClient } from '../raw-client.ts'
@@ -62,7 +62,7 @@ const withoutNewEpochs: Machine = {
   },
 }
 
-describe('EnsembleServer', () => {
+describe('Server in an ensemble', () => {
   it('elects a leader, and a write through any member is read through every other', async () => {
     const ensemble = await create('writes')
     await ensemble.startAll()
@@ -120,7 +120,7 @@ describe('EnsembleServer', () => {
     const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
     rmSync(path)
     const options = { config, ensemble: config.ensemble!, log: new LineLog() }
-    await assert.rejects(EnsembleServer.start(options), {
+    await assert.rejects(Server.start({ ...options, isLocked: true }), {
       code: 'RECOVERY_FAILED',
       exitCode: 3,
       message: /zoo\.cfg was removed after the configuration was read\. Restore the file\.$/,
@@ -356,7 +356,7 @@ describe('EnsembleServer', () => {
     const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
     const timersBefore = countTimers()
     const options = { config, ensemble: config.ensemble!, log: new LineLog() }
-    const server = await EnsembleServer.start({ ...options, machine: withoutNewEpochs })
+    const server = await Server.start({ ...options, isLocked: true, machine: withoutNewEpochs })
     assert.equal((await server.failure).code, 'LOG_WRITE_FAILED')
     await server.stop()
     assert.equal(countTimers(), timersBefore)
@@ -411,7 +411,7 @@ describe('EnsembleServer', () => {
     const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
     const log = new LineLog()
     const options = { config, ensemble: config.ensemble!, log, isDiskless: true }
-    const server = await EnsembleServer.start(options)
+    const server = await Server.start({ ...options, isLocked: true })
     await server.stop()
     assert.deepEqual(log.lines.find(({ code }) => code === 'PURGED')?.fields, {
       files: ['snapshot.0'],

@@ -1,28 +1,27 @@
 /**
- * A server without sockets: the replica, its tree and its log, as every server has them, behind pipes of this process and on a clock
- * that is handed in.
+ * A standalone server without sockets: the real replica behind pipes of this process, on a clock that is passed in.
  *
- * 1. Every event has the time of its own moment: the replica's clock is advanced before it.
- * 2. While it is paused nothing enters it; what came meanwhile enters in its order afterwards, before any tick.
- * 3. A log that can't be written is the end: nothing is acknowledged after it.
+ * 1. While it is paused, no event enters it. Events that arrived meanwhile enter in order afterwards, before any tick.
+ * 2. A log that cannot be written is final: nothing is acknowledged after it.
  */
 import type { Alarm, Clock, Link, LinkListener } from '@quorate/client/core'
-import { SnapshotWriter, TxnLog, versionDirectory, writeSnapshot } from '@quorate/log'
-import type { Zxid } from '@quorate/protocol'
-import { Replica, type ReplicaDriver, type ReplicaReport } from '@quorate/replica'
+import type { Appointment } from '@quorate/consensus'
+import { type Disk, SnapshotWriter, versionDirectory, writeSnapshot } from '@quorate/log'
+import { type ReplicaReport, type ServerDriver, ServerReplica } from '@quorate/replica'
 import {
   ExitCode,
   type LogSink,
   type Machine,
   nativePlatform,
-  recoverTree,
-  type RecoveredTree,
+  recoveryFailed,
   replicaOptionsOf,
   type RunningServer,
   type ServerConfig,
   ServerError,
+  storageOf,
 } from '@quorate/server'
 import type { SnapshotImage } from '@quorate/tree'
+import { afterRealTurn } from '../real-turn.ts'
 import { Pipe } from './pipe.ts'
 
 /** Time as a server needs it. */
@@ -39,33 +38,41 @@ export interface PipedServerParts {
   readonly isDiskless: boolean
 }
 
-export class PipedServer implements RunningServer, ReplicaDriver {
+export class PipedServer implements RunningServer, ServerDriver {
   readonly address = 'in-memory'
   readonly port = 1
   readonly failure: Promise<ServerError>
   readonly #parts: PipedServerParts
-  readonly #txnLog: TxnLog
-  readonly #replica: Replica
+  readonly #replica: ServerReplica
   readonly #pipes = new Set<Pipe>()
   readonly #alarms = new Set<Alarm>()
   #pipeCount = 0
   #reportFailure: (error: ServerError) => void = () => {}
+  #isRecovered = false
   #isStopped = false
   #stopping: Promise<void> | undefined
   #isPaused = false
-  /** What came while it was paused: no more than clients send without an answer. */
+  /** The events that arrived during a pause. Clients bound them, since they get no answers. */
   #held: (() => void)[] = []
   #hasFailed = false
-  /** Turn ends and syncs that are to come. */
-  #underWayCount = 0
-  #idle: (() => void) | undefined
-  #stopTicking: () => void = () => {}
 
   /** @throws ServerError */
   static async start(parts: PipedServerParts): Promise<PipedServer> {
-    const { config, machine, log } = parts
-    const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
-    const recovered = await recoverTree(config, disk, {
+    const server = new PipedServer(parts)
+    await new Promise<void>((resolve, reject) => {
+      void server.failure.then(reject)
+      server.#replica.start(resolve)
+    })
+    server.#isRecovered = true
+    server.#scheduleTick()
+    return server
+  }
+
+  private constructor(parts: PipedServerParts) {
+    this.#parts = parts
+    const { config, log, isDiskless } = parts
+    this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
+    const storage = storageOf(config, this.#openDisk(), {
       digestMismatched: ({ zxid }) =>
         log.write({
           level: 'error',
@@ -74,27 +81,8 @@ export class PipedServer implements RunningServer, ReplicaDriver {
         }),
       softQuotaExceeded() {},
     })
-    return new PipedServer(parts, recovered)
-  }
-
-  private constructor(parts: PipedServerParts, { tree, recovery }: RecoveredTree) {
-    this.#parts = parts
-    const { config, machine, clock } = parts
-    this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
-    const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
-    this.#txnLog = new TxnLog(disk, versionDirectory(config.dataLogDir), {
-      platform: nativePlatform,
-      preallocateBytes: config.preAllocBytes,
-      fileSizeMax: config.txnLogSizeLimitBytes,
-      isSyncForced: config.forceSync,
-    })
-    this.#replica = new Replica(replicaOptionsOf(config), this, tree, {
-      monotonicMs: Math.floor(clock.nowMs()),
-      wallMs: clock.wallMs(),
-      ...recovery,
-      isDiskless: parts.isDiskless,
-    })
-    this.#scheduleTick()
+    const options = replicaOptionsOf(config)
+    this.#replica = new ServerReplica({ options, driver: this, storage, isDiskless })
   }
 
   get mode(): 'standalone' | 'read-only' | undefined {
@@ -103,20 +91,20 @@ export class PipedServer implements RunningServer, ReplicaDriver {
   }
 
   dial(listener: LinkListener): Link {
+    const replica = this.#replica
     const pipe = new Pipe({
       port: ++this.#pipeCount,
       clock: this.#parts.clock,
       client: listener,
       accept: (link) => {
-        const connection = this.#replica.connected(link)
+        const connection = replica.clientConnected(link)
+        if (connection === undefined) link.close()
         return {
-          received: (bytes) => {
-            if (!this.#isStopped)
-              this.#enter(() => this.#replica.received(connection, bytes, 0, bytes.length))
-          },
+          received: (bytes) =>
+            this.#enter(() => connection && replica.received(connection, bytes, 0, bytes.length)),
           disconnected: () => {
             this.#pipes.delete(pipe)
-            this.#enter(() => this.#replica.disconnected(connection))
+            this.#enter(() => connection && replica.disconnected(connection))
           },
         }
       },
@@ -143,13 +131,12 @@ export class PipedServer implements RunningServer, ReplicaDriver {
 
   async #takeApart(): Promise<void> {
     this.resume()
-    this.#isStopped = true
-    this.#stopTicking()
-    if (this.#underWayCount > 0 && !this.#hasFailed)
-      await new Promise<void>((resolve) => (this.#idle = resolve))
+    this.#stopTimers()
+    await new Promise<unknown>((resolve) => {
+      void this.failure.then(resolve)
+      if (!this.#hasFailed) this.#replica.stop(() => resolve(undefined))
+    })
     this.#breakPipes()
-    // A log that failed says so again here; it was reported when it did.
-    await new Promise<void>((resolve) => this.#txnLog.close(() => resolve()))
   }
 
   async halt(): Promise<void> {
@@ -157,98 +144,97 @@ export class PipedServer implements RunningServer, ReplicaDriver {
     await this.stop()
   }
 
-  // What the replica asks for.
+  // Requests of the replica.
 
-  append(zxid: Zxid, txn: Uint8Array): void {
-    try {
-      this.#txnLog.append(zxid, txn)
-    } catch (error) {
-      this.#fail(error as Error)
-    }
+  get monotonicMs(): number {
+    return Math.floor(this.#parts.clock.nowMs())
   }
 
-  sync(upTo: Zxid): void {
-    this.#underWayCount++
-    this.#txnLog.sync((error) => {
-      if (error === undefined) this.#enter(() => this.#finish(() => this.#replica.synced(upTo)))
-      else this.#fail(error)
-    })
+  get wallMs(): number {
+    return this.#parts.clock.wallMs()
+  }
+
+  after(delayMs: number, run: () => void): Appointment {
+    return this.#wakeAfter(delayMs, () => this.#enter(run))
+  }
+
+  /** The virtual clock stands still during a start. */
+  yieldToInput(run: () => void): void {
+    afterRealTurn(run)
+  }
+
+  runSyncCompletion(run: () => void): void {
+    this.#enter(run)
   }
 
   requestTurnEnd(): void {
-    this.#underWayCount++
-    this.#parts.clock.afterTurn(() =>
-      this.#enter(() => this.#finish(() => this.#replica.turnEnded())),
+    this.#parts.clock.afterTurn(() => this.#enter(() => this.#replica.turnEnded()))
+  }
+
+  writeSnapshot(image: SnapshotImage, ended: () => void): void {
+    const directory = versionDirectory(this.#parts.config.dataDir)
+    const options = { platform: nativePlatform }
+    // A failure is harmless: the log holds everything that the snapshot would.
+    writeSnapshot(new SnapshotWriter(this.#openDisk(), directory, image, options), () =>
+      this.#enter(ended),
     )
   }
 
-  after(delayMs: number, run: () => void): void {
-    const alarm = this.#parts.clock.wakeAfter(delayMs, () => {
-      this.#alarms.delete(alarm)
-      if (!this.#isStopped) this.#enter(run)
-    })
-    this.#alarms.add(alarm)
-  }
-
-  takeSnapshot(image: SnapshotImage): void {
-    const { machine, config } = this.#parts
-    this.#txnLog.roll()
-    const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
-    const writer = new SnapshotWriter(disk, versionDirectory(config.dataDir), image, {
-      platform: nativePlatform,
-    })
-    // All that the snapshot would hold is in the log.
-    writeSnapshot(writer, () => this.#enter(() => this.#replica.snapshotEnded()))
-  }
+  /** The history of a standalone server is never truncated, so a snapshot in progress may finish. */
+  abortSnapshot(): void {}
 
   report(report: ReplicaReport): void {
     this.#parts.log.write(report)
   }
 
-  /** One that was under way. */
-  #finish(step: () => void): void {
-    this.#underWayCount--
-    if (!this.#hasFailed) step()
-    if (this.#underWayCount === 0) this.#idle?.()
+  failed(cause: Error): void {
+    this.#hasFailed = true
+    this.#stopTimers()
+    this.#breakPipes()
+    const message = `Cannot write the transaction log (${cause.message}). The server acknowledges no more writes and stops.`
+    this.#reportFailure(
+      this.#isRecovered
+        ? new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, message, { cause })
+        : recoveryFailed(cause),
+    )
+  }
+
+  #openDisk(): Disk {
+    return this.#parts.machine.openDisk({ chooseSyncMode: () => 'blocking' })
   }
 
   #enter(event: () => void): void {
-    if (this.#isPaused) {
-      this.#held.push(event)
-      return
-    }
-    const { clock } = this.#parts
-    this.#replica.advanceClock(Math.floor(clock.nowMs()), clock.wallMs())
-    event()
+    if (this.#isPaused) this.#held.push(event)
+    else if (!this.#hasFailed) event()
   }
 
   #scheduleTick(): void {
     const { clock, config } = this.#parts
-    const alarm = clock.wakeAfter(Math.max(1, config.tickTimeMs / 2), () => {
+    this.#wakeAfter(Math.max(1, config.tickTimeMs / 2), () => {
       this.#scheduleTick()
-      // Behind the input that is there: a pause is not the death of the clients.
+      // Pending input goes first, so that a pause does not expire sessions.
       clock.afterTurn(() => {
-        if (!this.#isPaused && !this.#isStopped) this.#enter(() => this.#replica.ticked())
+        if (!this.#isPaused) this.#enter(() => this.#replica.ticked())
       })
     })
-    this.#stopTicking = () => {
-      for (const one of [alarm, ...this.#alarms]) one.cancel()
-    }
+  }
+
+  #wakeAfter(delayMs: number, wake: () => void): Appointment {
+    if (this.#isStopped) return { cancel() {} }
+    const alarm = this.#parts.clock.wakeAfter(delayMs, () => {
+      this.#alarms.delete(alarm)
+      wake()
+    })
+    this.#alarms.add(alarm)
+    return alarm
+  }
+
+  #stopTimers(): void {
+    this.#isStopped = true
+    for (const alarm of this.#alarms) alarm.cancel()
   }
 
   #breakPipes(): void {
     for (const pipe of this.#pipes) pipe.break(new Error('The server closed the connection.'))
-  }
-
-  #fail(cause: Error): void {
-    if (this.#hasFailed) return
-    this.#hasFailed = true
-    const message = `Cannot write the transaction log (${cause.message}). The server acknowledges no more writes and stops.`
-    const error = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, message, { cause })
-    this.#isStopped = true
-    this.#stopTicking()
-    this.#breakPipes()
-    this.#idle?.()
-    this.#reportFailure(error)
   }
 }

@@ -24,14 +24,14 @@ import {
   serverCertificate,
 } from '../../../../client/test/support/certificates.ts'
 import { readingSocket } from '../../../src/network/sockets/acceptance.ts'
-import { MemberTimers } from '../../../src/ensemble/member-timers.ts'
+import { Timers } from '../../../src/event-loop/timers.ts'
 import { PeerDial } from '../../../src/network/peer-ports/peer-dial.ts'
 import type { PeerSocketLink } from '../../../src/network/peer-ports/peer-socket-link.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 
 const sockets = new PeerSockets({ keepAliveDelayMs: 10_000 })
 const servers: Server[] = []
-const timers = new MemberTimers()
+const timers = new Timers()
 after(async () => {
   timers.cancelAll()
   await sockets.closeAll()

@@ -47,7 +47,7 @@ export const readFaults: readonly PlantedFault[] = [
     explanation: 'A server keeps serving clients after its term has ended.',
     edits: [
       {
-        file: 'replica/src/member/ensemble-member.ts',
+        file: 'replica/src/composition/term-host.ts',
         original: `  termEnded(): void {
     this.#endService()
 `,

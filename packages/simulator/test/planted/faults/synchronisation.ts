@@ -253,7 +253,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
     // had proposed something to nobody but itself, takes such a snapshot when it is back, and is told to cut its log by the next leader.
     edits: [
       {
-        file: 'replica/src/history/member-snapshots.ts',
+        file: 'replica/src/history/periodic-snapshots.ts',
         original: 'this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)\n',
         planted: `this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)
     this.#isDue = this.#history.replayed.replayedCount > 0

@@ -4,7 +4,7 @@ import { type Disk, MemoryDisk, SnapshotWriter, writeSnapshot } from '@quorate/l
 import { makeZxid } from '@quorate/protocol'
 import { replicaDefaults } from '@quorate/replica'
 import type { SnapshotImage } from '@quorate/tree'
-import { MemberSnapshots } from '../../src/history/member-snapshots.ts'
+import { PeriodicSnapshots } from '../../src/history/periodic-snapshots.ts'
 import { folder, proposals, range, started, type TestHistory } from './disk-history-fixture.ts'
 
 /** A disk for snapshots that is quick, and one for the log whose syncs wait. */
@@ -40,24 +40,24 @@ class SlowLog {
   }
 }
 
-function snapshotsOf({ history }: TestHistory, disk: Disk): MemberSnapshots {
+function snapshotsOf({ history }: TestHistory, disk: Disk): PeriodicSnapshots {
   const driver = {
     writeSnapshot: (image: SnapshotImage, ended: () => void) =>
       writeSnapshot(new SnapshotWriter(disk, folder, image), ended),
     abortSnapshot: () => {},
   }
   const options = { ...replicaDefaults, snapCount: 2, random: () => 0 }
-  return new MemberSnapshots(options, driver, history)
+  return new PeriodicSnapshots(options, driver, history)
 }
 
 /** A member that has applied 1:1 to 1:4, of which its own log has only 1:1 and 1:2 on its disk; a snapshot is due. */
-function lagging(historyChanges: (snapshots: MemberSnapshots) => void = () => {}): {
+function lagging(historyChanges: (snapshots: PeriodicSnapshots) => void = () => {}): {
   slow: SlowLog
   member: TestHistory
-  snapshots: MemberSnapshots
+  snapshots: PeriodicSnapshots
 } {
   const slow = new SlowLog()
-  let snapshots: MemberSnapshots | undefined
+  let snapshots: PeriodicSnapshots | undefined
   const abortSnapshot = (): void => {
     if (snapshots !== undefined) historyChanges(snapshots)
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { it } from 'node:test'
-import { MemberTimers } from '../../src/ensemble/member-timers.ts'
+import { Timers } from '../../src/event-loop/timers.ts'
 
 /** Both ends of a connection. */
 async function socketPair(): Promise<readonly [Socket, Socket]> {
@@ -30,7 +30,7 @@ it('a timer runs behind what came in during a pause between its firing and its t
     pause(200)
   })
   await new Promise<void>((resolve) => {
-    new MemberTimers().after(20, () => {
+    new Timers().after(20, () => {
       events.push('timer')
       resolve()
     })

@@ -1,15 +1,15 @@
 /** Timers that run behind the input that is there, and can be cancelled until then. */
 import type { Appointment } from '@quorate/consensus'
-import { runBehindInput } from '../event-loop/behind-input.ts'
+import { runBehindInput } from './behind-input.ts'
 
 /** A timer that is later than this tells of a pause. */
 const stallMs = 100
 
-export class MemberTimers {
-  readonly #pending = new Set<MemberTimer>()
+export class Timers {
+  readonly #pending = new Set<Timer>()
 
   after(delayMs: number, run: () => void): Appointment {
-    const timer = new MemberTimer(this.#pending, delayMs, run)
+    const timer = new Timer(this.#pending, delayMs, run)
     this.#pending.add(timer)
     return timer
   }
@@ -19,11 +19,11 @@ export class MemberTimers {
   }
 }
 
-class MemberTimer implements Appointment {
-  readonly #pending: Set<MemberTimer>
+class Timer implements Appointment {
+  readonly #pending: Set<Timer>
   readonly #timer: NodeJS.Timeout
 
-  constructor(pending: Set<MemberTimer>, delayMs: number, run: () => void) {
+  constructor(pending: Set<Timer>, delayMs: number, run: () => void) {
     this.#pending = pending
     const dueAtMs = performance.now() + delayMs
     this.#timer = setTimeout(() => {

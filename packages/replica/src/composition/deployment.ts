@@ -1,0 +1,33 @@
+/** Everything in which a standalone server and a member of an ensemble differ. The rest of the replica is the same for both. */
+import type { Engine, Term } from '@quorate/consensus'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import type { ReplicaHistory } from '../history/member-history.ts'
+import type { PeriodicSnapshots } from '../history/periodic-snapshots.ts'
+
+export interface Deployment {
+  readonly isStandalone: boolean
+  readonly history: ReplicaHistory
+  /** Undefined if the history is in memory only. */
+  readonly snapshots: PeriodicSnapshots | undefined
+  /**
+   * Called once, when the history is loaded.
+   * @throws EngineError if the engine refuses the data directory or the configuration
+   */
+  createEngine(): Engine
+  /** Starts the engine, or serves without it. */
+  start(engine: Engine): void
+  /** Ends the event-loop iteration for the client service, the engine and the snapshots, in the order that suits the engine. */
+  turnEnded(engine: Engine): void
+  ticked?(engine: Engine): void
+  /** Calls `done` when the clients may be disconnected for a shutdown. The replica takes no input meanwhile. */
+  drain(done: () => void): void
+  /** Makes the log durable and closes it. */
+  close(done: () => void): void
+  /** A client service is about to start on the current tree. */
+  serviceStarting?(): void
+  termStarted?(term: Term): void
+  /** See `ConsensusHost.membershipChanged`. */
+  membershipChanged?(text: string): void
+  /** See `ServicePorts.reconfigAnswered`. */
+  reconfigAnswered?(connection: ClientConnection): void
+}

@@ -1,0 +1,48 @@
+/** Where a replica keeps its history, and how that history reports to the driver. */
+import type { LogCode } from '@quorate/consensus'
+import { LoadProgressReporter } from '@quorate/log'
+import type { DiskHistoryOptions } from '../history/disk-history.ts'
+import type { TermHost } from './term-host.ts'
+
+/** How the log and the snapshots are written and read. */
+export type HistorySettings = Pick<
+  DiskHistoryOptions,
+  | 'treeOptions'
+  | 'logOptions'
+  | 'snapshotOptions'
+  | 'decompressor'
+  | 'trustsEmptySnapshot'
+  | 'loadSliceBytes'
+>
+
+export type DiskStorage = HistorySettings &
+  Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'logDirectory'>
+
+/** The options of a history that do not depend on the deployment. */
+export function historyOptionsOf(
+  storage: DiskStorage,
+  terms: TermHost,
+): Omit<DiskHistoryOptions, 'membershipWrites' | 'recentCountMax' | 'failed'> {
+  const { driver, options } = terms
+  const progress = new LoadProgressReporter((event) => driver.report(event))
+  return {
+    ...storage,
+    platform: options.platform,
+    observer: driver.historyObserver,
+    abortSnapshot: () => terms.historyChanges(),
+    reported: ({ type, file, offset, reason }) => {
+      const code: LogCode = type === 'tailCut' ? 'LOG_TAIL_CUT' : 'SNAPSHOT_SKIPPED'
+      driver.report({
+        level: 'warn',
+        code,
+        message: `${file}: ${reason}`,
+        fields: { file, offset },
+      })
+    },
+    pauseLoad: (load) => {
+      progress.sliceLoaded(load.progress, driver.monotonicMs)
+      if (driver.yieldToInput === undefined) driver.after(0, () => load.resume())
+      else driver.yieldToInput(() => load.resume())
+    },
+  }
+}

@@ -1,0 +1,59 @@
+/** What a replica shows to the four-letter words. */
+import type { ClientConnection } from '../connection/client-connection.ts'
+import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
+import { LeaderAuthority } from '../roles/leader-authority.ts'
+import type { TermHost } from './term-host.ts'
+
+export class ReplicaInspection {
+  readonly #terms: TermHost
+
+  constructor(terms: TermHost) {
+    this.#terms = terms
+  }
+
+  connections(): Iterable<ClientConnection> {
+    return this.#terms.service?.connections() ?? []
+  }
+
+  view(): ServerView {
+    const { service, memory, tree } = this.#terms
+    const present = { outstandingCount: 0, sessionCount: tree.timeoutMsBySession.size }
+    return service?.view() ?? memory.stats.view(tree, present)
+  }
+
+  /** Undefined while no clients are served. */
+  sessionsView(): SessionsView | undefined {
+    return this.#terms.service?.sessionsView()
+  }
+
+  /** Undefined while no clients are served. */
+  watchesView(): WatchesView | undefined {
+    return this.#terms.service?.watchesView()
+  }
+
+  /** Counters by Apache ZooKeeper's metric names. The throttling counters restart with each term. */
+  counters(): Counters {
+    const { service, memory, deployment } = this.#terms
+    const { waits, refusals } = service?.throttleCounts ?? { waits: 0, refusals: 0 }
+    return {
+      ...memory.stats.counters,
+      request_throttle_wait_count: waits,
+      throttled_ops: refusals,
+      ...(deployment.isStandalone ? this.#changeCounters() : {}),
+    }
+  }
+
+  /** Resets the latencies and counts, as the word `srst` does. */
+  resetStats(): void {
+    this.#terms.memory.stats.reset()
+  }
+
+  #changeCounters(): Counters {
+    const authority = this.#terms.service?.authority
+    const counts = authority instanceof LeaderAuthority ? authority.changeCounts : undefined
+    return {
+      outstanding_changes_queued: counts?.queued ?? 0,
+      outstanding_changes_removed: counts?.removed ?? 0,
+    }
+  }
+}

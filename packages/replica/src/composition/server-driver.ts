@@ -1,0 +1,66 @@
+/**
+ * The ports through which a replica reaches time, disk and peers. The driver enters the replica by one call at a time, and the
+ * completions of its disk count as such calls.
+ */
+import type { Appointment, EnginePorts, MembershipStore, Role } from '@quorate/consensus'
+import type { StepQueue } from '@quorate/log'
+import type { Zxid } from '@quorate/protocol'
+import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { ReplicaReport } from '../driver-port.ts'
+
+/** Is notified of every step of a replica's history. Bytes are valid during the call. */
+export interface HistoryObserver {
+  /** Whether `applied` is skipped for replayed transactions, so that a load need not keep copies of them. Default false. */
+  readonly ignoresReplay?: boolean
+  /** The transaction `bytes[start, end)` was appended to the log. */
+  appended(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void
+  /** The transaction was applied to the tree: on delivery or, with `isReplay`, during a load. */
+  applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number, isReplay: boolean): void
+  /** The log is durable up to this transaction. */
+  synced(zxid: Zxid): void
+  /**
+   * The tree is a new one: loaded at startup (`recovered`) or after a truncation, received from a leader and made durable
+   * (`replaced`), or loaded or received by a member whose disk is full (`held`).
+   */
+  loaded(tree: Tree, cause: 'recovered' | 'truncated' | 'replaced' | 'held'): void
+}
+
+/** Is notified when the replica starts and stops serving clients in a role. */
+export interface TermObserver {
+  termStarted(role: Role, epoch: number, leaderId: number): void
+  termEnded(): void
+}
+
+/** What every replica needs of its driver. */
+export interface ServerDriver<Code extends string = string> {
+  readonly termObserver?: TermObserver | undefined
+  readonly historyObserver?: HistoryObserver | undefined
+  /** Whole milliseconds on a clock that is not tied to the time of day. */
+  readonly monotonicMs: number
+  /** Milliseconds since 1970. */
+  readonly wallMs: number
+  /** Calls `run` after `delayMs`, and after all input that has arrived by then. */
+  after(delayMs: number, run: () => void): Appointment
+  /** Calls `run` once pending input has been handled. A load pauses this way between slices. Default: `after(0, run)`. */
+  yieldToInput?(run: () => void): void
+  /** Runs the completion of a standalone server's fsync as an event with a time of its own. Default: calls it directly. */
+  runSyncCompletion?(run: () => void): void
+  /** Asks for one call of `ServerReplica.turnEnded` after all available input has been handled. */
+  requestTurnEnd(): void
+  /** Writes the image to a snapshot file in slices, then calls `ended`. At most one snapshot is written at a time. */
+  writeSnapshot(image: SnapshotImage, ended: () => void): void
+  /** Abandons the snapshot being written, if there is one. Its `ended` is not called. */
+  abortSnapshot(): void
+  report(report: ReplicaReport<Code>): void
+  /** The replica cannot continue, and the server has to stop. */
+  failed(error: Error): void
+}
+
+/** What a member of an ensemble needs in addition. */
+export interface PeerDriver {
+  readonly memberships: MembershipStore
+  /** Changes of {@link memberships} that are not durable yet. */
+  readonly membershipWrites: StepQueue
+  /** Connects to a port of another server. A connection may be idle for days, so the driver enables TCP keep-alive. */
+  readonly dial: EnginePorts['dial']
+}

@@ -1,0 +1,185 @@
+/**
+ * One server without I/O: a history, a consensus engine, and the service for its clients. A standalone server and a member of an
+ * ensemble are the same replica with different engines. The driver enters it by one call at a time.
+ *
+ * 1. The engine is created once, after the history is loaded.
+ * 2. After `stop` the replica takes no new input, and starts no new service.
+ */
+import {
+  type Engine,
+  EngineError,
+  type EngineStatus,
+  type PeerLink,
+  type PeerLinkListener,
+  type PeerPort,
+} from '@quorate/consensus'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
+import type { Tree } from '@quorate/tree'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import type { ClientLink } from '../driver-port.ts'
+import type { StandaloneHistory } from '../history/member-history.ts'
+import { EnsembleDeployment, type EnsembleParts } from '../member/ensemble-deployment.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
+import type { Deployment } from './deployment.ts'
+import type { DiskStorage } from './disk-storage.ts'
+import { ReplicaInspection } from './replica-inspection.ts'
+import type { ServerDriver } from './server-driver.ts'
+import { StandaloneDeployment } from './standalone-deployment.ts'
+import { TermHost } from './term-host.ts'
+
+/** A standalone server is `leading`, or `read-only` while its disk is full. */
+export type MemberState = 'looking' | 'leading' | 'following' | 'observing' | 'read-only'
+
+export type ServerReplicaParts = {
+  readonly options: ReplicaOptions
+  readonly driver: ServerDriver
+  /** Whether the disk is full. A standalone server then refuses writes, and a member observes from memory. Default false. */
+  readonly isDiskless?: boolean
+} & (
+  | { readonly storage: DiskStorage; readonly ensemble: EnsembleParts | undefined }
+  | { readonly storage: DiskStorage | StandaloneHistory; readonly ensemble?: undefined }
+)
+
+export class ServerReplica {
+  readonly inspection: ReplicaInspection
+  protected readonly terms: TermHost
+  readonly #deployment: Deployment
+  #engine: Engine | undefined
+  #isStopped = false
+
+  constructor(parts: ServerReplicaParts) {
+    const { options, driver, isDiskless = false } = parts
+    this.terms = new TermHost({
+      options,
+      driver,
+      deploy: (terms) =>
+        parts.ensemble === undefined
+          ? new StandaloneDeployment(terms, parts.storage, isDiskless)
+          : new EnsembleDeployment(terms, parts.storage, parts.ensemble, isDiskless),
+      isLooking: () => this.#engine?.state === 'looking',
+    })
+    this.#deployment = this.terms.deployment
+    this.inspection = new ReplicaInspection(this.terms)
+  }
+
+  /** The server's role. It serves clients in that role only while {@link isServing}. */
+  get state(): MemberState {
+    const state = this.#engine?.state ?? 'looking'
+    return state === 'looking' && this.terms.service !== undefined ? 'read-only' : state
+  }
+
+  /** Whether clients may connect. */
+  get isServing(): boolean {
+    return this.terms.service !== undefined && !this.#isStopped
+  }
+
+  /** The last transaction that clients can see. */
+  get lastZxid(): Zxid {
+    return this.tree.lastZxid
+  }
+
+  get tree(): Tree {
+    return this.terms.tree
+  }
+
+  /** The transactions that the last load replayed from the log. A member whose disk is full does not count them. */
+  get replayedCount(): number {
+    return this.#deployment.history.replayed?.replayedCount ?? 0
+  }
+
+  /** Undefined until the history is loaded. */
+  engineStatus(): EngineStatus | undefined {
+    return this.#engine?.status()
+  }
+
+  /** See {@link Engine.transferLeadership}. */
+  transferLeadership(successorId?: number): boolean {
+    return this.#engine?.transferLeadership(successorId) ?? false
+  }
+
+  /**
+   * Loads the history and starts the engine. When `done` is called, a standalone server is serving and a member is looking for a
+   * leader. On a failure the driver's `failed` is called instead.
+   */
+  start(done: () => void): void {
+    const deployment = this.#deployment
+    deployment.history.start(() => {
+      if (this.#isStopped) return
+      assertInvariant(this.#engine === undefined, 'a replica is started once')
+      deployment.snapshots?.started()
+      try {
+        this.#engine = deployment.createEngine()
+      } catch (error) {
+        if (error instanceof EngineError) return this.terms.driver.failed(error)
+        throw error
+      }
+      deployment.start(this.#engine)
+      done()
+    })
+  }
+
+  /** Disconnects the clients, stops the engine, and calls `done` when the log is durable and closed. */
+  stop(done: () => void): void {
+    const deployment = this.#deployment
+    this.#isStopped = true
+    this.terms.stopTimers()
+    deployment.drain(() => {
+      this.terms.stop()
+      if (this.#engine === undefined) deployment.close(done)
+      else this.#engine.stop(() => deployment.close(done))
+    })
+  }
+
+  /** After a failure: calls `done` once no log write is in flight, so that another instance can recover the log. */
+  whenLogIdle(done: () => void): void {
+    this.#deployment.history.whenLogIdle(done)
+  }
+
+  /** A server has connected to one of the peer ports. One that comes too early or too late is disconnected, and tries again. */
+  accept(port: PeerPort, link: PeerLink): PeerLinkListener {
+    if (this.#engine !== undefined && !this.#isStopped) return this.#engine.accept(port, link)
+    link.close()
+    return { received() {}, drained() {}, closed() {} }
+  }
+
+  /** @returns undefined while no clients are served; the driver then closes the connection */
+  clientConnected(link: ClientLink): ClientConnection | undefined {
+    if (this.#isStopped) return undefined
+    this.terms.entered()
+    return this.terms.service?.connected(link)
+  }
+
+  /** The client sent `bytes[start, end)`, which the caller may reuse afterwards. */
+  received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
+    if (this.#isStopped) return
+    this.terms.entered()
+    if (!connection.isClosed) this.terms.service?.received(connection, bytes, start, end)
+  }
+
+  /** The client has read everything that was queued for it. This resumes its input. */
+  drained(connection: ClientConnection): void {
+    if (this.#isStopped) return
+    this.terms.entered()
+    if (!connection.isClosed) this.terms.service?.drained(connection)
+  }
+
+  disconnected(connection: ClientConnection): void {
+    this.terms.entered()
+    const { service } = this.terms
+    if (service?.has(connection) === true) service.disconnected(connection)
+  }
+
+  /** Answers `ServerDriver.requestTurnEnd`. */
+  turnEnded(): void {
+    this.terms.turnEnding()
+    if (this.#engine !== undefined) this.#deployment.turnEnded(this.#engine)
+  }
+
+  /** Expires sessions, and deletes containers and TTL nodes that are due. Call it every half tick. */
+  ticked(): void {
+    if (this.#isStopped || this.#engine === undefined) return
+    this.terms.entered()
+    this.terms.service?.ticked()
+    this.#deployment.ticked?.(this.#engine)
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * A replica without peers. Its own disk is the quorum, so it has one term, which lasts from startup to shutdown.
+ *
+ * 1. Everything that is applied is durable, so a snapshot need not wait for an fsync.
+ * 2. A shutdown completes and answers the writes in flight, because no other server can report their outcome.
+ */
+import { checkDataEngine, createEngine, type Engine } from '@quorate/consensus'
+import { StepQueue } from '@quorate/log'
+import { DiskHistory } from '../history/disk-history.ts'
+import type { StandaloneHistory } from '../history/member-history.ts'
+import { PeriodicSnapshots } from '../history/periodic-snapshots.ts'
+import { FullDiskAuthority } from '../roles/full-disk-authority.ts'
+import type { Deployment } from './deployment.ts'
+import { type DiskStorage, historyOptionsOf } from './disk-storage.ts'
+import type { TermHost } from './term-host.ts'
+
+export class StandaloneDeployment implements Deployment {
+  readonly isStandalone = true
+  readonly history: StandaloneHistory
+  readonly snapshots: PeriodicSnapshots
+  readonly #terms: TermHost
+  readonly #isDiskless: boolean
+  #isSyncing = false
+  #isStartingSync = false
+  #drained: (() => void) | undefined
+  #closed: (() => void) | undefined
+
+  constructor(terms: TermHost, storage: DiskStorage | StandaloneHistory, isDiskless: boolean) {
+    this.#terms = terms
+    this.#isDiskless = isDiskless
+    this.history = 'disk' in storage ? this.#openHistory(storage) : storage
+    this.snapshots = new PeriodicSnapshots(terms.options, terms.driver, this.history, {
+      isAppliedDurable: true,
+    })
+  }
+
+  createEngine(): Engine {
+    const { history } = this
+    checkDataEngine('standalone', history.hardState, history.lastZxid > 0)
+    const engine = createEngine('standalone', {
+      log: {
+        get lastZxid() {
+          return history.lastZxid
+        },
+        append: (proposal) => history.append(proposal),
+        sync: (done) => this.#sync(engine, done),
+      },
+      host: this.#terms,
+    })
+    return engine
+  }
+
+  start(engine: Engine): void {
+    if (this.#isDiskless) this.#terms.serve((parts) => new FullDiskAuthority(parts))
+    else engine.start()
+    this.#terms.expireOrphans()
+  }
+
+  /** The fsync starts first: if it blocks, its replies leave in this same iteration. */
+  turnEnded(engine: Engine): void {
+    this.#startSync(engine)
+    this.#terms.service?.turnEnded()
+    this.#checkDrained()
+  }
+
+  drain(done: () => void): void {
+    this.#drained = done
+    this.#checkDrained()
+  }
+
+  close(done: () => void): void {
+    this.#closed = done
+    this.history.close(done)
+  }
+
+  /** A full disk is opened like any other: the server reads only what recovery has made durable. */
+  #openHistory(storage: DiskStorage): DiskHistory {
+    return new DiskHistory({
+      ...historyOptionsOf(storage, this.#terms),
+      membershipWrites: new StepQueue(),
+      recentCountMax: 0,
+      keepsEpochFiles: false,
+      // A failure to close the log loses nothing, since all writes were durable before.
+      failed: (error) => (this.#closed ? this.#closed() : this.#terms.driver.failed(error)),
+    })
+  }
+
+  /** If an fsync completes during this call, the next one starts in the next iteration and not deeper in the stack. */
+  #startSync(engine: Engine): void {
+    if (this.#isStartingSync) return this.#terms.service?.requestTurnEndIfNeeded()
+    this.#isStartingSync = true
+    engine.turnEnded()
+    this.#isStartingSync = false
+  }
+
+  #sync(engine: Engine, deliver: () => void): void {
+    const { driver } = this.#terms
+    const complete = (): void => {
+      this.#isSyncing = false
+      deliver()
+      this.#terms.service?.deliveriesEnded()
+      this.snapshots.takeDue()
+      this.#startSync(engine)
+      if (!this.#isStartingSync) this.#checkDrained()
+    }
+    this.#isSyncing = true
+    this.history.sync(() =>
+      driver.runSyncCompletion === undefined ? complete() : driver.runSyncCompletion(complete),
+    )
+  }
+
+  #checkDrained(): void {
+    const drained = this.#drained
+    if (drained === undefined || this.#isSyncing || this.#terms.isTurnEndRequested) return
+    this.#drained = undefined
+    drained()
+  }
+}

@@ -1,0 +1,213 @@
+/**
+ * Hosts the terms of an engine: it starts a client service with the right authority for each term, and ends it with the term.
+ *
+ * 1. Terms do not overlap.
+ * 2. A term serves one tree, which is not reloaded or replaced while the term delivers to it.
+ * 3. The service and any snapshot in progress end before the history is truncated, replaced or closed.
+ */
+import type {
+  ConsensusHost,
+  LeaderHost,
+  LeaderTerm,
+  LearnerHost,
+  LearnerTerm,
+  LogCode,
+  Proposal,
+  Term,
+} from '@quorate/consensus'
+import { assertInvariant } from '@quorate/protocol'
+import type { Tree } from '@quorate/tree'
+import {
+  ClientService,
+  type ServiceMemory,
+  serviceMemory,
+  type ServicePorts,
+} from '../client-service.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import type { ReplicaReport } from '../driver-port.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
+import type { Authority } from '../roles/authority.ts'
+import { LeaderAuthority } from '../roles/leader-authority.ts'
+import { LearnerAuthority } from '../roles/learner-authority.ts'
+import type { WritelessAuthorityParts } from '../roles/writeless-authority.ts'
+import { SessionIds } from '../sessions/session-ids.ts'
+import type { Deployment } from './deployment.ts'
+import type { ServerDriver } from './server-driver.ts'
+import { LeaderEntrance, LearnerEntrance, type TermEntry } from './term-entrances.ts'
+
+export interface TermHostParts {
+  readonly options: ReplicaOptions
+  readonly driver: ServerDriver<LogCode>
+  readonly deploy: (terms: TermHost) => Deployment
+  /** Whether the engine has no leader. */
+  readonly isLooking: () => boolean
+}
+
+export class TermHost implements ConsensusHost, TermEntry, ServicePorts {
+  readonly options: ReplicaOptions
+  readonly driver: ServerDriver<LogCode>
+  readonly deployment: Deployment
+  readonly memory: ServiceMemory = serviceMemory()
+  readonly #sessionIds: SessionIds
+  readonly #isLooking: () => boolean
+  #service: ClientService | undefined
+  /** The tree of the current term; undefined between terms. */
+  #termTree: Tree | undefined
+  /** A leader that has not deleted its orphaned ephemeral nodes yet. */
+  #newLeader: LeaderAuthority | undefined
+  #isTurnEndRequested = false
+  #areTimersStopped = false
+  #isStopped = false
+
+  constructor({ options, driver, deploy, isLooking }: TermHostParts) {
+    this.options = options
+    this.driver = driver
+    this.#isLooking = isLooking
+    this.#sessionIds = new SessionIds({ serverId: options.serverId, wallMs: driver.wallMs })
+    this.deployment = deploy(this)
+  }
+
+  /** Undefined while no clients are served. */
+  get service(): ClientService | undefined {
+    return this.#service
+  }
+
+  get tree(): Tree {
+    return this.deployment.history.tree
+  }
+
+  get isTurnEndRequested(): boolean {
+    return this.#isTurnEndRequested
+  }
+
+  /** Starts a client service in place of the current one. */
+  serve<A extends Authority>(authority: (parts: WritelessAuthorityParts) => A): A {
+    this.#endService()
+    this.deployment.serviceStarting?.()
+    const { options, tree } = this
+    const { monotonicMs, wallMs } = this.driver
+    const sessionIds = this.#sessionIds
+    const service = new ClientService({
+      options,
+      tree,
+      ports: this,
+      memory: this.memory,
+      now: { monotonicMs, wallMs },
+      authority: (host, order) => authority({ host, order, tree, options, sessionIds }),
+    })
+    this.#service = service
+    return service.authority
+  }
+
+  /** The requested end of the event-loop iteration has come. */
+  turnEnding(): void {
+    this.#isTurnEndRequested = false
+    this.entered()
+    this.expireOrphans()
+  }
+
+  /** Lets a new leader begin its cleanup. It may not propose during `leadingStarted`. */
+  expireOrphans(): void {
+    this.#newLeader?.expireOrphans()
+    this.#newLeader = undefined
+  }
+
+  /** The history is about to be truncated, replaced or closed. */
+  historyChanges(): void {
+    this.deployment.snapshots?.abort()
+    this.#endService()
+  }
+
+  /** The service's timers no longer run. */
+  stopTimers(): void {
+    this.#areTimersStopped = true
+  }
+
+  /** Disconnects all clients for a shutdown. */
+  stop(): void {
+    this.#isStopped = true
+    this.#endService()
+    this.deployment.snapshots?.abort()
+  }
+
+  // Calls from the engine.
+
+  leadingStarted(term: LeaderTerm): LeaderHost {
+    const isAlone = this.deployment.isStandalone
+    const authority = this.serve((parts) => new LeaderAuthority({ ...parts, term, isAlone }))
+    this.#newLeader = authority
+    this.#termStarted(term, this.options.serverId)
+    return new LeaderEntrance(authority, this)
+  }
+
+  learningStarted(term: LearnerTerm): LearnerHost {
+    const authority = this.serve((parts) => new LearnerAuthority({ ...parts, term }))
+    this.#termStarted(term, term.leaderId)
+    return new LearnerEntrance(authority, this)
+  }
+
+  termEnded(): void {
+    this.#endService()
+    this.#termTree = undefined
+    this.driver.termObserver?.termEnded()
+  }
+
+  membershipChanged(text: string): void {
+    this.deployment.membershipChanged?.(text)
+  }
+
+  requestTurnEnd(): void {
+    if (this.#isTurnEndRequested || this.#isStopped) return
+    this.#isTurnEndRequested = true
+    this.driver.requestTurnEnd()
+  }
+
+  // Calls from a term and from the service.
+
+  entered(): void {
+    // Once there is a leader, its transactions change the tree, which read-only clients must not see.
+    if (this.#service?.authority.isReadOnly === true && !this.#isLooking()) this.#endService()
+    this.#service?.advanceClock(this.driver.monotonicMs, this.driver.wallMs)
+  }
+
+  applied({ zxid, bytes }: Proposal): void {
+    assertInvariant(this.tree === this.#termTree, 'a term delivers to the tree it began with', zxid)
+    this.driver.historyObserver?.applied(zxid, bytes, 0, bytes.length, false)
+    // A standalone server sends its replies when the fsync completes, without waiting for the iteration to end.
+    if (!this.deployment.isStandalone) this.requestTurnEnd()
+  }
+
+  txnApplied(lengthBytes: number): void {
+    this.deployment.snapshots?.txnApplied(lengthBytes)
+  }
+
+  reconfigAnswered(connection: ClientConnection): void {
+    this.deployment.reconfigAnswered?.(connection)
+  }
+
+  after(delayMs: number, run: () => void): void {
+    this.driver.after(delayMs, () => {
+      if (this.#areTimersStopped) return
+      this.entered()
+      run()
+    })
+  }
+
+  report(report: ReplicaReport<LogCode>): void {
+    this.driver.report(report)
+  }
+
+  #termStarted(term: Term, leaderId: number): void {
+    assertInvariant(this.#termTree === undefined, 'terms do not overlap', term.epoch)
+    this.#termTree = this.tree
+    this.deployment.termStarted?.(term)
+    this.driver.termObserver?.termStarted(term.role, term.epoch, leaderId)
+    if (!this.deployment.isStandalone) this.requestTurnEnd()
+  }
+
+  #endService(): void {
+    this.#newLeader = undefined
+    this.#service?.stop()
+    this.#service = undefined
+  }
+}

@@ -1,0 +1,61 @@
+/** The history of a `Replica`: the caller has recovered the tree, and its driver writes the log. */
+import type { Appointment, Proposal } from '@quorate/consensus'
+import type { Zxid } from '@quorate/protocol'
+import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { ReplicaDriver } from '../driver-port.ts'
+import type { StandaloneHistory } from './member-history.ts'
+import type { Replayed } from './snapshot-schedule.ts'
+
+export class DriverHistory implements StandaloneHistory {
+  readonly hardState: undefined = undefined
+  readonly tree: Tree
+  readonly replayed: Replayed
+  lastZxid: Zxid
+  readonly #driver: ReplicaDriver
+  #synced: (() => void) | undefined
+
+  constructor(driver: ReplicaDriver, tree: Tree, replayed: Partial<Replayed>) {
+    const { replayedCount = 0, replayedBytes = 0 } = replayed
+    this.#driver = driver
+    this.tree = tree
+    this.replayed = { replayedCount, replayedBytes }
+    this.lastZxid = tree.lastZxid
+  }
+
+  start(done: () => void): void {
+    done()
+  }
+
+  append({ zxid, bytes }: Proposal): void {
+    this.lastZxid = zxid
+    this.#driver.append(zxid, bytes)
+  }
+
+  sync(done: () => void): void {
+    this.#synced = done
+    this.#driver.sync(this.lastZxid)
+  }
+
+  /** The driver has completed the fsync. */
+  synced(): void {
+    const done = this.#synced
+    this.#synced = undefined
+    done?.()
+  }
+
+  openImage(ready: (image: SnapshotImage) => void): Appointment {
+    ready(this.tree.openImage())
+    return { cancel() {} }
+  }
+
+  /** The driver starts a new log file when it takes the snapshot. */
+  roll(): void {}
+
+  close(done: () => void): void {
+    done()
+  }
+
+  whenLogIdle(done: () => void): void {
+    done()
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * The periodic snapshots of a replica.
+ *
+ * 1. At most one is written at a time, and it is abandoned before the log is truncated or replaced.
+ * 2. A snapshot holds only transactions that are durable in this server's log. A member applies what a quorum of other servers has
+ *    logged; after a power failure its own log could otherwise have a gap before the snapshot, which a learner might then be sent.
+ */
+import type { Appointment } from '@quorate/consensus'
+import { assertInvariant } from '@quorate/protocol'
+import type { SnapshotImage } from '@quorate/tree'
+import type { ServerDriver } from '../composition/server-driver.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
+import { type Replayed, SnapshotSchedule } from './snapshot-schedule.ts'
+
+type SnapshotDriver = Pick<ServerDriver, 'writeSnapshot' | 'abortSnapshot'>
+
+/** The part of a history that snapshots are taken from. */
+export interface SnapshotSource {
+  readonly replayed: Replayed
+  openImage(ready: (image: SnapshotImage) => void): Appointment
+  /** Starts a new log file with the next append. */
+  roll(): void
+  sync(done: () => void): void
+}
+
+export class PeriodicSnapshots {
+  readonly #options: ReplicaOptions
+  readonly #driver: SnapshotDriver
+  readonly #history: SnapshotSource
+  readonly #isAppliedDurable: boolean
+  #schedule: SnapshotSchedule
+  #isDue = false
+  #isTaking = false
+  #turn: Appointment | undefined
+  /** Waits until the log has all of it. */
+  #image: SnapshotImage | undefined
+
+  /** @param log with `isAppliedDurable`, transactions are applied only after their fsync, so a snapshot does not wait for one */
+  constructor(
+    options: ReplicaOptions,
+    driver: SnapshotDriver,
+    history: SnapshotSource,
+    log = { isAppliedDurable: false },
+  ) {
+    this.#isAppliedDurable = log.isAppliedDurable
+    this.#options = options
+    this.#driver = driver
+    this.#history = history
+    this.#schedule = new SnapshotSchedule(options, {})
+  }
+
+  /** The history has been loaded for the first time. */
+  started(): void {
+    this.#schedule = new SnapshotSchedule(this.#options, this.#history.replayed)
+  }
+
+  txnApplied(lengthBytes: number): void {
+    if (this.#schedule.isDueAfter(lengthBytes)) this.#isDue = true
+  }
+
+  /** Takes a snapshot if one is due: what is logged from now on goes to a new file. */
+  takeDue(): void {
+    if (!this.#isDue || this.#isTaking) return
+    this.#isDue = false
+    this.#isTaking = true
+    this.#schedule.taken()
+    this.#turn = this.#history.openImage((image) => {
+      assertInvariant(this.#image === undefined, 'one snapshot is taken at a time', image.zxid)
+      this.#turn = undefined
+      this.#image = image
+      this.#history.roll()
+      if (this.#isAppliedDurable) this.#write(image)
+      else this.#history.sync(() => this.#write(image))
+    })
+  }
+
+  abort(): void {
+    // The tree stays for a while: another snapshot of it would outlast what is dropped. The next transaction makes one due again.
+    this.#isDue = false
+    this.#turn?.cancel()
+    this.#turn = undefined
+    this.#image?.close()
+    this.#image = undefined
+    this.#isTaking = false
+    this.#driver.abortSnapshot()
+  }
+
+  #write(image: SnapshotImage): void {
+    // It may have been given up meanwhile.
+    if (this.#image !== image) return
+    this.#image = undefined
+    this.#driver.writeSnapshot(image, () => {
+      this.#isTaking = false
+    })
+  }
+}

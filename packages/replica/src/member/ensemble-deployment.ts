@@ -1,0 +1,174 @@
+/** A replica with peers: it runs a replicated engine, shows the membership to clients, and may serve reads while it has no leader. */
+import {
+  type ConsensusName,
+  createEngine,
+  type Engine,
+  type EngineOptions,
+  membershipInNode,
+} from '@quorate/consensus'
+import type { Deployment } from '../composition/deployment.ts'
+import { type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
+import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
+import type { TermHost } from '../composition/term-host.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import { DiskHistory, type DiskHistoryOptions } from '../history/disk-history.ts'
+import { DisklessHistory } from '../history/diskless-history.ts'
+import type { MemberHistory } from '../history/member-history.ts'
+import { PeriodicSnapshots } from '../history/periodic-snapshots.ts'
+import { ReadOnlyAuthority } from '../roles/read-only-authority.ts'
+import { HeldLink } from './held-link.ts'
+
+export interface EnsembleParts {
+  readonly consensus: ConsensusName
+  /** Its server ID and tick are the replica's. */
+  readonly engine: Omit<EngineOptions, 'isDiskless'>
+  /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
+  readonly isReadOnlyModeEnabled: boolean
+  readonly peers: PeerDriver
+}
+
+/** A server looks for a leader at least this long before it serves read-only clients, however short its tick. */
+const readOnlyDelayMsMin = 2_000
+
+export class EnsembleDeployment implements Deployment {
+  readonly isStandalone = false
+  readonly history: MemberHistory
+  readonly snapshots: PeriodicSnapshots | undefined
+  readonly #terms: TermHost
+  readonly #parts: EnsembleParts
+  readonly #isDiskless: boolean
+  #lookingSinceMs: number | undefined
+
+  constructor(terms: TermHost, storage: DiskStorage, parts: EnsembleParts, isDiskless: boolean) {
+    this.#terms = terms
+    this.#parts = parts
+    this.#isDiskless = isDiskless
+    const options: DiskHistoryOptions = {
+      ...historyOptionsOf(storage, terms),
+      membershipWrites: parts.peers.membershipWrites,
+      recentCountMax: parts.engine.commitLogCount,
+      keepsEpochFiles: parts.consensus === 'zab',
+      failed: (error) => terms.driver.failed(error),
+    }
+    if (isDiskless) this.history = new DisklessHistory(options)
+    else {
+      const history = new DiskHistory(options)
+      this.history = history
+      this.snapshots = new PeriodicSnapshots(terms.options, terms.driver, history)
+    }
+  }
+
+  createEngine(): Engine {
+    const { consensus, engine, peers } = this.#parts
+    const { history } = this
+    const { options } = this.#terms
+    const driver: ServerDriver = this.#terms.driver
+    return createEngine(
+      consensus,
+      { ...engine, isDiskless: this.#isDiskless },
+      {
+        clock: {
+          get nowMs(): number {
+            return driver.monotonicMs
+          },
+          after: (delayMs, run) => driver.after(delayMs, run),
+        },
+        log: history,
+        snapshots: history,
+        hardState: history,
+        memberships: peers.memberships,
+        host: this.#terms,
+        platform: options.platform,
+        dial: (port, serverId, listener, addresses) =>
+          peers.dial(port, serverId, listener, addresses),
+        report: (report) => driver.report(report),
+        random: options.random,
+      },
+    )
+  }
+
+  start(engine: Engine): void {
+    engine.start()
+  }
+
+  /** The service goes first, so that the requests it resumes share this iteration's fsync and packets. */
+  turnEnded(engine: Engine): void {
+    this.#terms.service?.turnEnded()
+    engine.turnEnded()
+    this.snapshots?.takeDue()
+  }
+
+  /** Starts the read-only service when the server has been without a leader for long enough. */
+  ticked(engine: Engine): void {
+    if (!this.#parts.isReadOnlyModeEnabled) return
+    if (engine.state !== 'looking') {
+      this.#lookingSinceMs = undefined
+      return
+    }
+    const { driver, options, service } = this.#terms
+    const { monotonicMs } = driver
+    this.#lookingSinceMs ??= monotonicMs
+    const delayMs = Math.max(readOnlyDelayMsMin, options.tickTimeMs)
+    if (service !== undefined || monotonicMs - this.#lookingSinceMs < delayMs) return
+    // While the engine settles, the tree may still change or be reloaded.
+    if (!engine.isSettling) this.#terms.serve((parts) => new ReadOnlyAuthority(parts))
+  }
+
+  /** Clients learn the outcome of their writes from another server. */
+  drain(done: () => void): void {
+    done()
+  }
+
+  close(done: () => void): void {
+    this.history.close(done)
+  }
+
+  serviceStarting(): void {
+    this.membershipChanged(this.#parts.peers.memberships.committed.text)
+  }
+
+  termStarted(): void {
+    this.#lookingSinceMs = undefined
+    const { driver, tree } = this.#terms
+    const { lostAclIds } = tree
+    if (lostAclIds.length > 0)
+      driver.report({
+        level: 'warn',
+        code: 'ACL_LOST',
+        message:
+          'Some nodes refer to ACLs that are missing from the snapshot. These nodes are inaccessible ' +
+          'until a superuser sets their ACLs.',
+        fields: { aclIds: lostAclIds.slice(0, 16) },
+      })
+    if (this.#isDiskless)
+      driver.report({
+        level: 'warn',
+        code: 'SERVING_WITHOUT_DISK',
+        message:
+          'The disk is full. This server is acting as an observer: it serves reads and forwards writes, but does not vote or count ' +
+          'towards commits. It resumes its normal role when disk space is available.',
+      })
+  }
+
+  /**
+   * Shows the membership in `/zookeeper/config`, which no transaction fills before the first reconfiguration. A newer membership in
+   * the node is kept: this server does not know yet that it is active, and has no other copy once a further one is proposed.
+   */
+  membershipChanged(text: string): void {
+    const { engine, peers } = this.#parts
+    const { version } = peers.memberships.committed
+    const inState = engine.reconfigEnabled
+      ? membershipInNode(this.history.membershipText)
+      : undefined
+    if (inState !== undefined && inState.version > version) return
+    this.history.tree.showMembership(this.#terms.options.platform.utf8Encode(text), version)
+  }
+
+  reconfigAnswered(connection: ClientConnection): void {
+    if (connection.link instanceof HeldLink) return
+    connection.link = new HeldLink(connection.link, {
+      membershipWrites: this.#parts.peers.membershipWrites,
+      report: (report) => this.#terms.report(report),
+    })
+  }
+}

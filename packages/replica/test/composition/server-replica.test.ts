@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type EngineError, memberHardState } from '@quorate/consensus'
+import { MemoryDisk } from '@quorate/log'
+import { purePlatform } from '@quorate/protocol'
+import { replicaDefaults, type ServerDriver, ServerReplica } from '@quorate/replica'
+import type { SnapshotImage } from '@quorate/tree'
+import { folder, root, started } from '../history/disk-history-fixture.ts'
+import { type ClientWorld, TestClient } from '../replica-fixture.ts'
+
+/** A standalone replica whose iterations end only when the test says so. */
+class Standalone implements ServerDriver, ClientWorld {
+  readonly monotonicMs = 0
+  readonly wallMs = 1_700_000_000_000
+  readonly closed: TestClient[] = []
+  readonly failures: Error[] = []
+  readonly images: SnapshotImage[] = []
+  readonly replica: ServerReplica
+  isTurnEndRequested = false
+
+  constructor(disk: MemoryDisk, { snapCount = 100_000, isDiskless = false } = {}) {
+    this.replica = new ServerReplica({
+      options: { ...replicaDefaults, snapCount, random: () => 0 },
+      driver: this,
+      isDiskless,
+      storage: {
+        disk,
+        dataDirectory: root,
+        logDirectory: root,
+        treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
+        logOptions: { preallocateBytes: 0 },
+      },
+    })
+    this.replica.start(() => {})
+  }
+
+  /** A client that has asked for a session, which is a write. */
+  connect(): TestClient {
+    const client = new TestClient(this, '127.0.0.1')
+    client.connection = this.replica.clientConnected(client)!
+    client.sendConnect()
+    return client
+  }
+
+  endTurn(): void {
+    this.isTurnEndRequested = false
+    this.replica.turnEnded()
+  }
+
+  receive(client: TestClient, bytes: Uint8Array): void {
+    this.replica.received(client.connection, bytes, 0, bytes.length)
+  }
+
+  drained(): void {}
+
+  after(): { cancel(): void } {
+    return { cancel() {} }
+  }
+
+  requestTurnEnd(): void {
+    this.isTurnEndRequested = true
+  }
+
+  writeSnapshot(image: SnapshotImage): void {
+    this.images.push(image)
+  }
+
+  abortSnapshot(): void {}
+
+  report(): void {}
+
+  failed(error: Error): void {
+    this.failures.push(error)
+  }
+}
+
+test('a standalone replica runs the standalone engine, and keeps no epoch files', () => {
+  const disk = new MemoryDisk()
+  const { replica } = new Standalone(disk)
+  assert.deepEqual([replica.engineStatus()?.name, replica.state], ['standalone', 'leading'])
+  assert.deepEqual(disk.list(folder), ['snapshot.0'])
+})
+
+test('a standalone replica replies when the fsync completes, without another iteration', () => {
+  const disk = new MemoryDisk({ isQueued: true })
+  const server = new Standalone(disk)
+  while (disk.completeNext());
+  const client = server.connect()
+  server.endTurn()
+  assert.equal(client.takeFrames().length, 0)
+  while (disk.completeNext());
+  assert.equal(client.takeFrames().length, 1)
+})
+
+test('a standalone replica starts a snapshot without a further fsync', () => {
+  const disk = new MemoryDisk({ isQueued: true })
+  const server = new Standalone(disk, { snapCount: 0 })
+  while (disk.completeNext());
+  server.connect()
+  server.endTurn()
+  while (server.replica.lastZxid === 0) assert.ok(disk.completeNext())
+  assert.deepEqual(
+    server.images.map(({ zxid }) => zxid),
+    [1],
+  )
+})
+
+test('a standalone replica answers the writes in flight before it disconnects their clients', () => {
+  const server = new Standalone(new MemoryDisk())
+  const client = server.connect()
+  let isStopped = false
+  server.replica.stop(() => (isStopped = true))
+  assert.deepEqual([isStopped, server.replica.isServing, server.closed], [false, false, []])
+  while (server.isTurnEndRequested) server.endTurn()
+  assert.deepEqual([isStopped, client.takeFrames().length, server.closed], [true, 1, [client]])
+})
+
+test('a standalone replica on a full disk serves its data and logs nothing', () => {
+  const disk = new MemoryDisk()
+  const before = new Standalone(disk)
+  before.connect()
+  before.endTurn()
+  const server = new Standalone(disk, { isDiskless: true })
+  const client = server.connect()
+  server.endTurn()
+  const { state, lastZxid } = server.replica
+  assert.deepEqual([state, lastZxid, client.takeFrames().length], ['read-only', 1, 1])
+})
+
+test('a standalone replica refuses the data directory of another engine', () => {
+  const disk = new MemoryDisk()
+  const state = memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 1 })
+  started(disk, { keepsEpochFiles: false }).history.writeHardState(state, () => {})
+  const { replica, failures } = new Standalone(disk)
+  assert.equal((failures[0] as EngineError).code, 'DATA_ENGINE_MISMATCH')
+  assert.equal(replica.isServing, false)
+})

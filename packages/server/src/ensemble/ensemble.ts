@@ -1,0 +1,221 @@
+/** The parts that a server has only as a member of an ensemble: its membership, its peer ports and its connections to peers. */
+import type { LogCode, Member, MembershipStore, PeerPort as PortName } from '@quorate/consensus'
+import type { ClientConnection, EnsembleParts } from '@quorate/replica'
+import type { EnsembleConfig } from '../config/ensemble-config.ts'
+import type { ServerConfig } from '../config/server-config.ts'
+import { monotonicMs } from '../event-loop/monotonic-ms.ts'
+import type { LogLine, LogSink } from '../logging/server-log.ts'
+import type { Machine } from '../machine.ts'
+import { FileMembershipStore } from '../membership-store/file-membership-store.ts'
+import type { BoundAddress, ClientPort } from '../network/client-port/client-port.ts'
+import { PeerPort } from '../network/peer-ports/peer-port.ts'
+import { PeerSockets } from '../network/peer-ports/peer-sockets.ts'
+import type { ReplicaDriver } from '../replica-driver.ts'
+import { recoveryFailed } from '../storage/recovered-tree.ts'
+import { AnnouncedMemberships } from './announced-memberships.ts'
+import { OwnPorts } from './own-ports.ts'
+import { PeerConnections } from './peer-connections.ts'
+import { QuorumAlarm } from './quorum-alarm.ts'
+import { TermRecord } from './term-record.ts'
+
+export interface EnsembleOptions {
+  readonly config: EnsembleConfig
+  readonly machine: Machine
+  readonly log: LogSink<LogCode>
+  /** Takes the events of the membership files, which are never rate-limited. */
+  readonly unlimitedLog: LogSink
+  /** The driver is created after the ensemble, and is not asked for during construction. */
+  readonly driver: () => ReplicaDriver
+}
+
+/** How long a connection between servers is silent before the operating system probes it. */
+const keepAliveDelayMs = 10_000
+/** The interval between attempts to bind an address that could not be bound at first. */
+const lateBindIntervalMs = 5_000
+/** The interval between checks whether the server's own name resolves to another address. */
+const ownNameIntervalMs = 30_000
+/** How long a peer may take to identify itself on the election port. */
+const electionHandshakeTimeoutMs = 5_000
+
+export class Ensemble {
+  readonly config: EnsembleConfig
+  readonly memberships: MembershipStore
+  readonly terms: TermRecord
+  readonly #options: EnsembleOptions
+  readonly #files: FileMembershipStore
+  readonly #sockets = new PeerSockets({ keepAliveDelayMs })
+  readonly #connections: PeerConnections
+  readonly #alarm: QuorumAlarm
+  readonly #enter = (event: () => void): void => this.#options.driver().enter(event)
+  #ports: OwnPorts | undefined
+  #isRecovered = false
+
+  /** @throws ServerError RECOVERY_FAILED if a configuration file has disappeared since it was read */
+  constructor(options: EnsembleOptions) {
+    const { config, machine, log, driver } = options
+    const { serverId } = config
+    const replica = (): ReplicaDriver['replica'] => driver().replica
+    this.config = config
+    this.#options = options
+    this.#files = openMemberships(options)
+    const memberships = new AnnouncedMemberships(this.#files, () => this.#ports?.follow(this.#own))
+    this.memberships = memberships
+    this.terms = new TermRecord({ serverId, log, replica })
+    this.#alarm = new QuorumAlarm({
+      serverId,
+      memberships,
+      log,
+      lastHeardAtMs: (id) => replica().engineStatus()?.lastContactMsByServerId.get(id),
+    })
+    this.#connections = new PeerConnections({
+      config,
+      memberships,
+      sockets: this.#sockets,
+      machine,
+      replica,
+      enter: this.#enter,
+      dialFailed: (id, reason) => this.#alarm.dialFailed(id, reason, monotonicMs()),
+    })
+  }
+
+  /** Where the client port is bound. A reconfiguration may move it. */
+  get bound(): BoundAddress | undefined {
+    return this.#ports?.bound
+  }
+
+  /** This server in the active configuration. */
+  get #own(): Member | undefined {
+    return this.memberships.committed.memberById.get(this.config.serverId)
+  }
+
+  /** What makes the replica a member. */
+  replicaParts({ tickTimeMs, juteMaxBuffer }: ServerConfig, isDiskless: boolean): EnsembleParts {
+    const {
+      consensus = 'zab',
+      serverId,
+      zab,
+      isMultiAddressEnabled,
+      isReadOnlyModeEnabled,
+    } = this.config
+    return {
+      consensus,
+      engine: {
+        ...zab,
+        serverId,
+        tickTimeMs,
+        // One value of the largest accepted size must fit in a learner's queue.
+        learnerQueueBytesMax: Math.max(zab.learnerQueueBytesMax, 4 * juteMaxBuffer),
+        electionHandshakeTimeoutMs,
+        saysAllAddresses: isMultiAddressEnabled,
+      },
+      // Disks of equal size fill up together, and then no server can lead. Each still serves reads, as a standalone server does.
+      isReadOnlyModeEnabled: isReadOnlyModeEnabled || isDiskless,
+      peers: {
+        memberships: this.memberships,
+        membershipWrites: this.#files.writes,
+        dial: (...request) => this.#connections.dial(...request),
+      },
+    }
+  }
+
+  /**
+   * Opens the client port and the peer ports.
+   * @throws ServerError PEER_PORT_UNAVAILABLE, CLIENT_PORT_UNAVAILABLE
+   */
+  async openPorts(client: ClientPort<ClientConnection>): Promise<void> {
+    const { log } = this.#options
+    this.#ports = new OwnPorts({
+      election: this.#peerPort('election'),
+      quorum: this.#peerPort('quorum'),
+      observerMaster: this.#peerPort('observer-master'),
+      observerMasterPort: this.config.observerMasterPort,
+      observerMasterUnavailable: ({ message }) =>
+        log.write({ level: 'warn', code: 'OBSERVER_MASTER_PORT_UNAVAILABLE', message }),
+      client,
+      moved: ({ address, port }) =>
+        log.write({
+          level: 'info',
+          code: 'PORTS_MOVED',
+          message: `The ports now match the active configuration. Clients connect to ${address}:${port}.`,
+        }),
+      moveFailed: ({ message }) => log.write({ level: 'error', code: 'PORT_MOVE_FAILED', message }),
+    })
+    await this.#ports.open(this.#own)
+  }
+
+  /** The history is loaded, and the first election has begun. */
+  recovered(): void {
+    this.#isRecovered = true
+    this.terms.meters.observe(this.#options.driver().replica.state)
+  }
+
+  eventEnded(): void {
+    if (this.#isRecovered) this.terms.meters.observe(this.#options.driver().replica.state)
+    this.#connections.settleEarlyLearners()
+  }
+
+  /** The replica has logged an event. */
+  reported({ code, fields }: LogLine<LogCode>): void {
+    if (code === 'LEARNER_SYNC') this.terms.meters.learnerSynchronised(fields?.['kind'])
+  }
+
+  ticked(): void {
+    this.#alarm.ticked(monotonicMs(), this.terms.meters.outage)
+  }
+
+  /** Accepts no more connections. Those that are open stay open. */
+  closePorts(): void {
+    this.#ports?.close()
+  }
+
+  /** Drops all connections to peers at once. */
+  destroyConnections(): void {
+    this.#sockets.destroyAll()
+  }
+
+  /** Closes the connections to peers, and waits for the membership files, which the next start reads. */
+  async close(): Promise<void> {
+    await this.#sockets.closeAll()
+    await new Promise<void>((resolve) => this.#files.writes.whenIdle(resolve))
+  }
+
+  #peerPort(port: PortName): PeerPort {
+    const { listensOnAllIps, electionPortBindRetry } = this.config
+    const { log } = this.#options
+    const name = port === 'observer-master' ? 'observer master' : port
+    return new PeerPort({
+      name,
+      listensOnAllIps,
+      // The server starts without the observer master port, so it does not wait for it.
+      bindAttemptsMax: port === 'observer-master' ? 1 : electionPortBindRetry,
+      lateBindIntervalMs,
+      ownNameIntervalMs,
+      sockets: this.#sockets,
+      enter: this.#enter,
+      accepted: (link) => this.#connections.accept(port, link),
+      acceptFailed: (reason) =>
+        log.write({
+          level: 'warn',
+          code: 'PEER_ACCEPT_FAILED',
+          message: `Cannot accept a connection on the ${name} port: ${reason}. Check the limit on open files (ulimit -n).`,
+        }),
+      addressUnavailable: ({ message }) =>
+        log.write({ level: 'error', code: 'PEER_ADDRESS_UNAVAILABLE', message }),
+      addressOpened: (where) =>
+        log.write({
+          level: 'info',
+          code: 'PEER_ADDRESS_OPENED',
+          message: `The ${name} port ${where} is now open.`,
+        }),
+    })
+  }
+}
+
+function openMemberships({ config, machine, unlimitedLog }: EnsembleOptions): FileMembershipStore {
+  try {
+    const report = (line: LogLine): void => unlimitedLog.write(line)
+    return FileMembershipStore.open(config.membershipFiles, report, machine.configurationDisk)
+  } catch (error) {
+    throw recoveryFailed(error)
+  }
+}

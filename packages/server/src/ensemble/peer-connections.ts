@@ -1,0 +1,93 @@
+/** Dials the ports of other servers for the engine, and hands it the connections that other servers open. */
+import type { NetConnectOpts, Socket } from 'node:net'
+import type {
+  Dialling,
+  DialListener,
+  HostPort,
+  MembershipStore,
+  PeerLink,
+  PeerLinkListener,
+  PeerPort,
+} from '@quorate/consensus'
+import type { ServerReplica } from '@quorate/replica'
+import type { EnsembleConfig } from '../config/ensemble-config.ts'
+import type { Machine } from '../machine.ts'
+import { PeerDial } from '../network/peer-ports/peer-dial.ts'
+import type { Enter } from '../network/peer-ports/peer-socket-link.ts'
+import type { PeerSockets } from '../network/peer-ports/peer-sockets.ts'
+import { EarlyLearners } from './early-learners.ts'
+import { atPort } from './own-ports.ts'
+
+export interface PeerConnectionsParts {
+  readonly config: Pick<EnsembleConfig, 'consensus' | 'observerMasterPort' | 'connectTimeoutMs'>
+  readonly memberships: MembershipStore
+  readonly sockets: PeerSockets
+  readonly machine: Pick<Machine, 'connect'>
+  readonly replica: () => ServerReplica
+  readonly enter: Enter
+  readonly dialFailed: (serverId: number, reason: string) => void
+}
+
+export class PeerConnections {
+  readonly #parts: PeerConnectionsParts
+  /** Zab only: its learners may be Apache servers, which call a new election when they are turned away. */
+  readonly #early: EarlyLearners | undefined
+
+  constructor(parts: PeerConnectionsParts) {
+    this.#parts = parts
+    const { consensus = 'zab' } = parts.config
+    if (consensus === 'zab') this.#early = new EarlyLearners()
+  }
+
+  /** @param given where the port is; empty: where the membership says */
+  dial(
+    port: PeerPort,
+    serverId: number,
+    listener: DialListener,
+    given: readonly HostPort[],
+  ): Dialling {
+    const { config, sockets, machine, enter, dialFailed } = this.#parts
+    const addresses = given.length > 0 ? given : this.#addressesOf(port, serverId)
+    const connect = (options: NetConnectOpts): Socket => machine.connect(serverId, options)
+    return new PeerDial(
+      { addresses, connect, timeoutMs: config.connectTimeoutMs, sockets, enter },
+      {
+        opened: (link) => listener.opened(link),
+        failed: (reason) => {
+          dialFailed(serverId, reason)
+          listener.failed(reason)
+        },
+      },
+    )
+  }
+
+  accept(port: PeerPort, link: PeerLink): PeerLinkListener {
+    const replica = this.#parts.replica()
+    const isUndecided = replica.state === 'looking' || replica.state === 'read-only'
+    if (port === 'quorum' && isUndecided && this.#early !== undefined) return this.#early.keep(link)
+    return replica.accept(port, link)
+  }
+
+  /** Admits or dismisses the waiting learners once the election is decided. Call it after each event. */
+  settleEarlyLearners(): void {
+    if (this.#early === undefined || this.#early.isEmpty) return
+    const replica = this.#parts.replica()
+    const { state } = replica
+    if (state === 'leading') this.#early.admit((link) => replica.accept('quorum', link))
+    else if (state === 'following' || state === 'observing') this.#early.dismiss()
+  }
+
+  #addressesOf(port: PeerPort, serverId: number): readonly HostPort[] {
+    const { committed, lastSeen } = this.#parts.memberships
+    const members = [committed, lastSeen].flatMap(
+      ({ memberById }) => memberById.get(serverId) ?? [],
+    )
+    if (port === 'election') {
+      // Both configurations count: the pending one may already be active on every other server.
+      const addresses = members.flatMap(({ electionAddresses }) => electionAddresses)
+      return [...new Map(addresses.map((each) => [`${each.host}:${each.port}`, each])).values()]
+    }
+    const addresses = members[0]?.quorumAddresses ?? []
+    return port === 'quorum' ? addresses : atPort(addresses, this.#parts.config.observerMasterPort)
+  }
+}
