@@ -30,7 +30,7 @@ import { Scheduler } from './scheduler.ts'
 import { createEnsembleMember, memberTiming } from './server/ensemble-member-factory.ts'
 import type { EnsembleOperator } from './server/ensemble-server.ts'
 import { createFleet, type Fleet } from './server/fleet.ts'
-import { StandaloneDriver } from './server/standalone-driver.ts'
+import { createStandaloneDriver } from './server/standalone-driver.ts'
 import type { DriverFactory } from './server/standalone-server.ts'
 import { drawTopology, type Topology, type TopologyOptions } from './topology.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
@@ -80,7 +80,7 @@ export const simulationDefaults: Omit<SimulationOptions, 'seed'> = {
   faults: allFaults,
   faultPauseMostMs: 800,
   livenessBoundMs: 10_000,
-  createDriver: (parts) => new StandaloneDriver(parts),
+  createDriver: createStandaloneDriver,
   createMember: createEnsembleMember,
   createCheckers: standardCheckers,
   trace: undefined,

@@ -1,11 +1,8 @@
 /**
- * The driver of a replica in the simulated world; its duties are those of the server room's. It brings events in one at a
- * time, each with the clock, and carries out what the replica asks for in order.
- *
- * 1. `Replica.synced` follows a sync of the log that has succeeded, never anything else.
- * 2. A tick is carried out behind all input that is there: a stall of the process is not the death of its clients.
+ * A driver for the deprecated `Replica`, which lets a subclass intercept the log and the events of a standalone server. A simulation
+ * uses it only if `createDriver` is replaced.
  */
-import { purge, SnapshotWriter, TxnLog } from '@quorate/log'
+import { TxnLog } from '@quorate/log'
 import { decode, type Txn, txn as txnCodec, type Zxid } from '@quorate/protocol'
 import {
   type ClientConnection,
@@ -20,6 +17,7 @@ import type { Host } from '../host.ts'
 import type { Endpoint } from '../network/endpoint.ts'
 import { usPerMs, type World } from '../world.ts'
 import { SimulatedClientLink } from './client-link.ts'
+import { SimulatedSnapshots, standaloneSnapshotSettings } from './simulated-snapshots.ts'
 
 export interface DriverParts {
   readonly world: World
@@ -47,14 +45,18 @@ interface Appended {
   readonly bytes: Uint8Array
 }
 
-/** Between two slices of a snapshot: other work comes in between. */
-const snapshotStepUs = 300
+/** The default of `createDriver`. A simulation never calls it, and runs its own driver instead. */
+export function createStandaloneDriver(parts: DriverParts): StandaloneDriver {
+  return new StandaloneDriver(parts)
+}
 
+/** @deprecated A simulation runs standalone servers and members on one driver. Inject faults through `faults`. */
 export class StandaloneDriver implements ReplicaDriver {
   readonly parts: DriverParts
   readonly log: TxnLog
   readonly replica: Replica
   readonly #appended: Appended[] = []
+  readonly #snapshots: SimulatedSnapshots
 
   constructor(parts: DriverParts) {
     this.parts = parts
@@ -64,6 +66,7 @@ export class StandaloneDriver implements ReplicaDriver {
       preallocateBytes: 8_192,
       fileSizeMax: 65_536,
     })
+    this.#snapshots = new SimulatedSnapshots({ ...parts, settings: standaloneSnapshotSettings })
     this.replica = new Replica(options, this, parts.tree, host)
     this.#scheduleTick()
   }
@@ -103,13 +106,8 @@ export class StandaloneDriver implements ReplicaDriver {
   }
 
   takeSnapshot(image: SnapshotImage): void {
-    const { disk, directory, options, listener } = this.parts
     this.log.roll()
-    this.parts.host.note(`begins a snapshot at ${image.zxid}`)
-    listener.snapshotStarted()
-    this.#stepSnapshot(
-      new SnapshotWriter(disk, directory, image, { platform: options.platform, sliceBytes: 512 }),
-    )
+    this.#snapshots.write(image, () => this.enter(() => this.replica.snapshotEnded()))
   }
 
   report({ code, message }: ReplicaReport): void {
@@ -130,37 +128,6 @@ export class StandaloneDriver implements ReplicaDriver {
 
   #disconnected(connection: ClientConnection): void {
     this.enter(() => this.replica.disconnected(connection))
-  }
-
-  #stepSnapshot(writer: SnapshotWriter): void {
-    const { host, listener } = this.parts
-    host.after(snapshotStepUs, 'timer', 'writes a slice of its snapshot', () => {
-      writer.step((error, isFinished) => {
-        if (error === undefined && !isFinished) {
-          this.#stepSnapshot(writer)
-          return
-        }
-        host.note(
-          error === undefined
-            ? `wrote ${writer.path}`
-            : `failed to write a snapshot: ${error.message}`,
-        )
-        if (error === undefined) this.#purge()
-        listener.snapshotEnded()
-        this.enter(() => this.replica.snapshotEnded())
-      })
-    })
-  }
-
-  #purge(): void {
-    const { disk, directory } = this.parts
-    const removed = purge({
-      disk,
-      dataDirectory: directory,
-      logDirectory: directory,
-      retainCount: 3,
-    })
-    for (const { name } of removed) this.parts.host.note(`purges ${name}`)
   }
 
   #scheduleTick(): void {

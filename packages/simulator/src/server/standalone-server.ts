@@ -1,18 +1,29 @@
 /** A server without peers, from recovery to its end. */
 import { versionDirectory } from '@quorate/log'
-import { type ReplicaOptions, replicaDefaults } from '@quorate/replica'
+import { purePlatform } from '@quorate/protocol'
+import {
+  type DiskStorage,
+  type ReplicaOptions,
+  replicaDefaults,
+  ServerReplica,
+} from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
 import { viewTree } from '../history/tree-view.ts'
 import type { Network } from '../network/network.ts'
 import type { World } from '../world.ts'
+import { KnownTxns } from './known-txns.ts'
 import { Machine } from './machine.ts'
 import { recoverTree } from './recovered-tree.ts'
-import { type DriverListener, type DriverParts, StandaloneDriver } from './standalone-driver.ts'
+import { dataDirectory, type ProcessListener, SimulatedDriver } from './simulated-driver.ts'
+import { standaloneSnapshotSettings } from './simulated-snapshots.ts'
+import {
+  createStandaloneDriver,
+  type DriverParts,
+  type StandaloneDriver,
+} from './standalone-driver.ts'
 
 /** Makes the driver of each life of the process; tests plant wrong ones. */
 export type DriverFactory = (parts: DriverParts) => StandaloneDriver
-
-const dataDirectory = '/data'
 
 export const serverOptions: Omit<ReplicaOptions, 'random'> = {
   ...replicaDefaults,
@@ -24,7 +35,8 @@ export const serverOptions: Omit<ReplicaOptions, 'random'> = {
   containerCheckIntervalMs: 500,
 }
 
-export class StandaloneServer extends Machine implements DriverListener {
+export class StandaloneServer extends Machine implements ProcessListener {
+  readonly #knownTxns = new KnownTxns()
   readonly #createDriver: DriverFactory
 
   constructor(
@@ -39,29 +51,68 @@ export class StandaloneServer extends Machine implements DriverListener {
     this.#createDriver = parts.createDriver
   }
 
-  protected override boot(): void {
-    recoverTree(
-      { world: this.world, host: this.host, disk: this.disk, dataDirectory },
-      (error, tree) => {
-        if (tree === undefined) this.failed(error ?? new Error('recovery returned no tree'))
-        else this.#serve(tree)
-      },
-    )
+  reported(code: string): void {
+    if (code === 'LOG_TAIL_CUT') this.world.faults.hit('disk.torn-write')
   }
 
-  #serve(tree: Tree): void {
+  protected override boot(): void {
+    const { world, network, host, disk } = this
+    const options = { ...serverOptions, random: () => this.random.next() }
+    const storage = this.#storage()
+    const driver = new SimulatedDriver({
+      world,
+      network,
+      host,
+      disk,
+      knownTxns: this.#knownTxns,
+      tickTimeMs: options.tickTimeMs,
+      settings: standaloneSnapshotSettings,
+      listener: this,
+    })
+    if (this.#createDriver !== createStandaloneDriver)
+      return recoverTree(storage, driver, (tree) => this.#serveWithOwnDriver(tree, options))
+    const replica = new ServerReplica({ options, driver, storage })
+    driver.run(replica, () => {
+      this.#announce(replica.tree)
+      driver.listen()
+    })
+  }
+
+  #storage(): DiskStorage {
+    const { world, host, disk } = this
+    return {
+      disk,
+      dataDirectory,
+      logDirectory: dataDirectory,
+      treeOptions: {
+        platform: purePlatform,
+        extendedTypesEnabled: true,
+        digestMismatched: ({ zxid }) =>
+          world.observe({ type: 'digestMismatched', server: host.name, zxid }),
+      },
+      logOptions: { preallocateBytes: 8_192, fileSizeMax: 65_536 },
+    }
+  }
+
+  #announce(tree: Tree): void {
     this.recovered()
     this.world.observe({ type: 'recovered', server: this.host.name, view: viewTree(tree) })
     this.host.note('serves from %', tree.lastZxid)
+  }
+
+  #serveWithOwnDriver(tree: Tree, options: ReplicaOptions): void {
+    const { world, host, disk } = this
+    const directory = versionDirectory(dataDirectory)
+    this.#announce(tree)
     const driver = this.#createDriver({
-      world: this.world,
-      host: this.host,
-      disk: this.disk,
-      directory: versionDirectory(dataDirectory),
+      world,
+      host,
+      disk,
+      directory,
       tree,
-      options: { ...serverOptions, random: () => this.random.next() },
+      options,
       listener: this,
     })
-    this.network.listen(this.host, (endpoint) => driver.accept(endpoint))
+    this.network.listen(host, (endpoint) => driver.accept(endpoint))
   }
 }

@@ -1,0 +1,187 @@
+/**
+ * The driver of a replica in the simulated world. It enters the replica by one event at a time, and shows the checkers every
+ * transaction that is logged or applied. `SimulatedMemberDriver` adds peers.
+ *
+ * 1. A timer runs after the input that has arrived, so that a pause of the process is not mistaken for a failure of others.
+ * 2. No event of an earlier process reaches the replica: all of them pass the host's gate.
+ */
+import type { Appointment } from '@quorate/consensus'
+import { versionDirectory } from '@quorate/log'
+import type { Zxid } from '@quorate/protocol'
+import type { HistoryObserver, ReplicaReport, ServerDriver, ServerReplica } from '@quorate/replica'
+import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { SimulatedDisk } from '../disk/simulated-disk.ts'
+import type { Host } from '../host.ts'
+import type { Endpoint } from '../network/endpoint.ts'
+import type { Network } from '../network/network.ts'
+import { usPerMs, type World } from '../world.ts'
+import { SimulatedClientLink } from './client-link.ts'
+import type { KnownTxns } from './known-txns.ts'
+import {
+  SimulatedSnapshots,
+  type SnapshotListener,
+  type SnapshotSettings,
+} from './simulated-snapshots.ts'
+
+export type LoadCause = Parameters<HistoryObserver['loaded']>[1]
+
+/** The part of a replica that this driver uses. */
+export type DrivenReplica = Pick<
+  ServerReplica,
+  | 'tree'
+  | 'start'
+  | 'clientConnected'
+  | 'received'
+  | 'drained'
+  | 'disconnected'
+  | 'turnEnded'
+  | 'ticked'
+>
+
+/** Is notified of what happens to the process. */
+export interface ProcessListener extends SnapshotListener {
+  /** The replica has logged an event with this code. */
+  reported(code: string): void
+  failed(error: Error): void
+}
+
+export interface SimulatedDriverParts {
+  readonly world: World
+  readonly network: Network
+  readonly host: Host
+  readonly disk: SimulatedDisk
+  readonly knownTxns: KnownTxns
+  readonly tickTimeMs: number
+  readonly settings: SnapshotSettings
+  readonly listener: ProcessListener
+}
+
+/** dataDir and dataLogDir of every simulated server. */
+export const dataDirectory = '/data'
+/** The checkers see the tree's digest after one in so many transactions. */
+const digestInterval = 8
+
+export class SimulatedDriver implements ServerDriver, HistoryObserver {
+  readonly historyObserver: HistoryObserver = this
+  readonly #parts: SimulatedDriverParts
+  readonly #snapshots: SimulatedSnapshots
+  readonly #endTurn = (): void => this.#replica.turnEnded()
+  #replica!: DrivenReplica
+  #loggedZxid: Zxid = 0
+
+  constructor(parts: SimulatedDriverParts) {
+    this.#parts = parts
+    this.#snapshots = new SimulatedSnapshots({
+      ...parts,
+      directory: versionDirectory(dataDirectory),
+    })
+  }
+
+  get monotonicMs(): number {
+    return this.#parts.host.monotonicMs
+  }
+
+  get wallMs(): number {
+    return this.#parts.host.wallMs
+  }
+
+  /** The last transaction that this process appended to the log. */
+  get loggedZxid(): Zxid {
+    return this.#loggedZxid
+  }
+
+  /** Starts a replica that was created with this driver. */
+  run(replica: DrivenReplica, recovered: () => void): void {
+    this.#replica = replica
+    replica.start(recovered)
+  }
+
+  /** Opens the client port and starts the ticks. */
+  listen(): void {
+    const { network, host } = this.#parts
+    network.listen(host, (endpoint) => this.#acceptClient(endpoint), 'client')
+    this.#scheduleTick()
+  }
+
+  after(delayMs: number, run: () => void): Appointment {
+    return new Timer(this.#parts.host, delayMs, run)
+  }
+
+  requestTurnEnd(): void {
+    this.#parts.host.atEventEnd('ends its event-loop iteration', this.#endTurn)
+  }
+
+  writeSnapshot(image: SnapshotImage, ended: () => void): void {
+    this.#snapshots.write(image, ended)
+  }
+
+  abortSnapshot(): void {
+    this.#snapshots.abort()
+  }
+
+  report({ code, message }: ReplicaReport): void {
+    this.#parts.listener.reported(code)
+    this.#parts.host.note('%: %', code, message)
+  }
+
+  failed(error: Error): void {
+    this.#parts.listener.failed(error)
+  }
+
+  appended(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
+    const { host, world, knownTxns } = this.#parts
+    this.#loggedZxid = zxid
+    const { txn } = knownTxns.get(zxid, bytes, start, end)
+    host.note('logs %, type %', zxid, txn.header.type)
+    world.observe({ type: 'proposed', server: host.name, zxid, txn })
+  }
+
+  applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number, isReplay: boolean): void {
+    const { host, world, knownTxns } = this.#parts
+    const known = knownTxns.get(zxid, bytes, start, end)
+    host.note(isReplay ? 'has replayed %' : 'has applied %', zxid)
+    world.observe({ type: 'applied', server: host.name, isReplay, zxid, ...known })
+    if (isReplay || zxid % digestInterval !== 0) return
+    const { high, low } = this.#replica.tree.digest
+    world.observe({ type: 'digest', server: host.name, zxid, digest: `${high}:${low}` })
+  }
+
+  /** The checkers follow the durable position of members only. */
+  synced(_zxid: Zxid): void {}
+
+  loaded(_tree: Tree, _cause: LoadCause): void {}
+
+  #acceptClient(endpoint: Endpoint): void {
+    const replica = this.#replica
+    const connection = replica.clientConnected(new SimulatedClientLink(endpoint))
+    if (connection === undefined) return endpoint.close()
+    endpoint.handler = {
+      received: (bytes) => replica.received(connection, bytes, 0, bytes.length),
+      drained: () => replica.drained(connection),
+      closed: () => replica.disconnected(connection),
+    }
+  }
+
+  #scheduleTick(): void {
+    const { host, tickTimeMs } = this.#parts
+    host.after((tickTimeMs / 2) * usPerMs, 'timer', 'ticks', () => {
+      this.#scheduleTick()
+      host.afterInput('ticks', () => this.#replica.ticked())
+    })
+  }
+}
+
+/** A timer that lets pending input go first when it is due. */
+class Timer implements Appointment {
+  #next: Appointment | undefined
+
+  constructor(host: Host, delayMs: number, run: () => void) {
+    this.#next = host.after(delayMs * usPerMs, 'timer', 'has a timer due', () => {
+      this.#next = host.afterInput('runs its timer', run)
+    })
+  }
+
+  cancel(): void {
+    this.#next?.cancel()
+  }
+}
