@@ -92,8 +92,8 @@ export class Replica {
   }
 
   /** Completes the call of `ReplicaDriver.sync` that is in flight. */
-  synced(_upTo: Zxid): void {
-    this.#history.synced()
+  synced(upTo: Zxid): void {
+    this.#history.synced(upTo)
   }
 
   turnEnded(): void {

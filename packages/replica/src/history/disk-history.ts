@@ -39,7 +39,7 @@ import {
   versionDirectory,
   writeSnapshot,
 } from '@quorate/log'
-import type { Platform, Zxid } from '@quorate/protocol'
+import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
 import { Tree, type TreeOptions } from '@quorate/tree'
 import type { Replayed } from './snapshot-schedule.ts'
 import { HardStateFile } from './hard-state-file.ts'
@@ -145,6 +145,11 @@ export class DiskHistory implements MemberHistory {
     return this.#lastZxid
   }
 
+  /** The log is durable up to this transaction. */
+  get durableZxid(): Zxid {
+    return this.#durableZxid
+  }
+
   get currentEpoch(): number {
     return this.#epochs.currentEpoch
   }
@@ -219,6 +224,12 @@ export class DiskHistory implements MemberHistory {
 
   apply(proposal: Proposal): void {
     const { zxid, bytes } = proposal
+    assertInvariant(
+      zxid <= this.#lastZxid,
+      'only logged transactions are applied',
+      zxid,
+      this.#lastZxid,
+    )
     this.#tree.apply(bytes, 0, bytes.length)
     this.#options.observer?.applied(zxid, bytes, 0, bytes.length, false)
   }
@@ -245,6 +256,8 @@ export class DiskHistory implements MemberHistory {
   truncate(zxid: Zxid, done: (isDone: boolean) => void, progressed?: () => void): void {
     this.#exclusively((release) => {
       const finish = (isDone: boolean): void => {
+        const isCut = !isDone || this.#lastZxid <= zxid
+        assertInvariant(isCut, 'nothing after a truncation point is loaded', this.#lastZxid, zxid)
         done(isDone)
         release()
       }
@@ -344,6 +357,7 @@ export class DiskHistory implements MemberHistory {
   }
 
   #startSync(): void {
+    assertInvariant(this.#options.membershipWrites.isIdle, 'memberships are durable before the log')
     const waiters = this.#syncWaiters
     const upTo = this.#lastZxid
     this.#syncWaiters = []
@@ -370,7 +384,16 @@ export class DiskHistory implements MemberHistory {
     this.#proceed()
   }
 
+  #assertExclusive(): void {
+    const isExclusive = this.#isBusy && !this.#isSyncing && !this.#hasFailed
+    assertInvariant(
+      isExclusive,
+      'a load, truncation or installation has a working history to itself',
+    )
+  }
+
   #closeLog(closed: () => void): void {
+    this.#assertExclusive()
     this.#isLogClosing = true
     this.#attempt(() => this.#options.abortSnapshot())
     this.#log.close((error) => {
@@ -431,6 +454,7 @@ export class DiskHistory implements MemberHistory {
   }
 
   #adopt(tree: Tree, lastZxid: Zxid, recent: readonly Proposal[]): void {
+    this.#assertExclusive()
     this.#tree = tree
     this.#lastZxid = lastZxid
     this.#durableZxid = lastZxid

@@ -84,6 +84,7 @@ export class DisklessHistory implements MemberHistory {
   }
 
   append({ zxid }: Proposal): void {
+    assertInvariant(zxid > this.#lastZxid, 'zxids increase', zxid, this.#lastZxid)
     this.#lastZxid = zxid
   }
 

@@ -11,6 +11,7 @@ export class DriverHistory implements StandaloneHistory {
   readonly tree: Tree
   readonly replayed: Replayed
   lastZxid: Zxid
+  durableZxid: Zxid
   readonly #driver: ReplicaDriver
   #synced: (() => void) | undefined
 
@@ -20,6 +21,7 @@ export class DriverHistory implements StandaloneHistory {
     this.tree = tree
     this.replayed = { replayedCount, replayedBytes }
     this.lastZxid = tree.lastZxid
+    this.durableZxid = tree.lastZxid
   }
 
   start(done: () => void): void {
@@ -37,7 +39,8 @@ export class DriverHistory implements StandaloneHistory {
   }
 
   /** The driver has completed the fsync. */
-  synced(): void {
+  synced(upTo: Zxid): void {
+    this.durableZxid = upTo
     const done = this.#synced
     this.#synced = undefined
     done?.()

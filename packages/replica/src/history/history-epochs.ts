@@ -10,7 +10,7 @@
  * The tmp file is not taken here: its epoch was never acknowledged to anybody, and the file may be torn.
  */
 import { type Disk, type EpochName, LogError, readEpoch, writeEpoch } from '@quorate/log'
-import { epochOf, type Zxid } from '@quorate/protocol'
+import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
 
 interface EpochWrite {
   readonly name: EpochName
@@ -88,6 +88,7 @@ export class HistoryEpochs {
     writeEpoch(this.#disk, this.#directory, next, (error) => {
       if (this.#isOver) return
       if (error !== undefined) return this.#failed(error)
+      assertInvariant(this.#isWriting, 'each write of an epoch completes once', next.name)
       this.#isWriting = false
       this[next.name] = next.value
       next.done()

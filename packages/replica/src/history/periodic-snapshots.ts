@@ -6,7 +6,7 @@
  *    logged; after a power failure its own log could otherwise have a gap before the snapshot, which a learner might then be sent.
  */
 import type { Appointment } from '@quorate/consensus'
-import { assertInvariant } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'
 import type { ServerDriver } from '../composition/server-driver.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -17,6 +17,7 @@ type SnapshotDriver = Pick<ServerDriver, 'writeSnapshot' | 'abortSnapshot'>
 /** The part of a history that snapshots are taken from. */
 export interface SnapshotSource {
   readonly replayed: Replayed
+  readonly durableZxid: Zxid
   openImage(ready: (image: SnapshotImage) => void): Appointment
   /** Starts a new log file with the next append. */
   roll(): void
@@ -88,6 +89,13 @@ export class PeriodicSnapshots {
   #write(image: SnapshotImage): void {
     // It may have been given up meanwhile.
     if (this.#image !== image) return
+    const { durableZxid } = this.#history
+    assertInvariant(
+      image.zxid <= durableZxid,
+      'a snapshot holds only durable transactions',
+      image.zxid,
+      durableZxid,
+    )
     this.#image = undefined
     this.#driver.writeSnapshot(image, () => {
       this.#isTaking = false
