@@ -33,6 +33,7 @@ import { type BoundAddress, ClientPort } from './network/client-port/client-port
 import { ReplicaDriver } from './replica-driver.ts'
 import { anchoredConfig } from './storage/anchored-config.ts'
 import type { Releasable } from './storage/data-lock.ts'
+import { claimDirectory } from './storage/engine-check.ts'
 import { LogMarkerWriter } from './storage/log-marker.ts'
 import { openDirectories } from './storage/open-directories.ts'
 import { recoveryFailed } from './storage/recovered-tree.ts'
@@ -45,7 +46,7 @@ export interface ServerOptions {
   readonly log: LogSink
   /** Default: the real machine. */
   readonly machine?: Machine
-  /** Whether the caller has already locked the directories. Default false. */
+  /** Whether the caller has already locked the directories and checked their engine. Default false. */
   readonly isLocked?: boolean
   /** Whether the disk is full. A standalone server then refuses writes, and a member observes from memory. Default false. */
   readonly isDiskless?: boolean
@@ -85,6 +86,10 @@ export class Server implements RunningServer {
     const lock = isLocked ? undefined : openDirectories(config, machine, options.log)
     let server: Server | undefined
     try {
+      if (!isLocked) {
+        const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
+        await claimDirectory(disk, { ...config, ensemble: options.ensemble })
+      }
       server = new Server({ ...options, config }, lock)
       await server.#open()
       return server

@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
+import { formatHardState, hardStateFileName, memberHardState } from '@quorate/consensus'
 import { MemoryDisk } from '@quorate/log'
 import { OpCode } from '@quorate/protocol'
 import { resolveConfig } from '../src/config/server-config.ts'
@@ -49,6 +50,14 @@ async function open(port: number, options: Parameters<typeof RawClient.open>[1] 
 }
 
 describe('Server', () => {
+  it('refuses the data directory of a Raft member', async () => {
+    const folder = join(root, 'raft', 'version-2')
+    await (await start('raft')).server.stop()
+    const state = memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 1 })
+    writeFileSync(join(folder, hardStateFileName), formatHardState(state))
+    await assert.rejects(start('raft'), { code: 'DATA_ENGINE_MISMATCH' })
+  })
+
   it('shows no trace of an ensemble in its files, log or metrics when it is standalone', async () => {
     const { port, log } = await start('no-ensemble')
     assert.match(await ask(port, 'mntr'), /zk_cnt_fsynctime\t0\n/)
