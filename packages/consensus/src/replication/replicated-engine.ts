@@ -22,7 +22,7 @@ import { DurableState } from './durable-state.ts'
 import { ElectionNetwork } from './election/election-network.ts'
 import { Franchise } from './election/franchise.ts'
 import { type FoundLeader, leaderOf, LeaderSearch } from './election/leader-search.ts'
-import { electionStepMs, jittered } from './election/timing.ts'
+import { connectLimitMs, electionStepMs, jittered } from './election/timing.ts'
 import { Follower } from './follower/follower.ts'
 import { Leader } from './leader/leader.ts'
 import {
@@ -192,6 +192,8 @@ export class ReplicatedEngine implements Engine {
 
   #asked(from: number, { kind, sender }: Question, answer: (answer: Answer) => void): void {
     if (kind === QuestionKind.vote) return this.#voteAsked(from, sender, answer)
+    if (kind !== QuestionKind.announce) this.#searcherHeard(from, sender)
+    else if (sender.leaderId === from) this.#announced(sender)
     const isGranted =
       kind === QuestionKind.probe &&
       this.#trustedLeader === undefined &&
@@ -200,7 +202,13 @@ export class ReplicatedEngine implements Engine {
       this.#protocol.wouldSupport(sender)
     answer({ isGranted, sender: this.#describe() })
     if (isGranted && this.#activity instanceof LeaderSearch) this.#activity.supportedOther(from)
-    if (kind === QuestionKind.announce && sender.leaderId === from) this.#announced(sender)
+  }
+
+  /** A leader that looks for a leader has stepped down, even if the connection to it has not closed yet. */
+  #searcherHeard(from: number, { epoch }: ServerState): void {
+    const leader = this.#activity?.leader
+    if (leader?.id === from && epoch >= leader.epoch)
+      this.#roleEnded({ code: 'LEADER_LOST', reason: `server ${from} no longer leads` })
   }
 
   #announced(sender: ServerState): void {
@@ -308,12 +316,25 @@ export class ReplicatedEngine implements Engine {
   #follow(leader: FoundLeader): NextActivity {
     return (life) => {
       if (leader.epoch < this.#server.state.current.epoch) return this.#search(0)(life)
+      this.#limitFirstAttempt(life)
       return new Follower(this.#server, {
         ...this.#roleParts(life),
         leader,
         franchise: this.#franchise,
       })
     }
+  }
+
+  /** A connection attempt can hang for long, and this server refuses to support any candidate meanwhile. */
+  #limitFirstAttempt(life: RoleLife): void {
+    life.after(connectLimitMs(this.#server.options), () => {
+      const leader = this.#trustedLeader
+      if (this.state === 'looking' && leader !== undefined)
+        this.#roleEnded({
+          code: 'LEADER_UNREACHABLE',
+          reason: `cannot connect to server ${leader.id}: it did not answer in time`,
+        })
+    })
   }
 
   #roleParts(life: RoleLife) {

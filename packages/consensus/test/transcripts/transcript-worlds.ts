@@ -8,5 +8,7 @@ export const transcriptWorlds: ReadonlyMap<string, () => TranscriptWorld> = new 
   () => TranscriptWorld
 >([
   ['election', () => new ElectionTranscript()],
+  ['paxos', () => new ZabTranscript('paxos')],
+  ['raft', () => new ZabTranscript('raft')],
   ['zab', () => new ZabTranscript()],
 ])

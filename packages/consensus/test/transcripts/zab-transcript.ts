@@ -1,5 +1,5 @@
 /**
- * The commands of transcripts of Zab. Elections take place, and are not traced.
+ * The commands of transcripts of Zab, Raft and Paxos. Zab's elections take place, and are not traced.
  *
  *     servers 1 2 3 [observers 4] [window=3] [diskPart=0.33] [counterMax=9] [forceSnapshot] [reconfig]
  *         [masters]             followers serve observers
@@ -17,10 +17,18 @@
  *     reconfigure 3 add=4,5:observer remove=2 | reconfigure 3 members=1,2:observer
  *     pings on                      they are traced, too
  *     state | logs
+ *     messages off                  only events are traced, until `messages on`
+ *
+ * For Raft and Paxos only. In `history`, `epoch` is the term or the promised ballot, and `accepted` the accepted ballot.
+ *
+ *     favour 3                      its random delays are the shortest; by default those of the lowest ID are
+ *     until 2 appends 2:4           …to its log, durably or not
+ *     wipe 2 | transfer 1 2         the disk is replaced by an empty one; the leader hands over
  */
 import { ErrorCode, makeZxid, OpCode, type SessionId, type Zxid } from '@quorate/protocol'
 import {
   type ForwardedRequest,
+  memberHardState,
   type LearnerTerm,
   type Membership,
   parseMembership,
@@ -29,6 +37,7 @@ import {
 } from '@quorate/consensus'
 import { zxidText } from '../zab/memory-history.ts'
 import { type ZabServer, ZabWorld } from '../zab/zab-world.ts'
+import { MessageTrace } from './message-trace.ts'
 import { PacketTrace } from './packet-trace.ts'
 import type { TranscriptWorld } from './transcript.ts'
 import { textTxn } from '../zab/text-txn.ts'
@@ -39,24 +48,13 @@ export class ZabTranscript implements TranscriptWorld {
   #lines: string[] = []
   /** The same packets to several servers are one line. */
   #sending: { readonly text: string; readonly from: number; readonly to: number[] } | undefined
-  readonly #traces = new Map<string, PacketTrace>()
+  readonly #traces = new Map<string, PacketTrace | MessageTrace>()
+  #areMessagesShown = true
+  #favoured: number | undefined
   #arePingsShown = false
   #membership: Membership | undefined
   #options: Partial<ZabOptions> = {}
-  readonly #world: ZabWorld = new ZabWorld({
-    observer: {
-      sent: (from, to, bytes, connection) => this.#sent(from, to, bytes, connection),
-      completed: (id, operation) => this.#trace(`${id} ${operation}`),
-      termStarted: (id, term) => this.#trace(`${id} serves: ${term.role}, epoch ${term.epoch}`),
-      termEnded: (id, reason) => this.#trace(`${id} serves no more: ${reason}`),
-      delivered: (id, proposal) => this.#trace(`${id} delivers ${zxidText(proposal.zxid)}`),
-      told: (id, what) => this.#trace(`${id} is told: ${what}`),
-      membershipChanged: (id, text) => this.#trace(`${id} activates ${membersText(text)}`),
-      reported: (id, { code, message }) => {
-        if (shownReports.has(code)) this.#trace(`${id} reports ${code}: ${message}`)
-      },
-    },
-  })
+  readonly #world: ZabWorld
   readonly #commands: ReadonlyMap<string, Command> = new Map<string, Command>([
     ['servers', (words) => this.#servers(words)],
     ['server', (words) => this.#server(words)],
@@ -80,9 +78,32 @@ export class ZabTranscript implements TranscriptWorld {
     ['confirm', ([id]) => this.#confirm(this.#at(id))],
     ['reconfigure', (words) => this.#reconfigure(words)],
     ['pings', ([word]) => (this.#arePingsShown = word === 'on')],
+    ['messages', ([word]) => (this.#areMessagesShown = word === 'on')],
+    ['favour', ([id]) => (this.#favoured = Number(id))],
+    ['wipe', ([id]) => this.#at(id).history.wipe()],
+    ['transfer', ([id, to]) => this.#at(id).member?.transferLeadership(Number(to))],
     ['state', () => this.#state()],
     ['logs', () => this.#logs()],
   ])
+
+  constructor(consensus?: 'raft' | 'paxos') {
+    this.#world = new ZabWorld({
+      ...(consensus === undefined ? {} : { consensus }),
+      random: (id) => (id === this.#favoured ? 0 : 0.4 + id / 20),
+      observer: {
+        sent: (from, to, bytes, connection) => this.#sent(from, to, bytes, connection),
+        completed: (id, operation) => this.#trace(`${id} ${operation}`),
+        termStarted: (id, term) => this.#trace(`${id} serves: ${term.role}, epoch ${term.epoch}`),
+        termEnded: (id, reason) => this.#trace(`${id} serves no more: ${reason}`),
+        delivered: (id, proposal) => this.#trace(`${id} delivers ${zxidText(proposal.zxid)}`),
+        told: (id, what) => this.#trace(`${id} is told: ${what}`),
+        membershipChanged: (id, text) => this.#trace(`${id} activates ${membersText(text)}`),
+        reported: (id, { code, message }) => {
+          if (shownReports.has(code)) this.#trace(`${id} reports ${code}: ${message}`)
+        },
+      },
+    })
+  }
 
   run(words: readonly string[]): readonly string[] {
     this.#lines = []
@@ -106,11 +127,16 @@ export class ZabTranscript implements TranscriptWorld {
     const key = `${connection} ${from}`
     let trace = this.#traces.get(key)
     if (trace === undefined) {
-      trace = new PacketTrace(() => this.#arePingsShown)
+      const { consensus } = this.#world
+      const arePingsShown = (): boolean => this.#arePingsShown
+      trace =
+        consensus === undefined
+          ? new PacketTrace(arePingsShown)
+          : new MessageTrace(consensus, arePingsShown)
       this.#traces.set(key, trace)
     }
     const text = trace.take(bytes).join(' · ')
-    if (text === '') return
+    if (text === '' || !this.#areMessagesShown) return
     const sending = this.#sending
     if (sending?.from === from && sending.text === text) sending.to.push(to)
     else {
@@ -181,6 +207,10 @@ export class ZabTranscript implements TranscriptWorld {
     const snapshot = snapshotZxid === 0 ? [] : [proposalOf(snapshotZxid)]
     history.sizes = { snapshotBytes, logBytes }
     history.plant({ log, snapshot, snapshotZxid, currentEpoch, acceptedEpoch })
+    const { consensus: engine } = this.#world
+    if (engine !== 'raft' && engine !== 'paxos') return
+    const state = memberHardState({ engine, clusterId: '0123456789abcdef', epoch: currentEpoch })
+    history.hardState = engine === 'raft' ? state : { ...state, acceptedEpoch }
   }
 
   #until(words: readonly string[]): void {
@@ -188,6 +218,7 @@ export class ZabTranscript implements TranscriptWorld {
     const servers = words.map(Number).filter((id) => id > 0)
     const isSo = (id: number): boolean => {
       const { term, engine, history } = this.#world.server(id)
+      if (words.includes('appends')) return history.lastZxid === zxidIn(what)
       if (what === 'serve') return term !== undefined
       if (what === 'leads') return term?.role === 'leading'
       if (what === 'looks') return engine?.state === 'looking' && term === undefined
@@ -229,8 +260,16 @@ export class ZabTranscript implements TranscriptWorld {
   }
 
   #state(): void {
-    for (const { id, isUp, term, engine, waitingOperations } of this.#world.servers.values()) {
-      const role = term === undefined ? `${engine?.state}` : `${term.role}, epoch ${term.epoch}`
+    for (const {
+      id,
+      isUp,
+      term,
+      engine,
+      member,
+      waitingOperations,
+    } of this.#world.servers.values()) {
+      const role =
+        term === undefined ? `${(engine ?? member)?.state}` : `${term.role}, epoch ${term.epoch}`
       const waits = waitingOperations.length === 0 ? '' : `; waits: ${waitingOperations.join(', ')}`
       this.#trace(`${id} ${isUp ? role : 'down'}${waits}`)
     }
@@ -243,9 +282,14 @@ export class ZabTranscript implements TranscriptWorld {
       const same = log === applied || history.snapshotZxid > 0 ? '' : `; log ${log}`
       const behind =
         history.snapshotZxid > 0 ? `; log behind ${zxidText(history.snapshotZxid)}` : ''
-      this.#trace(
-        `${id} ${applied}${same}${behind}; epoch ${history.currentEpoch}, accepted ${history.acceptedEpoch}`,
-      )
+      const { epoch, acceptedEpoch, engine } = history.hardState ?? {
+        engine: 'zab',
+        epoch: history.currentEpoch,
+        acceptedEpoch: history.acceptedEpoch,
+      }
+      const epochs =
+        engine === 'raft' ? `term ${epoch}` : `epoch ${epoch}, accepted ${acceptedEpoch}`
+      this.#trace(`${id} ${applied}${same}${behind}; ${epochs}`)
     }
   }
 }

@@ -7,7 +7,7 @@
  * 4. Who is confirmed as leader, or has its sync answered, has everything that was delivered anywhere before it asked.
  */
 import assert from 'node:assert/strict'
-import type { Proposal, Term } from '@quorate/consensus'
+import type { Proposal, QuorumSystem, Term } from '@quorate/consensus'
 import { zxidText } from './memory-history.ts'
 import type { ZabServer, ZabWorld } from './zab-world.ts'
 
@@ -21,8 +21,17 @@ export class Agreement {
   /** Of each learner's unanswered syncs: what had been delivered when it asked. */
   readonly #askedBySync = new Map<number, number[]>()
 
+  /** What each server had promised and logged when it last lost its disk. */
+  readonly #lostById = new Map<number, { readonly epoch: number; readonly zxid: number }>()
+
   constructor(world: () => ZabWorld) {
     this.#world = world
+  }
+
+  /** A leader may still count what the server had acknowledged. */
+  diskLost({ id }: ZabServer): void {
+    if (this.#world().consensus !== undefined)
+      this.#lostById.set(id, { epoch: this.#epochAt(id), zxid: this.#durableAt(id) })
   }
 
   termStarted(server: ZabServer, term: Term): void {
@@ -83,7 +92,7 @@ export class Agreement {
   }
 
   #leadingStarted(server: ZabServer, epoch: number): void {
-    const { id, history, committed } = server
+    const { id, history } = server
     const before = this.#leaderByEpoch.get(epoch)
     assert.ok(before === undefined, `epoch ${epoch} has the leaders ${before} and ${id}`)
     this.#leaderByEpoch.set(epoch, id)
@@ -94,19 +103,36 @@ export class Agreement {
     const { lastZxid } = history
     this.#onQuorum(server, lastZxid)
     assert.ok(
-      committed.quorums.isQuorum(
-        (it) => (this.#world().servers.get(it)?.history.currentEpoch ?? 0) >= epoch,
-      ),
+      this.#quorumsOf(server).isQuorum((it) => this.#epochAt(it) >= epoch),
       `the epoch ${epoch} is not on a quorum of disks`,
     )
   }
 
   #onQuorum(server: ZabServer, zxid: number): void {
-    const { servers } = this.#world()
-    const isDurable = (id: number): boolean => (servers.get(id)?.history.durableZxid ?? -1) >= zxid
     assert.ok(
-      server.committed.quorums.isQuorum(isDurable),
+      this.#quorumsOf(server).isQuorum((id) => this.#durableAt(id) >= zxid),
       `leader ${server.id} delivers ${zxidText(zxid)}, which is not on a quorum of disks`,
+    )
+  }
+
+  /** In Raft and Paxos a configuration counts as soon as it is logged. */
+  #quorumsOf({ committed, lastSeen }: ZabServer): QuorumSystem {
+    const countsLogged = this.#world().consensus !== undefined
+    return (countsLogged && lastSeen.version > committed.version ? lastSeen : committed).quorums
+  }
+
+  #epochAt(id: number): number {
+    const history = this.#world().servers.get(id)?.history
+    return Math.max(
+      history?.hardState?.epoch ?? history?.currentEpoch ?? 0,
+      this.#lostById.get(id)?.epoch ?? 0,
+    )
+  }
+
+  #durableAt(id: number): number {
+    return Math.max(
+      this.#world().servers.get(id)?.history.durableZxid ?? -1,
+      this.#lostById.get(id)?.zxid ?? -1,
     )
   }
 

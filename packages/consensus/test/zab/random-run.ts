@@ -3,7 +3,12 @@
  * chunks, random delays, snapshots that purge the log, changes of the membership. When the faults are over it must serve again.
  */
 import assert from 'node:assert/strict'
-import { type LearnerTerm, type Membership, parseMembership } from '@quorate/consensus'
+import {
+  type ConsensusName,
+  type LearnerTerm,
+  type Membership,
+  parseMembership,
+} from '@quorate/consensus'
 import { OpCode, type SessionId } from '@quorate/protocol'
 import { Agreement } from './agreement.ts'
 import { type ZabServer, ZabWorld } from './zab-world.ts'
@@ -42,12 +47,14 @@ export class RandomRun {
   #terms = 0
   #reconfigurations = 0
 
-  constructor(seed: number) {
+  /** @param consensus by default a bare `ZabEngine` runs */
+  constructor(seed: number, consensus?: ConsensusName) {
     const random = randomOf(seed)
     this.#random = random
     const isTorn = random() < 0.3
     const agreement = new Agreement(() => world)
     const world: ZabWorld = new ZabWorld({
+      ...(consensus === undefined ? {} : { consensus, random }),
       delayMs: () => (random() < 0.05 ? this.#below(150) : this.#below(5)),
       diskDelayMs: () => (random() < 0.2 ? this.#below(120) : this.#below(10)),
       splitAt: (length) => (isTorn ? this.#below(length) : 0),
@@ -69,7 +76,7 @@ export class RandomRun {
     this.#world = world
     this.#agreement = agreement
     this.#isReconfiguring = random() < 0.5
-    this.#hasObserverMasters = randomOf(~seed)() < 0.5
+    this.#hasObserverMasters = consensus === undefined && randomOf(~seed)() < 0.5
     this.#faultShare = this.#pick([1, 0.3])
     this.#servers = this.#found()
   }
@@ -195,9 +202,24 @@ export class RandomRun {
       ({ committed, lastSeen }) =>
         committed.quorums.isVoter(server.id) || lastSeen.quorums.isVoter(server.id),
     )
-    if (isVoter) return
+    if (isVoter && !this.#mayLoseVoter(server)) return
     if (server.isUp) server.crash()
+    this.#agreement.diskLost(server)
     server.history.wipe()
+  }
+
+  /** A voter of Raft or Paxos may lose its disk if the others have theirs and are a majority without it. */
+  #mayLoseVoter(server: ZabServer): boolean {
+    if (this.#world.consensus === undefined) return false
+    const isIntact = (id: number): boolean =>
+      id !== server.id && this.#world.server(id).history.hardState?.standing === 'member'
+    return this.#servers.every(({ committed, lastSeen }) =>
+      [committed, lastSeen].every(
+        ({ quorums }) =>
+          quorums.voterIds.length >= 3 &&
+          quorums.voterIds.every((id) => id === server.id || isIntact(id)),
+      ),
+    )
   }
 
   /** Of what is committed and durable: the log before it is purged. */

@@ -211,6 +211,10 @@ export class ZabServer implements ConsensusHost {
     for (const link of this.#links) if (link.peerId === peer) link.release()
   }
 
+  newestLinkTo(peer: number): MemoryLink {
+    return [...this.#links].findLast((link) => link.peerId === peer)!
+  }
+
   linkOver(link: MemoryLink): void {
     this.#links.delete(link)
   }

@@ -47,7 +47,9 @@ export class LeaderSearch implements Activity {
 
   start(): void {
     const { life, delayMs } = this.#parts
-    life.after(delayMs, () => this.#beginRound())
+    this.#server.state.whenDurable(() => {
+      if (!life.isOver) life.after(delayMs, () => this.#beginRound())
+    })
   }
 
   /** This server has granted a probe. If two servers probe each other at once, the one with the lower ID yields. */

@@ -11,6 +11,11 @@ export function candidacyLimitMs({ tickTimeMs, syncLimit }: EngineOptions): numb
   return tickTimeMs * syncLimit
 }
 
+/** How long a new leader and its followers wait for their connections. */
+export function connectLimitMs({ tickTimeMs }: EngineOptions): number {
+  return 2 * tickTimeMs
+}
+
 /** A whole number of milliseconds in [leastMs, 2 × leastMs]. */
 export function jittered(leastMs: number, random: number): number {
   return Math.round(leastMs * (1 + random))

@@ -12,6 +12,7 @@ import type { LeaderHost } from '../../engine/terms.ts'
 import { DiskLag } from '../../parts/disk-lag.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
+import { connectLimitMs } from '../election/timing.ts'
 import { type Join, Message, QuestionKind, welcomeCodec } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Activity, CommitRule, Protocol, Server } from '../protocol.ts'
@@ -20,9 +21,6 @@ import { LeadingTerm } from './leading-term.ts'
 import type { Peer, PeerOwner } from './peer.ts'
 import { Peers } from './peers.ts'
 import { ReadIndex } from './read-index.ts'
-
-/** How long a new leader waits for a majority to connect. */
-const connectTicks = 2
 
 export interface LeaderParts {
   readonly life: RoleLife
@@ -266,7 +264,10 @@ export class Leader implements Activity, PeerOwner {
     const { tickTimeMs, initLimit } = this.#server.options
     const { nowMs } = this.#server.ports.clock
     const end = { code: 'LEADER_WITHOUT_QUORUM', givesWay: true } as const
-    if (nowMs - this.#startedMs >= connectTicks * tickTimeMs && !this.#peers.isQuorum(() => true))
+    if (
+      nowMs - this.#startedMs >= connectLimitMs(this.#server.options) &&
+      !this.#peers.isQuorum(() => true)
+    )
       return { ...end, reason: 'a quorum is not connected to the quorum port' }
     if (nowMs - this.#progressedMs <= initLimit * tickTimeMs) return undefined
     return {
