@@ -43,10 +43,10 @@ test('a leader applies only the delivery of its oldest proposal', () => {
   })
   pipeline.createSession(write, 4_000)
   pipeline.createSession(write, 5_000)
-  assert.throws(() => pipeline.deliver(proposals[1]!), violates(/oldest proposal/))
+  assert.throws(() => pipeline.deliver(proposals[1]), violates(/oldest proposal/))
   assert.equal(tree.lastZxid, 0)
   for (const proposal of proposals) pipeline.deliver(proposal)
-  assert.throws(() => pipeline.deliver(proposals[1]!), violates(/oldest proposal/))
+  assert.throws(() => pipeline.deliver(proposals[1]), violates(/oldest proposal/))
 })
 
 test('a request cannot be answered twice', () => {
