@@ -24,6 +24,7 @@ import { allFaults, Nemesis } from './faults/nemesis.ts'
 import type { Observation, Replied } from './history/observation.ts'
 import { driftMostPpm, Host } from './host.ts'
 import { Network } from './network/network.ts'
+import { PeerMessageTap } from './network/peer-message-tap.ts'
 import { Prng } from './prng.ts'
 import { PromiseTurns, runContinuations } from './promise-turns.ts'
 import { Scheduler } from './scheduler.ts'
@@ -201,7 +202,7 @@ class Simulation {
       observe: (observation) => this.#observe(observation),
       reported: (code) => this.#reported(code),
     }
-    const network = new Network(world)
+    const network = new Network(world, consensus === 'zab' ? undefined : new PeerMessageTap(world))
     const { createDriver, createMember, faults } = options
     this.#topology = drawTopology(random.fork('topology'), options.topology)
     this.#fleet = createFleet(world, network, {

@@ -8,6 +8,7 @@ import type { Checker } from './checker.ts'
 import { ClientPromises } from './client-promises.ts'
 import { CommitQuorum } from './consensus/commit-quorum.ts'
 import { ConfigVersions } from './recipes/config-versions.ts'
+import { DurableMessages } from './consensus/durable-messages.ts'
 import { EpochsOnDisk } from './consensus/epochs-on-disk.ts'
 import { FencingTokens } from './recipes/fencing-tokens.ts'
 import { EphemeralOwners } from './sessions/ephemeral-owners.ts'
@@ -102,6 +103,7 @@ function durabilityCheckers(history: TxnHistory, consensus: ConsensusName): read
   return [
     new SingleChangeQuorum(history, consensus),
     new HardStates(history, consensus),
+    new DurableMessages(history, consensus),
     new LeaderCompleteness(history),
   ]
 }

@@ -171,6 +171,22 @@ export interface HardStateOnDisk {
   readonly state: HardState
 }
 
+/** A Raft or Paxos server has sent a vote or a promise. A request for votes implies one for the sender. */
+export interface VoteSent {
+  readonly type: 'voteSent'
+  readonly server: string
+  readonly candidate: string
+  readonly epoch: number
+}
+
+/** A Raft or Paxos server has told the leader of this epoch that its log is durable up to `zxid`. */
+export interface AckSent {
+  readonly type: 'ackSent'
+  readonly server: string
+  readonly epoch: number
+  readonly zxid: Zxid
+}
+
 /** A server of an ensemble has come to serve in this role; until its {@link TermEnded}, or until its process ends. */
 export interface TermStarted {
   readonly type: 'termStarted'
@@ -426,6 +442,8 @@ export type Observation =
   | MembershipChanged
   | EpochOnDisk
   | HardStateOnDisk
+  | VoteSent
+  | AckSent
   | TermStarted
   | TermEnded
   | ServerEnded

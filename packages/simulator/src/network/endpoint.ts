@@ -24,6 +24,11 @@ export interface EndpointHandler {
   closed(cause: string): void
 }
 
+/** Sees what is sent, before any fault affects it. */
+export interface WireTap {
+  sent(sender: Endpoint, bytes: Uint8Array): void
+}
+
 export interface EndpointParts {
   readonly connection: number
   /** Whether this end asked for the connection. */
@@ -36,6 +41,7 @@ export interface EndpointParts {
   readonly world: World
   readonly random: Prng
   readonly conditions: NetworkConditions
+  readonly tap: WireTap | undefined
 }
 
 /** Bytes on their way, or the end of the stream; `cause` says why a stream ends. */
@@ -104,6 +110,10 @@ export class Endpoint {
     this.life = parts.host.life
   }
 
+  get isDialler(): boolean {
+    return this.#parts.isDialler
+  }
+
   get isSilent(): boolean {
     return this.#isSilent
   }
@@ -130,7 +140,9 @@ export class Endpoint {
       this.twin = undefined
       twin.send(bytes, start, end)
     }
-    this.#sendParts(arena.copy(bytes, start, end))
+    const copy = arena.copy(bytes, start, end)
+    this.#parts.tap?.sent(this, copy)
+    this.#sendParts(copy)
   }
 
   /** Ends the connection behind what was sent. */

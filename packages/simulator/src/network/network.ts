@@ -4,7 +4,7 @@ import type { Host } from '../host.ts'
 import type { Prng } from '../prng.ts'
 import type { World } from '../world.ts'
 import { calmConditions, type NetworkConditions } from './conditions.ts'
-import { Endpoint, type Port } from './endpoint.ts'
+import { Endpoint, type Port, type WireTap } from './endpoint.ts'
 import { Link } from './link.ts'
 
 export interface DialHandler {
@@ -33,6 +33,7 @@ export class Network {
   readonly conditions: NetworkConditions = { ...calmConditions }
   readonly #world: World
   readonly #random: Prng
+  readonly #tap: WireTap | undefined
   readonly #hosts = new Map<string, Host>()
   readonly #listeners = new Map<string, { readonly life: number; readonly accept: Accept }>()
   readonly #links = new Map<string, Map<string, Link>>()
@@ -41,7 +42,8 @@ export class Network {
   #connections: Endpoint[] = []
   #connectionCount = 0
 
-  constructor(world: World) {
+  constructor(world: World, tap?: WireTap) {
+    this.#tap = tap
     this.#world = world
     this.#random = world.random.fork('network')
   }
@@ -227,6 +229,7 @@ export class Network {
       world: this.#world,
       random: this.#random,
       conditions: this.conditions,
+      tap: this.#tap,
     })
   }
 

@@ -1,0 +1,57 @@
+import type { AckSent, Observation, VoteSent } from '../../history/observation.ts'
+import { ServerDisks } from '../../history/server-disks.ts'
+import { formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import type { Checker } from '../checker.ts'
+
+/**
+ * A Raft or Paxos server sends nothing that a power failure could make it forget.
+ *
+ * 1. It grants a vote or a promise, or asks for one, only when that vote or a later epoch is on its disk.
+ * 2. It votes for one candidate per epoch, unless it has lost its disk.
+ * 3. It acknowledges an entry only when the entry and its leader's epoch are on its disk; in Paxos, as the accepted ballot.
+ */
+export class DurableMessages implements Checker {
+  readonly name = 'durable-messages'
+  readonly reads: Checker['reads'] = [...ServerDisks.reads, 'voteSent', 'ackSent']
+  readonly #history: TxnHistory
+  readonly #disks: ServerDisks
+  readonly #hasBallots: boolean
+  readonly #votesByServer = new Map<string, Map<number, string>>()
+
+  constructor(history: TxnHistory, consensus: 'raft' | 'paxos') {
+    this.#history = history
+    this.#disks = new ServerDisks(history)
+    this.#hasBallots = consensus === 'paxos'
+  }
+
+  observe(observation: Observation): string | undefined {
+    this.#disks.observe(observation)
+    if (observation.type === 'serverEnded' && observation.losesDisk)
+      this.#votesByServer.delete(observation.server)
+    if (observation.type === 'voteSent') return this.#voteSent(observation)
+    return observation.type === 'ackSent' ? this.#ackSent(observation) : undefined
+  }
+
+  #voteSent({ server, candidate, epoch }: VoteSent): string | undefined {
+    const candidateByEpoch = this.#votesByServer.get(server) ?? new Map<number, string>()
+    const earlier = candidateByEpoch.get(epoch) ?? candidate
+    this.#votesByServer.set(server, candidateByEpoch.set(epoch, candidate))
+    if (earlier !== candidate)
+      return `${server} votes for both ${earlier} and ${candidate} in epoch ${epoch}`
+    const { epoch: stored = 0, votedFor = -1 } = this.#disks.of(server).hardState ?? {}
+    return stored > epoch || (stored === epoch && `server${votedFor}` === candidate)
+      ? undefined
+      : `${server} sends a vote for ${candidate} in epoch ${epoch} that is not on its disk`
+  }
+
+  #ackSent({ server, epoch, zxid }: AckSent): string | undefined {
+    const { hardState, last } = this.#disks.of(server)
+    const entry = this.#history.entryOf(zxid)
+    if (entry === undefined || !this.#disks.holds(server, entry))
+      return `${server} acknowledges ${formatZxid(zxid)} with its log durable up to ${formatZxid(last.zxid)}`
+    const stored = (this.#hasBallots ? hardState?.acceptedEpoch : hardState?.epoch) ?? 0
+    return stored === epoch
+      ? undefined
+      : `${server} acknowledges ${formatZxid(zxid)} in epoch ${epoch} with ${stored} on its disk`
+  }
+}

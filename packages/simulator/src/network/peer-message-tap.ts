@@ -1,0 +1,77 @@
+/** Decodes what Raft and Paxos servers send each other, and reports the messages that promise something about a disk. */
+import { replicationWire } from '@quorate/consensus'
+import { QuorumPacketSplitter } from '@quorate/protocol'
+import type { World } from '../world.ts'
+import type { Endpoint } from './endpoint.ts'
+
+type Packet = Parameters<typeof replicationWire.dataOf>[1]
+
+/** One direction of one connection. */
+interface Stream {
+  readonly splitter: QuorumPacketSplitter
+  /** The epoch of each request for a vote, by question ID. */
+  readonly epochByQuestion: Map<number, number>
+  join: replicationWire.Join | undefined
+}
+
+export class PeerMessageTap {
+  readonly #world: World
+  readonly #streamBySender = new WeakMap<Endpoint, Stream>()
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  sent(sender: Endpoint, bytes: Uint8Array): void {
+    // What a leader sends on the quorum port promises nothing, and may contain a raw snapshot.
+    if (sender.port !== 'election' && !(sender.port === 'quorum' && sender.isDialler)) return
+    const stream = this.#streamOf(sender)
+    stream.splitter.push(bytes, 0, bytes.length, (type, zxid, data, start, end, authinfo) => {
+      this.#take(sender, stream, { type, zxid, bytes: data, start, end, authinfo })
+      return true
+    })
+  }
+
+  #take({ host, peer }: Endpoint, stream: Stream, packet: Packet): void {
+    const { answerCodec, dataOf, joinCodec, Message, questionCodec, QuestionKind } = replicationWire
+    const server = host.name
+    switch (packet.type) {
+      case Message.question: {
+        const { kind, sender } = dataOf(questionCodec, packet)
+        if (kind !== QuestionKind.vote) return
+        stream.epochByQuestion.set(packet.zxid, sender.epoch)
+        return this.#world.observe({
+          type: 'voteSent',
+          server,
+          candidate: server,
+          epoch: sender.epoch,
+        })
+      }
+      case Message.answer: {
+        const epoch = peer && this.#streamOf(peer).epochByQuestion.get(packet.zxid)
+        if (peer === undefined || epoch === undefined || !dataOf(answerCodec, packet).isGranted)
+          return
+        return this.#world.observe({ type: 'voteSent', server, candidate: peer.host.name, epoch })
+      }
+      case Message.join:
+        stream.join = dataOf(joinCodec, packet)
+        return
+      case Message.ack: {
+        // A server without a disk says so, and is never counted.
+        if (stream.join === undefined || stream.join.isDiskless) return
+        const { epoch } = stream.join
+        return this.#world.observe({ type: 'ackSent', server, epoch, zxid: packet.zxid })
+      }
+      default:
+    }
+  }
+
+  #streamOf(sender: Endpoint): Stream {
+    let stream = this.#streamBySender.get(sender)
+    if (stream === undefined) {
+      stream = { splitter: new QuorumPacketSplitter(), epochByQuestion: new Map(), join: undefined }
+      this.#streamBySender.set(sender, stream)
+    }
+    return stream
+  }
+}
