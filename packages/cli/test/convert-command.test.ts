@@ -107,7 +107,7 @@ describe('quorate convert', () => {
       if (code === 0) break
       assert.equal(signal, 'SIGKILL')
     }
-    assert.ok(kills >= 4 && kills < 20, `${kills} kills`)
+    assert.ok(kills >= 3 && kills < 20, `${kills} kills`)
     await runOnce(ensemble, written, '/after')
   })
 

@@ -37,6 +37,8 @@ export interface ServerReport extends Roster {
   /** The highest epoch that the server has stored anywhere. */
   readonly highestEpoch: number
   readonly lastZxid: Zxid
+  /** The timestamp of that transaction; null if only a snapshot has it. */
+  readonly lastTimeMs: number | null
   /** False for an empty or rejoining server, which may have lost writes that it acknowledged. */
   readonly isIntact: boolean
 }
@@ -143,6 +145,7 @@ function isReport(value: unknown): value is ServerReport {
     historyEpoch: isCount,
     highestEpoch: isCount,
     lastZxid: isCount,
+    lastTimeMs: orNull(Number.isFinite),
     isIntact: (flag) => typeof flag === 'boolean',
   })
 }

@@ -5,6 +5,7 @@
  * 2. All reports name the same participants, and no decision is made without all of them, so there is only one decision.
  */
 import { createHash } from 'node:crypto'
+import { formatZxid } from '@quorate/protocol'
 import type { Decision, Roster, ServerReport } from './conversion-files.ts'
 import { ConvertError } from './convert-error.ts'
 
@@ -46,6 +47,16 @@ export function checkReports(reports: readonly ServerReport[]): readonly number[
   const foreign = 'Check its dataDir, or leave it out with --without.'
   checkSame(reports, ({ from }) => from && `has data of the ${from} engine`, foreign)
   checkSame(reports, ({ clusterId }) => clusterId && `belongs to cluster ${clusterId}`, foreign)
+  // Zab has no cluster ID, and servers with equal zxids are assumed to have equal histories.
+  for (const [zxid, group] of Map.groupBy(reports, ({ lastZxid }) => lastZxid))
+    checkSame(
+      group,
+      ({ lastTimeMs }) =>
+        lastTimeMs === null
+          ? null
+          : `has a transaction 0x${formatZxid(zxid)} with the timestamp ${lastTimeMs}`,
+      'One of them has the data of another ensemble. Check their dataDir.',
+    )
   const first = reports[0]!
   const stranger = first.without.find((id) => ![...first.voters, ...first.observers].includes(id))
   if (stranger !== undefined)

@@ -121,7 +121,7 @@ export class Conversion {
     const [other] = others
     if (other !== undefined && (isDecided || finished.length > 0))
       throw contradiction(
-        `Server ${other.id} has data of the ${other.engine} engine, but other servers have been converted to ${to} without it. Move version-2 out of its dataDir and dataLogDir, and set quorate.consensus=${to}, so that it rejoins as an empty member.`,
+        `Server ${other.id} has data of the ${other.engine} engine, but other servers have been converted to ${to} without it. Only the engine that a majority of the voters use has all acknowledged writes. On each of the other servers, set quorate.consensus to that engine and move version-2 out of dataDir and dataLogDir, so that it rejoins as an empty member.`,
       )
     if (isDecided || finished.length > 0) return []
     if (this.#exchange === undefined)

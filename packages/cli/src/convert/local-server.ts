@@ -111,6 +111,7 @@ export class LocalServer {
       historyEpoch: Math.max(epochs.currentEpoch, epochOf(lastZxid)),
       highestEpoch: Math.max(epochs.acceptedEpoch, epochOf(configured.lastSeen.version)),
       lastZxid,
+      lastTimeMs: history.lastTimeMs ?? null,
       isIntact: found.engine !== undefined && found.hardState?.standing !== 'joining',
     }
   }

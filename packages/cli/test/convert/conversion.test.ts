@@ -27,6 +27,7 @@ import {
   requestFor,
   servers,
   stoppedEnsemble,
+  writeLog,
 } from './stopped-ensemble.ts'
 
 const best = histories[1]!
@@ -234,6 +235,14 @@ describe('a conversion', () => {
         (disk) => {
           const state = memberHardState({ engine: 'raft', clusterId: '00000000000000bb', epoch: 2 })
           disk.install('/s3/data/version-2/consensusState', Buffer.from(formatHardState(state)))
+          return () => convert(disk, servers, requestFor('zab'))
+        },
+      ],
+      'different histories that end with the same zxid': [
+        /has the data of another ensemble/,
+        (disk) => {
+          disk.remove('/s1/data/version-2/log.100000001')
+          writeLog(disk, first.dataLogDir, best, 2_000)
           return () => convert(disk, servers, requestFor('zab'))
         },
       ],

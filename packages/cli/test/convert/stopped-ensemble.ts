@@ -69,9 +69,7 @@ async function newTemplate(engine: ConsensusName): Promise<MemoryDisk> {
       platform: nativePlatform,
     })
     rethrow(await new Promise<Error | undefined>((resolve) => writeSnapshot(writer, resolve)))
-    const log = new TxnLog(disk, `${dataLogDir}/version-2`, { preallocateBytes: 0 })
-    for (const zxid of histories[at]!) log.append(zxid, transaction(zxid))
-    log.close(rethrow)
+    writeLog(disk, dataLogDir, histories[at]!)
     const current = at === 1 ? 2 : 1
     const promised = at === 2 ? 7 : 2
     if (engine === 'zab') {
@@ -86,10 +84,21 @@ async function newTemplate(engine: ConsensusName): Promise<MemoryDisk> {
   return disk
 }
 
-function transaction(zxid: number): Uint8Array {
+export function writeLog(
+  disk: Disk,
+  dataLogDir: string,
+  zxids: readonly number[],
+  time = 1_000,
+): void {
+  const log = new TxnLog(disk, `${dataLogDir}/version-2`, { preallocateBytes: 0 })
+  for (const zxid of zxids) log.append(zxid, transaction(zxid, time))
+  log.close(rethrow)
+}
+
+function transaction(zxid: number, time: number): Uint8Array {
   const type = OpCode.setData
   const body = { type, path: '/a', data: Buffer.from(formatZxid(zxid)), version: -1 }
-  const header = { clientId: 1n as SessionId, cxid: 1, zxid, time: 1_000, type }
+  const header = { clientId: 1n as SessionId, cxid: 1, zxid, time, type }
   return encode(txn, { header, body, digest: undefined })
 }
 

@@ -62,6 +62,8 @@ describe('the configuration of an ensemble', () => {
       observerMasterPort: 0,
       listensOnAllIps: false,
       electionPortBindRetry: 3,
+      consensus: 'zab',
+      clusterId: undefined,
       connectTimeoutMs: 5_000,
       isReadOnlyModeEnabled: false,
       localSessionsEnabled: false,

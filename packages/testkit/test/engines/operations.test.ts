@@ -106,6 +106,19 @@ for (const consensus of consensusNames) {
       assert.notEqual(await zk.exists('/kept'), null)
     })
 
+    it('serves read-only clients without a quorum, if that is enabled', limits, async () => {
+      const settings = { 'readonlymode.enabled': 'true' }
+      await using ensemble = await watchedEnsemble(consensus, { settings })
+      const { follower } = await rolesOf(ensemble)
+      await (await follower.client()).create('/kept', 'kept')
+      await ensemble.partition([follower])
+      await until(() => follower.mode === 'read-only')
+      const reader = await follower.client({ readOnly: true })
+      assert.equal(await reader.get('/kept'), 'kept')
+      await ensemble.heal()
+      assert.equal(follower.mode, 'follower')
+    })
+
     it('replaces a leader whose disk is slow', limits, async () => {
       const settings = { 'quorate.leaderDiskLag': 200 }
       await using ensemble = await watchedEnsemble(consensus, { settings })
