@@ -1,6 +1,6 @@
 /** The file `myid` in the data directory: the N of this server's `server.N` line. */
 import { ConfigError, printable } from './config-problem.ts'
-import { bareValue } from './value-decoration.ts'
+import { bareValue } from './values/value-decoration.ts'
 import { trimLikeJava } from './zoo-cfg.ts'
 
 /**

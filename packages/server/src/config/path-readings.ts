@@ -5,7 +5,7 @@
  */
 import { existsSync } from 'node:fs'
 import { decodeConfigText, isUtf16 } from './sources/config-text.ts'
-import { bareValue } from './value-decoration.ts'
+import { bareValue } from './values/value-decoration.ts'
 import { type CfgEntry, parseZooCfg, parseZooCfgLikeJava } from './zoo-cfg.ts'
 
 export interface PathReading {

@@ -2,7 +2,7 @@
 import type { ConfigKey } from './config-key.ts'
 import { describeSource, printable, type ValueSource } from './config-problem.ts'
 import { hidden, isSecretName, shownName, withoutJoinedSecret } from './secrets.ts'
-import { withoutComment } from './value-decoration.ts'
+import { withoutComment } from './values/value-decoration.ts'
 
 export interface RawSetting {
   readonly key: ConfigKey

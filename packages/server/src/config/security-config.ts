@@ -6,7 +6,7 @@ import { describeSetting } from './raw-setting.ts'
 import type { Settings } from './settings.ts'
 import { noticeIfInferred } from './source-notices.ts'
 import { nearestWord } from './suggestion.ts'
-import { bareValue } from './value-decoration.ts'
+import { bareValue } from './values/value-decoration.ts'
 
 export interface SecurityConfig {
   readonly skipAcl: boolean

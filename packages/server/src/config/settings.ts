@@ -6,17 +6,17 @@
  * 3. the command line.
  */
 import type { LogCode } from '@quorate/consensus'
-import { whyApacheIgnoresLine } from './apache-reading.ts'
+import { whyApacheIgnoresLine } from './values/apache-reading.ts'
 import type { ConfigKey } from './config-key.ts'
 import { configKeys, findKey, findKeyOfProperty } from './config-keys.ts'
 import { ConfigError, type ConfigNotice, describeSource, printable } from './config-problem.ts'
 import { type ConfigValue, parseValue } from './config-value.ts'
-import { decorationNotice, interpret } from './interpretation.ts'
+import { decorationNotice, interpret } from './values/interpretation.ts'
 import { describeSetting, type RawSetting, shownNameOf, shownValueOf } from './raw-setting.ts'
 import { containsSecret, hidden, isSecretName } from './secrets.ts'
 import type { FoundProperty } from './sources/java-options.ts'
 import { unknownFlagProblem, unknownLineMessage, unknownPropertyMessage } from './unknown-names.ts'
-import { bareValue, withoutComment } from './value-decoration.ts'
+import { bareValue, withoutComment } from './values/value-decoration.ts'
 import type { CfgEntry } from './zoo-cfg.ts'
 
 /** One row of `quorate server --check`. */

@@ -4,7 +4,7 @@ import { describeSource } from './config-problem.ts'
 import { commaList } from './security-config.ts'
 import type { Settings } from './settings.ts'
 import { nearestWord } from './suggestion.ts'
-import { withoutComment } from './value-decoration.ts'
+import { withoutComment } from './values/value-decoration.ts'
 
 const name = '4lw.commands.whitelist'
 const allowed: readonly string[] = [...fourLetterWords, '*']

@@ -11,7 +11,7 @@ import type { Membership } from '@quorate/consensus'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { ConfigError } from '../config/config-problem.ts'
 import { shownName, withoutJoinedSecret } from '../config/secrets.ts'
-import { bareValue } from '../config/value-decoration.ts'
+import { bareValue } from '../config/values/value-decoration.ts'
 import { parseZooCfg } from '../config/zoo-cfg.ts'
 import { membershipOfLines } from './membership-lines.ts'
 

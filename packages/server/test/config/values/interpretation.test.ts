@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { configKeys } from '../../src/config/config-keys.ts'
-import type { ServerConfig } from '../../src/config/server-config.ts'
-import { resolveLines, warningsOf } from './config-fixture.ts'
+import { configKeys } from '../../../src/config/config-keys.ts'
+import type { ServerConfig } from '../../../src/config/server-config.ts'
+import { resolveLines, warningsOf } from '../config-fixture.ts'
 
 type Row = readonly [line: string, field: keyof ServerConfig, expected: unknown]
 
