@@ -65,7 +65,7 @@ describe('quorate convert', () => {
       assert.match(output, new RegExp(`Done: servers 1, 2, 3, 4 can now start with ${to}`))
       await runOnce(ensemble, written, `/${to}-${at}`)
     }
-    assert.doesNotMatch(readFileSync(files[0]!, 'utf8'), /quorate\./)
+    assert.doesNotMatch(readFileSync(files[0], 'utf8'), /quorate\./)
   })
 
   it(
@@ -121,13 +121,13 @@ describe('quorate convert', () => {
       await ensemble.start(2)
       const refused = await convert('--to', 'raft', '--yes', ...files)
       assert.equal(refused.code, 3)
-      assert.match(refused.notices[0]!, /Server 2 is running.*\(CONVERT_SERVER_RUNS\)$/)
+      assert.match(refused.notices[0], /Server 2 is running.*\(CONVERT_SERVER_RUNS\)$/)
       await ensemble.stop(2)
       const exchange = ['--exchange', join(scratch, 'careful-exchange')]
       const dry = await convert('--to', 'raft', '--dry-run', ...exchange, ...files)
       assert.match(dry.output, /The chosen history is that of server [124].*\nNothing was changed/)
-      assert.equal(existsSync(exchange[1]!), false)
-      assert.equal((await convert('--to', 'raft', '--yes', ...exchange, files[0]!)).code, 4)
+      assert.equal(existsSync(exchange[1]), false)
+      assert.equal((await convert('--to', 'raft', '--yes', ...exchange, files[0])).code, 4)
       assert.match((await convert('--abort', ...files)).output, /^Aborted: server 1 /)
       await runOnce(ensemble, written, '/still-zab')
     },
@@ -140,23 +140,23 @@ describe('quorate convert', () => {
     await once(listener, 'listening')
     const { code, notices } = await convert('--to', 'raft', '--yes', ...files)
     assert.equal(code, 3)
-    assert.match(notices[0]!, /Server 2 seems to be running/)
+    assert.match(notices[0], /Server 2 seems to be running/)
   })
 
   it('refuses what the new engine does not support, and a standalone server', async () => {
     const { files } = await ensembleOf('unsupported')
-    appendFileSync(files[1]!, 'observerMasterPort=2191\n')
+    appendFileSync(files[1], 'observerMasterPort=2191\n')
     const alone = join(scratch, 'alone.cfg')
     writeFileSync(alone, `dataDir=${scratch}/alone\nclientPort=0\n`)
     for (const [paths, message] of [
       [files, /the raft engine does not support observer masters/],
       [[alone], /describes a standalone server/],
-      [[files[0]!, files[0]!], /are both server 1/],
+      [[files[0], files[0]], /are both server 1/],
       [[scratch], /is a directory/],
     ] as const) {
       const { code, notices } = await convert('--to', 'raft', '--yes', ...paths)
       assert.equal(code, 2)
-      assert.match(notices[0]!, message)
+      assert.match(notices[0], message)
     }
   })
 
@@ -170,7 +170,7 @@ describe('quorate convert', () => {
     ] as const) {
       const { code, notices } = await convert(...args)
       assert.equal(code, 2)
-      assert.match(notices[0]!, message)
+      assert.match(notices[0], message)
     }
   })
 

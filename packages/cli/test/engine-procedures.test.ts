@@ -103,7 +103,7 @@ for (const consensus of ['raft', 'paxos']) {
       await ensemble.start(4)
       for (const id of [1, 2, 3]) {
         await ensemble.stop(id)
-        restores[id - 1]!()
+        restores[id - 1]()
         await ensemble.start(id)
         assert.deepEqual(await namesOn(ensemble, id), ['before'])
       }

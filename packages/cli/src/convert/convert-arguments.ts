@@ -51,7 +51,11 @@ export function parseConvertArguments(args: readonly string[]): ConvertArguments
   const without = serverIdsOf(values.without)
   const exchange = values.exchange === undefined ? undefined : resolve(values.exchange)
   const command = [
-    ...['quorate', 'convert', '--to', to, '--yes'],
+    'quorate',
+    'convert',
+    '--to',
+    to,
+    '--yes',
     ...(exchange === undefined ? [] : ['--exchange', exchange]),
     ...(without.length === 0 ? [] : ['--without', without.join(',')]),
     ...paths,

@@ -30,7 +30,7 @@ import {
   writeLog,
 } from './stopped-ensemble.ts'
 
-const best = histories[1]!
+const best = histories[1]
 const [first, second, third] = servers as [ConfiguredServer, ConfiguredServer, ConfiguredServer]
 const directions = consensusNames.flatMap((from) =>
   consensusNames.filter((to) => to !== from).map((to) => ({ from, to })),

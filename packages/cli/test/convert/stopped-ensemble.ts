@@ -69,7 +69,7 @@ async function newTemplate(engine: ConsensusName): Promise<MemoryDisk> {
       platform: nativePlatform,
     })
     rethrow(await new Promise<Error | undefined>((resolve) => writeSnapshot(writer, resolve)))
-    writeLog(disk, dataLogDir, histories[at]!)
+    writeLog(disk, dataLogDir, histories[at])
     const current = at === 1 ? 2 : 1
     const promised = at === 2 ? 7 : 2
     if (engine === 'zab') {

@@ -17,7 +17,7 @@ for (const consensus of consensusNames) {
     it('promotes an observer, whose vote then counts, also after a restart', limits, async () => {
       await using ensemble = await watchedEnsemble(consensus, { settings, observers: 1 })
       const { leader, follower } = await rolesOf(ensemble)
-      const promoted = ensemble.members[3]!
+      const promoted = ensemble.members[3]
       const zk = await follower.client()
       await zk.reconfig({ joining: lineOf(promoted, 'participant') })
       await until(() => promoted.mode === 'follower')

@@ -12,7 +12,7 @@ for (const consensus of consensusNames) {
       const { leader, follower, other } = await rolesOf(ensemble)
       assert.match(await ask(leader.port, 'srvr'), /^Mode: leader$/m)
       assert.match(await ask(follower.port, 'srvr'), /^Mode: follower$/m)
-      assert.match(await ask(ensemble.members[3]!.port, 'srvr'), /^Mode: observer$/m)
+      assert.match(await ask(ensemble.members[3].port, 'srvr'), /^Mode: observer$/m)
       const led = await metricsOf(leader)
       assert.deepEqual(
         ['quorate_consensus', 'learners', 'synced_followers', 'synced_observers'].map(
@@ -142,7 +142,7 @@ describe('a member without a quorum', { concurrency: true }, () => {
       await Promise.all([leader.kill(), other.kill()])
       await until(() => logged(ensemble, follower, 'NO_QUORUM').length > 0)
       assert.deepEqual(
-        logged(ensemble, follower, 'NO_QUORUM')[0]!.fields?.['unreachableServerIds'],
+        logged(ensemble, follower, 'NO_QUORUM')[0].fields?.['unreachableServerIds'],
         ensemble.members.filter((member) => member !== follower).map(({ id }) => id),
       )
     })

@@ -38,7 +38,7 @@ export async function rolesOf(ensemble: TestEnsemble) {
   const leader = await ensemble.leader()
   await ensemble.settled()
   const [follower, other] = ensemble.members.filter(({ mode }) => mode === 'follower')
-  return { leader, follower: follower!, other: other! }
+  return { leader, follower, other }
 }
 
 /** The values of `mntr`, without the prefix `zk_`. */
