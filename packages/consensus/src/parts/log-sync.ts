@@ -2,7 +2,7 @@
  * The syncs of the log: one at a time, and what is appended meanwhile shares the next (group commit). It outlives roles, so that a
  * new role never begins while a sync of the last one is under way (ZOOKEEPER-4541, 4712).
  */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { LogStore } from '../engine/engine-ports.ts'
 
 type SyncedLog = Pick<LogStore, 'lastZxid' | 'sync'>
@@ -26,6 +26,7 @@ export class LogSync {
 
   /** The history was loaded anew: what was recovered is durable. */
   reset(): void {
+    assertInvariant(!this.#isSyncing, 'the history is not reloaded during an fsync')
     this.#durable = this.#history.lastZxid
   }
 
@@ -46,6 +47,7 @@ export class LogSync {
   }
 
   #synced(upTo: Zxid): void {
+    assertInvariant(this.#isSyncing, 'each fsync completes once', upTo)
     this.#isSyncing = false
     this.#durable = upTo
     this.onDurable?.(upTo)

@@ -6,6 +6,7 @@
  * 2. Whoever is over is told nothing more.
  */
 import {
+  assertInvariant,
   type Id,
   JuteError,
   JuteWriter,
@@ -211,6 +212,10 @@ export class PacketChannel implements PeerLinkListener {
   /** @returns where it stopped: behind a packet that ended the taking of packets, or at the end */
   #takePackets(bytes: Uint8Array, start: number, end: number): number {
     return this.#splitter.push(bytes, start, end, (type, zxid, data, from, to, authinfo) => {
+      assertInvariant(
+        !this.#isHeld && !this.#isOver,
+        'a held or closed channel hands out no packet',
+      )
       this.#owner.packetReceived({ type, zxid, bytes: data, start: from, end: to, authinfo })
       return !this.#isOver && !this.#isHeld && !this.#isRaw
     })

@@ -7,7 +7,7 @@
  * 2. Transactions are delivered in their order, each once.
  * 3. The bytes of one that has left the window are good until the end of the next turn, and for as long as a learner's queue has them.
  */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { Proposal } from '../engine/terms.ts'
 import { ProposalMemory } from './proposal-memory.ts'
 
@@ -76,6 +76,7 @@ export class ProposalWindow {
 
   /** Copies `bytes[start, end)`; the caller has checked that it follows {@link lastZxid}. */
   push(zxid: Zxid, bytes: Uint8Array, start: number, end: number): Proposal {
+    assertInvariant(zxid > this.lastZxid, 'zxids increase in the window', zxid, this.lastZxid)
     const proposal = { zxid, bytes: this.#memory.copy(zxid, bytes, start, end) }
     this.#proposals.push(proposal)
     return proposal
@@ -83,8 +84,19 @@ export class ProposalWindow {
 
   /** The head has been committed. */
   deliverNext(): Proposal {
+    assertInvariant(
+      this.outstandingCount > 0,
+      'only a logged proposal is delivered',
+      this.#lastDelivered,
+    )
     if (this.#undelivered % prefetchCount === 0) this.#prefetch()
     const proposal = this.#proposals[this.#undelivered++]!
+    assertInvariant(
+      proposal.zxid > this.#lastDelivered,
+      'proposals are delivered in order, each once',
+      proposal.zxid,
+      this.#lastDelivered,
+    )
     this.#lastDelivered = proposal.zxid
     this.#committedBytes += proposal.bytes.length
     this.#evict()

@@ -2,6 +2,7 @@
  * The life of one role, from the election's decision to the next. Operations of the disk outlast a role that ends meanwhile: what
  * was to follow them does not happen, and the next role waits for them.
  */
+import { assertInvariant } from '@quorate/protocol'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import type { Appointment, Clock } from '../engine/peer-link.ts'
 
@@ -34,6 +35,7 @@ export class RoleLife {
 
   /** Starts an operation; `then` follows its completion unless the role is over by then. */
   run(operation: (done: () => void) => void, then: () => void): void {
+    assertInvariant(!this.#isOver, 'a role that has ended starts no disk operation')
     this.#operationCount++
     operation(() => {
       this.#operationCount--

@@ -4,7 +4,7 @@
  * 1. A proposal is delivered after the sync that covers it, never before.
  * 2. One sync is under way at a time; what is appended during it shares the next (group commit).
  */
-import { epochOf, ErrorCode, type Zxid } from '@quorate/protocol'
+import { assertInvariant, epochOf, ErrorCode, type Zxid } from '@quorate/protocol'
 import type { ConsensusEffects, ConsensusEngine, Proposal } from '../engine/terms.ts'
 import { ProposalMemory } from '../parts/proposal-memory.ts'
 
@@ -55,6 +55,12 @@ export class StandaloneEngine implements ConsensusEngine {
   }
 
   synced(upTo: Zxid): void {
+    assertInvariant(
+      upTo <= this.#lastZxid,
+      'an fsync covers only what was submitted',
+      upTo,
+      this.#lastZxid,
+    )
     this.#isSyncing = false
     const waiting = this.#confirmations
     let confirmedCount = 0

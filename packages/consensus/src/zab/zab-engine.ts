@@ -5,7 +5,7 @@
  *    disk (ZOOKEEPER-2845, 4541, 4712). No role begins while an operation of the last one is under way.
  * 2. A membership that was proposed in a transaction which is not in this server's history does not count.
  */
-import type { Notification } from '@quorate/protocol'
+import { assertInvariant, type Notification } from '@quorate/protocol'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import { FastLeaderElection } from './election/fast-leader-election.ts'
 import type { ElectionState, Vote } from './election/vote.ts'
@@ -185,6 +185,12 @@ export class ZabEngine {
     this.#state = 'looking'
     if (this.#options.reconfigEnabled) followHistory(this.#ports)
     const { lastZxid, currentEpoch } = this.#ports.history
+    assertInvariant(
+      this.#logSync.durable >= lastZxid && this.#window.outstandingCount === 0,
+      'a server votes with a log that is durable and applied',
+      this.#logSync.durable,
+      lastZxid,
+    )
     const { avoided } = this.#avoidance
     const givesWayMs = this.#givesWayUntilMs - this.#ports.clock.nowMs
     const elector = givesWayMs > 0 || avoided.has(this.#options.serverId) ? 'elector' : 'candidate'
@@ -210,6 +216,10 @@ export class ZabEngine {
 
   #begin(state: Exclude<ElectionState, 'looking'>, leaderId: number): void {
     this.#comingBack?.cancel()
+    assertInvariant(
+      this.#role === undefined && !this.#isSettling,
+      'a role begins only after the last one has settled',
+    )
     const parts: RoleParts = {
       options: this.#options,
       ports: this.#ports,

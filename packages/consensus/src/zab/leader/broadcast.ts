@@ -5,7 +5,7 @@
  *    reconfiguration's own transaction on the new one too, until that is committed.
  * 2. The own log counts like a follower's: once the sync that covers the transaction is done (never before).
  */
-import { encodeDesignatedLeader, PacketType, type Zxid } from '@quorate/protocol'
+import { assertInvariant, encodeDesignatedLeader, PacketType, type Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
@@ -49,6 +49,7 @@ export class Broadcast {
     const kept = window.push(zxid, bytes, 0, bytes.length)
     ports.history.append(kept)
     if (membership !== undefined) {
+      assertInvariant(this.#pending === undefined, 'one reconfiguration is pending at a time', zxid)
       this.#pending = { zxid, membership }
       ports.memberships.setLastSeen(membership)
     }
@@ -114,6 +115,11 @@ export class Broadcast {
   #commit(proposal: Proposal): void {
     const { window, handlers, delivered } = this.#parts
     const { zxid, bytes } = proposal
+    assertInvariant(
+      !this.#isHandedOver && proposal === window.head,
+      'the leader commits the oldest outstanding proposal',
+      zxid,
+    )
     window.deliverNext()
     const pending = this.#pending
     if (pending?.zxid === zxid) {

@@ -6,7 +6,7 @@
  * 2. The epoch is agreed when a quorum of voters has accepted it and none of them has a history beyond the leader's.
  * 3. Who does not vote raises the epoch but does not count (ZOOKEEPER-2959): quorums are of voters.
  */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { QuorumSystem } from '../../quorum/quorum-system.ts'
 
 export interface DiscoveryParts {
@@ -53,6 +53,12 @@ export class Discovery {
   fixEpoch(): number | undefined {
     if (this.#epoch !== undefined || !this.#hasQuorum(this.#reported)) return undefined
     this.#epoch = this.#highest + 1
+    assertInvariant(
+      this.#epoch > this.#parts.acceptedEpoch,
+      'a new epoch is higher than the accepted one',
+      this.#epoch,
+      this.#parts.acceptedEpoch,
+    )
     return this.#epoch
   }
 

@@ -12,6 +12,7 @@
  * 6. It fetches a learner's history only before its epoch is agreed, and never agrees on that epoch afterwards.
  */
 import {
+  assertInvariant,
   makeZxid,
   OpCode,
   PeerCapability,
@@ -327,6 +328,13 @@ export class Leader implements HandlerOwner {
   }
 
   #sendLeaderInfo(handler: LearnerHandler): void {
+    const { acceptedEpoch } = this.#parts.ports.history
+    assertInvariant(
+      acceptedEpoch === this.#epoch,
+      'a leader stores its epoch before it announces it',
+      acceptedEpoch,
+      this.#epoch,
+    )
     const capabilities =
       PeerCapability.confirmedSync | PeerCapability.steadyPings | PeerCapability.cumulative
     this.#learners.sendLeaderInfo(handler, this.#epoch, capabilities)
@@ -372,6 +380,10 @@ export class Leader implements HandlerOwner {
     const { committed, lastSeen } = memberships
     if (options.reconfigEnabled && committed.version === 0 && lastSeen.version === 0)
       memberships.setLastSeen(withVersion(committed, makeZxid(this.#epoch, 0)))
+    assertInvariant(
+      !this.#isFetching,
+      'a leader that has fetched a history does not go on in that epoch',
+    )
     this.#sync = new LearnerSync({
       options,
       ports,
@@ -400,6 +412,13 @@ export class Leader implements HandlerOwner {
     const { ports, options, established } = this.#parts
     const { memberships } = ports
     const isNewer = memberships.lastSeen.version > memberships.committed.version
+    const { currentEpoch, lastZxid } = ports.history
+    assertInvariant(
+      currentEpoch === this.#epoch && this.#parts.logSync.durable >= lastZxid,
+      'a leader serves only with its history and its epoch on disk',
+      currentEpoch,
+      this.#epoch,
+    )
     this.#isEstablished = true
     established(this.#epoch)
     for (const handler of this.#learners.handlers)

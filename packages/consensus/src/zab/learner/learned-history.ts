@@ -9,6 +9,7 @@
  * 5. Nothing is acknowledged that is not durable, and nothing before the leader itself was accepted (ZOOKEEPER-4685).
  */
 import {
+  assertInvariant,
   counterOf,
   epochOf,
   makeZxid,
@@ -129,6 +130,11 @@ export class LearnedHistory {
     const before = this.#ackedZxid
     const { durable } = this.#parts.logSync
     if (durable <= before) return
+    assertInvariant(
+      durable <= this.#parts.ports.history.lastZxid,
+      'only logged proposals are acknowledged',
+      durable,
+    )
     this.#ackedZxid = durable
     if (this.isCumulative) return this.#owner.sendAck(durable)
     // They are of the leader's epoch, whose counter has no gaps. The window may not have them any more: the others have committed them.

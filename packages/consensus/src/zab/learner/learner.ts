@@ -2,31 +2,20 @@
  * A server that follows or observes: it accepts the leader's epoch, takes over its history, and then logs, acknowledges and
  * delivers what the leader sends.
  *
- * 1. The accepted epoch is on disk before ACKEPOCH. At NEWLEADER the whole history received so far is on disk, then
- *    currentEpoch, and then the ACK is sent (ZOOKEEPER-3911, 4643, 4646, 4785); no proposal is acknowledged before that ACK (4685).
- * 2. A history that has to be cut or replaced is so before anything else is taken ({@link LearnedState}).
+ * 1. No proposal is acknowledged before NEWLEADER is (ZOOKEEPER-4685). {@link LearnedEpoch} says what is durable by then.
+ * 2. A history that has to be truncated or replaced is so before anything else is taken ({@link LearnedState}).
  */
-import {
-  decodeDesignatedLeader,
-  decodeLeaderInfo,
-  designatedLeaderLength,
-  encodeAckEpoch,
-  epochOf,
-  makeZxid,
-  PacketType,
-  PeerCapability,
-  purePlatform,
-  type Zxid,
-} from '@quorate/protocol'
+import { makeZxid, PacketType, PeerCapability, purePlatform, type Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
-import { spreadMs } from './fleet-spread.ts'
 import { HistorySender } from '../history-transfer/history-sender.ts'
 import type { RoleProgress } from '../leader-avoidance.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
-import { LeaderDialler } from './leader-dialler.ts'
-import { LeaderSilence, type SilentLeader } from '../../parts/leader-silence.ts'
+import { HistoryPackets } from './history-packets.ts'
+import { LeaderConnection } from './leader-connection.ts'
+import { LearnedEpoch } from './learned-epoch.ts'
+import type { SilentLeader } from '../../parts/leader-silence.ts'
 import { LearnedHistory } from './learned-history.ts'
 import { LearnedMembership } from './learned-membership.ts'
 import { LearnedState } from './learned-state.ts'
@@ -38,7 +27,6 @@ import { ObserverMaster } from './observer-master.ts'
 import {
   type ChannelOwner,
   keepAliveZxid,
-  PacketChannel,
   type ReceivedPacket,
 } from '../../parts/packet-channel.ts'
 import { RoleLife } from '../../parts/role-life.ts'
@@ -64,22 +52,15 @@ export class Learner implements ChannelOwner {
   readonly #history: LearnedHistory
   readonly #state: LearnedState
   readonly #membership: LearnedMembership
+  readonly #connection: LeaderConnection
+  readonly #packets: HistoryPackets
+  readonly #epoch: LearnedEpoch
   #phase: Phase = 'connecting'
-  #channel: PacketChannel | undefined
-  #dialler: LeaderDialler | undefined
-  readonly #silence: LeaderSilence
-  #epoch = 0
-  /** Bits of {@link PeerCapability}. */
-  #leaderCapabilities = 0
   /** Its NEWLEADER said nothing of a membership. */
   #isLeaderBefore35 = false
   #term: LearningTerm | undefined
   /** Set once the leader has asked for this server's history. The role then never serves. */
   #sender: HistorySender | undefined
-  /** The disk works, and no packet is taken. */
-  #isBusy = false
-  /** Who leads from here on, while the transaction that says so is delivered. */
-  #designated: number | undefined
 
   /** @param masters of an observer that may be served by others than its leader */
   constructor(
@@ -102,7 +83,7 @@ export class Learner implements ChannelOwner {
       },
       deliver: (proposal) => this.#deliver(proposal),
       sendAck: (zxid) => {
-        if (!isObserver) this.#channel?.send(PacketType.ack, zxid)
+        if (!isObserver) this.#connection.channel?.send(PacketType.ack, zxid)
       },
       broken: (code, reason, hasHole = false) => {
         if (!hasHole || this.#phase !== 'synchronising' || !this.#state.fillHole(code, reason))
@@ -110,13 +91,14 @@ export class Learner implements ChannelOwner {
       },
     })
     this.#state = new LearnedState(parts, {
-      busy: (operation, then) => this.#busy(operation, then),
-      hold: () => this.#channel?.hold(),
-      release: () => this.#channel?.release(),
+      busy: (operation, then) => this.#connection.busy(operation, then),
+      hold: () => this.#connection.channel?.hold(),
+      release: () => this.#connection.channel?.release(),
       startAnew: () => this.#reconnect(),
       keepAlive: () => {
         // An Apache leader, which announces no capabilities, would mistake it for the ACK of NEWLEADER.
-        if (this.#leaderCapabilities !== 0) this.#channel?.send(PacketType.ack, keepAliveZxid)
+        if (this.#epoch.isLeaderQuorate)
+          this.#connection.channel?.send(PacketType.ack, keepAliveZxid)
       },
       broken: (code, reason) => this.#end(code, reason),
     })
@@ -131,28 +113,26 @@ export class Learner implements ChannelOwner {
           designatedLeader,
         ),
     })
-    this.#silence = new LeaderSilence({
+    this.#packets = new HistoryPackets({
       life,
-      clock: parts.ports.clock,
-      options: parts.options,
-      leader: () => this.#silenceKind,
-      receivedBytes: () => this.#channel?.receivedBytes ?? 0,
-      isDeaf: () => this.#isBusy || this.#phase === 'connecting',
-      lasted: (limitMs) =>
-        this.#end('LEADER_SILENT', `received nothing from server ${this.peerId} for ${limitMs} ms`),
+      window: parts.window,
+      history: this.#history,
+      membership: this.#membership,
     })
+    this.#connection = this.#newConnection()
+    this.#epoch = new LearnedEpoch(parts, this.#connection, this.#state)
   }
 
   start(): void {
     const { logSync, options } = this.#parts
     logSync.onDurable = () => this.#history.synced()
     this.#life.every(Math.floor(options.tickTimeMs / 2), () => this.#ticked())
-    this.#dial()
+    this.#connection.dial()
   }
 
   get progress(): RoleProgress {
     if (this.#sender !== undefined) return 'transfer'
-    return this.#epoch === 0 ? 'no-epoch' : 'epoch'
+    return this.#epoch.value === 0 ? 'no-epoch' : 'epoch'
   }
 
   /** Those that it serves. */
@@ -174,7 +154,7 @@ export class Learner implements ChannelOwner {
    * to lead; but it waits for votes, and may need this one. Later the connection tells.
    */
   leaderLeft(): void {
-    if (this.#isAtMaster || this.#hasEpoch) return
+    if (this.#connection.isAtMaster || this.#hasEpoch) return
     this.#end('LEADER_LEFT', `server ${this.#leaderId} has started a new election`)
   }
 
@@ -182,7 +162,7 @@ export class Learner implements ChannelOwner {
     if (this.#life.isOver) return
     this.#parts.logSync.request()
     this.#observerMaster?.turnEnded()
-    this.#channel?.flush()
+    this.#connection.channel?.flush()
   }
 
   get hasQueuedProposals(): boolean {
@@ -201,25 +181,23 @@ export class Learner implements ChannelOwner {
 
   // The connection.
 
-  #dial(): void {
-    const { ports, options } = this.#parts
-    const { serverId, observerReconnectDelayMs, tickTimeMs } = options
-    const leaderDelayMs = this.#isObserver ? spreadMs(serverId, observerReconnectDelayMs) : 0
-    const [life, leaderId, masters] = [this.#life, this.#leaderId, this.#masters]
-    this.#dialler = new LeaderDialler(
-      { ports, life, leaderId, masters, leaderDelayMs, tickTimeMs },
-      {
-        opened: (link) => this.#connected(link),
-        failed: (reason) =>
-          this.#end('LEADER_UNREACHABLE', `cannot connect to server ${this.peerId}: ${reason}`),
-      },
-    )
-    this.#dialler.dial()
+  #newConnection(): LeaderConnection {
+    return new LeaderConnection({
+      role: this.#parts,
+      life: this.#life,
+      leaderId: this.#leaderId,
+      isObserver: this.#isObserver,
+      masters: this.#masters,
+      owner: this,
+      silenceKind: () => this.#silenceKind,
+      opened: () => (this.#phase = 'awaits-epoch'),
+      failed: (code, reason) => this.#end(code, reason),
+    })
   }
 
   /** The leader, or the master that serves this observer in its place. */
   get peerId(): number {
-    return this.#dialler?.peerId ?? this.#leaderId
+    return this.#connection.peerId
   }
 
   /** Its leader has told its epoch. */
@@ -227,37 +205,22 @@ export class Learner implements ChannelOwner {
     return this.#phase !== 'connecting' && this.#phase !== 'awaits-epoch'
   }
 
-  get #isAtMaster(): boolean {
-    return this.peerId !== this.#leaderId
-  }
-
-  #connected(link: PeerLink): PeerLinkListener {
-    const channel = new PacketChannel(link, this)
-    this.#channel = channel
-    this.#phase = 'awaits-epoch'
-    this.#silence.heard()
-    introduceLearner(channel, this.#parts, this.#isObserver)
-    return channel
-  }
-
   /** Begins anew with the same leader. */
   #reconnect(): void {
     this.#disconnect()
     this.#phase = 'connecting'
-    this.#dial()
+    this.#connection.dial()
   }
 
   #disconnect(): void {
-    this.#dialler?.cancel()
-    this.#channel?.close()
-    this.#channel = undefined
+    this.#connection.close()
     this.#state.abort()
     this.#sender?.close()
   }
 
   packetReceived(packet: ReceivedPacket): void {
     if (this.#life.isOver) return
-    this.#silence.heard()
+    this.#connection.silence.heard()
     switch (this.#phase) {
       case 'awaits-epoch':
         return this.#takeLeaderInfo(packet)
@@ -274,7 +237,7 @@ export class Learner implements ChannelOwner {
   }
 
   rawReceived(bytes: Uint8Array, start: number, end: number): number {
-    this.#silence.heard()
+    this.#connection.silence.heard()
     return this.#state.take(bytes, start, end)
   }
 
@@ -292,8 +255,7 @@ export class Learner implements ChannelOwner {
 
   #turnedAway(reason: string): void {
     this.#phase = 'connecting'
-    this.#channel = undefined
-    this.#dialler!.turnedAway(reason)
+    this.#connection.turnedAway(reason)
   }
 
   outputAppeared(): void {
@@ -302,39 +264,26 @@ export class Learner implements ChannelOwner {
 
   // Discovery.
 
-  #takeLeaderInfo({ type, zxid, bytes, start, end }: ReceivedPacket): void {
-    if (type !== PacketType.leaderInfo) return this.#unexpected(type)
-    this.#leaderCapabilities = decodeLeaderInfo(bytes, start, end).capabilities ?? 0
-    this.#history.isCumulative = (this.#leaderCapabilities & PeerCapability.cumulative) !== 0
-    this.#epoch = epochOf(zxid)
-    const { history } = this.#parts.ports
-    const accepted = history.acceptedEpoch
+  #takeLeaderInfo(packet: ReceivedPacket): void {
+    if (packet.type !== PacketType.leaderInfo) return this.#unexpected(packet.type)
+    this.#epoch.takeLeaderInfo(packet)
+    this.#history.isCumulative = this.#epoch.leaderHas(PeerCapability.cumulative)
+    const accepted = this.#parts.ports.history.acceptedEpoch
     // It may follow a leader that others have left since; the leader itself knows better.
-    if (this.#epoch < accepted && this.#isAtMaster) {
-      this.#channel?.close()
-      return this.#turnedAway(`it follows the leader of the older epoch ${this.#epoch}`)
+    if (this.#epoch.value < accepted && this.#connection.isAtMaster) {
+      this.#connection.channel?.close()
+      return this.#turnedAway(`it follows the leader of the older epoch ${this.#epoch.value}`)
     }
-    this.#masters?.kept(this.#isAtMaster)
+    this.#masters?.kept(this.#connection.isAtMaster)
     // Compatibility: an Apache observer turns away as well, for as long as that leader leads. But an accepted epoch binds
     // votes, and an observer has none; it stops observing before a membership gives it one.
-    if (this.#epoch < accepted && !this.#isObserver)
+    if (this.#epoch.value < accepted && !this.#isObserver)
       return this.#end(
         'EPOCH_STALE',
-        `server ${this.#leaderId} leads epoch ${this.#epoch}, but this server has already accepted epoch ${accepted}`,
+        `server ${this.#leaderId} leads epoch ${this.#epoch.value}, but this server has already accepted epoch ${accepted}`,
       )
     this.#phase = 'awaits-sync'
-    // Who has accepted the epoch before may not vote for it again, and without a disk it votes for none.
-    if (this.#epoch <= accepted) return this.#acceptEpoch(-1)
-    this.#busy(
-      (done) => history.writeEpoch('acceptedEpoch', this.#epoch, done),
-      () => this.#acceptEpoch(this.#parts.options.isDiskless ? -1 : history.currentEpoch),
-    )
-  }
-
-  #acceptEpoch(currentEpoch: number): void {
-    // A zxid that no history has makes the leader send a snapshot.
-    const zxid = this.#state.needsSnapshot ? -1 : this.#parts.ports.history.lastZxid
-    this.#channel?.send(PacketType.ackEpoch, zxid, encodeAckEpoch(currentEpoch))
+    this.#epoch.accept()
   }
 
   // Synchronisation.
@@ -344,7 +293,7 @@ export class Learner implements ChannelOwner {
     if (type === PacketType.ping) return
     if (this.#sender !== undefined) return this.#unexpected(type)
     if (type === PacketType.fetchHistory) {
-      this.#sender = new HistorySender(this.#parts, this.#channel!)
+      this.#sender = new HistorySender(this.#parts, this.#connection.channel!)
       return
     }
     this.#phase = 'synchronising'
@@ -357,7 +306,7 @@ export class Learner implements ChannelOwner {
       case PacketType.snap:
         this.#report('SNAP', zxid)
         this.#state.begin(zxid)
-        this.#channel?.beginRaw()
+        this.#connection.channel?.beginRaw()
         return
       default:
         return this.#unexpected(type)
@@ -365,7 +314,7 @@ export class Learner implements ChannelOwner {
   }
 
   #takeWhileSynchronising(packet: ReceivedPacket): void {
-    if (this.#takeHistory(packet)) return this.#boundLog()
+    if (this.#packets.take(packet)) return this.#boundLog()
     switch (packet.type) {
       case PacketType.newLeader:
         return this.#takeNewLeader(packet)
@@ -377,36 +326,12 @@ export class Learner implements ChannelOwner {
     }
   }
 
-  /** What comes before and after the start of the term alike. @returns whether the packet was such a one */
-  #takeHistory(packet: ReceivedPacket): boolean {
-    const { type, zxid, bytes, start, end } = packet
-    switch (type) {
-      case PacketType.proposal:
-        this.#history.log(zxid, bytes, start, end)
-        return true
-      case PacketType.commit:
-        this.#history.commit(zxid)
-        return true
-      case PacketType.commitAndActivate:
-        this.#commitAndActivate(packet)
-        return true
-      case PacketType.inform:
-        this.#history.inform(zxid, bytes, start, end)
-        return true
-      case PacketType.informAndActivate:
-        this.#informAndActivate(packet)
-        return true
-      default:
-        return false
-    }
-  }
-
   /** Who catches up lets its leader wait for the disk. Who serves can't: its clients are better off at another server. */
   #boundLog(): void {
     const { waitingBytes } = this.#history
-    if (waitingBytes <= catchingUpBytesMax || this.#isBusy || this.#life.isOver) return
+    if (waitingBytes <= catchingUpBytesMax || this.#connection.isBusy || this.#life.isOver) return
     const { logSync, options } = this.#parts
-    if (this.#phase !== 'serving') this.#busy((done) => logSync.flush(done))
+    if (this.#phase !== 'serving') this.#connection.busy((done) => logSync.flush(done))
     else if (waitingBytes > options.learnerQueueBytesMax)
       this.#end(
         'LOG_BEHIND',
@@ -415,55 +340,44 @@ export class Learner implements ChannelOwner {
   }
 
   #takeNewLeader({ zxid, bytes, start, end }: ReceivedPacket): void {
-    if (zxid !== makeZxid(this.#epoch, 0) || this.#phase !== 'synchronising')
+    if (zxid !== makeZxid(this.#epoch.value, 0) || this.#phase !== 'synchronising')
       return this.#end(
         'LEADER_BROKEN',
-        `unexpected NEWLEADER with zxid 0x${zxid.toString(16)} in epoch ${this.#epoch}`,
+        `unexpected NEWLEADER with zxid 0x${zxid.toString(16)} in epoch ${this.#epoch.value}`,
       )
-    const { logSync, ports } = this.#parts
     this.#isLeaderBefore35 = start < 0
     if (start >= 0 && end > start) {
       this.#membership.announced = this.#history.see(purePlatform.utf8Decode(bytes, start, end))
       if (this.#life.isOver) return
     }
-    this.#busy(
-      (done) => logSync.flush(done),
-      () =>
-        this.#busy(
-          (done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),
-          () => this.#acceptLeader(),
-        ),
-    )
-  }
-
-  #acceptLeader(): void {
-    this.#phase = 'in-step'
-    this.#channel?.send(PacketType.ack, makeZxid(this.#epoch, 0))
-    this.#history.acknowledgeFrom(this.#parts.window.lastDelivered)
+    this.#epoch.acceptHistory(() => {
+      this.#phase = 'in-step'
+      this.#history.acknowledgeFrom(this.#parts.window.lastDelivered)
+    })
   }
 
   #serve(): void {
     if (this.#phase !== 'in-step') return this.#unexpected(PacketType.upToDate)
     const { ports, established } = this.#parts
-    this.#channel?.send(PacketType.ack, makeZxid(this.#epoch, 0))
+    this.#connection.channel?.send(PacketType.ack, makeZxid(this.#epoch.value, 0))
     if (!this.#membership.upToDate()) return
     this.#phase = 'serving'
-    established(this.#epoch)
+    established(this.#epoch.value)
     const term = new LearningTerm({
       role: this.#isObserver ? 'observing' : 'following',
-      epoch: this.#epoch,
+      epoch: this.#epoch.value,
       leaderId: this.#leaderId,
-      hasConfirmedSync: (this.#leaderCapabilities & PeerCapability.confirmedSync) !== 0,
+      hasConfirmedSync: this.#epoch.leaderHas(PeerCapability.confirmedSync),
       fencesMoves:
-        !this.#isAtMaster || (this.#leaderCapabilities & PeerCapability.fencesMoves) !== 0,
+        !this.#connection.isAtMaster || this.#epoch.leaderHas(PeerCapability.fencesMoves),
       isLeaderBefore35: this.#isLeaderBefore35,
       servesObservers: this.#observerMaster !== undefined,
-      channel: this.#channel!,
+      channel: this.#connection.channel!,
       turnEnded: () => this.turnEnded(),
     })
     this.#term = term
-    this.#masters?.served(this.#isAtMaster)
-    if (this.#isAtMaster) this.#reportMaster()
+    this.#masters?.served(this.#connection.isAtMaster)
+    if (this.#connection.isAtMaster) this.#reportMaster()
     else this.#searchMaster()
     term.host = ports.host.learningStarted(term)
     this.#observerMaster?.begin(term)
@@ -478,7 +392,7 @@ export class Learner implements ChannelOwner {
       masters: this.#masters,
       serverId: options.serverId,
       leaderId: this.#leaderId,
-      epoch: this.#epoch,
+      epoch: this.#epoch.value,
       answerMs: options.tickTimeMs * options.syncLimit,
       introduce: (channel) => introduceLearner(channel, this.#parts, this.#isObserver),
       found: (masterId) =>
@@ -489,7 +403,7 @@ export class Learner implements ChannelOwner {
   // Broadcast.
 
   #takeWhileServing(packet: ReceivedPacket): void {
-    if (this.#takeHistory(packet)) return this.#boundLog()
+    if (this.#packets.take(packet)) return this.#boundLog()
     const { type, zxid, bytes, start, end } = packet
     switch (type) {
       case PacketType.ping:
@@ -512,23 +426,7 @@ export class Learner implements ChannelOwner {
     const host = this.#term?.host
     if (host === undefined) this.#parts.ports.history.apply(proposal)
     else host.deliver(proposal)
-    this.#observerMaster?.delivered(proposal, this.#designated)
-  }
-
-  #commitAndActivate({ zxid, bytes, start, end }: ReceivedPacket): void {
-    const designated = decodeDesignatedLeader(bytes, start, end)
-    this.#designated = designated
-    this.#history.commitOne(zxid)
-    this.#designated = undefined
-    if (!this.#life.isOver) this.#membership.reconfigured(designated)
-  }
-
-  #informAndActivate({ zxid, bytes, start, end }: ReceivedPacket): void {
-    const designated = decodeDesignatedLeader(bytes, start, end)
-    this.#history.inform(zxid, bytes, start + designatedLeaderLength, end)
-    // It was not taken when it came behind a hole.
-    const isDelivered = this.#parts.window.lastDelivered >= zxid
-    if (isDelivered && !this.#life.isOver) this.#membership.reconfigured(designated)
+    this.#observerMaster?.delivered(proposal, this.#packets.designatedLeader)
   }
 
   // Time.
@@ -536,26 +434,13 @@ export class Learner implements ChannelOwner {
   #ticked(): void {
     this.#observerMaster?.ticked(this.#hasEpoch)
     this.#sender?.ticked()
-    this.#silence.look()
+    this.#connection.silence.look()
   }
 
   get #silenceKind(): SilentLeader {
     if (this.#phase !== 'serving') return 'beginning'
-    const isSteady = (this.#leaderCapabilities & PeerCapability.steadyPings) !== 0
+    const isSteady = this.#epoch.leaderHas(PeerCapability.steadyPings)
     return isSteady ? 'pinging-steadily' : 'serving'
-  }
-
-  /** Takes no packet until the operation is done. */
-  #busy(operation: (done: () => void) => void, then?: () => void): void {
-    const channel = this.#channel
-    this.#isBusy = true
-    channel?.hold()
-    this.#life.run(operation, () => {
-      this.#isBusy = false
-      this.#silence.heard()
-      then?.()
-      if (!this.#isBusy) channel?.release()
-    })
   }
 
   #report(kind: string, zxid: Zxid): void {

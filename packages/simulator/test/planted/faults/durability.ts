@@ -64,16 +64,16 @@ export const durabilityFaults: readonly PlantedFault[] = [
     // disk at every moment as if the power failed then, so it need not come to an election.
     edits: [
       {
-        file: 'consensus/src/zab/learner/learner.ts',
+        file: 'consensus/src/zab/learner/learned-epoch.ts',
         original: '(done) => logSync.flush(done),',
         planted: "(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),",
       },
       {
-        file: 'consensus/src/zab/learner/learner.ts',
+        file: 'consensus/src/zab/learner/learned-epoch.ts',
         original: `(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),
-          () => this.#acceptLeader(),`,
+          () => this.#acceptLeader(acknowledged),`,
         planted: `(done) => logSync.flush(done),
-          () => this.#acceptLeader(),`,
+          () => this.#acceptLeader(acknowledged),`,
       },
     ],
   },
@@ -83,7 +83,7 @@ export const durabilityFaults: readonly PlantedFault[] = [
     explanation: 'A learner acknowledges NEWLEADER before the history that it received is durable.',
     edits: [
       {
-        file: 'consensus/src/zab/learner/learner.ts',
+        file: 'consensus/src/zab/learner/learned-epoch.ts',
         original: '(done) => logSync.flush(done),',
         planted: '(done) => done(),',
       },
@@ -158,9 +158,9 @@ export const durabilityFaults: readonly PlantedFault[] = [
       },
       {
         file: 'consensus/src/zab/learner/learner.ts',
-        original: 'if (!isObserver) this.#channel?.send(PacketType.ack, zxid)',
+        original: 'if (!isObserver) this.#connection.channel?.send(PacketType.ack, zxid)',
         planted:
-          'if (!isObserver || parts.options.isDiskless) this.#channel?.send(PacketType.ack, zxid)',
+          'if (!isObserver || parts.options.isDiskless) this.#connection.channel?.send(PacketType.ack, zxid)',
       },
     ],
   },

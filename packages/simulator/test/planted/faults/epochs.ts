@@ -8,7 +8,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A learner accepts an epoch without storing it.',
     edits: [
       {
-        file: 'consensus/src/zab/learner/learner.ts',
+        file: 'consensus/src/zab/learner/learned-epoch.ts',
         original: "(done) => history.writeEpoch('acceptedEpoch', this.#epoch, done),",
         planted: '(done) => done(),',
       },
@@ -25,7 +25,7 @@ export const epochFaults: readonly PlantedFault[] = [
         planted: 'this.#epoch = Math.max(this.#highest, this.#parts.acceptedEpoch, 1)',
       },
       {
-        file: 'consensus/src/zab/learner/learner.ts',
+        file: 'consensus/src/zab/learner/learned-epoch.ts',
         original: 'if (this.#epoch <= accepted) return this.#acceptEpoch(-1)',
         planted: 'if (this.#epoch <= accepted) return this.#acceptEpoch(history.currentEpoch)',
       },
@@ -36,7 +36,7 @@ export const epochFaults: readonly PlantedFault[] = [
     explanation: 'A learner acknowledges NEWLEADER without writing currentEpoch.',
     edits: [
       {
-        file: 'consensus/src/zab/learner/learner.ts',
+        file: 'consensus/src/zab/learner/learned-epoch.ts',
         original: "(done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),",
         planted: '(done) => done(),',
       },

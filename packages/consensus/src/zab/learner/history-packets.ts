@@ -1,0 +1,66 @@
+/** The packets that extend a learner's history: proposals and commits, during synchronisation and in the term alike. */
+import { decodeDesignatedLeader, designatedLeaderLength, PacketType } from '@quorate/protocol'
+import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import type { ProposalWindow } from '../../parts/proposal-window.ts'
+import type { RoleLife } from '../../parts/role-life.ts'
+import type { LearnedHistory } from './learned-history.ts'
+import type { LearnedMembership } from './learned-membership.ts'
+
+export interface HistoryPacketsParts {
+  readonly life: RoleLife
+  readonly window: ProposalWindow
+  readonly history: LearnedHistory
+  readonly membership: LearnedMembership
+}
+
+export class HistoryPackets {
+  /** The next leader, while the reconfiguration that names it is delivered. */
+  designatedLeader: number | undefined
+  readonly #parts: HistoryPacketsParts
+  readonly #history: LearnedHistory
+
+  constructor(parts: HistoryPacketsParts) {
+    this.#parts = parts
+    this.#history = parts.history
+  }
+
+  /** @returns whether the packet was one of these */
+  take(packet: ReceivedPacket): boolean {
+    const { type, zxid, bytes, start, end } = packet
+    switch (type) {
+      case PacketType.proposal:
+        this.#history.log(zxid, bytes, start, end)
+        return true
+      case PacketType.commit:
+        this.#history.commit(zxid)
+        return true
+      case PacketType.commitAndActivate:
+        this.#commitAndActivate(packet)
+        return true
+      case PacketType.inform:
+        this.#history.inform(zxid, bytes, start, end)
+        return true
+      case PacketType.informAndActivate:
+        this.#informAndActivate(packet)
+        return true
+      default:
+        return false
+    }
+  }
+
+  #commitAndActivate({ zxid, bytes, start, end }: ReceivedPacket): void {
+    const designated = decodeDesignatedLeader(bytes, start, end)
+    this.designatedLeader = designated
+    this.#history.commitOne(zxid)
+    this.designatedLeader = undefined
+    if (!this.#parts.life.isOver) this.#parts.membership.reconfigured(designated)
+  }
+
+  #informAndActivate({ zxid, bytes, start, end }: ReceivedPacket): void {
+    const designated = decodeDesignatedLeader(bytes, start, end)
+    this.#history.inform(zxid, bytes, start + designatedLeaderLength, end)
+    // It was not taken when it came behind a hole.
+    const isDelivered = this.#parts.window.lastDelivered >= zxid
+    if (isDelivered && !this.#parts.life.isOver) this.#parts.membership.reconfigured(designated)
+  }
+}

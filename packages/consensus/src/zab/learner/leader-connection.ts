@@ -1,0 +1,108 @@
+/** A learner's connection to its leader or observer master: dialling, pausing for the disk, and noticing silence. */
+import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
+import type { LogCode } from '../../log-codes/log-codes.ts'
+import { LeaderSilence, type SilentLeader } from '../../parts/leader-silence.ts'
+import { type ChannelOwner, PacketChannel } from '../../parts/packet-channel.ts'
+import type { RoleLife } from '../../parts/role-life.ts'
+import type { RoleParts } from '../role-parts.ts'
+import { spreadMs } from './fleet-spread.ts'
+import { LeaderDialler } from './leader-dialler.ts'
+import { introduceLearner } from './learner-introduction.ts'
+import type { MasterRotation } from './master-rotation.ts'
+
+export interface LeaderConnectionParts {
+  readonly role: RoleParts
+  readonly life: RoleLife
+  readonly leaderId: number
+  readonly isObserver: boolean
+  /** Set for an observer that may be served by an observer master. */
+  readonly masters: MasterRotation | undefined
+  readonly owner: ChannelOwner
+  readonly silenceKind: () => SilentLeader
+  readonly opened: () => void
+  readonly failed: (code: LogCode, reason: string) => void
+}
+
+export class LeaderConnection {
+  /** Undefined while connecting. */
+  channel: PacketChannel | undefined
+  /** The disk is working, and no packet is taken. */
+  isBusy = false
+  readonly silence: LeaderSilence
+  readonly #parts: LeaderConnectionParts
+  #dialler: LeaderDialler | undefined
+
+  constructor(parts: LeaderConnectionParts) {
+    this.#parts = parts
+    const { role, life, silenceKind, failed } = parts
+    this.silence = new LeaderSilence({
+      life,
+      clock: role.ports.clock,
+      options: role.options,
+      leader: silenceKind,
+      receivedBytes: () => this.channel?.receivedBytes ?? 0,
+      isDeaf: () => this.isBusy || this.channel === undefined,
+      lasted: (limitMs) =>
+        failed('LEADER_SILENT', `received nothing from server ${this.peerId} for ${limitMs} ms`),
+    })
+  }
+
+  /** The leader, or the master that serves this observer in its place. */
+  get peerId(): number {
+    return this.#dialler?.peerId ?? this.#parts.leaderId
+  }
+
+  get isAtMaster(): boolean {
+    return this.peerId !== this.#parts.leaderId
+  }
+
+  dial(): void {
+    const { role, life, leaderId, masters, isObserver, failed } = this.#parts
+    const { serverId, observerReconnectDelayMs, tickTimeMs } = role.options
+    const leaderDelayMs = isObserver ? spreadMs(serverId, observerReconnectDelayMs) : 0
+    this.#dialler = new LeaderDialler(
+      { ports: role.ports, life, leaderId, masters, leaderDelayMs, tickTimeMs },
+      {
+        opened: (link) => this.#connected(link),
+        failed: (reason) =>
+          failed('LEADER_UNREACHABLE', `cannot connect to server ${this.peerId}: ${reason}`),
+      },
+    )
+    this.#dialler.dial()
+  }
+
+  /** The connection ended before the peer had sent an epoch. The dialler decides whether to try again. */
+  turnedAway(reason: string): void {
+    this.channel = undefined
+    this.#dialler!.turnedAway(reason)
+  }
+
+  close(): void {
+    this.#dialler?.cancel()
+    this.channel?.close()
+    this.channel = undefined
+  }
+
+  /** Takes no packet until the operation is done. */
+  busy(operation: (done: () => void) => void, then?: () => void): void {
+    const { channel } = this
+    this.isBusy = true
+    channel?.hold()
+    this.#parts.life.run(operation, () => {
+      this.isBusy = false
+      this.silence.heard()
+      then?.()
+      if (!this.isBusy) channel?.release()
+    })
+  }
+
+  #connected(link: PeerLink): PeerLinkListener {
+    const { role, isObserver, owner, opened } = this.#parts
+    const channel = new PacketChannel(link, owner)
+    this.channel = channel
+    opened()
+    this.silence.heard()
+    introduceLearner(channel, role, isObserver)
+    return channel
+  }
+}

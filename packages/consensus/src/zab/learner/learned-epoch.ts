@@ -1,0 +1,104 @@
+/**
+ * A learner's two promises to a new leader: it accepts the epoch (ACKEPOCH), and later the leader's history (the ACK of NEWLEADER).
+ *
+ * 1. acceptedEpoch is on disk before ACKEPOCH.
+ * 2. At NEWLEADER the history received so far is made durable, then currentEpoch, and then the ACK is sent (ZOOKEEPER-3911, 4643,
+ *    4646, 4785).
+ */
+import {
+  assertInvariant,
+  decodeLeaderInfo,
+  encodeAckEpoch,
+  epochOf,
+  makeZxid,
+  PacketType,
+} from '@quorate/protocol'
+import type { ReceivedPacket } from '../../parts/packet-channel.ts'
+import type { RoleParts } from '../role-parts.ts'
+import type { LeaderConnection } from './leader-connection.ts'
+import type { LearnedState } from './learned-state.ts'
+
+export class LearnedEpoch {
+  readonly #parts: RoleParts
+  readonly #connection: LeaderConnection
+  readonly #state: LearnedState
+  #epoch = 0
+  #capabilities = 0
+
+  constructor(parts: RoleParts, connection: LeaderConnection, state: LearnedState) {
+    this.#parts = parts
+    this.#connection = connection
+    this.#state = state
+  }
+
+  /** 0 until the leader has sent it. */
+  get value(): number {
+    return this.#epoch
+  }
+
+  /** An Apache ZooKeeper leader announces no capabilities. */
+  get isLeaderQuorate(): boolean {
+    return this.#capabilities !== 0
+  }
+
+  /** @param capability a bit of `PeerCapability` */
+  leaderHas(capability: number): boolean {
+    return (this.#capabilities & capability) !== 0
+  }
+
+  /** @throws JuteError when the packet cannot be decoded */
+  takeLeaderInfo({ zxid, bytes, start, end }: ReceivedPacket): void {
+    this.#capabilities = decodeLeaderInfo(bytes, start, end).capabilities ?? 0
+    this.#epoch = epochOf(zxid)
+  }
+
+  accept(): void {
+    const { history } = this.#parts.ports
+    const accepted = history.acceptedEpoch
+    // A server votes for an epoch only once, and never without a disk.
+    if (this.#epoch <= accepted) return this.#acceptEpoch(-1)
+    this.#connection.busy(
+      (done) => history.writeEpoch('acceptedEpoch', this.#epoch, done),
+      () => this.#acceptEpoch(this.#parts.options.isDiskless ? -1 : history.currentEpoch),
+    )
+  }
+
+  /** Calls `acknowledged` once the ACK of NEWLEADER has been sent. */
+  acceptHistory(acknowledged: () => void): void {
+    const { logSync, ports } = this.#parts
+    this.#connection.busy(
+      (done) => logSync.flush(done),
+      () =>
+        this.#connection.busy(
+          (done) => ports.history.writeEpoch('currentEpoch', this.#epoch, done),
+          () => this.#acceptLeader(acknowledged),
+        ),
+    )
+  }
+
+  #acceptEpoch(currentEpoch: number): void {
+    const { acceptedEpoch, lastZxid } = this.#parts.ports.history
+    assertInvariant(
+      acceptedEpoch >= this.#epoch,
+      'the epoch is stored before ACKEPOCH',
+      acceptedEpoch,
+      this.#epoch,
+    )
+    // A zxid that no history has makes the leader send a snapshot.
+    const zxid = this.#state.needsSnapshot ? -1 : lastZxid
+    this.#connection.channel?.send(PacketType.ackEpoch, zxid, encodeAckEpoch(currentEpoch))
+  }
+
+  #acceptLeader(acknowledged: () => void): void {
+    const { logSync, ports } = this.#parts
+    const { currentEpoch, lastZxid } = ports.history
+    assertInvariant(
+      logSync.durable >= lastZxid && currentEpoch === this.#epoch,
+      'the history and its epoch are durable before NEWLEADER is acknowledged',
+      logSync.durable,
+      currentEpoch,
+    )
+    this.#connection.channel?.send(PacketType.ack, makeZxid(this.#epoch, 0))
+    acknowledged()
+  }
+}
