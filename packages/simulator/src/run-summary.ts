@@ -51,7 +51,7 @@ export class RunSummary {
     return [
       `simulated: ${hours(this.#virtualMs)} hours, ${this.#stepCount} events, ${this.#replyCount} operations, ${this.#recoveryCount} recoveries`,
       `elections won: ${this.#leaderCount}; synchronisations: ${syncs.join(', ')}`,
-      `leaders avoided: ${this.#count('LEADER_AVOIDED')}; histories fetched: ${this.#count('HISTORY_FETCHED')}`,
+      `leaders avoided: ${this.#count('LEADER_AVOIDED')}; history fetches: ${this.#count('HISTORY_FETCHING')}`,
       `handovers because of a slow disk: ${this.#count('LEADER_DISK_SLOW')}; terms served with a full disk: ${this.#count('SERVING_WITHOUT_DISK')}`,
       `outcomes of writes whose replies were lost: ${describe(this.#outcomes)}`,
       `faults: ${describe(this.#faultHits)}`,

@@ -1,6 +1,7 @@
 import { broadcastFaults } from './faults/broadcast.ts'
 import { clientFaults } from './faults/client.ts'
 import { durabilityFaults } from './faults/durability.ts'
+import { engineFaults } from './faults/engines.ts'
 import { epochFaults } from './faults/epochs.ts'
 import { memberFaults } from './faults/members.ts'
 import { outcomeFaults } from './faults/outcomes.ts'
@@ -18,6 +19,7 @@ export const allPlantedFaults: readonly PlantedFault[] = [
   ...epochFaults,
   ...synchronisationFaults,
   ...broadcastFaults,
+  ...engineFaults,
   ...recoveryFaults,
   ...sessionFaults,
   ...readFaults,

@@ -10,6 +10,8 @@ import type { RunRequest, SimulationResult } from '@quorate/simulator'
 import type { PlantedFault } from './planted-fault.ts'
 import { faultVariable } from './fault-variable.ts'
 
+export type HuntRequest = RunRequest & Pick<PlantedFault, 'scenario'>
+
 export interface HuntOptions {
   readonly firstSeed?: number
   /** Seeds to try, at most. */
@@ -34,7 +36,7 @@ export interface Hunt {
   readonly endlessSeeds: readonly number[]
 }
 
-const workerUrl = new URL('../../src/node/seed-worker.ts', import.meta.url)
+const workerUrl = new URL('./hunt-worker.ts', import.meta.url)
 const hookUrl = new URL('./planting-hook.ts', import.meta.url)
 /** See {@link PlantedFault.hasRecipes}. */
 const recipeMix = { recipeClientCount: 5, dataClientCount: 3 }
@@ -57,7 +59,7 @@ class SeedProcess {
   }
 
   /** @returns undefined when the run does not come to an end */
-  async run(request: RunRequest): Promise<SimulationResult | undefined> {
+  async run(request: HuntRequest): Promise<SimulationResult | undefined> {
     const { promise, resolve, reject } = Promise.withResolvers<SimulationResult | undefined>()
     const ended = (code: number | null): void =>
       reject(new Error(`the process of seed ${request.seed} ended with ${code}`))
@@ -85,7 +87,7 @@ export class Controls {
   #process: SeedProcess | undefined
   #last: Promise<unknown> = Promise.resolve()
 
-  isClean(request: RunRequest): Promise<boolean> {
+  isClean(request: HuntRequest): Promise<boolean> {
     const key = JSON.stringify(request)
     const known = this.#isCleanByRun.get(key)
     if (known !== undefined) return known
@@ -124,6 +126,8 @@ export async function hunt(
       const request = {
         seed: firstSeed + tried++,
         topology: {},
+        consensus: fault.consensus,
+        scenario: fault.scenario,
         durationMs,
         ...(fault.hasRecipes === true ? recipeMix : {}),
         ...(fault.hasMembers === true ? memberMix : {}),

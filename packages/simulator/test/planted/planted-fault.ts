@@ -3,6 +3,8 @@
  * it, so it can't be switched on there.
  */
 import { stripTypeScriptTypes } from 'node:module'
+import type { ConsensusName } from '@quorate/consensus'
+import type { LogScenario } from '../scenarios/log-scenarios.ts'
 
 export interface SourceEdit {
   /** Relative to `packages/`. */
@@ -19,6 +21,10 @@ export interface PlantedFault {
   readonly jira?: string
   /** What goes wrong, as a sentence. */
   readonly explanation: string
+  /** The engine that the runs use; by default Zab. */
+  readonly consensus?: ConsensusName
+  /** A scripted schedule that takes the place of the random faults. */
+  readonly scenario?: LogScenario | undefined
   readonly edits: readonly SourceEdit[]
   /** Processes that use recipes are added to the default mix, the same for all of these faults. */
   readonly hasRecipes?: boolean

@@ -20,7 +20,8 @@ import type { Checker } from '../checker.ts'
  * 1. A membership's version stands for one text on all servers; only the first one, version 0, may differ, as servers that
  *    wait to join have a line of their own.
  * 2. Versions grow on each server, except that a restart may go back to what was durable, and a lost disk to the beginning.
- * 3. A later membership than the first is that of a transaction, which is committed when it comes into force.
+ * 3. A later membership than the first is that of a transaction, which is committed when it comes into force. A new Raft or
+ *    Paxos leader activates it immediately before its term starts, which is what shows the commit.
  * 4. Who leads is a voter: of the last membership, or of one that its own history has behind that.
  * 5. A Zab leader delivers nothing after the transaction that takes its vote. A Raft or Paxos leader still commits what is in flight,
  *    with a quorum of the new configuration, but proposes nothing more.
@@ -44,6 +45,8 @@ export class Memberships implements Checker {
   /** Leaders, and whether they have delivered the end of their vote. */
   readonly #leaders = new Map<string, 'voter' | 'removed'>()
   #inForce: Electorate | undefined
+  /** A membership that was activated before its commit was observed. */
+  #early: { readonly server: string; readonly version: number } | undefined
 
   constructor(history: TxnHistory, consensus: ConsensusName = 'zab') {
     this.#consensus = consensus
@@ -52,6 +55,11 @@ export class Memberships implements Checker {
   }
 
   observe(observation: Observation): string | undefined {
+    const early = this.#early
+    this.#early = undefined
+    const isStart = observation.type === 'termStarted' && observation.server === early?.server
+    if (early !== undefined && !(isStart && this.#history.isCommitted(early.version)))
+      return notCommitted(early)
     switch (observation.type) {
       case 'serverEnded':
         this.#versions.delete(observation.server)
@@ -84,8 +92,10 @@ export class Memberships implements Checker {
     if (now < before)
       return `${server} goes back from membership ${before.toString(16)} to ${version}`
     if (now === 0) this.#firstTexts.set(server, text)
-    else if (!isEpochStart(now) && !this.#history.isCommitted(now))
-      return `${server} has activated membership ${formatZxid(now)}, which is not committed`
+    else if (!isEpochStart(now) && !this.#history.isCommitted(now)) {
+      if (this.#consensus === 'zab') return notCommitted({ server, version: now })
+      this.#early = { server, version: now }
+    }
     const known = this.#texts.get(version)
     if (known === undefined) this.#texts.set(version, { server, text })
     return known === undefined || now === 0 || known.text === text
@@ -125,4 +135,8 @@ export class Memberships implements Checker {
     this.#inForce = found.at(-1) ?? this.#inForce
     return found
   }
+}
+
+function notCommitted(activated: { readonly server: string; readonly version: number }): string {
+  return `${activated.server} has activated membership ${formatZxid(activated.version)}, which is not committed`
 }

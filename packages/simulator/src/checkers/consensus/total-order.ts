@@ -239,7 +239,9 @@ export class TotalOrder implements Checker {
       this.#consensus === 'zab' ? this.#history.entryOf(committedZxid) : this.#server(server).logged
     if (entry === undefined) return
     const { plans } = this.#server(learner)
-    plans.set(server, [...(plans.get(server) ?? []), entry].slice(-plansMax))
+    // What a learner shares with a Raft or Paxos leader's log is the same for all of its connections, so the last plan is exact.
+    const earlier = this.#consensus === 'zab' ? (plans.get(server) ?? []) : []
+    plans.set(server, [...earlier, entry].slice(-plansMax))
   }
 
   #termStarted(term: TermStarted): string | undefined {

@@ -16,9 +16,10 @@ import {
 
 const check = (...steps: Steps): string => judge('raft', undefined, steps)
 
-/** Nothing is committed. The logs agree up to 1:2, and server1 begins to synchronise server2. */
+/** Nothing is committed. The logs agree up to 1:2, and server1 begins to synchronise server2 a second time. */
 function diverged(kind: Synchronised['kind']): readonly Observation[] {
   return [
+    { type: 'syncPlanned', server: 'server1', learner: 'server2', committedZxid: 0 },
     ...logs(2, noOp(1), write(1, 2), write(1, 3)),
     ...logs(1, noOp(1), write(1, 2), noOp(2)),
     { type: 'syncPlanned', server: 'server1', learner: 'server2', committedZxid: 0 },

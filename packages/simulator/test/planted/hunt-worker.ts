@@ -1,0 +1,14 @@
+/** A child process that plays the runs of a hunt, one after another. */
+import { runRequest } from '@quorate/simulator'
+import { logScenarios } from '../scenarios/log-scenarios.ts'
+import { play } from '../scenarios/scenario.ts'
+import type { HuntRequest } from './fault-hunt.ts'
+
+process.on('message', async ({ scenario, ...request }: HuntRequest) => {
+  const { seed, consensus = 'zab' } = request
+  process.send?.(
+    scenario === undefined
+      ? await runRequest(request)
+      : play({ seed, consensus }, logScenarios[scenario]),
+  )
+})

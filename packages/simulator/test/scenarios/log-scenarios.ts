@@ -1,0 +1,86 @@
+/** Schedules that lose data if Raft or Paxos handles diverged logs wrongly. Random faults rarely produce them. */
+import type { FaultTargets } from '@quorate/simulator'
+import { disconnect } from '../../src/faults/withhold.ts'
+import { epochOf } from '../../src/history/txn-history.ts'
+import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
+import { block, type Script, unblock } from './scenario.ts'
+
+export const logScenarios = {
+  /** A follower reconnects to its leader with entries that it has acknowledged and that the leader has not committed. */
+  *'acknowledged-suffix'(targets, leader) {
+    const [follower, other] = othersOf(targets, leader)
+    for (const server of [follower, other]) block(targets, server, leader)
+    yield () => follower.durableZxid > leader.lastZxid + 1
+    disconnect(targets, follower, leader.host.name)
+    unblock(targets, follower, leader)
+    yield () => follower.role === undefined
+    yield () => follower.role !== undefined
+    unblock(targets, other, leader)
+  },
+
+  /**
+   * Figure 8 of the Raft paper. The first and the second leader each log entries that no other server gets. The first then leads again,
+   * replicates its old entries and is lost, so the second, whose last entry has a later term, takes part in the next election.
+   */
+  *'figure-8'(targets, first) {
+    const others = yield* strand(targets, first)
+    yield () => others.some(({ isLeading }) => isLeading)
+    const second = others.find(({ isLeading }) => isLeading)!
+    const third = others.find((server) => server !== second)!
+    yield () => epochOf(second.loggedZxid) > first.epoch
+    separate(targets, second, third)
+    join(targets, first, third)
+    const secondEpoch = epochOf(second.loggedZxid)
+    yield () => [first, third].some(({ role, epoch }) => role === 'leading' && epoch > secondEpoch)
+    separate(targets, first, third)
+    join(targets, second, third)
+    yield () => second.epoch > secondEpoch
+    for (const server of others) join(targets, first, server)
+  },
+
+  /**
+   * The first leader logs several entries that no other server gets. The second puts fewer entries into the same slots and is lost. The
+   * next election compares the two logs.
+   */
+  *'overlapping-slots'(targets, first) {
+    const others = yield* strand(targets, first)
+    yield () => others.every(({ loggedZxid }) => epochOf(loggedZxid) > first.epoch)
+    const second = others.find(({ isLeading }) => isLeading)!
+    const third = others.find((server) => server !== second)!
+    separate(targets, second, third)
+    yield () => third.role === undefined && !first.isLeading
+    join(targets, first, third)
+    yield () => first.role !== undefined && first.epoch === third.epoch
+    for (const server of [first, third]) join(targets, second, server)
+  },
+} satisfies Record<string, Script>
+
+export type LogScenario = keyof typeof logScenarios
+
+/** Partitions a leader from its followers, and waits until it has logged several entries alone. Returns the followers. */
+function* strand(
+  targets: FaultTargets,
+  leader: EnsembleServer,
+): Generator<() => boolean, readonly EnsembleServer[]> {
+  const others = othersOf(targets, leader)
+  for (const server of others) separate(targets, leader, server)
+  yield () => others.every(({ loggedZxid }) => leader.durableZxid > loggedZxid + 1)
+  return others
+}
+
+function othersOf({ ensemble }: FaultTargets, server: EnsembleServer): readonly EnsembleServer[] {
+  return ensemble!.servers.filter((other) => other !== server)
+}
+
+function separate(targets: FaultTargets, one: EnsembleServer, other: EnsembleServer): void {
+  block(targets, one, other)
+  block(targets, other, one)
+}
+
+/** Heals the partition. The connections that it held are reset, so no delayed entries arrive. */
+function join(targets: FaultTargets, one: EnsembleServer, other: EnsembleServer): void {
+  disconnect(targets, one, other.host.name)
+  disconnect(targets, other, one.host.name)
+  unblock(targets, one, other)
+  unblock(targets, other, one)
+}

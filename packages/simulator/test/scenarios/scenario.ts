@@ -1,0 +1,76 @@
+/** Plays a scripted sequence of faults in an ensemble of three voters, under load and under the standard checkers. */
+import {
+  type FaultTargets,
+  simulate,
+  type SimulationOptions,
+  type SimulationResult,
+} from '@quorate/simulator'
+import type { Host } from '../../src/host.ts'
+import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
+
+/** Yields the conditions that it waits for. */
+export type Script = (targets: FaultTargets, leader: EnsembleServer) => Generator<() => boolean>
+
+export interface Played extends SimulationResult {
+  /** Whether the script reached its end. */
+  readonly isComplete: boolean
+}
+
+export type PlayOptions = Partial<SimulationOptions> & {
+  readonly seed: number
+  readonly spareCount?: number
+}
+
+export function play({ spareCount = 0, ...options }: PlayOptions, script: Script): Played {
+  let hasBegun = false
+  let isComplete = false
+  function* steps(targets: FaultTargets): Generator<() => boolean> {
+    const ensemble = targets.ensemble!
+    yield () => ensemble.servers.every(({ role, lastZxid }) => role !== undefined && lastZxid > 0)
+    yield* script(targets, ensemble.leader!)
+    isComplete = true
+  }
+  const begin = (targets: FaultTargets): undefined => {
+    if (!hasBegun) advance(targets, steps(targets), () => true)
+    hasBegun = true
+  }
+  const result = simulate({
+    topology: { voterCount: 3, observerCount: 0, spareCount },
+    durationMs: 3_000,
+    livenessBoundMs: 8_000,
+    workload: 'registers',
+    faults: [{ name: 'scenario', weight: 1, durationMostMs: 0, begin }],
+    ...options,
+  })
+  return { ...result, isComplete }
+}
+
+function advance(
+  targets: FaultTargets,
+  steps: Generator<() => boolean>,
+  isSo: () => boolean,
+): void {
+  const next = isSo() ? steps.next() : { done: false, value: isSo }
+  if (next.done === true) return
+  const run = (): void => advance(targets, steps, next.value)
+  targets.world.scheduler.after(200, 'nemesis', 'continues the scenario', run)
+}
+
+interface Party {
+  readonly host: Host
+}
+
+export function block({ network }: FaultTargets, from: Party, to: Party): void {
+  network.block(from.host.name, to.host.name, 'network.partition')
+}
+
+export function unblock({ network }: FaultTargets, from: Party, to: Party): void {
+  network.unblock(from.host.name, to.host.name, 'network.partition')
+}
+
+export function isolate(targets: FaultTargets, server: EnsembleServer): void {
+  for (const other of [...targets.servers, ...targets.clients]) {
+    block(targets, server, other)
+    block(targets, other, server)
+  }
+}
