@@ -12,13 +12,13 @@ export interface ClientLink {
    * buffer until they are, and the caller may not touch it again.
    */
   write(bytes: Uint8Array, start: number, end: number): boolean
-  /** Bytes written but not yet taken by the peer. When it has taken them, the driver calls `Replica.drained`. */
+  /** Bytes written but not yet taken by the peer. When it has taken them, the driver calls `ServerReplica.drained`. */
   readonly queuedBytes: number
   /** Stops and starts the calls of `received`; what the peer sends meanwhile waits in the socket. */
   pause(): void
   resume(): void
   /**
-   * Closes after what was written has been sent. `Replica.disconnected` follows.
+   * Closes after what was written has been sent. `ServerReplica.disconnected` follows.
    * @param ending `asked`: the client has closed its session, so that nothing more of it is on the way
    */
   close(ending?: 'asked'): void
@@ -34,6 +34,7 @@ export interface ReplicaReport<Code extends string = string> {
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
+/** The driver of the deprecated `Replica`. A `ServerReplica` takes a `ServerDriver`. */
 export interface ReplicaDriver<Code extends string = string> {
   /** Puts a transaction at the end of the log. The bytes are valid until the sync that covers it is done. */
   append(zxid: Zxid, txn: Uint8Array): void

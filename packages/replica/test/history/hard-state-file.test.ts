@@ -43,7 +43,7 @@ test('the hard state is written after the memberships that precede it', () => {
   )
   history.writeHardState(state, () => {})
   assert.deepEqual(disk.list(folder), ['snapshot.0'])
-  steps[0]!()
+  steps[0]()
   assert.deepEqual(history.hardState, state)
 })
 
