@@ -158,7 +158,7 @@ export class PipedServer implements RunningServer, ServerDriver {
     return this.#wakeAfter(delayMs, () => this.#enter(run))
   }
 
-  /** The virtual clock stands still during a start. */
+  /** The virtual clock does not advance during a start. */
   yieldToInput(run: () => void): void {
     afterRealTurn(run)
   }
