@@ -3,12 +3,12 @@ import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
 import type { LogCode } from '../log-codes/log-codes.ts'
 
 const intervalMs = 30_000
-/** Distinct messages per interval. More are dropped. */
+/** Distinct messages per code and interval. More are dropped. */
 const messagesMax = 16
 
 export class ReportLimiter {
   readonly #ports: Pick<EnginePorts, 'clock' | 'report'>
-  readonly #messages = new Set<string>()
+  readonly #messagesByCode = new Map<LogCode, Set<string>>()
   #sinceMs = Number.NEGATIVE_INFINITY
 
   constructor(ports: Pick<EnginePorts, 'clock' | 'report'>) {
@@ -19,10 +19,11 @@ export class ReportLimiter {
     const { nowMs } = this.#ports.clock
     if (nowMs - this.#sinceMs >= intervalMs) {
       this.#sinceMs = nowMs
-      this.#messages.clear()
+      this.#messagesByCode.clear()
     }
-    if (this.#messages.has(report.message) || this.#messages.size >= messagesMax) return
-    this.#messages.add(report.message)
+    const messages = this.#messagesByCode.get(report.code) ?? new Set()
+    if (messages.has(report.message) || messages.size >= messagesMax) return
+    this.#messagesByCode.set(report.code, messages.add(report.message))
     this.#ports.report(report)
   }
 }

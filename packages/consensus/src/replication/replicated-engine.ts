@@ -108,7 +108,9 @@ export class ReplicatedEngine implements Engine {
 
   stop(done: () => void): void {
     const { channels, elections, state } = this.#server
-    const finish = (): undefined => void state.whenDurable(done)
+    const finish = (): undefined => {
+      state.whenDurable(done)
+    }
     this.#isRunning = false
     this.#decisionByServerId.clear()
     elections.stop()

@@ -10,7 +10,6 @@ import type {
 } from '../engine/engine-ports.ts'
 import type { Clock, DialListener, Dialling } from '../engine/peer-link.ts'
 import type { ConsensusHost } from '../engine/terms.ts'
-import type { LogCode } from '../log-codes/log-codes.ts'
 
 /** The log, the epochs and the state. */
 export interface ZabHistory extends LogStore, SnapshotStore, EpochStore {}

@@ -20,7 +20,7 @@ function slowLog(): {
   }
   return {
     log,
-    logSync: new LogSync(log as unknown as ConstructorParameters<typeof LogSync>[0]),
+    logSync: new LogSync(log),
     complete: () => pending.shift()!(),
     started: () => started,
   }
