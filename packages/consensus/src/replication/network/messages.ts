@@ -69,13 +69,13 @@ export const Message = {
 } as const
 
 export const QuestionKind = {
-  /** Who leads? */
+  /** Asks for the leader. */
   discover: 1,
-  /** Would you support me? Raft's pre-vote. It changes nothing. */
+  /** Asks for support without changing anything: the pre-vote of Raft. */
   probe: 2,
   /** Raft's RequestVote, or Paxos's Prepare. */
   vote: 3,
-  /** I lead. */
+  /** The sender has become the leader. */
   announce: 4,
 } as const
 
