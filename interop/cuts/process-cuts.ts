@@ -8,12 +8,20 @@ import {
   type LostWritesReport,
   runLostWritesOn,
 } from '../../packages/testkit/test/lost-writes/lost-writes-run.ts'
+import { type Consensus, consensusLine } from '../harness/consensus.ts'
 import { Ensemble } from '../harness/ensemble.ts'
 
-export async function runProcessCuts(options: LostWritesOptions): Promise<LostWritesReport> {
+export async function runProcessCuts(
+  options: LostWritesOptions & { readonly consensus?: Consensus },
+): Promise<LostWritesReport> {
   const ensemble = await Ensemble.start({
     voters: ['quorate', 'quorate', 'quorate'],
-    configuration: ['tickTime=500', 'syncLimit=4', 'snapCount=2000'],
+    configuration: [
+      'tickTime=500',
+      'syncLimit=4',
+      'snapCount=2000',
+      consensusLine(options.consensus),
+    ],
   })
   try {
     return await runLostWritesOn(

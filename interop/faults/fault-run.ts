@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestId } from '@quorate/protocol'
 import { Prng } from '@quorate/simulator'
+import { type Consensus, consensusLine } from '../harness/consensus.ts'
 import { eventually } from '../harness/eventually.ts'
 import type { Mode } from '../harness/server-word.ts'
 import { chooseDiskKind, FaultDisk, sweepDisks } from './disk/fault-disk.ts'
@@ -36,6 +37,8 @@ export interface RunOptions {
   readonly durationMs: number
   /** Faults go on beyond that time until each kind has had its turn. */
   readonly dealsWholeDeck?: boolean
+  /** Default: Zab. */
+  readonly consensus?: Consensus
   readonly voterCount: number
   readonly observerCount: number
   readonly network: NetworkChoice
@@ -208,7 +211,7 @@ class FaultRun {
           directory,
           disk,
           network,
-          configuration,
+          configuration: [...configuration, consensusLine(this.#options.consensus)],
           properties,
           failed: ({ name }) => this.#found(`${name} ended, and nobody had asked it to`),
         }),

@@ -1,6 +1,7 @@
 /** Every kind of fault on each kind of network; hours of them are for `npm run interop:faults`. */
 import assert from 'node:assert/strict'
 import { describe, test, type TestContext } from 'node:test'
+import type { Consensus } from '../harness/consensus.ts'
 import { type RunResult, runFaults } from './fault-run.ts'
 import type { NetworkChoice } from './network/choice.ts'
 import { NamespaceNetwork } from './network/namespace-network.ts'
@@ -12,26 +13,33 @@ const operationsLeast = 1_000
 
 interface Run {
   readonly seed: number
+  readonly consensus: Consensus
   readonly voterCount: number
   readonly network: NetworkChoice
 }
 
 const runs: readonly Run[] = [
   // An odd seed has namespaces even where the kernel lacks netem.
-  { seed: 1, voterCount: 3, network: 'auto' },
-  { seed: 2, voterCount: 5, network: 'relays' },
+  { seed: 1, consensus: 'zab', voterCount: 3, network: 'auto' },
+  { seed: 3, consensus: 'raft', voterCount: 3, network: 'auto' },
+  { seed: 5, consensus: 'paxos', voterCount: 3, network: 'auto' },
+  { seed: 2, consensus: 'zab', voterCount: 5, network: 'relays' },
 ]
 
 /** What a run was made on, and what it lacks. */
 const ground = /network( namespaces)?: |disks: |is not part of this run: /
 
-async function run({ seed, voterCount, network }: Run, context: TestContext): Promise<RunResult> {
+async function run(
+  { seed, consensus, voterCount, network }: Run,
+  context: TestContext,
+): Promise<RunResult> {
   const lines: string[] = []
   const beganAtMs = performance.now()
   const result = await runFaults({
     seed,
     durationMs: durationLeastMs,
     dealsWholeDeck: true,
+    consensus,
     voterCount,
     observerCount: 1,
     network,
@@ -44,16 +52,16 @@ async function run({ seed, voterCount, network }: Run, context: TestContext): Pr
   assert.deepEqual(
     result.problems,
     [],
-    `${lines.join('\n')}\nlogs and data: ${result.keptAt}\nagain: npm run interop:faults -- --seed ${seed} --minutes ${minutes} --voters ${voterCount} --observers 1 --network ${network}`,
+    `${lines.join('\n')}\nlogs and data: ${result.keptAt}\nagain: npm run interop:faults -- --seed ${seed} --minutes ${minutes} --consensus ${consensus} --voters ${voterCount} --observers 1 --network ${network}`,
   )
   return result
 }
 
 describe('voters and an observer, as processes under faults', () => {
   for (const each of runs) {
-    const { voterCount, network } = each
+    const { consensus, voterCount, network } = each
     test(
-      `${voterCount} of them keep what they promise (network: ${network})`,
+      `${voterCount} ${consensus} voters keep their guarantees (network: ${network})`,
       { timeout },
       async (t) => {
         const expectsNamespaces = network === 'auto' && NamespaceNetwork.refusal() === undefined

@@ -5,6 +5,7 @@
  *     npm run interop:faults -- --seed 1 --minutes 120 --voters 5 --observers 1
  */
 import { parseArgs } from 'node:util'
+import { parseConsensus } from '../harness/consensus.ts'
 import { runFaults, type RunResult } from './fault-run.ts'
 import { networkChoices, type NetworkChoice } from './network/choice.ts'
 
@@ -15,6 +16,7 @@ const { values } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
     minutes: { type: 'string', default: '2' },
+    consensus: { type: 'string', default: 'zab' },
     voters: { type: 'string', default: '3' },
     observers: { type: 'string', default: '0' },
     network: { type: 'string', default: 'auto' },
@@ -23,6 +25,7 @@ const { values } = parseArgs({
 const firstSeed = wholeNumber('seed', 0)
 const minutes = Number(values.minutes)
 if (!(minutes > 0)) throw new Error(`found --minutes ${values.minutes}; expected a number above 0`)
+const consensus = parseConsensus(values.consensus)
 const voterCount = wholeNumber('voters', 1)
 const observerCount = wholeNumber('observers', 0)
 const network = networkChoices.find((choice) => choice === values.network)
@@ -40,6 +43,7 @@ for (let leftMinutes = minutes; leftMinutes > 0.01; leftMinutes -= runMostMinute
   const result = await runFaults({
     seed,
     durationMs: runMinutes * 60_000,
+    consensus,
     voterCount,
     observerCount,
     network,
@@ -72,7 +76,7 @@ function report(
   for (const problem of result.problems) console.log(`  PROBLEM: ${problem}`)
   console.log(`  logs and data: ${result.keptAt}`)
   console.log(
-    `  again: npm run interop:faults -- --seed ${run.seed} --minutes ${run.runMinutes} --voters ${voterCount} --observers ${observerCount} --network ${run.network}`,
+    `  again: npm run interop:faults -- --seed ${run.seed} --minutes ${run.runMinutes} --consensus ${consensus} --voters ${voterCount} --observers ${observerCount} --network ${run.network}`,
   )
 }
 

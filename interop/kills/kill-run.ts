@@ -14,6 +14,7 @@ import { ZooKeeper } from '@quorate/client'
 import { lockingQueue, priorityQueue, queue, sharedCount } from '@quorate/recipes'
 import { Prng } from '@quorate/simulator'
 import { HistoryGatherer } from '../faults/judgement/committed-history.ts'
+import { type Consensus, consensusLine } from '../harness/consensus.ts'
 import { Ensemble } from '../harness/ensemble.ts'
 import { eventually } from '../harness/eventually.ts'
 import { assertEqualTrees } from '../mixed/equal-trees.ts'
@@ -35,6 +36,8 @@ import { WorkerProcess } from './worker-process.ts'
 export interface KillOptions {
   readonly seed: number
   readonly durationMs: number
+  /** Default: Zab. */
+  readonly consensus?: Consensus
   readonly print: (line: string) => void
 }
 
@@ -69,7 +72,11 @@ const properties: Readonly<Record<string, string>> = {
 
 export async function runKills(options: KillOptions): Promise<KillResult> {
   const ensemble = await Ensemble.start(
-    mixedOptions({ voters: ['quorate', 'quorate', 'quorate'], configuration, properties }),
+    mixedOptions({
+      voters: ['quorate', 'quorate', 'quorate'],
+      configuration: [...configuration, consensusLine(options.consensus)],
+      properties,
+    }),
   )
   const run = new KillRun(options, ensemble)
   try {

@@ -4,6 +4,7 @@
  *     npm run interop:kills -- --seed 1 --minutes 10
  */
 import { parseArgs } from 'node:util'
+import { parseConsensus } from '../harness/consensus.ts'
 import { runKills } from './kill-run.ts'
 
 /** What a run sees has to fit into memory. */
@@ -12,6 +13,7 @@ const runMostMinutes = 2
 const { values } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
+    consensus: { type: 'string', default: 'zab' },
     minutes: { type: 'string', default: '2' },
   },
 })
@@ -21,6 +23,7 @@ if (!Number.isInteger(firstSeed) || !(minutes > 0))
     `found --seed ${values.seed} --minutes ${values.minutes}; expected a whole number, and one above 0`,
   )
 
+const consensus = parseConsensus(values.consensus)
 const totals = new Map<string, number>()
 let runCount = 0
 let failedCount = 0
@@ -30,6 +33,7 @@ for (let leftMinutes = minutes; leftMinutes > 0.01; leftMinutes -= runMostMinute
   console.log(`seed ${seed}: ${runMinutes} min`)
   const { problems, figures, faultCounts, keptAt } = await runKills({
     seed,
+    consensus,
     durationMs: runMinutes * 60_000,
     print: (line) => console.log(line),
   })
@@ -39,7 +43,9 @@ for (let leftMinutes = minutes; leftMinutes > 0.01; leftMinutes -= runMostMinute
   failedCount++
   for (const problem of problems) console.log(`  PROBLEM: ${problem}`)
   console.log(`  journals: ${keptAt}`)
-  console.log(`  again: npm run interop:kills -- --seed ${seed} --minutes ${runMinutes}`)
+  console.log(
+    `  again: npm run interop:kills -- --seed ${seed} --minutes ${runMinutes} --consensus ${consensus}`,
+  )
 }
 console.log(`\n${runCount - failedCount} of ${runCount} runs passed`)
 for (const [name, count] of totals) console.log(`${String(count).padStart(8)}  ${name}`)
