@@ -21,6 +21,8 @@ export interface Contender {
   prepare(seat: Seat, cluster: readonly Seat[]): readonly string[]
   isLeader(seat: Seat): Promise<boolean>
   version(seat: Seat): Promise<string>
+  /** How often the server has made its log durable since it started. */
+  fsyncCount(seat: Seat): Promise<number>
 }
 
 const root = join(import.meta.dirname, '../..')
@@ -30,7 +32,7 @@ export function quorate(name: string, settings: readonly string[] = []): Contend
   const command = [process.execPath, join(root, 'packages/cli/bin/quorate'), 'server']
   return {
     ...zooKeeperLike(name, command, settings),
-    version: async (seat) => /quorate-([\d.]+\d)/.exec(await srvr(seat))?.[1] ?? 'unknown',
+    version: async (seat) => /quorate-([\d.]+\d)/.exec(await ask(seat, 'srvr'))?.[1] ?? 'unknown',
   }
 }
 
@@ -42,6 +44,8 @@ export function zooKeeper(java: string, classPath: string): Contender {
 
 export function etcd(program: string): Contender {
   const url = (port: number): string => `http://127.0.0.1:${port}`
+  const metric = async ({ clientPort }: Seat, name: string): Promise<number> =>
+    figureIn(await (await fetch(`${url(clientPort)}/metrics`)).text(), name)
   return {
     name: 'etcd',
     protocol: 'etcd',
@@ -58,10 +62,8 @@ export function etcd(program: string): Contender {
       '--quota-backend-bytes=8589934592',
       '--log-level=warn',
     ],
-    async isLeader({ clientPort }) {
-      const response = await fetch(`${url(clientPort)}/metrics`)
-      return /^etcd_server_is_leader 1$/m.test(await response.text())
-    },
+    isLeader: async (seat) => (await metric(seat, 'etcd_server_is_leader')) === 1,
+    fsyncCount: (seat) => metric(seat, 'etcd_disk_wal_fsync_duration_seconds_count'),
     version() {
       const text = execFileSync(program, ['--version'], { encoding: 'utf8' })
       return Promise.resolve(/Version: (\S+)/.exec(text)?.[1] ?? 'unknown')
@@ -100,14 +102,21 @@ function zooKeeperLike(
       writeFileSync(file, `${lines.join('\n')}\n`)
       return [...command, file]
     },
-    isLeader: async (seat) => /^Mode: leader$/m.test(await srvr(seat)),
-    version: async (seat) => /version: ([\d.]+\d)/.exec(await srvr(seat))?.[1] ?? 'unknown',
+    fsyncCount: async (seat) => figureIn(await ask(seat, 'mntr'), 'zk_cnt_fsynctime'),
+    isLeader: async (seat) => /^Mode: leader$/m.test(await ask(seat, 'srvr')),
+    version: async (seat) => /version: ([\d.]+\d)/.exec(await ask(seat, 'srvr'))?.[1] ?? 'unknown',
   }
 }
 
-async function srvr({ clientPort }: Seat): Promise<string> {
+function figureIn(text: string, name: string): number {
+  const value = new RegExp(`^${name}\\s(\\S+)$`, 'm').exec(text)?.[1]
+  if (value === undefined) throw new Error(`the server does not report ${name}`)
+  return Number(value)
+}
+
+async function ask({ clientPort }: Seat, word: string): Promise<string> {
   const socket = connect(clientPort, '127.0.0.1')
-  socket.write('srvr')
+  socket.write(word)
   let text = ''
   for await (const chunk of socket) text += String(chunk)
   return text

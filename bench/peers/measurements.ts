@@ -40,31 +40,35 @@ export const loads: readonly Load[] = [
 /** etcd serves reads locally, without asking a quorum, as ZooKeeper does. */
 const common = { size: 1_024, serializable: 1 }
 
+/** Starts the cluster, warms it up, and reports each load and the memory after the last. */
+export async function measureLoads(
+  cluster: Cluster,
+  chosen: readonly Load[],
+  { seconds, warmUpSeconds }: MeasureOptions,
+  report: Report,
+): Promise<void> {
+  await cluster.start()
+  report('version', { version: await cluster.contender.version(cluster.seats[0]!) })
+  await cluster.run('load', { ...common, conns: 20, pipeline: 16, reads: 50, secs: warmUpSeconds })
+  let last: RunFigures = {}
+  for (const { name, ...load } of chosen) {
+    last = await cluster.run('load', { ...common, ...load, secs: seconds, warm: 0.7 })
+    report(name, {
+      operationsPerSecond: last['ops_s']!,
+      p99Ms: last['p99']! / 1_000,
+      cpuUsPerOperation: (1e6 * last['srv_cpu_s']!) / last['ops']!,
+      otherCpus: last['sys_other_util']!,
+    })
+  }
+  report('loaded', { memoryMb: last['rss_kb']! / 1_024 })
+}
+
 export const throughput: Measure = {
   clusterSize: 3,
-  async run(cluster, { seconds, warmUpSeconds }, report) {
-    await cluster.start()
-    report('version', { version: await cluster.contender.version(cluster.seats[0]!) })
-    await cluster.run('load', {
-      ...common,
-      conns: 20,
-      pipeline: 16,
-      reads: 50,
-      secs: warmUpSeconds,
-    })
-    let last: RunFigures = {}
-    for (const { name, ...load } of loads) {
-      last = await cluster.run('load', { ...common, ...load, secs: seconds, warm: 0.7 })
-      report(name, {
-        operationsPerSecond: last['ops_s']!,
-        p99Ms: last['p99']! / 1_000,
-        cpuUsPerOperation: (1e6 * last['srv_cpu_s']!) / last['ops']!,
-        otherCpus: last['sys_other_util']!,
-      })
-    }
-    report('loaded', { memoryMb: last['rss_kb']! / 1_024 })
+  async run(cluster, options, report) {
+    await measureLoads(cluster, loads, options, report)
     if (cluster.contender.protocol !== 'zk') return
-    const sessions = await cluster.run('connect', { conns: 32, secs: seconds })
+    const sessions = await cluster.run('connect', { conns: 32, secs: options.seconds })
     report('sessions', { perSecond: sessions['sessions_s']! })
   },
 }

@@ -42,7 +42,7 @@ export class Medians {
     const line = this.#measurements.find(
       (each) => each.server === server && each.case === 'version',
     )
-    return line === undefined ? server : `${server} ${line.figures['version']}`
+    return line === undefined ? server : `${server} ${line.figures['version']}`.trim()
   }
 
   /** A sentence that names the hardware and the number of repetitions. */

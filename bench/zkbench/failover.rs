@@ -267,7 +267,7 @@ pub fn failover_run(a: &Args) {
     while now() - k < (total * 1e9) as u64 && fo.first.load(SeqCst) == u64::MAX {
         sleep_ms(2)
     }
-    sleep_ms(3000);
+    sleep_ms((a.f("settle", 3.0) * 1000.0) as u64);
     let after_ok = fo.ok.load(SeqCst) - before;
     fo.stop.store(true, SeqCst);
     let res: Vec<_> = hs.into_iter().map(|h| h.join().unwrap()).collect();

@@ -1,0 +1,57 @@
+/** The tables and the chart of the comparison of consensus engines. */
+import { renderBarChart } from '../peers/bar-chart.ts'
+import type { Figure, Medians } from '../peers/medians.ts'
+import { engineLoads, faults, writerCounts } from './measurements.ts'
+
+const catchUp = { case: 'catch-up', figure: 'milliseconds' }
+
+function loadRows(figure: string): readonly Figure[] {
+  return engineLoads.map(({ name }) => ({ title: name, case: name, figure }))
+}
+
+function costRows(what: string, figure: string): readonly Figure[] {
+  return writerCounts.map((count) => ({
+    title: `${what}, ${count} × 1`,
+    case: `cost, ${count} × 1`,
+    figure,
+  }))
+}
+
+export function renderEngineTables(medians: Medians): string {
+  const withRange = { showsRange: true }
+  const outages = faults.map(({ name }) => ({ title: name, case: name, figure: 'outageMs' }))
+  return [
+    medians.conditions,
+    medians.table('Operations per second (range)', loadRows('operationsPerSecond'), withRange),
+    medians.table('p99 latency, ms', loadRows('p99Ms')),
+    medians.table('Server CPU time per operation, µs', loadRows('cpuUsPerOperation')),
+    medians.table('Cost, all servers together', [
+      ...costRows('Messages per commit', 'messagesPerCommit'),
+      ...costRows('Log fsyncs per commit', 'fsyncsPerCommit'),
+      { title: 'Memory after the loads, MB', case: 'loaded', figure: 'memoryMb' },
+    ]),
+    medians.table(
+      'Recovery, ms (range)',
+      [...outages, { title: 'Follower restarts and catches up', ...catchUp }],
+      withRange,
+    ),
+  ].join('\n\n')
+}
+
+export function renderEngineChart(medians: Medians): string {
+  const rate = 'operationsPerSecond'
+  const [crash, freeze] = faults.map(({ name }) => ({ case: name, figure: 'outageMs' }))
+  const figures = [
+    { title: 'Writes per second, 50 × 1', case: 'Writes, 50 × 1', figure: rate },
+    { title: 'Writes per second, 20 × 64', case: 'Writes, 20 × 64', figure: rate },
+    {
+      title: 'p99 of writes, 50 × 1, ms (lower is better)',
+      case: 'Writes, 50 × 1',
+      figure: 'p99Ms',
+    },
+    { title: 'Catch-up, ms (lower is better)', ...catchUp },
+    { title: 'Outage after a crash, ms (lower is better)', ...crash! },
+    { title: 'Outage after a freeze, ms (lower is better)', ...freeze! },
+  ]
+  return renderBarChart(medians, figures, (server) => server !== 'etcd')
+}
