@@ -14,6 +14,10 @@ export interface Pause {
   readonly toUs: number
 }
 
+/** The client rightly warns when it starts while a majority of the servers is down. */
+const unreachableWarning =
+  /^.*ZooKeeperWarning: ConnectionLoss: No ZooKeeper server was reached.*(\n\(Use `node --trace-warnings.*)?/gm
+
 export class WorkerProcess {
   readonly name: string
   readonly journal: Journal
@@ -55,11 +59,12 @@ export class WorkerProcess {
     return this.#isMeantToEnd && this.journal.last('closed') === undefined
   }
 
-  /** What a worker that ended by itself, or a warning, has left. */
+  /** The output of a worker that ended by itself or printed an unexpected warning. */
   get problem(): string | undefined {
     const output = existsSync(this.#outputFile) ? readFileSync(this.#outputFile, 'utf8').trim() : ''
     if (!this.isRunning && !this.#isMeantToEnd) return `${this.name} ended by itself: ${output}`
-    return output === '' ? undefined : `${this.name} says ${output}`
+    const unexpected = output.replaceAll(unreachableWarning, '').trim()
+    return unexpected === '' ? undefined : `${this.name} says ${unexpected}`
   }
 
   /** When it was gone at the latest; undefined if it was not killed. */
