@@ -178,10 +178,13 @@ export class Ensemble implements EnsembleOperator {
   #hasQuorumWithout(server: EnsembleServer, { quorums }: Membership): boolean {
     const { leader } = this
     if (leader === undefined) return false
+    // An idle Paxos leader logs nothing that would overtake entries which were never committed.
+    const neededZxid =
+      this.consensus === 'paxos' ? Math.min(this.#lostAtZxid, leader.loggedZxid) : this.#lostAtZxid
     return quorums.isQuorum((id) => {
       const other = this.servers[id - 1]
       if (other === undefined || other === server || other.role === undefined) return false
-      return other.mayVote && other.durableZxid >= this.#lostAtZxid && other.epoch === leader.epoch
+      return other.mayVote && other.durableZxid >= neededZxid && other.epoch === leader.epoch
     })
   }
 }

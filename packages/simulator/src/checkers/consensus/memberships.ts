@@ -22,7 +22,8 @@ import type { Checker } from '../checker.ts'
  * 2. Versions grow on each server, except that a restart may go back to what was durable, and a lost disk to the beginning.
  * 3. A later membership than the first is that of a transaction, which is committed when it comes into force. A new Raft or
  *    Paxos leader activates it immediately before its term starts, which is what shows the commit.
- * 4. Who leads is a voter: of the last membership, or of one that its own history has behind that.
+ * 4. A Zab leader is a voter of the last membership, or of a later one in its own history. A Raft or Paxos server may be elected without
+ *    knowing that its removal is committed, and then counts as removed.
  * 5. A Zab leader delivers nothing after the transaction that takes its vote. A Raft or Paxos leader still commits what is in flight,
  *    with a quorum of the new configuration, but proposes nothing more.
  */
@@ -108,6 +109,10 @@ export class Memberships implements Checker {
     this.#inForce ??= first === undefined ? undefined : electorateOf(first)
     if (this.#inForce === undefined) return undefined
     const choices = [this.#inForce, ...this.#advance()]
+    if (this.#consensus !== 'zab') {
+      this.#leaders.set(server, this.#inForce.voters.includes(server) ? 'voter' : 'removed')
+      return undefined
+    }
     this.#leaders.set(server, 'voter')
     return choices.some(({ voters }) => voters.includes(server))
       ? undefined

@@ -26,6 +26,11 @@ test('a removed leader delivers what is in flight, but proposes nothing more', (
   assert.match(check(...removed, appends(1, write(1, 3))), /proposes 1:3 after losing its vote/)
 })
 
+test('a server that is elected without a vote proposes nothing', () => {
+  assert.equal(check(leads(4, 1, 0)), '')
+  assert.match(check(leads(4, 1, 0), appends(4, write(1, 1))), /server4 proposes 1:1 after losing/)
+})
+
 test('only a leader that starts at once may activate an uncommitted membership', () => {
   const txn = reconfiguration(zxidOf(1, 1), [1, 2])
   const { text } = reconfigurationIn(txn)!
