@@ -11,7 +11,12 @@ import type { EngineState } from '../engine/engine.ts'
 import type { Member, Membership } from '../quorum/membership.ts'
 import { Poll } from '../replication/election/poll.ts'
 import { candidacyLimitMs } from '../replication/election/timing.ts'
-import { type Answer, QuestionKind, type ServerState } from '../replication/network/messages.ts'
+import {
+  type Answer,
+  hasBetterLog,
+  QuestionKind,
+  type ServerState,
+} from '../replication/network/messages.ts'
 import type { Activity, CampaignParts, Server } from '../replication/protocol.ts'
 import type { Acceptor } from './acceptor.ts'
 import { LogFetch } from './log-fetch.ts'
@@ -82,7 +87,7 @@ export class Proposer implements Activity {
     const { configurations } = this.#server
     if (promise.epoch > this.#parts.epoch || promise.leaderId !== -1) return this.#parts.lost()
     if (!isGranted) return
-    if (isBetter(promise, this.#best.promise)) {
+    if (hasBetterLog(promise, this.#best.promise)) {
       const membership = configurations.parse(promise.membership) ?? configurations.latest
       this.#best = { serverId: from, promise, membership }
     }
@@ -121,10 +126,4 @@ export class Proposer implements Activity {
     state.update({ clusterId, acceptedEpoch: this.#parts.epoch })
     state.whenDurable(this.#parts.won)
   }
-}
-
-function isBetter(promise: ServerState, best: ServerState): boolean {
-  if (promise.acceptedEpoch !== best.acceptedEpoch)
-    return promise.acceptedEpoch > best.acceptedEpoch
-  return promise.lastZxid > best.lastZxid
 }

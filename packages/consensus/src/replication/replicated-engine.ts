@@ -297,7 +297,10 @@ export class ReplicatedEngine implements Engine {
         won: () => {
           if (!life.isOver) this.#switchTo(this.#lead(epoch), '')
         },
-        lost: () => this.#searchAfter(life, 0),
+        lost: () => {
+          if (!life.isOver) this.#franchise.campaignLost()
+          this.#searchAfter(life, 0)
+        },
       })
     }
   }
@@ -346,6 +349,7 @@ export class ReplicatedEngine implements Engine {
       termStarting: (): void => {
         assertInvariant(!this.#isServing, 'a term starts only after the last one has ended')
         this.#isServing = true
+        this.#franchise.termStarted()
         this.#unreachable = undefined
       },
       turnEnded: (): void => this.turnEnded(),

@@ -8,12 +8,16 @@
 import { epochLimit } from '../../engine/hard-state.ts'
 import type { ClusterIdentity, ServerState } from '../network/messages.ts'
 import type { Server } from '../protocol.ts'
+import { electionStepMs, jittered } from './timing.ts'
+
+const backoffTicksMax = 2
 
 export class Franchise {
   readonly #server: Server
   #epochHeard = 0
   /** A peer has a final cluster ID, so there is nothing to found. */
   #hasSeenCluster = false
+  #lostCount = 0
   #givesWayUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(server: Server) {
@@ -57,6 +61,20 @@ export class Franchise {
   mayFollow(leader: ClusterIdentity): boolean {
     const { clusterId, isClusterFinal } = this.#server.state.identity
     return !isClusterFinal || leader.clusterId === clusterId
+  }
+
+  /** Each campaign spends an epoch, so a server that keeps losing waits longer each time. One split vote costs no delay. */
+  campaignLost(): void {
+    const { options, ports } = this.#server
+    if (this.#lostCount++ === 0) return
+    const backoffMs = electionStepMs(options) * 2 ** Math.min(this.#lostCount - 2, 16)
+    this.giveWay(
+      jittered(Math.min(backoffMs, backoffTicksMax * options.tickTimeMs), ports.random()),
+    )
+  }
+
+  termStarted(): void {
+    this.#lostCount = 0
   }
 
   giveWay(durationMs: number): void {

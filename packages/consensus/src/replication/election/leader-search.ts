@@ -3,8 +3,8 @@
  * (Raft's pre-vote). Only then is an epoch spent, so an isolated server neither uses up epochs nor deposes a leader when it returns.
  */
 import type { RoleLife } from '../../parts/role-life.ts'
-import type { Member } from '../../quorum/membership.ts'
-import { type Answer, QuestionKind, type ServerState } from '../network/messages.ts'
+import type { Member, Membership } from '../../quorum/membership.ts'
+import { type Answer, hasBetterLog, QuestionKind, type ServerState } from '../network/messages.ts'
 import type { Activity, Server } from '../protocol.ts'
 import type { Franchise } from './franchise.ts'
 import { Poll } from './poll.ts'
@@ -33,6 +33,8 @@ export class LeaderSearch implements Activity {
   #roundCount = 0
   #poll: Poll | undefined
   #supporters = new Set<number>()
+  /** The supporter with the best log, if that is better than this server's. Only Paxos has such supporters. */
+  #ahead: { readonly state: ServerState; readonly membership: Membership } | undefined
   /** Another server is likely to win: this one skips a round. */
   #yields = false
   #hasYielded = false
@@ -63,6 +65,7 @@ export class LeaderSearch implements Activity {
     const { options, configurations } = this.#server
     const { life, franchise } = this.#parts
     this.#supporters = new Set([options.serverId])
+    this.#ahead = undefined
     this.#isOtherCampaigning = false
     this.#poll = new Poll(this.#server, {
       life,
@@ -76,7 +79,7 @@ export class LeaderSearch implements Activity {
   }
 
   #take(from: number, { isGranted, sender }: Answer): void {
-    if (isGranted) this.#supporters.add(from)
+    if (isGranted) this.#addSupporter(from, sender)
     this.#isOtherCampaigning ||= sender.isCampaigning
     const member = sender.leaderId === -1 ? undefined : leaderOf(this.#server, sender)
     if (member !== undefined && member.id !== from) this.#poll?.ask(member)
@@ -87,6 +90,15 @@ export class LeaderSearch implements Activity {
     }
     // A founder waits for all answers: any of them may show that the ensemble already exists.
     if (this.#server.state.current.clusterId !== '' && this.#isSupported) this.#parts.supported()
+  }
+
+  #addSupporter(serverId: number, state: ServerState): void {
+    const { configurations } = this.#server
+    this.#supporters.add(serverId)
+    if (!hasBetterLog(state, this.#ahead?.state ?? this.#server.describe())) return
+    const membership = configurations.parse(state.membership) ?? configurations.latest
+    this.#ahead = { state, membership }
+    this.#poll?.askVoters(membership)
   }
 
   #endRound(): void {
@@ -112,7 +124,12 @@ export class LeaderSearch implements Activity {
 
   get #isSupported(): boolean {
     if (this.#yields || this.#isOtherCampaigning || !this.#parts.franchise.mayCampaign) return false
-    return this.#server.configurations.latest.quorums.isQuorum((id) => this.#supporters.has(id))
+    const { configurations, options } = this.#server
+    const isSupporter = (id: number): boolean => this.#supporters.has(id)
+    if (this.#ahead === undefined) return configurations.latest.quorums.isQuorum(isSupporter)
+    // This server would adopt that log, and its configuration would decide the campaign.
+    const { quorums } = this.#ahead.membership
+    return quorums.isVoter(options.serverId) && quorums.isQuorum(isSupporter)
   }
 
   #reportWaiting(): void {

@@ -102,6 +102,12 @@ export interface ServerState extends ClusterIdentity {
   readonly membership: string
 }
 
+/** Logs rank by the ballot in which they were accepted, and then by their last zxid. In Raft the ballot is always 0. */
+export function hasBetterLog(a: ServerState, b: ServerState): boolean {
+  if (a.acceptedEpoch !== b.acceptedEpoch) return a.acceptedEpoch > b.acceptedEpoch
+  return a.lastZxid > b.lastZxid
+}
+
 /** A vote is asked for, and leadership is announced, in the sender's epoch. */
 export interface Question {
   readonly kind: number
