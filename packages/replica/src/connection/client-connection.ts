@@ -19,7 +19,7 @@ import {
 } from '@quorate/protocol'
 import { identitiesLength, type Identity, ipIdentity, isSuper, type Watcher } from '@quorate/tree'
 import type { ClientLink } from '../driver-port.ts'
-import { FlowControl } from './flow-control.ts'
+import { FlowControl, type InputPhase } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import type { ConnectionView } from '../monitoring/inspection.ts'
 import { Latency } from '../monitoring/latency.ts'
@@ -104,6 +104,12 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.#session
   }
 
+  /** @deprecated Use {@link attachSession}. */
+  set session(session: Session | undefined) {
+    this.#session = session
+    this.#setPhase('new', false)
+  }
+
   get sessionId(): SessionId {
     return this.session?.id ?? (0n as SessionId)
   }
@@ -129,9 +135,19 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.flow.isClosed
   }
 
+  /** @deprecated Use {@link close}. */
+  set isClosed(isClosed: boolean) {
+    this.flow.overwrite({ isClosed })
+  }
+
   /** @deprecated Use `flow.phase`. */
   get isConnecting(): boolean {
     return this.flow.phase === 'connecting'
+  }
+
+  /** @deprecated Use `flow.phase`. */
+  set isConnecting(isConnecting: boolean) {
+    this.#setPhase('connecting', isConnecting)
   }
 
   /** @deprecated Use `flow.phase`. */
@@ -139,9 +155,19 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.flow.phase === 'refused'
   }
 
+  /** @deprecated Use `flow.phase`. */
+  set isRefused(isRefused: boolean) {
+    this.#setPhase('refused', isRefused)
+  }
+
   /** @deprecated Use `flow.isThrottled`. */
   get isThrottled(): boolean {
     return this.flow.isThrottled
+  }
+
+  /** @deprecated Use `flow.isThrottled`. */
+  set isThrottled(isThrottled: boolean) {
+    this.flow.overwrite({ isThrottled })
   }
 
   /** @deprecated Use `flow.isBacklogged`. */
@@ -149,9 +175,20 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.flow.isBacklogged
   }
 
+  /** @deprecated Use `flow.isBacklogged`. */
+  set isBacklogged(isBacklogged: boolean) {
+    this.flow.overwrite({ isBacklogged })
+  }
+
   /** @deprecated Use `flow.parkedRequest`. */
   get parkedRequest(): Uint8Array | undefined {
     return this.flow.parkedRequest
+  }
+
+  /** @deprecated Use `flow.parkedRequest`. */
+  set parkedRequest(parkedRequest: Uint8Array | undefined) {
+    this.#setPhase('parked', parkedRequest !== undefined)
+    this.flow.overwrite({ parkedRequest })
   }
 
   /** @deprecated Use `requests.submittedCount`. */
@@ -159,9 +196,19 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.requests.submittedCount
   }
 
+  /** @deprecated Use `requests.submittedCount`. */
+  set writesSubmitted(submittedCount: number) {
+    this.requests.overwrite({ submittedCount })
+  }
+
   /** @deprecated Use `requests.answeredCount`. */
   get writesAnswered(): number {
     return this.requests.answeredCount
+  }
+
+  /** @deprecated Use `requests.answeredCount`. */
+  set writesAnswered(answeredCount: number) {
+    this.requests.overwrite({ answeredCount })
   }
 
   /** @deprecated Use `requests.barrierCount`. */
@@ -169,9 +216,14 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.requests.barrierCount
   }
 
+  /** @deprecated Use `requests.barrierCount`. */
+  set barrierCount(barrierCount: number) {
+    this.requests.overwrite({ barrierCount })
+  }
+
   /** @deprecated Use `requests.deferred`. */
-  get deferred(): readonly DeferredRequest[] {
-    return this.requests.deferred
+  get deferred(): DeferredRequest[] {
+    return this.requests.deferred as DeferredRequest[]
   }
 
   /** @deprecated Use `requests.deferredBytes`. */
@@ -179,14 +231,29 @@ export class ClientConnection implements ConnectionView, Watcher {
     return this.requests.deferredBytes
   }
 
+  /** @deprecated Use `requests.deferredBytes`. */
+  set deferredBytes(deferredBytes: number) {
+    this.requests.overwrite({ deferredBytes })
+  }
+
   /** @deprecated Use `requests.blocked`. */
   get deferredBehindWrites(): RequestLoad {
     return this.requests.blocked
   }
 
+  /** @deprecated Use `requests.blocked`. */
+  set deferredBehindWrites(blocked: RequestLoad) {
+    this.requests.overwrite({ blocked })
+  }
+
   /** @deprecated Use `requests.answerBytes`. */
   get deferredAnswerBytes(): number {
     return this.requests.answerBytes
+  }
+
+  /** @deprecated Use `requests.answerBytes`. */
+  set deferredAnswerBytes(answerBytes: number) {
+    this.requests.overwrite({ answerBytes })
   }
 
   get identities(): readonly Identity[] {
@@ -352,6 +419,13 @@ export class ClientConnection implements ConnectionView, Watcher {
     this.flush()
     this.flow.close()
     this.link.close(ending)
+  }
+
+  /** Enters or leaves a phase for one of the deprecated setters. */
+  #setPhase(phase: InputPhase, isIn: boolean): void {
+    if (isIn) this.flow.overwrite({ phase })
+    else if (this.flow.phase === phase)
+      this.flow.overwrite({ phase: this.#session === undefined ? 'new' : 'serving' })
   }
 }
 
