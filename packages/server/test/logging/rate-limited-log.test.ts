@@ -8,12 +8,12 @@ describe('RateLimitedLog', () => {
     const lines: LogLine[] = []
     let nowMs = 0
     const log = new RateLimitedLog({ write: (line) => lines.push(line) }, () => nowMs)
-    const noisy: LogLine = { level: 'warn', code: 'NOISY', message: 'again' }
+    const noisy: LogLine<'AUTH_FAILED'> = { level: 'warn', code: 'AUTH_FAILED', message: 'again' }
     for (let i = 0; i < 12; i++) log.write(noisy)
-    log.write({ level: 'info', code: 'QUIET', message: 'once' })
+    log.write({ level: 'info', code: 'TERM_STARTED', message: 'once' })
     assert.deepEqual(
       lines.map((line) => line.code),
-      ['NOISY', 'NOISY', 'NOISY', 'NOISY', 'NOISY', 'QUIET'],
+      ['AUTH_FAILED', 'AUTH_FAILED', 'AUTH_FAILED', 'AUTH_FAILED', 'AUTH_FAILED', 'TERM_STARTED'],
     )
     nowMs = 10_000
     log.write(noisy)
