@@ -11,7 +11,7 @@ export type ServerErrorCode =
   | 'DATA_CLUSTER_MISMATCH'
   /** `quorate convert` has not finished with this server. Run the command that the message shows. */
   | 'CONVERSION_UNFINISHED'
-  /** The file `consensusState` of a Raft or Paxos server is damaged or missing, or is all that remains of the server's data. */
+  /** The file `consensusState` of a Raft or Paxos server is damaged or missing, or has outlived the server's snapshots or log directory. */
   | 'HARD_STATE_BAD'
   /** The snapshots and transaction logs cannot be loaded. The message names the file and the remedy. */
   | 'RECOVERY_FAILED'

@@ -1,5 +1,5 @@
 /** Keeps a server from starting on the data of another consensus engine or another cluster. */
-import { type Disk, handOver, type Step, versionDirectory } from '@quorate/log'
+import { type Disk, handOver, listLogs, type Step, versionDirectory } from '@quorate/log'
 import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode } from '../lifecycle/exit-code.ts'
@@ -8,6 +8,7 @@ import {
   type DataEngine,
   readDataEngine,
   readEngineMarker,
+  rejoinAdvice,
   writeEngineMarker,
 } from './data-engine.ts'
 
@@ -19,10 +20,11 @@ export function checkDirectoryEngine(disk: Disk, config: ServerConfig): void {
   const found = ifReadable(() => readDataEngine(disk, config))
   if (found?.engine === undefined) return
   if (found.engine !== (config.ensemble?.consensus ?? 'zab')) throw otherEngine(config, found)
-  const expected = config.ensemble?.clusterId
   const { hardState } = found
-  if (expected === undefined || hardState?.standing !== 'member') return
-  if (hardState.clusterId === expected) return
+  if (hardState?.standing !== 'member') return
+  if (ifReadable(() => hasLostLogDirectory(disk, config)) === true) throw logDirectoryLost(config)
+  const expected = config.ensemble?.clusterId
+  if (expected === undefined || hardState.clusterId === expected) return
   throw new ServerError(
     'DATA_CLUSTER_MISMATCH',
     ExitCode.dataDirectory,
@@ -56,6 +58,22 @@ export async function claimDirectory(disk: Disk, config: ServerConfig): Promise<
       const message = `Cannot write ${directory}/currentEpoch: ${describeDiskError(cause)}. Fix the disk error and start the server again.`
       reject(new ServerError('DATA_DIRECTORY_UNUSABLE', ExitCode.dataDirectory, message, { cause }))
     }),
+  )
+}
+
+/** Every server creates both `version-2` directories before it votes, and a restore keeps them. */
+function hasLostLogDirectory(disk: Disk, { dataDir, dataLogDir }: ServerConfig): boolean {
+  const isCreated = (directory: string): boolean => disk.list(directory).includes('version-2')
+  if (!isCreated(dataDir) || isCreated(dataLogDir)) return false
+  // Recovery refuses logs that are in the wrong directory, and its message is more precise.
+  return listLogs(disk, versionDirectory(dataDir)).length === 0
+}
+
+function logDirectoryLost({ dataLogDir }: ServerConfig): ServerError {
+  return new ServerError(
+    'HARD_STATE_BAD',
+    ExitCode.dataDirectory,
+    `${versionDirectory(dataLogDir)} does not exist, so this server could vote without the writes that it acknowledged. Check dataLogDir and that its volume is mounted. ${rejoinAdvice} To start from the snapshots alone after a restore or "quorate recover", create the directory.`,
   )
 }
 

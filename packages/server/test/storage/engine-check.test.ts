@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { MemoryDisk, readEpoch } from '@quorate/log'
+import { NodeDisk } from '../../src/disk/node-disk.ts'
 import { checkDirectoryEngine, claimDirectory } from '../../src/storage/engine-check.ts'
 import { resolveLines } from '../config/config-fixture.ts'
 
@@ -78,6 +81,23 @@ describe('the engine of a data directory', () => {
       code: 'DATA_CLUSTER_MISMATCH',
       message: /cluster 5f0c6a1e9b3d4c27, but quorate\.clusterId is 0000000000000001/,
     })
+  })
+
+  it('is refused when a voter has lost the volume of its transaction log', (t) => {
+    const root = mkdtempSync(join(tmpdir(), 'quorate-engine-check-'))
+    t.after(() => rmSync(root, { recursive: true }))
+    const config = { ...member('raft'), dataDir: `${root}/data`, dataLogDir: `${root}/log` }
+    mkdirSync(`${config.dataDir}/version-2`, { recursive: true })
+    mkdirSync(config.dataLogDir)
+    for (const [name, text] of Object.entries({ ...raftState, 'snapshot.0': '' }))
+      writeFileSync(`${config.dataDir}/version-2/${name}`, text)
+    const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+    assert.throws(() => checkDirectoryEngine(disk, config), {
+      code: 'HARD_STATE_BAD',
+      message: /log\/version-2 does not exist/,
+    })
+    mkdirSync(`${config.dataLogDir}/version-2`)
+    checkDirectoryEngine(disk, config)
   })
 
   it('is refused when the votes and the log are not both there, or are of a later format', () => {
