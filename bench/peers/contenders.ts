@@ -42,8 +42,9 @@ export function zooKeeper(java: string, classPath: string): Contender {
   return zooKeeperLike('ZooKeeper', [java, '-Xmx1000m', '-cp', classPath, main], [])
 }
 
+const url = (port: number): string => `http://127.0.0.1:${port}`
+
 export function etcd(program: string): Contender {
-  const url = (port: number): string => `http://127.0.0.1:${port}`
   const metric = async ({ clientPort }: Seat, name: string): Promise<number> =>
     figureIn(await (await fetch(`${url(clientPort)}/metrics`)).text(), name)
   return {
