@@ -76,6 +76,7 @@ export class ReplicatedEngine implements Engine {
     const configurations = new Configurations(options, ports)
     const channels = new PeerChannels(options, ports, state)
     const elections = new ElectionNetwork(options, ports, channels, {
+      knownEpoch: () => (state.isBlank ? undefined : this.#franchise.nextEpoch - 1),
       asked: (from, question, answer) => this.#asked(from, question, answer),
       heard: (from, sender) => this.#heard(from, sender),
     })

@@ -6,7 +6,7 @@ import { greetingByEngine } from '../../src/parts/engine-greeting.ts'
 import { randomOf } from '../zab/random-run.ts'
 import { engines, Ensemble } from './ensemble.ts'
 
-const { helloCodec, joinCodec, Message, wireVersion } = replicationWire
+const { helloCodec, joinCodec, Message, questionCodec, QuestionKind, wireVersion } = replicationWire
 const types = Object.values(Message)
 
 class FakeLink implements PeerLink {
@@ -92,6 +92,52 @@ for (const engine of engines) {
     }
     assert.equal(leader.term, term)
     assert.deepEqual(follower.history.applied, leader.history.applied)
+  })
+
+  test(`${engine}: a question with an implausible epoch, or from an unknown server, changes no epoch`, () => {
+    const ensemble = new Ensemble(engine).serve()
+    const { leader, world } = ensemble
+    const { term } = leader
+    const own = { clusterId: leader.history.hardState!.clusterId, isClusterFinal: true }
+    const none = { clusterId: '', isClusterFinal: false }
+    const senders = [
+      { serverId: 77, identity: none, epoch: 5 },
+      { serverId: 77, identity: none, epoch: 2 ** 21 - 2 },
+      { serverId: ensemble.followers[0].id, identity: own, epoch: 2 ** 21 - 2 },
+    ]
+    for (const { serverId, identity, epoch } of senders)
+      for (const kind of Object.values(QuestionKind)) {
+        const sender = {
+          ...identity,
+          epoch,
+          acceptedEpoch: 0,
+          lastZxid: 0,
+          leaderId: serverId,
+          isCampaigning: false,
+          membership: '',
+        }
+        const writer = new JuteWriter()
+        writeQuorumPacket(
+          writer,
+          greetingByEngine[engine],
+          wireVersion,
+          encode(helloCodec, { serverId, ...identity }),
+        )
+        writeQuorumPacket(writer, Message.question, 1, encode(questionCodec, { kind, sender }))
+        leader.member!.accept('election', new FakeLink()).received(writer.bytes, 0, writer.position)
+        world.run(100)
+      }
+    assert.equal(leader.term, term)
+    assert.match(ensemble.reported(leader.id, 'PEER_REFUSED')!, /epoch 2097150/)
+  })
+
+  test(`${engine}: a server that is very many epochs behind still rejoins`, () => {
+    const ensemble = new Ensemble(engine).serve()
+    const [away, ...others] = ensemble.servers
+    for (const server of ensemble.servers) server.crash()
+    for (const { history } of others) history.hardState = { ...history.hardState!, epoch: 500_000 }
+    ensemble.serve(others).serve()
+    assert.ok(away.term!.epoch > 500_000)
   })
 
   test(`${engine}: a peer of another protocol version is refused with both versions`, () => {

@@ -26,10 +26,14 @@ const strangersMax = 64
 const unreadBytesMax = 1_048_576
 /** The longest wait before a silent connection is dialled again. */
 const patienceTicksMax = 4
+/** Epochs are finite, so one corrupt question must not be able to use them up. */
+const epochLeapMax = 65_536
 
 export interface ElectionListener {
+  /** The highest epoch that this server knows of; undefined if it has never stored one. */
+  knownEpoch(): number | undefined
   asked(from: number, question: Question, answer: (answer: Answer) => void): void
-  /** Called for every question and answer. */
+  /** Called for every question and answer of a member, or of a server that has a final cluster ID. */
   heard(from: number, sender: ServerState): void
 }
 
@@ -155,11 +159,27 @@ export class ElectionNetwork {
     if (channel.packets.queuedBytes > unreadBytesMax)
       return channel.fail('it does not read the answers')
     const question = dataOf(questionCodec, packet)
-    if (!this.#hear(channel, question.sender)) return
+    if (!this.#isPlausible(channel, question.sender) || !this.#hear(channel, question.sender))
+      return
     const { zxid: id } = packet
     this.#listener.asked(channel.peerId, question, (answer) =>
       channel.send(Message.answer, id, encode(answerCodec, answer)),
     )
+  }
+
+  /** A server that really is that far behind learns the epoch from the answers to its own questions. */
+  #isPlausible(channel: PeerChannel, sender: ServerState): boolean {
+    const known = this.#listener.knownEpoch()
+    if (known === undefined || sender.epoch <= known + epochLeapMax) return true
+    // Another cluster is the more useful explanation.
+    if (!this.#channels.isForeign(channel.peerId, sender))
+      this.#channels.reports.report({
+        level: 'warn',
+        code: 'PEER_REFUSED',
+        message: `Refused server ${channel.peerId}: it claims epoch ${sender.epoch}, and the highest epoch known here is ${known}.`,
+      })
+    channel.fail('its epoch is implausible')
+    return false
   }
 
   /** Either side may have learned its final cluster ID since the handshake. */
@@ -170,7 +190,7 @@ export class ElectionNetwork {
       return false
     }
     if (this.#isMember(peerId)) this.lastContactMsByServerId.set(peerId, this.#ports.clock.nowMs)
-    this.#listener.heard(peerId, sender)
+    if (this.#isMember(peerId) || sender.isClusterFinal) this.#listener.heard(peerId, sender)
     return true
   }
 

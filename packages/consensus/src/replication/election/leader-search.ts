@@ -2,6 +2,7 @@
  * A server without a leader. It polls the voters until one of them says that it leads, or until a majority would support this server
  * (Raft's pre-vote). Only then is an epoch spent, so an isolated server neither uses up epochs nor deposes a leader when it returns.
  */
+import { epochLimit } from '../../engine/hard-state.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { Member, Membership } from '../../quorum/membership.ts'
 import { type Answer, hasBetterLog, QuestionKind, type ServerState } from '../network/messages.ts'
@@ -109,6 +110,7 @@ export class LeaderSearch implements Activity {
     this.#hasYielded = this.#yields
     this.#yields = false
     this.#reportWaiting()
+    this.#reportExhaustion()
     const backoffMs = electionStepMs(options) * 2 ** Math.min(this.#roundCount++, 8)
     life.after(jittered(Math.min(backoffMs, options.tickTimeMs / 4), ports.random()), () => {
       if (this.#unreachable === undefined) this.#beginRound()
@@ -130,6 +132,15 @@ export class LeaderSearch implements Activity {
     // This server would adopt that log, and its configuration would decide the campaign.
     const { quorums } = this.#ahead.membership
     return quorums.isVoter(options.serverId) && quorums.isQuorum(isSupporter)
+  }
+
+  #reportExhaustion(): void {
+    if (this.#parts.franchise.nextEpoch < epochLimit) return
+    this.#server.channels.reports.report({
+      level: 'error',
+      code: 'EPOCHS_EXHAUSTED',
+      message: `The ensemble has used all ${epochLimit} epochs and cannot elect another leader. Copy the nodes to a new ensemble.`,
+    })
   }
 
   #reportWaiting(): void {
