@@ -10,6 +10,12 @@ const seedsMost = 3
 const simulatedSecondsMost = 400
 const huntsMost = 48
 const wallMsMax = 60_000
+/** Mutants of Raft and Paxos, and those with a scenario. */
+const alwaysHunted = new Set(
+  allPlantedFaults
+    .filter((it) => (it.consensus ?? it.scenario) !== undefined)
+    .map(({ name }) => name),
+)
 
 function shortHunts(): readonly { readonly name: string; readonly seedCount: number }[] {
   const found = Object.entries(readResults())
@@ -17,12 +23,14 @@ function shortHunts(): readonly { readonly name: string; readonly seedCount: num
     .map(([name, { seedCount, simulatedSeconds }]) => ({ name, seedCount, simulatedSeconds }))
     .toSorted((a, b) => a.simulatedSeconds - b.simulatedSeconds)
   let simulatedSeconds = 0
-  return found
-    .filter((it) => (simulatedSeconds += it.simulatedSeconds) <= simulatedSecondsMost)
-    .slice(0, huntsMost)
+  return found.filter((it, at) => {
+    simulatedSeconds += it.simulatedSeconds
+    const isAffordable = at < huntsMost && simulatedSeconds <= simulatedSecondsMost
+    return isAffordable || alwaysHunted.has(it.name)
+  })
 }
 
-describe('the default mix finds', { concurrency: 2 }, () => {
+describe('the simulator finds', { concurrency: 2 }, () => {
   for (const { name, seedCount } of shortHunts()) {
     const fault = allPlantedFaults.find((it) => it.name === name)
     if (fault === undefined) continue

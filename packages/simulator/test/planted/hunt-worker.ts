@@ -1,7 +1,6 @@
 /** A child process that plays the runs of a hunt, one after another. */
 import { runRequest } from '@quorate/simulator'
-import { logScenarios } from '../scenarios/log-scenarios.ts'
-import { play } from '../scenarios/scenario.ts'
+import { playLogScenario } from '../scenarios/log-scenarios.ts'
 import type { HuntRequest } from './fault-hunt.ts'
 
 process.on('message', async ({ scenario, ...request }: HuntRequest) => {
@@ -9,6 +8,6 @@ process.on('message', async ({ scenario, ...request }: HuntRequest) => {
   process.send?.(
     scenario === undefined
       ? await runRequest(request)
-      : play({ seed, consensus }, logScenarios[scenario]),
+      : playLogScenario(scenario, { seed, consensus }),
   )
 })

@@ -32,6 +32,12 @@ export interface PlantedFault {
   readonly hasMembers?: boolean
 }
 
+export const withoutAssertions: SourceEdit = {
+  file: 'protocol/src/platform/invariant.ts',
+  original: 'if (!condition) throw',
+  planted: 'if (false) throw',
+}
+
 /**
  * The text of a file with the fault in it.
  * @throws Error when the text to be changed isn't there exactly once, or the outcome is no program: the code has changed, and the fault

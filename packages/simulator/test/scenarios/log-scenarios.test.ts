@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { consensusNames, reportRun } from '@quorate/simulator'
-import { logScenarios } from './log-scenarios.ts'
-import { play } from './scenario.ts'
+import { type LogScenario, logScenarios, playLogScenario } from './log-scenarios.ts'
 
 for (const consensus of consensusNames)
-  for (const [name, script] of Object.entries(logScenarios))
+  for (const name of Object.keys(logScenarios) as LogScenario[])
     test(`${consensus} loses nothing in the scenario ${name}`, () => {
-      const result = play({ seed: 1, consensus, durationMs: 5_000, livenessBoundMs: 4_000 }, script)
+      const result = playLogScenario(name, { seed: 1, consensus })
       assert.equal(result.violation, undefined, reportRun(result))
       assert.ok(result.isComplete)
     })

@@ -1,9 +1,12 @@
-/** Schedules that lose data if Raft or Paxos handles diverged logs wrongly. Random faults rarely produce them. */
-import type { FaultTargets } from '@quorate/simulator'
+/** Schedules that lose data if an engine handles diverged logs wrongly. Random faults rarely produce them. */
+import { createEnsembleMember, type FaultTargets } from '@quorate/simulator'
 import { disconnect } from '../../src/faults/withhold.ts'
 import { epochOf } from '../../src/history/txn-history.ts'
 import type { EnsembleServer } from '../../src/server/ensemble-server.ts'
-import { block, type Script, unblock } from './scenario.ts'
+import { block, play, type Played, type PlayOptions, type Script, unblock } from './scenario.ts'
+
+/** A server that lags by more transactions than this gets a snapshot. */
+const commitLogCount = 40
 
 export const logScenarios = {
   /** A follower reconnects to its leader with entries that it has acknowledged and that the leader has not committed. */
@@ -53,9 +56,38 @@ export const logScenarios = {
     yield () => first.role !== undefined && first.epoch === third.epoch
     for (const server of [first, third]) join(targets, second, server)
   },
+
+  /** A follower loses its connection while it installs a snapshot. It catches up on a new one, and then loses power. */
+  *'interrupted-snapshot'(targets, leader) {
+    const [follower] = othersOf(targets, leader)
+    separate(targets, follower, leader)
+    yield () =>
+      follower.role === undefined && leader.lastZxid > follower.loggedZxid + commitLogCount
+    join(targets, follower, leader)
+    const { disk } = follower
+    yield () => disk.list('/data/version-2').some((name) => name.includes('.received'))
+    disconnect(targets, follower, leader.host.name)
+    yield () => follower.role !== undefined
+    follower.end(true)
+  },
 } satisfies Record<string, Script>
 
 export type LogScenario = keyof typeof logScenarios
+
+export function playLogScenario(name: LogScenario, options: PlayOptions): Played {
+  const zab = { commitLogCount, snapshotSizeFactor: -1, forceSnapshotSync: false }
+  const createMember: typeof createEnsembleMember = (driver, member) =>
+    createEnsembleMember(driver, {
+      ...member,
+      zab: { ...member.zab, ...zab },
+      // A snapshot of the server's own would repair what a faulty synchronisation left on its disk.
+      replica: { ...member.replica, snapCount: 300 },
+    })
+  return play(
+    { durationMs: 4_000, livenessBoundMs: 4_000, createMember, ...options },
+    logScenarios[name],
+  )
+}
 
 /** Partitions a leader from its followers, and waits until it has logged several entries alone. Returns the followers. */
 function* strand(

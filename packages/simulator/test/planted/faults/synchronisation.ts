@@ -137,6 +137,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
   },
   {
     name: 'memory-kept-after-cut-snap',
+    scenario: 'interrupted-snapshot',
     jira: 'ZOOKEEPER-3642',
     explanation:
       'A SNAP is held only in memory until NEWLEADER, and stays there if the connection is lost first.',
@@ -176,7 +177,14 @@ export const synchronisationFaults: readonly PlantedFault[] = [
         file: 'consensus/src/zab/learner/learned-state.ts',
         original: '    this.#owner = owner\n',
         planted: `    this.#owner = owner
-    parts.ports.history.onlyInMemory = undefined
+    parts.ports.history.forgetPendingState()
+`,
+      },
+      {
+        file: 'consensus/src/zab/zab-member.ts',
+        original: '    append: (proposal) => log.append(proposal),\n',
+        planted: `    append: (proposal) => log.append(proposal),
+    forgetPendingState: () => (log.onlyInMemory = undefined),
 `,
       },
       {
