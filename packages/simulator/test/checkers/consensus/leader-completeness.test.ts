@@ -18,6 +18,8 @@ import {
 const check = (consensus: 'raft' | 'paxos', ...steps: Steps): string =>
   judge(consensus, (history) => new LeaderCompleteness(history), steps)
 
+const accepts = (id: number): Steps[number] => stores(id, { epoch: 4, acceptedEpoch: 4 })
+
 /** Figure 8 of the Raft paper: an entry of term 2 reaches a quorum while server3 holds one of term 3. */
 const figure8 = [
   ...logs(1, write(2, 1)),
@@ -36,7 +38,6 @@ test('an old entry on a quorum is not safe until an entry of the current term fo
 })
 
 test('in Paxos the accepted ballot outranks the last zxid', () => {
-  const accepts = (id: number): Steps[number] => stores(id, { epoch: 4, acceptedEpoch: 4 })
   const chosen = [figure8, accepts(1), accepts(2), leads(1, 4, zxidOf(2, 1))]
   assert.equal(check('paxos', ...chosen), '')
   assert.match(check('paxos', ...chosen, accepts(3)), /could elect the log of server3/)

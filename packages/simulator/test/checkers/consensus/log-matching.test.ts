@@ -16,6 +16,8 @@ import {
 
 const check = (...steps: Steps): string => judge('raft', undefined, steps)
 
+const cut = (zxid: number): Observation => ({ type: 'historyCut', server: 'server2', zxid })
+
 /** Nothing is committed. The logs agree up to 1:2, and server1 begins to synchronise server2 a second time. */
 function diverged(kind: Synchronised['kind']): readonly Observation[] {
   return [
@@ -28,7 +30,6 @@ function diverged(kind: Synchronised['kind']): readonly Observation[] {
 }
 
 test('a log is truncated at the conflict, not at the commit point', () => {
-  const cut = (zxid: number): Observation => ({ type: 'historyCut', server: 'server2', zxid })
   assert.equal(check(diverged('TRUNC'), cut(zxidOf(1, 2))), '')
   assert.match(check(diverged('TRUNC'), cut(0)), /matches its leader's history up to 1:2/)
 })
