@@ -1,4 +1,5 @@
 /** All parts of the documentation that are made from the source. */
+import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
 import {
   renderHeadlineFigures,
   renderPeerChart,
@@ -27,6 +28,16 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     page: 'docs/images/performance.svg',
     name: 'chart',
     render: renderFigures('peers', renderPeerChart),
+  },
+  {
+    page: 'docs/engine-comparison.md',
+    name: 'comparison',
+    render: renderFigures('engines', renderEngineTables),
+  },
+  {
+    page: 'docs/images/engines.svg',
+    name: 'chart',
+    render: renderFigures('engines', renderEngineChart),
   },
   { page: 'docs/architecture.md', name: 'packages', render: renderPackages },
   { page: 'docs/adr/README.md', name: 'decisions', render: renderDecisionIndex },
