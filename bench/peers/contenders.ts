@@ -43,10 +43,10 @@ export function zooKeeper(java: string, classPath: string): Contender {
 }
 
 const url = (port: number): string => `http://127.0.0.1:${port}`
+const metric = async ({ clientPort }: Seat, name: string): Promise<number> =>
+  figureIn(await (await fetch(`${url(clientPort)}/metrics`)).text(), name)
 
 export function etcd(program: string): Contender {
-  const metric = async ({ clientPort }: Seat, name: string): Promise<number> =>
-    figureIn(await (await fetch(`${url(clientPort)}/metrics`)).text(), name)
   return {
     name: 'etcd',
     protocol: 'etcd',
