@@ -35,6 +35,7 @@ import { createStandaloneDriver } from './server/standalone-driver.ts'
 import type { DriverFactory } from './server/standalone-server.ts'
 import { drawTopology, type Topology, type TopologyOptions } from './topology.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
+import { OverdueClients } from './workload/overdue-clients.ts'
 import { usPerMs, type World } from './world.ts'
 
 export interface SimulationOptions extends ApplicationCounts {
@@ -183,6 +184,7 @@ class Simulation {
   readonly #clients: readonly ClientProcess[]
   readonly #turns = new PromiseTurns()
   readonly #nemesis: Nemesis
+  readonly #overdue: OverdueClients
   #replyCount = 0
   #recoveryCount = 0
   #leaderCount = 0
@@ -192,6 +194,7 @@ class Simulation {
     this.#options = options
     this.#log = new EventLog(options.trace)
     this.#scheduler = new Scheduler(this.#log)
+    this.#overdue = new OverdueClients(this.#scheduler, options.livenessBoundMs)
     const consensus = options.topology.isStandalone === true ? 'zab' : options.consensus
     this.#checkers = options.createCheckers({ ...options, consensus })
     const random = new Prng(`seed ${options.seed}`)
@@ -297,6 +300,7 @@ class Simulation {
 
   #observe(observation: Observation): void {
     const { type } = observation
+    this.#overdue.observe(observation)
     if (type === 'replied') this.#countReply(observation)
     else if (type === 'recovered') this.#recoveryCount++
     else if (type === 'loaded' && observation.cause === 'recovered') this.#recoveryCount++
@@ -348,6 +352,7 @@ class Simulation {
     const { clientCount, loadPerSecond } = this.#options
     const workload = createWorkload(world.random.fork('workload'), this.#options.workload, {
       reconfiguration: this.#fleet.ensemble?.reconfiguration,
+      isOverdue: (client) => this.#overdue.has(client),
     })
     const random = world.random.fork('clients')
     const realCount = this.#realClientCount(world.random.fork('real clients'))

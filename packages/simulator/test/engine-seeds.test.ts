@@ -48,3 +48,15 @@ for (const consensus of ['raft', 'paxos'] as const) {
     assert.notEqual(simulate(options).hash, hash)
   })
 }
+
+test('readers pass the liveness check in a run whose load is too low to create a register', async () => {
+  const request = {
+    seed: 251,
+    consensus: 'paxos',
+    topology: {},
+    durationMs: 8_000,
+    loadPerSecond: 40,
+  } as const
+  const result = await simulateAsync(request)
+  assert.equal(result.violation, undefined, reportRun(result, request))
+})

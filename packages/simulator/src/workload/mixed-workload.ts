@@ -46,6 +46,8 @@ export class MixedWorkload implements Workload {
 export interface WorkloadParts {
   /** Undefined where there is no membership to change. */
   readonly reconfiguration?: ReconfigurationSettings | undefined
+  /** Whether a client must now send a request that needs a quorum, because the faults ended long ago and it has sent none. */
+  readonly isOverdue?: (client: string) => boolean
 }
 
 interface Kind {
@@ -104,5 +106,5 @@ export function createWorkload(random: Prng, name?: string, parts: WorkloadParts
   const others = new MixedWorkload(random.fork('mix'), chosen)
   if (name !== undefined) return others
   const reads = new Barriers(random.fork('readers'), registers)
-  return new Readers(random.fork('who reads'), { reads, others })
+  return new Readers(random.fork('who reads'), { reads, others }, parts.isOverdue)
 }

@@ -13,11 +13,17 @@ export class Readers implements Workload {
   readonly #reads: Workload
   readonly #others: Workload
   readonly #part: number
+  readonly #isOverdue: (client: string) => boolean
   readonly #isReader = new Map<string, boolean>()
   /** Reads of theirs that are not answered yet. */
   readonly #isRead = new Set<Operation>()
 
-  constructor(random: Prng, workloads: { readonly reads: Workload; readonly others: Workload }) {
+  constructor(
+    random: Prng,
+    workloads: { readonly reads: Workload; readonly others: Workload },
+    isOverdue: (client: string) => boolean = () => false,
+  ) {
+    this.#isOverdue = isOverdue
     this.#random = random
     this.#reads = workloads.reads
     this.#others = workloads.others
@@ -29,7 +35,10 @@ export class Readers implements Workload {
     if (isReader === undefined)
       this.#isReader.set(client, (isReader = this.#random.chance(this.#part)))
     if (!isReader || this.#random.chance(otherChance)) return this.#others.next(client)
-    const read = this.#reads.next(client)
+    // At a low load there may be no register to read, but every client has to show that it is served.
+    const read: Operation | undefined =
+      this.#reads.next(client) ??
+      (this.#isOverdue(client) ? { type: 'sync', path: '/' } : undefined)
     if (read !== undefined) this.#isRead.add(read)
     return read
   }

@@ -33,6 +33,10 @@ export class Liveness implements Checker {
     }
   }
 
+  isOverdue(client: string, atUs: number): boolean {
+    return this.#waiting.has(client) && this.#isLate(atUs)
+  }
+
   #isLate(atUs: number): boolean {
     return this.#waiting.size > 0 && atUs - this.#faultsEndedAtUs > this.#boundMs * usPerMs
   }

@@ -1,0 +1,23 @@
+/** Finds the clients that the liveness checker still waits for when half of its time has passed, so that they can be made to ask. */
+import { Liveness } from '../checkers/consensus/liveness.ts'
+import type { Observation } from '../history/observation.ts'
+import type { Scheduler } from '../scheduler.ts'
+
+export class OverdueClients {
+  readonly #scheduler: Scheduler
+  readonly #liveness: Liveness
+
+  constructor(scheduler: Scheduler, livenessBoundMs: number) {
+    this.#scheduler = scheduler
+    this.#liveness = new Liveness(livenessBoundMs / 2)
+  }
+
+  observe(observation: Observation): void {
+    if (observation.type === 'replied' || observation.type === 'faultsEnded')
+      this.#liveness.observe(observation, this.#scheduler.nowUs)
+  }
+
+  has(client: string): boolean {
+    return this.#liveness.isOverdue(client, this.#scheduler.nowUs)
+  }
+}
