@@ -74,7 +74,7 @@ test('the root package has the version, the supported Node and the dependencies 
     assert.ok(readText(file).includes(sentence), file)
 })
 
-test('the libraries of the root package import no other package of ours', () => {
+test('the libraries of the root package import no other Quorate package', () => {
   for (const file of [...filesBelow('dist', '.js'), ...filesBelow('dist', '.d.ts')])
     assert.doesNotMatch(readText(file), /^(?!\s*\/?\*).*(from |import\()['"]@quorate\//m, file)
   assert.ok(filesBelow('dist', '.d.ts').length > 100)

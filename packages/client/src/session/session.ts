@@ -206,7 +206,7 @@ export class Session implements Heir {
     return this.#claim.lasting
   }
 
-  /** Bounds an end that is under way by the limits of one more who wants it. */
+  /** Applies another caller's deadline and signal to a close that is already in flight. */
   #hasten(options: CallOptions): void {
     const last = this.#last
     if (last === undefined || last.isSettled) return
