@@ -147,6 +147,8 @@ export interface EnginePorts {
   report(report: EngineReport<LogCode>): void
   /** Returns a number in [0, 1). Seeded in simulation; in production it must differ between processes. */
   random(): number
+  /** Whether the transaction `bytes[start, end)` can be parsed. Raft and Paxos ask before they log one from a peer. */
+  readonly isWellFormed?: (bytes: Uint8Array, start: number, end: number) => boolean
 }
 
 /** The part of {@link EnginePorts} that the standalone engine needs. */

@@ -137,7 +137,7 @@ const table = {
   LEADER_SILENT: { area: 'roles', level: 'warn', meaning: 'Nothing arrived from the leader or observer master within the time limit.', action: 'Check that server for pauses and the network for a partition.' },
   LEADER_UNREACHABLE: { area: 'roles', level: 'warn', meaning: 'This server could not connect to the elected leader or to an observer master.', action: 'Check that the server is running and that its port is reachable.' },
   LEADER_LEFT: { area: 'roles', level: 'warn', meaning: 'The elected server started a new election before it had established an epoch.' },
-  LEADER_BROKEN: { area: 'roles', level: 'warn', meaning: 'The leader sent an unexpected packet or a configuration that cannot be parsed.', action: 'If it repeats, report a bug with the logs of both servers.' },
+  LEADER_BROKEN: { area: 'roles', level: 'warn', meaning: 'The leader sent an unexpected packet, or a configuration that cannot be parsed. With Raft and Paxos, also a malformed transaction.', action: 'If it repeats, report a bug with the logs of both servers.' },
   LEADER_WITHOUT_QUORUM: { area: 'roles', level: 'warn', meaning: 'This leader did not gain a quorum within `initLimit`, or has lost its quorum.', action: 'Check the other voters and the network. If synchronisation takes too long, raise `initLimit`.' },
   LEADER_HANDED_OVER: { area: 'roles', level: 'warn', meaning: 'This leader stepped down because another server leads the new configuration, or because a leadership transfer was requested.' },
   LEADER_DISK_SLOW: { area: 'roles', level: 'warn', meaning: 'This leader stepped down because its transaction log lagged behind those of its followers (`quorate.leaderDiskLag`). It briefly votes for other servers.', action: 'Check the disk of this server.' },

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type PeerLink, replicationWire } from '@quorate/consensus'
-import { encode, JuteWriter, writeQuorumPacket } from '@quorate/protocol'
+import { encode, JuteWriter, txnHeaderLength, writeQuorumPacket } from '@quorate/protocol'
 import { greetingByEngine } from '../../src/parts/engine-greeting.ts'
 import { randomOf } from '../zab/random-run.ts'
+import { textTxn } from '../zab/text-txn.ts'
 import { engines, Ensemble } from './ensemble.ts'
 
 const { helloCodec, joinCodec, Message, questionCodec, QuestionKind, wireVersion } = replicationWire
@@ -91,6 +92,26 @@ for (const engine of engines) {
       world.run(20)
     }
     assert.equal(leader.term, term)
+    assert.deepEqual(follower.history.applied, leader.history.applied)
+  })
+
+  test(`${engine}: an entry with a valid header and a corrupt body closes the link and is not logged`, () => {
+    const ensemble = new Ensemble(engine).serve()
+    const { leader } = ensemble
+    const [follower] = ensemble.followers
+    const zxid = ensemble.write() + 1
+    const writer = new JuteWriter()
+    writeQuorumPacket(
+      writer,
+      Message.entry,
+      zxid,
+      textTxn(zxid, 'cut short').subarray(0, txnHeaderLength + 6),
+    )
+    follower.newestLinkTo(leader.id).listener!.received(writer.bytes, 0, writer.position)
+    assert.equal(follower.history.lastZxid, zxid - 1)
+    assert.equal(follower.term, undefined)
+    assert.match(ensemble.reported(follower.id, 'LEADER_BROKEN')!, /malformed transaction/)
+    ensemble.serve().write()
     assert.deepEqual(follower.history.applied, leader.history.applied)
   })
 

@@ -22,6 +22,7 @@ import {
 } from '@quorate/consensus'
 import {
   encode,
+  isWellFormedTxn,
   type Notification,
   OpCode,
   type SessionId,
@@ -250,6 +251,7 @@ export class ZabServer implements ConsensusHost {
             : this.#dial(serverId, listener, ({ member }, link) => member!.accept(port, link)),
         report: (report) => world.observer.reported?.(id, report),
         random: () => world.random(id),
+        isWellFormed: isWellFormedTxn,
       },
     )
     this.member.start()

@@ -6,6 +6,7 @@ import {
   type EngineOptions,
   membershipInNode,
 } from '@quorate/consensus'
+import { isWellFormedTxn } from '@quorate/protocol'
 import type { Deployment } from '../composition/deployment.ts'
 import { type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
@@ -79,6 +80,7 @@ export class EnsembleDeployment implements Deployment {
         memberships: peers.memberships,
         host: this.#terms,
         platform: options.platform,
+        isWellFormed: isWellFormedTxn,
         dial: (port, serverId, listener, addresses) =>
           peers.dial(port, serverId, listener, addresses),
         report: (report) => driver.report(report),

@@ -288,6 +288,9 @@ export class LogReceiver implements ChannelHandler {
         'PROPOSAL_MISLABELLED',
         `entry ${hex(zxid)} does not contain the transaction with that zxid`,
       )
+    // Once logged, a transaction that cannot be applied would stop this server at every start.
+    if (ports.isWellFormed?.(bytes, start, end) === false)
+      return this.#broken(`entry ${hex(zxid)} is a malformed transaction`)
     const text = options.reconfigEnabled ? membershipTextIn(bytes, start, end) : undefined
     if (text !== undefined) {
       const membership = configurations.parse(text)
