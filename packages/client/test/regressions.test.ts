@@ -52,6 +52,24 @@ it('an answer out of order ends the connection, and neither the process nor the 
   assert.equal(zk.sessionId, sessionId)
 })
 
+it(
+  'a call is sent again when the header of its oversized reply is invalid',
+  { timeout: 5_000 },
+  async () => {
+    await connect()
+    const get = zk.get('/a')
+    await world.settle()
+    const [length, xid, zxidOutOfRange] = ['7fff0000', '00000001', '7fffffffffffffff']
+    world.lastLink.receive(Buffer.from(`${length}${xid}${zxidOutOfRange}00000000`, 'hex'))
+    await world.advance(100)
+    world.lastLink.accept()
+    await world.settle()
+    const [again] = world.lastLink.requests()
+    world.lastLink.reply(again.xid, { body: dataBody('x') })
+    assert.equal(await get, 'x')
+  },
+)
+
 it('whatever bytes a peer sends, nothing is thrown into the socket, and the client goes on', async () => {
   const bytes = fc.oneof(
     fc.uint8Array({ minLength: 1, maxLength: 200 }),
@@ -89,7 +107,7 @@ it('whatever bytes a peer sends, nothing is thrown into the socket, and the clie
       await get
       assert.equal(world.alarmCount, 0)
     }),
-    { numRuns: 300, examples: [[false, [frame(welcome)]]] },
+    { seed: 1, numRuns: 300, examples: [[false, [frame(welcome)]]] },
   )
 })
 

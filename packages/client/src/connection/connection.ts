@@ -303,10 +303,12 @@ export class Connection implements FrameSink {
     try {
       const reader = this.#reader.reset(bytes, start, end)
       const xid = reader.readInt()
+      // Read the whole header first: a call that has been taken would never settle if the rest were invalid.
+      reader.readLong()
+      const err = reader.readInt()
       if (xid === this.#probeXid) this.#confirm()
       const call = this.#take(xid)
-      reader.readLong()
-      call.operation.answered?.(reader.readInt())
+      call.operation.answered?.(err)
       call.fail('ReplyTooLarge')
       this.#makeRoom(call)
     } catch (error) {
