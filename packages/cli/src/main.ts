@@ -1,5 +1,6 @@
 /** The entry of the `quorate` command: finds the command and loads only its module, since a server's start must be quick. */
 import { ignoreSignals } from './stop-signals.ts'
+import { goOnUnread } from './unread-output.ts'
 
 /** What every `<name>-command.ts` exports. */
 interface CommandModule {
@@ -54,6 +55,7 @@ function usage(): string {
 
 async function main(args: readonly string[]): Promise<number> {
   const [name = '', ...rest] = args
+  if (name === 'help' || args.includes('--help') || args.includes('-h')) goOnUnread()
   if (name === '--help' || name === '-h' || name === 'help') {
     process.stdout.write(usage())
     return 0
