@@ -1,13 +1,10 @@
 /** The tables and the chart of the comparison of consensus engines. */
 import { renderBarChart } from '../peers/bar-chart.ts'
 import type { Figure, Medians } from '../peers/medians.ts'
+import { renderLoadTables } from '../peers/peer-report.ts'
 import { engineLoads, faults, writerCounts } from './measurements.ts'
 
 const catchUp = { case: 'catch-up', figure: 'milliseconds' }
-
-function loadRows(figure: string): readonly Figure[] {
-  return engineLoads.map(({ name }) => ({ title: name, case: name, figure }))
-}
 
 function costRows(what: string, figure: string): readonly Figure[] {
   return writerCounts.map((count) => ({
@@ -22,9 +19,7 @@ export function renderEngineTables(medians: Medians): string {
   const outages = faults.map(({ name }) => ({ title: name, case: name, figure: 'outageMs' }))
   return [
     medians.conditions,
-    medians.table('Operations per second (range)', loadRows('operationsPerSecond'), withRange),
-    medians.table('p99 latency, ms', loadRows('p99Ms')),
-    medians.table('Server CPU time per operation, µs', loadRows('cpuUsPerOperation')),
+    ...renderLoadTables(medians, engineLoads),
     medians.table('Cost, all servers together', [
       ...costRows('Messages per commit', 'messagesPerCommit'),
       ...costRows('Log fsyncs per commit', 'fsyncsPerCommit'),

@@ -1,6 +1,6 @@
 /** The tables and the chart of the comparison with ZooKeeper and etcd. */
 import { renderBarChart } from './bar-chart.ts'
-import { loads } from './measurements.ts'
+import { type Load, loads } from './measurements.ts'
 import type { Figure, Medians } from './medians.ts'
 
 const outage = { case: 'failover', figure: 'outageMs' }
@@ -10,18 +10,23 @@ const rateOf = (name: string): Omit<Figure, 'title'> => ({
   figure: 'operationsPerSecond',
 })
 
-export function loadRows(figure: string): readonly Figure[] {
-  return loads.map(({ name }) => ({ title: name, case: name, figure }))
+/** The tables of throughput, latency and CPU time, with one row per load. */
+export function renderLoadTables(medians: Medians, chosen: readonly Load[]): readonly string[] {
+  const rows = (figure: string): readonly Figure[] =>
+    chosen.map(({ name }) => ({ title: name, case: name, figure }))
+  return [
+    medians.table('Operations per second (range)', rows('operationsPerSecond'), {
+      showsRange: true,
+    }),
+    medians.table('p99 latency, ms', rows('p99Ms')),
+    medians.table('Server CPU time per operation, µs', rows('cpuUsPerOperation')),
+  ]
 }
 
 export function renderPeerTables(medians: Medians): string {
   return [
     medians.conditions,
-    medians.table('Operations per second (range)', loadRows('operationsPerSecond'), {
-      showsRange: true,
-    }),
-    medians.table('p99 latency, ms', loadRows('p99Ms')),
-    medians.table('Server CPU time per operation, µs', loadRows('cpuUsPerOperation')),
+    ...renderLoadTables(medians, loads),
     medians.table(
       'Three servers (range)',
       [
