@@ -20,7 +20,7 @@ before(
   async () => {
     project = mkdtempSync(join(tmpdir(), 'quorate-packages-'))
     tarballs = await packTarballs(rooms, project)
-    const stubs = foreignDependencies().map((name) => [name, `file:${writeStub(name)}`])
+    const stubs = foreignDependencies().map((name) => [name, `file:${writeEmptyPackage(name)}`])
     await installProject({
       directory: project,
       tarballs,
@@ -186,12 +186,12 @@ function foreignOf({ dependencies = {} }: Manifest): readonly string[] {
   return Object.keys(dependencies).filter((name) => !name.startsWith('@quorate/'))
 }
 
-/** Lets npm install without a network. Afterwards, a link to the workspace's copy replaces the stub. */
-function writeStub(name: string): string {
+/** Writes an empty package, so that npm installs without a network. A link to the workspace's real copy replaces it afterwards. */
+function writeEmptyPackage(name: string): string {
   const { version } = JSON.parse(readText(`node_modules/${name}/package.json`)) as {
     readonly version: string
   }
-  const directory = join(project, 'stubs', name)
+  const directory = join(project, 'empty-packages', name)
   mkdirSync(directory, { recursive: true })
   writeFileSync(join(directory, 'package.json'), JSON.stringify({ name, version }))
   return directory

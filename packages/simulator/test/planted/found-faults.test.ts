@@ -1,23 +1,23 @@
-/** The simulator finds what is planted: the hunts that are short, by results.json. All of them: `npm run planted`. */
+/** The simulator detects the injected bugs whose seed search is short, according to results.json. `npm run planted` runs all. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { allPlantedFaults } from './all-planted-faults.ts'
-import { hunt } from './fault-hunt.ts'
+import { search } from './seed-search.ts'
 import { readResults } from './results.ts'
 
-/** Hunts of so few seeds, as many as together took so much virtual time; some twenty seconds of it go by in one. */
+/** The budget of this test: the seeds per search, the simulated time of all searches together, and their number. */
 const seedsMost = 3
 const simulatedSecondsMost = 400
-const huntsMost = 48
+const searchesMost = 48
 const wallMsMax = 60_000
 /** Mutants of Raft and Paxos, and those with a scenario. */
-const alwaysHunted = new Set(
+const alwaysSearched = new Set(
   allPlantedFaults
     .filter((it) => (it.consensus ?? it.scenario) !== undefined)
     .map(({ name }) => name),
 )
 
-function shortHunts(): readonly { readonly name: string; readonly seedCount: number }[] {
+function shortSearches(): readonly { readonly name: string; readonly seedCount: number }[] {
   const found = Object.entries(readResults())
     .filter(([, { seed, seedCount }]) => seed !== null && seedCount <= seedsMost)
     .map(([name, { seedCount, simulatedSeconds }]) => ({ name, seedCount, simulatedSeconds }))
@@ -25,18 +25,18 @@ function shortHunts(): readonly { readonly name: string; readonly seedCount: num
   let simulatedSeconds = 0
   return found.filter((it, at) => {
     simulatedSeconds += it.simulatedSeconds
-    const isAffordable = at < huntsMost && simulatedSeconds <= simulatedSecondsMost
-    return isAffordable || alwaysHunted.has(it.name)
+    const isAffordable = at < searchesMost && simulatedSeconds <= simulatedSecondsMost
+    return isAffordable || alwaysSearched.has(it.name)
   })
 }
 
 describe('the simulator finds', { concurrency: 2 }, () => {
-  for (const { name, seedCount } of shortHunts()) {
+  for (const { name, seedCount } of shortSearches()) {
     const fault = allPlantedFaults.find((it) => it.name === name)
     if (fault === undefined) continue
     test(`that ${fault.explanation.toLowerCase().replace(/\.$/, '')} (${name})`, async () => {
       // Any change of the code makes other runs of the same seeds: some more may be needed than last time.
-      const { found } = await hunt(fault, undefined, {
+      const { found } = await search(fault, undefined, {
         seedCount: 3 * seedCount + 3,
         wallMsMax,
       })

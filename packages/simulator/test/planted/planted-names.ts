@@ -1,6 +1,6 @@
 /**
  * Whether what is planted names only what is there. An identifier that nobody declares, or that was imported as a type, ends the faulty
- * process with a ReferenceError, and a hunt would take that for the fault.
+ * process with a ReferenceError, and a search would take that for the fault.
  */
 import { dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,8 +1,8 @@
-/** What the last hunts came to: results.json, and the table that is made of it. */
+/** The results of the seed searches: results.json, and the table generated from it. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { replaceRegion } from '../../../../scripts/generated-region.ts'
 import { allPlantedFaults } from './all-planted-faults.ts'
-import type { Hunt } from './fault-hunt.ts'
+import type { Search } from './seed-search.ts'
 import type { PlantedFault } from './planted-fault.ts'
 
 interface Result {
@@ -23,10 +23,10 @@ export function readResults(): Readonly<Record<string, Result>> {
 
 /** Puts new results in the place of older ones of the same faults. */
 export function writeResults(
-  hunts: readonly { readonly fault: PlantedFault; readonly outcome: Hunt }[],
+  searches: readonly { readonly fault: PlantedFault; readonly outcome: Search }[],
 ): void {
   const results: Record<string, Result> = { ...readResults() }
-  for (const { fault, outcome } of hunts)
+  for (const { fault, outcome } of searches)
     results[fault.name] = {
       seed: outcome.found?.seed ?? null,
       checker: outcome.found?.checker ?? null,

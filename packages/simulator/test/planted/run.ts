@@ -1,5 +1,5 @@
 /**
- * Hunts the planted faults with the default mix and says what it took.
+ * Searches for a seed that detects each injected bug, and reports the cost.
  *
  *     npm run planted -- [--fault a,b,...] [--seeds N] [--first-seed N] [--minutes M] [--jobs J] [--write]
  *
@@ -8,7 +8,7 @@
  */
 import { parseArgs } from 'node:util'
 import { allPlantedFaults } from './all-planted-faults.ts'
-import { Controls, type Hunt, hunt } from './fault-hunt.ts'
+import { Controls, type Search, search } from './seed-search.ts'
 import type { PlantedFault } from './planted-fault.ts'
 import { writeResults } from './results.ts'
 
@@ -37,7 +37,7 @@ let missedCount = 0
 async function huntOneAfterAnother(): Promise<void> {
   for (let fault = waiting.shift(); fault !== undefined; fault = waiting.shift()) {
     try {
-      const outcome = await hunt(fault, controls, {
+      const outcome = await search(fault, controls, {
         firstSeed: Number(values['first-seed']),
         seedCount: Number(values.seeds),
         wallMsMax: Number(values.minutes) * 60_000,
@@ -53,7 +53,7 @@ async function huntOneAfterAnother(): Promise<void> {
   }
 }
 
-function lineOf({ name }: PlantedFault, { found, ...cost }: Hunt): string {
+function lineOf({ name }: PlantedFault, { found, ...cost }: Search): string {
   const spent = `${cost.seedCount} seeds, ${(cost.simulatedMs / 1_000).toFixed(0)} simulated s, ${(cost.wallMs / 1_000).toFixed(0)} s`
   const endless = cost.endlessSeeds.length === 0 ? '' : `; endless: ${cost.endlessSeeds.join(', ')}`
   return found === undefined

@@ -1,9 +1,9 @@
-/** A child process that plays the runs of a hunt, one after another. */
+/** A child process that runs the simulations of a seed search, one after another. */
 import { runRequest } from '@quorate/simulator'
 import { playLogScenario } from '../scenarios/log-scenarios.ts'
-import type { HuntRequest } from './fault-hunt.ts'
+import type { SearchRequest } from './seed-search.ts'
 
-process.on('message', async ({ scenario, ...request }: HuntRequest) => {
+process.on('message', async ({ scenario, ...request }: SearchRequest) => {
   const { seed, consensus = 'zab' } = request
   process.send?.(
     scenario === undefined

@@ -10,9 +10,9 @@ import type { RunRequest, SimulationResult } from '@quorate/simulator'
 import type { PlantedFault } from './planted-fault.ts'
 import { faultVariable } from './fault-variable.ts'
 
-export type HuntRequest = RunRequest & Pick<PlantedFault, 'scenario'>
+export type SearchRequest = RunRequest & Pick<PlantedFault, 'scenario'>
 
-export interface HuntOptions {
+export interface SearchOptions {
   readonly firstSeed?: number
   /** Seeds to try, at most. */
   readonly seedCount: number
@@ -22,7 +22,7 @@ export interface HuntOptions {
   readonly durationMs?: number | undefined
 }
 
-export interface Hunt {
+export interface Search {
   /** Undefined: nothing was found. */
   readonly found:
     | { readonly seed: number; readonly checker: string; readonly message: string }
@@ -36,7 +36,7 @@ export interface Hunt {
   readonly endlessSeeds: readonly number[]
 }
 
-const workerUrl = new URL('./hunt-worker.ts', import.meta.url)
+const workerUrl = new URL('./search-worker.ts', import.meta.url)
 const hookUrl = new URL('./planting-hook.ts', import.meta.url)
 /** See {@link PlantedFault.hasRecipes}. */
 const recipeMix = { recipeClientCount: 5, dataClientCount: 3 }
@@ -59,7 +59,7 @@ class SeedProcess {
   }
 
   /** @returns undefined when the run does not come to an end */
-  async run(request: HuntRequest): Promise<SimulationResult | undefined> {
+  async run(request: SearchRequest): Promise<SimulationResult | undefined> {
     const { promise, resolve, reject } = Promise.withResolvers<SimulationResult | undefined>()
     const ended = (code: number | null): void =>
       reject(new Error(`the process of seed ${request.seed} ended with ${code}`))
@@ -87,7 +87,7 @@ export class Controls {
   #process: SeedProcess | undefined
   #last: Promise<unknown> = Promise.resolve()
 
-  isClean(request: HuntRequest): Promise<boolean> {
+  isClean(request: SearchRequest): Promise<boolean> {
     const key = JSON.stringify(request)
     const known = this.#isCleanByRun.get(key)
     if (known !== undefined) return known
@@ -108,18 +108,18 @@ export class Controls {
 }
 
 /** @param controls undefined: somebody else sees to it that seeds find nothing without a fault */
-export async function hunt(
+export async function search(
   fault: PlantedFault,
   controls: Controls | undefined,
-  options: HuntOptions,
-): Promise<Hunt> {
+  options: SearchOptions,
+): Promise<Search> {
   const { firstSeed = 1, seedCount, wallMsMax, durationMs } = options
   const startMs = performance.now()
   const endlessSeeds: number[] = []
   let simulatedMs = 0
   let wallMs = 0
   let tried = 0
-  let found: Hunt['found']
+  let found: Search['found']
   let seeds = new SeedProcess(fault)
   try {
     while (found === undefined && tried < seedCount && performance.now() - startMs < wallMsMax) {
