@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { creatorAcl, Perms, ZooKeeper } from '@quorate/client'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversOfEitherKind } from '../harness/servers-under-test.ts'
-import { TcpProxy } from '../harness/tcp-proxy.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
+import { TcpProxy } from '../../harness/tcp-proxy.ts'
 
 const timeout = 30_000
 

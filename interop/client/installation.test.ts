@@ -11,7 +11,7 @@ import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { type TestServer, startServer } from '@quorate/testkit'
 import { installProject, packTarballs } from '../../scripts/package-tarballs.ts'
-import { impatient, installOnce } from '../harness/cached-install.ts'
+import { impatient, installOnce } from '../../harness/cached-install.ts'
 
 const versions = new Set(['22.15.0', process.versions.node, '26.15.1'])
 /** From the start of the process to the answer. */

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper, type ZooKeeperError } from '@quorate/client'
-import { Ensemble } from '../harness/ensemble.ts'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
-import { serversOfEitherKind } from '../harness/servers-under-test.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
 
 const timeout = 120_000
 

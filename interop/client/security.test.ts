@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type Acl, Perms, type TlsOptions, ZooKeeper } from '@quorate/client'
-import { startApache } from '../harness/apache-server.ts'
-import { CertificateAuthority } from '../harness/certificates.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
+import { startApache } from '../../harness/apache-server.ts'
+import { CertificateAuthority } from '../../harness/certificates.ts'
+import { freePorts } from '../../harness/ports.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
 
 const timeout = 60_000
 
@@ -36,7 +36,7 @@ describe('our client against a secured Apache ZooKeeper', { timeout: 180_000 }, 
     authority = new CertificateAuthority(folder)
     const jaasFile = join(folder, 'jaas.conf')
     writeFileSync(jaasFile, jaas)
-    const [securePort] = await reservedPorts(1)
+    const [securePort] = await freePorts(1)
     secureAddress = `127.0.0.1:${securePort}`
     server = await startApache({
       configuration: ['tickTime=500', `secureClientPort=${securePort}`],

@@ -8,10 +8,10 @@ import {
   ZooKeeper,
   type ZooKeeperError,
 } from '@quorate/client'
-import { Ensemble } from '../harness/ensemble.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversOfEitherKind } from '../harness/servers-under-test.ts'
-import { TcpProxy } from '../harness/tcp-proxy.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
+import { TcpProxy } from '../../harness/tcp-proxy.ts'
 
 const timeout = 60_000
 

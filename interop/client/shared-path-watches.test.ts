@@ -4,9 +4,9 @@ import { after, before, describe, it } from 'node:test'
 import { type Change, ZooKeeper } from '@quorate/client'
 import { cache, sharedValue } from '@quorate/recipes'
 import { Random } from '../differential/random.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversOfEitherKind } from '../harness/servers-under-test.ts'
-import { TcpProxy } from '../harness/tcp-proxy.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
+import { TcpProxy } from '../../harness/tcp-proxy.ts'
 
 const kinds = ['persistent', 'recursive', 'data', 'children'] as const
 type Kind = (typeof kinds)[number]

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { transcript } from '../foreign/transcript.ts'
-import { classPath, java, startApache } from '../harness/apache-server.ts'
-import { repositoryRoot } from '../harness/repository.ts'
-import { type ProgramResult, runProgram } from '../harness/run-program.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversUnderTest } from '../harness/servers-under-test.ts'
+import { classPath, java, startApache } from '../../harness/apache-server.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversUnderTest } from '../../harness/servers-under-test.ts'
 
 const properties = { 'zookeeper.extendedTypesEnabled': 'true' }
 

@@ -2,12 +2,12 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ChildProgram } from '../harness/child-program.ts'
-import { eventually } from '../harness/eventually.ts'
-import { freePort } from '../harness/free-port.ts'
-import { startQuorate } from '../harness/quorate-server.ts'
-import { repositoryRoot } from '../harness/repository.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
+import { eventually } from '../../harness/wait.ts'
+import { freePort } from '../../harness/ports.ts'
+import { startQuorate } from '../../harness/quorate-server.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
 
 export interface Standalone {
   /** The address of the console, with a trailing slash. */

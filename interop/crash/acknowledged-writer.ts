@@ -15,7 +15,7 @@ import {
   openAcl,
   pathWatchRequest,
 } from '@quorate/protocol'
-import { ClosedError, RawSession } from '../harness/raw-session.ts'
+import { ClosedError, RawSession } from '../../harness/raw-session.ts'
 
 /** Requests on the way at once. */
 const pipelineDepth = 8

@@ -13,9 +13,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
-import { installForeignPrograms } from '../harness/install.ts'
-import { RawSession } from '../harness/raw-session.ts'
-import { serversUnderTest } from '../harness/servers-under-test.ts'
+import { installForeignPrograms } from '../../harness/install.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import { serversUnderTest } from '../../harness/servers-under-test.ts'
 import { parseTrace, straceWords, type SystemCall } from './system-call-trace.ts'
 
 const logPath = /\/log\.[0-9a-f]+$/

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { eventually } from '../harness/eventually.ts'
-import { startQuorate } from '../harness/quorate-server.ts'
+import { eventually } from '../../harness/wait.ts'
+import { startQuorate } from '../../harness/quorate-server.ts'
 
 const mebibyte = 1_048_576
 

@@ -15,10 +15,10 @@ import {
   openAcl,
   pathWatchRequest,
 } from '@quorate/protocol'
-import { eventually } from '../harness/eventually.ts'
-import { startQuorate } from '../harness/quorate-server.ts'
-import { RawSession } from '../harness/raw-session.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
+import { eventually } from '../../harness/wait.ts'
+import { startQuorate } from '../../harness/quorate-server.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
 
 const timeout = 60_000
 const mebibyte = 1_048_576

@@ -1,7 +1,7 @@
 /** kill -9 at any moment: what was acknowledged is there afterwards, once; what was not is there once or not at all. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { serversUnderTest } from '../harness/servers-under-test.ts'
+import { serversUnderTest } from '../../harness/servers-under-test.ts'
 import { Random } from '../differential/random.ts'
 import { AcknowledgedWriter } from './acknowledged-writer.ts'
 

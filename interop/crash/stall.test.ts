@@ -10,8 +10,8 @@ import {
   pathWatchRequest,
   statResponse,
 } from '@quorate/protocol'
-import { RawSession } from '../harness/raw-session.ts'
-import { startQuorate } from '../harness/quorate-server.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import { startQuorate } from '../../harness/quorate-server.ts'
 
 /** Long enough for a test that waits for its turn on a busy machine. */
 const sessionTimeoutMs = 2_000

@@ -1,7 +1,7 @@
 /** Real connections to real processes, cut at random bytes. Ten thousand cuts: `npm run interop:cuts`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusEngines } from '../harness/consensus.ts'
+import { consensusEngines } from '../../harness/consensus.ts'
 import { runProcessCuts } from './process-cuts.ts'
 
 const wallMsMax = 90_000

@@ -8,8 +8,8 @@ import {
   type LostWritesReport,
   runLostWritesOn,
 } from '../../packages/testkit/test/lost-writes/lost-writes-run.ts'
-import { type Consensus, consensusLine } from '../harness/consensus.ts'
-import { Ensemble } from '../harness/ensemble.ts'
+import { type Consensus, consensusLine } from '../../harness/consensus.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 
 export async function runProcessCuts(
   options: LostWritesOptions & { readonly consensus?: Consensus },

@@ -1,5 +1,5 @@
 /** The server settings under which the servers are compared. */
-import type { ServerOptions } from '../harness/server-process.ts'
+import type { ServerOptions } from '../../harness/server-process.ts'
 import { type GeneratorOptions, superDigest } from './request-generator.ts'
 
 export interface Configuration extends GeneratorOptions {

@@ -1,8 +1,8 @@
 /** Two servers that go through the same rounds side by side. */
 import { join } from 'node:path'
-import { startApache } from '../harness/apache-server.ts'
-import { quorate, startQuorate } from '../harness/quorate-server.ts'
-import { type ServerKind, type ServerOptions, ServerProcess } from '../harness/server-process.ts'
+import { startApache } from '../../harness/apache-server.ts'
+import { quorate, startQuorate } from '../../harness/quorate-server.ts'
+import { type ServerKind, type ServerOptions, ServerProcess } from '../../harness/server-process.ts'
 import { compareStep, type Difference } from './comparison.ts'
 import type { Configuration } from './configurations.ts'
 import { type IntendedDifference, intendedDifferences } from './intended-differences.ts'

@@ -13,9 +13,9 @@ import {
   pathVersionRequest,
   pathWatchRequest,
 } from '@quorate/protocol'
-import { startQuorate } from '../harness/quorate-server.ts'
-import { RawSession } from '../harness/raw-session.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
+import { startQuorate } from '../../harness/quorate-server.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
 
 const timeout = 20_000
 

@@ -9,7 +9,7 @@ import {
   type SessionId,
   Xid,
 } from '@quorate/protocol'
-import { FrameTimeoutError, newSession, RawClient } from '../harness/raw-client.ts'
+import { FrameTimeoutError, newSession, RawClient } from '../../harness/raw-client.ts'
 import { encodeBody, mayWrite, type Request } from './request.ts'
 import { ServerView } from './server-view.ts'
 import { type ConnectStep, slotCount, type Step } from './step.ts'

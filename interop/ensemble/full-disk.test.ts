@@ -14,10 +14,10 @@ import {
   openAcl,
   pathWatchRequest,
 } from '@quorate/protocol'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
-import { Ensemble } from '../harness/ensemble.ts'
-import { eventually } from '../harness/eventually.ts'
-import { RawSession } from '../harness/raw-session.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { eventually } from '../../harness/wait.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 
 const timeout = 120_000
 const mebibyte = 1_048_576

@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
-import { Ensemble } from '../harness/ensemble.ts'
-import { eventually } from '../harness/eventually.ts'
-import { RawSession } from '../harness/raw-session.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { eventually } from '../../harness/wait.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 
 const timeout = 120_000
 const diskBytes = 32 * 1_048_576

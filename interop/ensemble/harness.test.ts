@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
-import { Ensemble } from '../harness/ensemble.ts'
-import { RawSession } from '../harness/raw-session.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 
 const timeout = 120_000
 

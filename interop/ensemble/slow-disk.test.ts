@@ -6,12 +6,12 @@ import { readdirSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
-import { consensusEngines, consensusLine } from '../harness/consensus.ts'
-import { Ensemble } from '../harness/ensemble.ts'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
-import { eventually } from '../harness/eventually.ts'
-import { installForeignPrograms } from '../harness/install.ts'
-import { RawSession } from '../harness/raw-session.ts'
+import { consensusEngines, consensusLine } from '../../harness/consensus.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { eventually } from '../../harness/wait.ts'
+import { installForeignPrograms } from '../../harness/install.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 
 const timeout = 120_000
 const syncMs = 3_000

@@ -4,9 +4,9 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ChildProgram } from '../harness/child-program.ts'
-import { quorate } from '../harness/quorate-server.ts'
-import { askWord, type ServerState, serverState } from '../harness/server-word.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
+import { quorate } from '../../harness/quorate-server.ts'
+import { askWord, type ServerState, serverState } from '../../harness/server-word.ts'
 import type { FaultDisk } from './disk/fault-disk.ts'
 import type { Address, FaultNetwork } from './network/fault-network.ts'
 

@@ -1,7 +1,7 @@
 /** Every kind of fault on each kind of network; hours of them are for `npm run interop:faults`. */
 import assert from 'node:assert/strict'
 import { describe, test, type TestContext } from 'node:test'
-import type { Consensus } from '../harness/consensus.ts'
+import type { Consensus } from '../../harness/consensus.ts'
 import { type RunResult, runFaults } from './fault-run.ts'
 import type { NetworkChoice } from './network/choice.ts'
 import { NamespaceNetwork } from './network/namespace-network.ts'

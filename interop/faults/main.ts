@@ -5,7 +5,7 @@
  *     npm run interop:faults -- --seed 1 --minutes 120 --voters 5 --observers 1
  */
 import { parseArgs } from 'node:util'
-import { parseConsensus } from '../harness/consensus.ts'
+import { parseConsensus } from '../../harness/consensus.ts'
 import { runFaults, type RunResult } from './fault-run.ts'
 import { networkChoices, type NetworkChoice } from './network/choice.ts'
 

@@ -1,7 +1,7 @@
 /** The npm package `zookeeper`, an addon for Node around Apache's C client. It is compiled where it is installed. */
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { installOnce } from '../harness/cached-install.ts'
+import { installOnce } from '../../harness/cached-install.ts'
 
 const version = '7.3.0'
 

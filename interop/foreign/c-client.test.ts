@@ -1,10 +1,10 @@
 /** The C client's command line (cli_mt) prints the same against our server as against Apache's. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { startApache } from '../harness/apache-server.ts'
-import { runProgram } from '../harness/run-program.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversUnderTest } from '../harness/servers-under-test.ts'
+import { startApache } from '../../harness/apache-server.ts'
+import { runProgram } from '../../harness/run-program.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversUnderTest } from '../../harness/servers-under-test.ts'
 import { type Transcript, transcript } from './transcript.ts'
 
 const client = '/usr/lib/zookeeper/bin/cli_mt'

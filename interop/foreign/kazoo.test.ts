@@ -1,8 +1,8 @@
 /** kazoo, the Python client: one script a scenario, each on a fresh server. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversUnderTest } from '../harness/servers-under-test.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversUnderTest } from '../../harness/servers-under-test.ts'
 import { runKazooScript } from './kazoo-client.ts'
 
 const scenariosByScript = {

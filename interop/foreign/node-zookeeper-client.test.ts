@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { type Client, CreateMode, createClient, Event, Exception } from 'node-zookeeper-client'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversUnderTest } from '../harness/servers-under-test.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversUnderTest } from '../../harness/servers-under-test.ts'
 
 const timeout = 20_000
 

@@ -1,5 +1,5 @@
 /** What a command line client printed, without what differs from run to run. */
-import type { ProgramResult } from '../harness/run-program.ts'
+import type { ProgramResult } from '../../harness/run-program.ts'
 
 const volatile: readonly (readonly [pattern: RegExp, replacement: string])[] = [
   [/127\.0\.0\.1:\d+/g, 'HOST'],

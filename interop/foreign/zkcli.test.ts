@@ -1,10 +1,10 @@
 /** Apache's command line prints the same against our server as against its own. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { classPath, java, startApache } from '../harness/apache-server.ts'
-import { runProgram } from '../harness/run-program.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversUnderTest } from '../harness/servers-under-test.ts'
+import { classPath, java, startApache } from '../../harness/apache-server.ts'
+import { runProgram } from '../../harness/run-program.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversUnderTest } from '../../harness/servers-under-test.ts'
 import { type Transcript, transcript } from './transcript.ts'
 
 const properties = { 'zookeeper.extendedTypesEnabled': 'true' }

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { pathToFileURL } from 'node:url'
-import { repositoryRoot } from '../harness/repository.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
 import { installNode, UserProject } from './user-project.ts'
 
 const timeout = 900_000

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it, type TestContext } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
-import { eventually } from '../harness/eventually.ts'
-import { repositoryRoot } from '../harness/repository.ts'
-import { askWord } from '../harness/server-word.ts'
+import { eventually } from '../../harness/wait.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { askWord } from '../../harness/server-word.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'quorate-terminal-'))
 after(() => rmSync(scratch, { recursive: true, force: true }))

@@ -10,9 +10,9 @@ import {
 } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
-import { impatient, installOnce } from '../harness/cached-install.ts'
-import { ChildProgram } from '../harness/child-program.ts'
-import { eventually } from '../harness/eventually.ts'
+import { impatient, installOnce } from '../../harness/cached-install.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
+import { eventually } from '../../harness/wait.ts'
 
 /** @returns the path of the executable */
 export function installNode(version: string): string {

@@ -8,7 +8,7 @@ import { run as exportCommand } from '../../packages/cli/src/export-command.ts'
 import { run as importCommand } from '../../packages/cli/src/import-command.ts'
 import { run as restoreCommand } from '../../packages/cli/src/restore-command.ts'
 import { fixture, fixturePath, runTool } from '../../packages/cli/test/tool-run.ts'
-import { startApache } from '../harness/apache-server.ts'
+import { startApache } from '../../harness/apache-server.ts'
 
 test(
   'Apache ZooKeeper serves a restored snapshot, and imports and exports a subtree',

@@ -12,7 +12,7 @@ import {
   setAclRequest,
   setDataRequest,
 } from '@quorate/protocol'
-import type { RawReply, RawSession } from '../harness/raw-session.ts'
+import type { RawReply, RawSession } from '../../harness/raw-session.ts'
 import { authenticate } from './tree-dump.ts'
 
 const emptyData = new Uint8Array(0)

@@ -14,7 +14,7 @@ import {
   pathWatchRequest,
   type Stat,
 } from '@quorate/protocol'
-import { RawSession } from '../harness/raw-session.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 
 const nodesAtOnce = 50
 

@@ -7,8 +7,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Prng } from '@quorate/simulator'
-import type { Ensemble } from '../harness/ensemble.ts'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
+import type { Ensemble } from '../../harness/ensemble.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { nowUs, soleLocks } from './words.ts'
 import type { WorkerProcess } from './worker-process.ts'
 

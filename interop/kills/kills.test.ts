@@ -1,7 +1,7 @@
 /** A short run per engine; `npm run interop:kills` makes long ones. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusEngines } from '../harness/consensus.ts'
+import { consensusEngines } from '../../harness/consensus.ts'
 import { runKills } from './kill-run.ts'
 
 const timeout = 480_000

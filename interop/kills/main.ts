@@ -4,7 +4,7 @@
  *     npm run interop:kills -- --seed 1 --minutes 10
  */
 import { parseArgs } from 'node:util'
-import { parseConsensus } from '../harness/consensus.ts'
+import { parseConsensus } from '../../harness/consensus.ts'
 import { runKills } from './kill-run.ts'
 
 /** What a run sees has to fit into memory. */

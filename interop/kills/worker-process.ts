@@ -1,7 +1,7 @@
 /** A worker, seen from the run: its process, which can be killed and stopped, and its journal. */
 import { join } from 'node:path'
 import { existsSync, readFileSync } from 'node:fs'
-import { ChildProgram } from '../harness/child-program.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
 import { Journal } from './journal.ts'
 import { nowUs } from './words.ts'
 import type { WorkerPlan } from './worker/main.ts'

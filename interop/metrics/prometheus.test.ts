@@ -4,11 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
-import { ChildProgram } from '../harness/child-program.ts'
-import { Ensemble } from '../harness/ensemble.ts'
-import { eventually } from '../harness/eventually.ts'
-import { freePort } from '../harness/free-port.ts'
-import { runProgram } from '../harness/run-program.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { eventually } from '../../harness/wait.ts'
+import { freePort } from '../../harness/ports.ts'
+import { runProgram } from '../../harness/run-program.ts'
 
 const deploy = join(import.meta.dirname, '../../deploy')
 

@@ -7,7 +7,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { LogFileReader } from '@quorate/log'
 import { NodeDisk } from '@quorate/server'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 
 const epochFactor = 2 ** 32
 

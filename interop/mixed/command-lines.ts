@@ -1,9 +1,9 @@
 /** The command lines of both kinds, run on a server's client port with commands from standard input. */
 import { join } from 'node:path'
-import { classPath, java } from '../harness/apache-server.ts'
-import type { KindName } from '../harness/ensemble-member.ts'
-import { repositoryRoot } from '../harness/repository.ts'
-import { type ProgramResult, runProgram } from '../harness/run-program.ts'
+import { classPath, java } from '../../harness/apache-server.ts'
+import type { KindName } from '../../harness/ensemble-member.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
 import { superUser } from './mixed-options.ts'
 
 const timeoutMs = 60_000

@@ -1,9 +1,9 @@
 /** The same tree through every member's client port. */
 import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
-import type { Ensemble } from '../harness/ensemble.ts'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
-import { RawSession } from '../harness/raw-session.ts'
+import type { Ensemble } from '../../harness/ensemble.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 import { dumpTree, type NodeDump } from '../interchange/tree-dump.ts'
 import { ApacheLogHole, holeOf } from './apache-log-holes.ts'
 import { superUser } from './mixed-options.ts'

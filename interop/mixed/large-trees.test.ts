@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openAcl, Perms, ZooKeeper } from '@quorate/client'
-import { Ensemble } from '../harness/ensemble.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 import { mixedOptions } from './mixed-options.ts'
 
 const timeout = 180_000

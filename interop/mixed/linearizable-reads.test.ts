@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { Ensemble } from '../harness/ensemble.ts'
-import { askWord } from '../harness/server-word.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { askWord } from '../../harness/server-word.ts'
 import { mixedOptions } from './mixed-options.ts'
 import type { Mix } from './node-calls.ts'
 

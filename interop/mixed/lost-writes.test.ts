@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { nodeWorld } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
 import { CuttingProxy } from '../../packages/testkit/test/lost-writes/cutting-proxy.ts'
-import { Ensemble } from '../harness/ensemble.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 import { mixedOptions } from './mixed-options.ts'
 
 const timeout = 180_000

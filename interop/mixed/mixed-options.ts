@@ -1,6 +1,6 @@
 /** What all members of mixed ensembles are configured with, so that every kind of node can be made and read. */
 import { digestId } from '@quorate/protocol'
-import type { EnsembleOptions } from '../harness/ensemble.ts'
+import type { EnsembleOptions } from '../../harness/ensemble.ts'
 
 export const superUser = 'super:secret'
 

@@ -9,8 +9,8 @@ import {
   pathRecord,
   pathWatchRequest,
 } from '@quorate/protocol'
-import type { KindName } from '../harness/ensemble-member.ts'
-import type { RawSession } from '../harness/raw-session.ts'
+import type { KindName } from '../../harness/ensemble-member.ts'
+import type { RawSession } from '../../harness/raw-session.ts'
 
 export interface Mix {
   /** The last leads. */

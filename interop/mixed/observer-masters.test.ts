@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { EventType } from '@quorate/protocol'
-import { Ensemble } from '../harness/ensemble.ts'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
-import { eventually } from '../harness/eventually.ts'
-import { RawSession } from '../harness/raw-session.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
-import { serverFigures } from '../harness/server-word.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { eventually } from '../../harness/wait.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import { freePorts } from '../../harness/ports.ts'
+import { serverFigures } from '../../harness/server-word.ts'
 import { writeSampleTree } from '../interchange/sample-tree.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
 import { mixedOptions } from './mixed-options.ts'
@@ -47,7 +47,7 @@ for (const { voters, observers } of mixes)
     let ensemble: Ensemble
     let observing: readonly EnsembleMember[]
     before(async () => {
-      const [port] = await reservedPorts(1)
+      const [port] = await freePorts(1)
       const configuration = [`observerMasterPort=${port}`]
       ensemble = await Ensemble.start(mixedOptions({ voters, observers, configuration, peerHosts }))
       observing = ensemble.members.slice(voters.length)

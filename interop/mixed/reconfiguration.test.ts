@@ -9,11 +9,11 @@ import {
   pathWatchRequest,
   reconfigRequest,
 } from '@quorate/protocol'
-import { Ensemble } from '../harness/ensemble.ts'
-import type { EnsembleMember, KindName } from '../harness/ensemble-member.ts'
-import { eventually } from '../harness/eventually.ts'
-import { RawSession } from '../harness/raw-session.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import type { EnsembleMember, KindName } from '../../harness/ensemble-member.ts'
+import { eventually } from '../../harness/wait.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import { freePorts } from '../../harness/ports.ts'
 import { authenticate } from '../interchange/tree-dump.ts'
 import { runCommands } from './command-lines.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
@@ -167,7 +167,7 @@ for (const kind of kinds)
   describe(`observers of both kinds that followers of kind ${kind} serve`, () => {
     let ensemble: Ensemble
     before(async () => {
-      const [port] = await reservedPorts(1)
+      const [port] = await freePorts(1)
       const configuration = ['reconfigEnabled=true', `observerMasterPort=${port}`]
       const leader = kind === 'apache' ? 'quorate' : 'apache'
       ensemble = await Ensemble.start(

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createRequest, decode, openAcl, OpCode, pathRecord } from '@quorate/protocol'
-import { Ensemble } from '../harness/ensemble.ts'
-import { eventually } from '../harness/eventually.ts'
-import { RawSession } from '../harness/raw-session.ts'
-import { askWord } from '../harness/server-word.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { eventually } from '../../harness/wait.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import { askWord } from '../../harness/server-word.ts'
 import { mixedOptions } from './mixed-options.ts'
 
 function sendCreate(session: RawSession, path: string, flags: number): void {

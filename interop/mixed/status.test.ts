@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { runCommand } from '../../packages/cli/test/command-run.ts'
-import { Ensemble } from '../harness/ensemble.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 
 it('discovers a mixed ensemble through its Apache member', { timeout: 180_000 }, async (t) => {
   const ensemble = await Ensemble.start({

@@ -3,7 +3,7 @@
  * side it is on.
  */
 import assert from 'node:assert/strict'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 
 export type Synchronisation = 'DIFF' | 'TRUNC' | 'SNAP'
 

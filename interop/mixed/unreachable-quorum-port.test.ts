@@ -4,11 +4,11 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { test } from 'node:test'
-import { Ensemble } from '../harness/ensemble.ts'
-import type { KindName } from '../harness/ensemble-member.ts'
-import { eventually } from '../harness/eventually.ts'
-import { RawSession } from '../harness/raw-session.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import type { KindName } from '../../harness/ensemble-member.ts'
+import { eventually } from '../../harness/wait.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import { freePorts } from '../../harness/ports.ts'
 import { create, isThere, sync } from './node-calls.ts'
 
 const timeout = 180_000
@@ -26,7 +26,7 @@ for (const [failure, ...voters] of cases)
     const ensemble = await Ensemble.create({ voters, configuration })
     t.after(() => ensemble.dispose())
     const [first, second, third] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
-    const [wrongPort] = await reservedPorts(1)
+    const [wrongPort] = await freePorts(1)
     for (const { configurationFile } of [first, second]) {
       const text = readFileSync(configurationFile, 'utf8')
       const rightPort = third.settings.quorumPort

@@ -1,8 +1,8 @@
 /** Groups and weights of zoo.cfg, on real sockets: server 3 outweighs the two others, whichever kind it is. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Ensemble } from '../harness/ensemble.ts'
-import { RawSession } from '../harness/raw-session.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 import { create, isThere, sync } from './node-calls.ts'
 
 const timeout = 120_000

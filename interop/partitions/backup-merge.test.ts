@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { childPath, ZooKeeper } from '@quorate/client'
 import { digestId } from '@quorate/protocol'
-import { Ensemble } from '../harness/ensemble.ts'
-import { eventually } from '../harness/eventually.ts'
-import { repositoryRoot } from '../harness/repository.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
-import { type ProgramResult, runProgram } from '../harness/run-program.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { eventually } from '../../harness/wait.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { freePorts } from '../../harness/ports.ts'
+import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
 
 const units = ['/t/a', '/t/b', '/t/c'] as const
 const counters = [...units, '/plain'] as const
@@ -104,7 +104,7 @@ for (const [size, consensus, storage] of [
     const ensemble = await Ensemble.create({ voters, configuration })
     t.after(() => ensemble.dispose())
     const first = ensemble.member(1)
-    const [adminPort] = await reservedPorts(1)
+    const [adminPort] = await freePorts(1)
     first.configure('admin.enableServer', 'true')
     first.configure('admin.serverAddress', '127.0.0.1')
     first.configure('admin.serverPort', String(adminPort))

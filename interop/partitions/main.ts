@@ -4,7 +4,7 @@
  *     npm run interop:partitions -- --consensus raft --kills 50
  */
 import { parseArgs } from 'node:util'
-import { consensusEngines, parseConsensus } from '../harness/consensus.ts'
+import { consensusEngines, parseConsensus } from '../../harness/consensus.ts'
 import { runRecipes } from './recipe-run.ts'
 
 const { values } = parseArgs({

@@ -1,8 +1,8 @@
 /** Moves units between all groups, including the root, without a pause: one by the command, and two more by the request behind it. */
 import { join } from 'node:path'
 import type { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
-import { repositoryRoot } from '../harness/repository.ts'
-import { runProgram } from '../harness/run-program.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { runProgram } from '../../harness/run-program.ts'
 import { dataGroupCount } from './partitioned-ensemble.ts'
 
 /** @returns whether the unit has arrived */

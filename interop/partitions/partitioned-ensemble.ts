@@ -1,6 +1,6 @@
 /** Three server processes whose units are the children of `/tenants`. */
-import { type Consensus, consensusLine } from '../harness/consensus.ts'
-import { Ensemble, type EnsembleOptions } from '../harness/ensemble.ts'
+import { type Consensus, consensusLine } from '../../harness/consensus.ts'
+import { Ensemble, type EnsembleOptions } from '../../harness/ensemble.ts'
 
 export const dataGroupCount = 3
 

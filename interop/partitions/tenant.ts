@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ZooKeeper } from '@quorate/client'
-import { java } from '../harness/apache-server.ts'
-import { ChildProgram } from '../harness/child-program.ts'
-import { eventually } from '../harness/eventually.ts'
-import { installForeignPrograms } from '../harness/install.ts'
+import { java } from '../../harness/apache-server.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
+import { eventually } from '../../harness/wait.ts'
+import { installForeignPrograms } from '../../harness/install.ts'
 import { javaWords } from '../recipes/contenders.ts'
 import {
   type Entry,

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { cache } from '@quorate/recipes'
 import { Random } from '../differential/random.ts'
-import { serversOfEitherKind } from '../harness/servers-under-test.ts'
+import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
 
 const rounds = 20
 const changesPerRound = 60

@@ -1,9 +1,9 @@
 /** Runs contenders of other libraries: kazoo's in Python, Curator's in Java. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { classPath, java } from '../harness/apache-server.ts'
-import { installCurator, installForeignPrograms } from '../harness/install.ts'
-import { runProgram } from '../harness/run-program.ts'
+import { classPath, java } from '../../harness/apache-server.ts'
+import { installCurator, installForeignPrograms } from '../../harness/install.ts'
+import { runProgram } from '../../harness/run-program.ts'
 
 export interface Contention {
   readonly address: string

@@ -11,8 +11,8 @@ import {
   ReadWriteLock,
   Semaphore,
 } from '@quorate/recipes'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversOfEitherKind } from '../harness/servers-under-test.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
 import { type Contention, runCurator, runKazoo } from './contenders.ts'
 import { CriticalSection } from './critical-section.ts'
 

@@ -16,8 +16,8 @@ import {
   setPartitioner,
   uriOf,
 } from '@quorate/recipes'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversOfEitherKind } from '../harness/servers-under-test.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
 import { type Contention, useCurator, useKazoo } from './contenders.ts'
 
 const timeout = 120_000

@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { exhaustedCounterCases } from '../../packages/recipes/test/support/exhausted-counter-cases.ts'
-import { classPath, java } from '../harness/apache-server.ts'
-import { installForeignPrograms } from '../harness/install.ts'
-import { runProgram } from '../harness/run-program.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
-import { serversOfEitherKind } from '../harness/servers-under-test.ts'
+import { classPath, java } from '../../harness/apache-server.ts'
+import { installForeignPrograms } from '../../harness/install.ts'
+import { runProgram } from '../../harness/run-program.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
 
 const timeout = 60_000
 

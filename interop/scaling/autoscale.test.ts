@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, it } from 'node:test'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client'
-import { ChildProgram } from '../harness/child-program.ts'
-import { eventually } from '../harness/eventually.ts'
-import { repositoryRoot } from '../harness/repository.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
+import { eventually } from '../../harness/wait.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'quorate-autoscale-'))
 after(() => rmSync(scratch, { recursive: true, force: true }))

@@ -6,13 +6,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { python } from '../foreign/kazoo-client.ts'
-import { ChildProgram } from '../harness/child-program.ts'
-import { type Consensus, consensusEngines, consensusLine } from '../harness/consensus.ts'
-import { eventually } from '../harness/eventually.ts'
-import { installForeignPrograms } from '../harness/install.ts'
-import { repositoryRoot } from '../harness/repository.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
-import { askWord, serverState } from '../harness/server-word.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
+import { type Consensus, consensusEngines, consensusLine } from '../../harness/consensus.ts'
+import { eventually } from '../../harness/wait.ts'
+import { installForeignPrograms } from '../../harness/install.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { freePorts } from '../../harness/ports.ts'
+import { askWord, serverState } from '../../harness/server-word.ts'
 
 const timeoutMs = 90_000
 const voterCount = 3
@@ -135,7 +135,7 @@ async function holderWrites(holder: ChildProgram, fleet: Fleet): Promise<void> {
 for (const consensus of consensusEngines)
   test(`${consensus}: a kazoo client keeps its session and its lock while all three servers are replaced`, async (t) => {
     installForeignPrograms()
-    const fleet = new Fleet(consensus, await reservedPorts(3 * 2 * voterCount))
+    const fleet = new Fleet(consensus, await freePorts(3 * 2 * voterCount))
     t.after(() => fleet.dispose())
     for (let i = 0; i < voterCount; i++) await fleet.add()
     await fleet.healed()

@@ -19,10 +19,10 @@ import {
   setAclRequest,
   setDataRequest,
 } from '@quorate/protocol'
-import { startApache } from '../harness/apache-server.ts'
-import { startQuorate } from '../harness/quorate-server.ts'
-import { RawSession } from '../harness/raw-session.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
+import { startApache } from '../../harness/apache-server.ts'
+import { startQuorate } from '../../harness/quorate-server.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'interop-audit-'))
 after(() => rmSync(folder, { recursive: true }))

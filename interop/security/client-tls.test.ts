@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { classPath, java } from '../harness/apache-server.ts'
-import { CertificateAuthority } from '../harness/certificates.ts'
-import { Ensemble } from '../harness/ensemble.ts'
-import { installForeignPrograms } from '../harness/install.ts'
-import { startQuorate } from '../harness/quorate-server.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
-import { runProgram } from '../harness/run-program.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
+import { classPath, java } from '../../harness/apache-server.ts'
+import { CertificateAuthority } from '../../harness/certificates.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { installForeignPrograms } from '../../harness/install.ts'
+import { startQuorate } from '../../harness/quorate-server.ts'
+import { freePorts } from '../../harness/ports.ts'
+import { runProgram } from '../../harness/run-program.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
 
 const timeout = 120_000
 const folder = mkdtempSync(join(tmpdir(), 'interop-client-tls-'))
@@ -44,7 +44,7 @@ describe('mutual TLS on secureClientPort', () => {
 
   before(async () => {
     installForeignPrograms()
-    const [port] = await reservedPorts(1)
+    const [port] = await freePorts(1)
     address = `127.0.0.1:${port}`
     const secure = [`secureClientPort=${port}`, 'secureClientPortAddress=127.0.0.1']
     server = await startQuorate({ configuration: [...secure, ...stores] })

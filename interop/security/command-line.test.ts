@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { startApache } from '../harness/apache-server.ts'
-import { Kdc } from '../harness/kdc.ts'
-import { runProgram } from '../harness/run-program.ts'
+import { startApache } from '../../harness/apache-server.ts'
+import { Kdc } from '../../harness/kdc.ts'
+import { runProgram } from '../../harness/run-program.ts'
 
 const program = join(import.meta.dirname, '../../packages/cli/bin/quorate')
 

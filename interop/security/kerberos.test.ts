@@ -12,12 +12,12 @@ import {
   type SaslOption,
   ZooKeeper,
 } from '@quorate/client'
-import { classPath, java, startApache } from '../harness/apache-server.ts'
-import { eventually } from '../harness/eventually.ts'
-import { Kdc } from '../harness/kdc.ts'
-import { quorate, startQuorate } from '../harness/quorate-server.ts'
-import { runProgram } from '../harness/run-program.ts'
-import type { ServerProcess } from '../harness/server-process.ts'
+import { classPath, java, startApache } from '../../harness/apache-server.ts'
+import { eventually } from '../../harness/wait.ts'
+import { Kdc } from '../../harness/kdc.ts'
+import { quorate, startQuorate } from '../../harness/quorate-server.ts'
+import { runProgram } from '../../harness/run-program.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
 
 const service = 'zookeeper/localhost'
 const rules = 'RULE:[2:$2;$1](batch;.*)s/(.*);(.*)/$2-$1/ RULE:[1:$1@$0](odd@.*) DEFAULT'

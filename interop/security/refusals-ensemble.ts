@@ -12,8 +12,8 @@ import {
   type RunningServer,
   startServer,
 } from '@quorate/server'
-import { eventually } from '../harness/eventually.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
+import { eventually } from '../../harness/wait.ts'
+import { freePorts } from '../../harness/ports.ts'
 
 export type PortName = 'client' | 'election' | 'quorum'
 
@@ -73,7 +73,7 @@ export async function withSecuredEnsemble(
       `${prefix}enabledProtocols=TLSv1.3`,
     ]
   }
-  const ports = await reservedPorts(9)
+  const ports = await freePorts(9)
   const portsOf = (id: number): Target['ports'] => {
     const [client, quorum, election] = ports.slice(3 * id - 3)
     return { client: client!, quorum: quorum!, election: election! }

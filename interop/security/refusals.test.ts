@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { DevelopmentCa, type IssueOptions, type LogCode } from '@quorate/server'
-import { eventually } from '../harness/eventually.ts'
+import { eventually } from '../../harness/wait.ts'
 import {
   newTrust,
   type PortName,

@@ -17,10 +17,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { ZooKeeper } from '@quorate/client'
 import { DevelopmentCa } from '@quorate/server'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
-import { Ensemble } from '../harness/ensemble.ts'
-import { eventually } from '../harness/eventually.ts'
-import { reservedPorts } from '../harness/reserved-ports.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { eventually } from '../../harness/wait.ts'
+import { freePorts } from '../../harness/ports.ts'
 
 const host = '127.0.0.1'
 const sessionsPerServer = 4
@@ -61,7 +61,7 @@ test(
       await ensemble.dispose()
       rmSync(directory, { recursive: true })
     })
-    const ports = await reservedPorts(3)
+    const ports = await freePorts(3)
     for (const { id, configurationFile } of ensemble.members) {
       const stores = ['ssl.', 'ssl.quorum.'].flatMap((prefix) => [
         `${prefix}keyStore.location=${path(`server${id}`)}`,

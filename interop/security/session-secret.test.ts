@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { sessionPassword } from '@quorate/protocol'
-import { Ensemble } from '../harness/ensemble.ts'
-import { RawSession } from '../harness/raw-session.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 
 test('no session is lost, and clients can move at every step', { timeout: 180_000 }, async () => {
   await using disposables = new AsyncDisposableStack()

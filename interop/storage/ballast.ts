@@ -10,7 +10,7 @@ import {
   openAcl,
   pathWatchRequest,
 } from '@quorate/protocol'
-import { RawSession } from '../harness/raw-session.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 
 export const storedMode: readonly string[] = [
   'quorate.storage=rocksdb',

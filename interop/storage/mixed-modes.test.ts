@@ -1,9 +1,9 @@
 /** One ensemble of an Apache ZooKeeper server, a Quorate server in memory and one on RocksDB. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Ensemble } from '../harness/ensemble.ts'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
-import { serverFigures } from '../harness/server-word.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { serverFigures } from '../../harness/server-word.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from '../mixed/equal-trees.ts'
 import { mixedOptions } from '../mixed/mixed-options.ts'
 import { Ballast } from './ballast.ts'

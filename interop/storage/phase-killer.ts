@@ -1,7 +1,7 @@
 /** Kills a server during a phase. It suspends the process first, so that the phase of each kill is known rather than assumed. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Random } from '../differential/random.ts'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { isInPhase, type Phase, phases } from './store-files.ts'
 
 export interface PhaseKills {

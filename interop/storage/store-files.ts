@@ -1,7 +1,7 @@
 /** What a server is doing to its data directory, judged from outside by its files. */
 import { lstatSync, readdirSync, readlinkSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import type { EnsembleMember } from '../harness/ensemble-member.ts'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 
 export const phases = ['flush', 'checkpoint', 'to-memory', 'to-rocksdb', 'install'] as const
 

@@ -9,8 +9,8 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { installProject, packTarballs } from '../../scripts/package-tarballs.ts'
-import { impatient, installOnce } from '../harness/cached-install.ts'
-import { ChildProgram } from '../harness/child-program.ts'
+import { impatient, installOnce } from '../../harness/cached-install.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
 import { jest, nodeTest, sampleFor, type Tally, type TestRunner, vitest } from './test-runner.ts'
 
 const versionByRunner = { vitest: '5.1.1', jest: '30.5.2' }

@@ -6,11 +6,11 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { CertificateAuthority } from '../../harness/certificates.ts'
-import { ChildProgram } from '../../harness/child-program.ts'
-import { eventually } from '../../harness/eventually.ts'
-import { reservedPorts } from '../../harness/reserved-ports.ts'
-import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
+import { CertificateAuthority } from '../../../harness/certificates.ts'
+import { ChildProgram } from '../../../harness/child-program.ts'
+import { eventually } from '../../../harness/wait.ts'
+import { freePorts } from '../../../harness/ports.ts'
+import { type ProgramResult, runProgram } from '../../../harness/run-program.ts'
 
 const timeoutMs = 180_000
 
@@ -29,7 +29,7 @@ export class ApiServer {
   }
 
   async start(): Promise<void> {
-    const [port, etcdPort, etcdPeerPort] = await reservedPorts(3)
+    const [port, etcdPort, etcdPeerPort] = await freePorts(3)
     this.port = port!
     const etcdUrl = `http://127.0.0.1:${etcdPort}`
     await this.#launch('etcd', {

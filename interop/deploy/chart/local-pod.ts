@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { ChildProgram } from '../../harness/child-program.ts'
-import { repositoryRoot } from '../../harness/repository.ts'
+import { ChildProgram } from '../../../harness/child-program.ts'
+import { repositoryRoot } from '../../../harness/repository.ts'
 import type { Container, KubernetesObject, PodTemplate, Volume } from './objects.ts'
 
 const serviceAccountPath = '/var/run/secrets/kubernetes.io/serviceaccount'

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually } from '../../harness/eventually.ts'
-import { repositoryRoot } from '../../harness/repository.ts'
-import { reservedPorts } from '../../harness/reserved-ports.ts'
+import { eventually } from '../../../harness/wait.ts'
+import { repositoryRoot } from '../../../harness/repository.ts'
+import { freePorts } from '../../../harness/ports.ts'
 import { type ApiServer, outputOf } from './api-server.ts'
 import { LocalPod } from './local-pod.ts'
 import { isStatefulSet, type KubernetesObject, type StatefulSet } from './objects.ts'
@@ -170,7 +170,7 @@ export class LocalRelease {
 
 /** The pods share one network stack, so each binds only its own address. */
 async function localValues(usesTls: boolean): Promise<object> {
-  const [client, secureClient, quorum, election, admin] = await reservedPorts(5)
+  const [client, secureClient, quorum, election, admin] = await freePorts(5)
   const addressKeys = [
     usesTls ? 'secureClientPortAddress' : 'clientPortAddress',
     'admin.serverAddress',

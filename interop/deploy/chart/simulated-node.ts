@@ -6,8 +6,8 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ChildProgram } from '../../harness/child-program.ts'
-import { eventually } from '../../harness/eventually.ts'
+import type { ChildProgram } from '../../../harness/child-program.ts'
+import { eventually } from '../../../harness/wait.ts'
 import { type ApiServer, outputOf } from './api-server.ts'
 import { LocalPod } from './local-pod.ts'
 import type { KubernetesObject, Pod } from './objects.ts'

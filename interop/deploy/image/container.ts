@@ -2,9 +2,9 @@
 import { chownSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NamespaceNetwork } from '../../faults/network/namespace-network.ts'
-import { ChildProgram } from '../../harness/child-program.ts'
-import { eventually } from '../../harness/eventually.ts'
-import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
+import { ChildProgram } from '../../../harness/child-program.ts'
+import { eventually } from '../../../harness/wait.ts'
+import { type ProgramResult, runProgram } from '../../../harness/run-program.ts'
 import type { Image } from './containerfile.ts'
 
 export interface ContainerOptions {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { repositoryRoot } from '../../harness/repository.ts'
-import { runProgram } from '../../harness/run-program.ts'
+import { repositoryRoot } from '../../../harness/repository.ts'
+import { runProgram } from '../../../harness/run-program.ts'
 
 export interface Image {
   readonly root: string

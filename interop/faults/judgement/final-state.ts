@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ErrorCode, type Zxid } from '@quorate/protocol'
 import { CommittedTree, type NodeView, type TxnHistory } from '@quorate/simulator'
-import { eventually } from '../../harness/eventually.ts'
+import { eventually } from '../../../harness/wait.ts'
 import { dumpTree, type NodeDump, NodeUnreadable } from '../../interchange/tree-dump.ts'
 import type { FaultMember } from '../fault-member.ts'
 

@@ -5,7 +5,7 @@
  * 2. `heal` ends all that was begun, whatever it was.
  * 3. `dispose` works at any moment, at once, and more than once: it is what the end of the process calls.
  */
-import type { ServerCommand } from '../../harness/server-process.ts'
+import type { ServerCommand } from '../../../harness/server-process.ts'
 
 /** A server's id, or all clients together. */
 export type Place = number | 'clients'

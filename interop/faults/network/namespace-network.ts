@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs'
 import { complaintOf, run } from '../commands.ts'
-import type { ServerCommand } from '../../harness/server-process.ts'
+import type { ServerCommand } from '../../../harness/server-process.ts'
 import {
   type Address,
   type Condition,

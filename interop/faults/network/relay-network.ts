@@ -3,8 +3,8 @@
  * server's zoo.cfg names the others by the ports of its own relays to them, so that a connection's ways are known.
  */
 import type { Prng } from '@quorate/simulator'
-import { reservedPorts } from '../../harness/reserved-ports.ts'
-import type { ServerCommand } from '../../harness/server-process.ts'
+import { freePorts } from '../../../harness/ports.ts'
+import type { ServerCommand } from '../../../harness/server-process.ts'
 import {
   type Address,
   type Condition,
@@ -55,7 +55,7 @@ export class RelayNetwork implements FaultNetwork {
     const pairs = ids.flatMap((to) =>
       [...ids, 'clients' as const].filter((from) => from !== to).map((from) => ({ from, to })),
     )
-    const ports = [...(await reservedPorts(3 * (ids.length + pairs.length)))]
+    const ports = [...(await freePorts(3 * (ids.length + pairs.length)))]
     const next = (): Ports => ({
       client: ports.pop()!,
       quorum: ports.pop()!,

@@ -1,9 +1,9 @@
 /** What a load leaves behind: all that was acknowledged, and nothing that was to go. */
 import assert from 'node:assert/strict'
 import { getChildrenResponse, OpCode, pathWatchRequest } from '@quorate/protocol'
-import type { Ensemble } from '../../harness/ensemble.ts'
-import { eventually } from '../../harness/eventually.ts'
-import { RawSession } from '../../harness/raw-session.ts'
+import type { Ensemble } from '../../../harness/ensemble.ts'
+import { eventually } from '../../../harness/wait.ts'
+import { RawSession } from '../../../harness/raw-session.ts'
 import type { NodeDump } from '../../interchange/tree-dump.ts'
 import type { LoadReport, WriterRecord } from './kazoo-load.ts'
 

@@ -9,8 +9,8 @@ import {
   pathVersionRequest,
   pathWatchRequest,
 } from '@quorate/protocol'
-import { eventually } from '../../harness/eventually.ts'
-import { RawSession } from '../../harness/raw-session.ts'
+import { eventually } from '../../../harness/wait.ts'
+import { RawSession } from '../../../harness/raw-session.ts'
 
 const root = '/short-lived'
 const timeToLiveMs = 1_000

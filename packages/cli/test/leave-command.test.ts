@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { freePorts } from '../../server/test/free-ports.ts'
+import { freePorts } from '../../../harness/ports.ts'
 import { parseLeaveArguments } from '../src/leave/leave-arguments.ts'
 import { runCommand } from './command-run.ts'
 

@@ -8,7 +8,7 @@ import { rethrow, writePartitionMarker } from '@quorate/log'
 import { run as convert } from '../src/convert-command.ts'
 import { run as recover } from '../src/recover-command.ts'
 import { toolDisk } from '../src/tool-disk.ts'
-import { freePorts } from '../../server/test/free-ports.ts'
+import { freePorts } from '../../../harness/ports.ts'
 import { runTool } from './tool-run.ts'
 
 it('convert and recover refuse a partitioned directory', async (t) => {

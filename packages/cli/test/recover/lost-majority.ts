@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZooKeeper } from '@quorate/client'
 import { type LogLine, resolveConfig, type RunningServer, startServer } from '@quorate/server'
-import { freePorts } from '../../../server/test/free-ports.ts'
+import { freePorts } from '../../../../harness/ports.ts'
 import { memberMode } from '../../src/ensemble/member-mode.ts'
 
 export class LostMajority {

@@ -14,7 +14,7 @@ import { until } from '../partitions/placed-units.ts'
 import { ask, RawClient } from '../raw-client.ts'
 import { watchSyncs } from '../watched-syncs.ts'
 import { HeldDisk } from './held-disk.ts'
-import { freePorts } from '../free-ports.ts'
+import { freePorts } from '../../../../harness/ports.ts'
 import { TestEnsemble } from './test-ensemble.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'quorate-ensemble-'))

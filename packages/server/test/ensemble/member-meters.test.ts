@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, it } from 'node:test'
 import { MemberMeters } from '../../src/ensemble/member-meters.ts'
-import { freePorts } from '../free-ports.ts'
+import { freePorts } from '../../../../harness/ports.ts'
 import { ask, RawClient } from '../raw-client.ts'
 import { TestEnsemble } from './test-ensemble.ts'
 

@@ -7,7 +7,7 @@ import { after, it } from 'node:test'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
-import { freePorts } from '../free-ports.ts'
+import { freePorts } from '../../../../harness/ports.ts'
 import { LineLog } from '../line-log.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-moved-'))

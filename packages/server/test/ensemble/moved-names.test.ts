@@ -11,7 +11,7 @@ import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { LineLog } from '../line-log.ts'
 import { RawClient } from '../raw-client.ts'
-import { freePorts } from '../free-ports.ts'
+import { freePorts } from '../../../../harness/ports.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'quorate-names-'))
 after(() => rmSync(root, { recursive: true }))

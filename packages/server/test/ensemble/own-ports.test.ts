@@ -9,7 +9,7 @@ import { PeerPort } from '../../src/network/peer-ports/peer-port.ts'
 import { PeerSockets } from '../../src/network/peer-ports/peer-sockets.ts'
 import { clientPortOptionsOf } from '../../src/lifecycle/server-options.ts'
 import { silentHandler } from '../network/client-port/silent-handler.ts'
-import { freePorts } from '../free-ports.ts'
+import { freePorts } from '../../../../harness/ports.ts'
 
 const opened: OwnPorts[] = []
 const strangers: Server[] = []

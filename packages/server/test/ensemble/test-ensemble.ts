@@ -5,7 +5,7 @@ import { resolveConfig } from '../../src/config/server-config.ts'
 import type { Machine } from '../../src/machine.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
-import { freePorts } from '../free-ports.ts'
+import { freePorts } from '../../../../harness/ports.ts'
 import { LineLog } from '../line-log.ts'
 import { ask } from '../raw-client.ts'
 

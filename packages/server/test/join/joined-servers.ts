@@ -13,7 +13,7 @@ import {
   type ServerConfig,
   startServer,
 } from '../../src/index.ts'
-import { freePorts } from '../free-ports.ts'
+import { freePorts } from '../../../../harness/ports.ts'
 import { LineLog } from '../line-log.ts'
 
 export type Keys = Readonly<Record<string, string | number | boolean | undefined>>

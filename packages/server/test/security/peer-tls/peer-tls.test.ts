@@ -15,7 +15,7 @@ import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import { DevelopmentCa, type IssuedCertificate } from '../../../src/security/development-ca.ts'
 import { CertificateHosts } from '../../../src/security/peer-tls/certificate-hosts.ts'
 import { handshakesMax, PeerTls } from '../../../src/security/peer-tls/peer-tls.ts'
-import { freePorts } from '../../free-ports.ts'
+import { freePorts } from '../../../../../harness/ports.ts'
 import { LineLog } from '../../line-log.ts'
 
 const host = '127.0.0.1'

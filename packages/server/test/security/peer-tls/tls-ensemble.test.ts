@@ -16,7 +16,7 @@ import {
 } from '@quorate/protocol'
 import { DevelopmentCa } from '../../../src/security/development-ca.ts'
 import { TestEnsemble } from '../../ensemble/test-ensemble.ts'
-import { freePorts } from '../../free-ports.ts'
+import { freePorts } from '../../../../../harness/ports.ts'
 import { RawClient } from '../../raw-client.ts'
 import { bare, loopback, usage } from '../tls/bare-certificates.ts'
 

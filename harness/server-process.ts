@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ChildProgram } from './child-program.ts'
-import { freePort } from './free-port.ts'
+import { freePort } from './ports.ts'
 import { awaitServing } from './serving.ts'
 
 export interface ServerOptions {

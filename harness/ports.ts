@@ -30,6 +30,10 @@ export async function freePorts(wanted: number): Promise<readonly number[]> {
   return ports
 }
 
+export async function freePort(): Promise<number> {
+  return (await freePorts(1))[0]!
+}
+
 /** @returns the first port of the block */
 async function claimBlock(): Promise<number> {
   for (let attempt = 0; attempt < blockCount; attempt++) {

@@ -6,9 +6,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { EnsembleMember, type KindName, type MemberSettings } from './ensemble-member.ts'
-import { eventually } from './eventually.ts'
+import { eventually } from './wait.ts'
 import { installForeignPrograms } from './install.ts'
-import { reservedPorts } from './reserved-ports.ts'
+import { freePorts } from './ports.ts'
 
 export interface EnsembleOptions {
   /** One each; the ids are 1, 2 and so on. With equal history the highest id of those that vote first is elected. */
@@ -52,7 +52,7 @@ export class Ensemble {
     const { voters, observers = [], configuration = [] } = options
     const kinds = [...voters, ...observers]
     if (kinds.includes('apache')) installForeignPrograms()
-    const ports = await reservedPorts(3 * kinds.length)
+    const ports = await freePorts(3 * kinds.length)
     const directory = mkdtempSync(join(tmpdir(), 'interop-ensemble-'))
     const settings = kinds.map((kind, i): MemberSettings => {
       const own = join(directory, `server${i + 1}`)

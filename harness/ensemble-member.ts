@@ -6,7 +6,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import { join } from 'node:path'
 import { apache } from './apache-server.ts'
 import { ChildProgram } from './child-program.ts'
-import { eventually } from './eventually.ts'
+import { eventually } from './wait.ts'
 import { quorate } from './quorate-server.ts'
 import type { ServerKind } from './server-process.ts'
 import { type Mode, serverFigures, type ServerState, serverState } from './server-word.ts'

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 export const launcherClass = 'ApacheLauncher'
 
 const source = join(import.meta.dirname, `${launcherClass}.java`)
-const cache = join(import.meta.dirname, '../../node_modules/.cache/apache-launcher')
+const cache = join(import.meta.dirname, '../node_modules/.cache/apache-launcher')
 
 /** @returns the directory to add to the class path */
 export function compileLauncher(classPath: string): string {

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { ChildProgram } from './child-program.ts'
-import { eventually } from './eventually.ts'
-import { freePort } from './free-port.ts'
+import { eventually } from './wait.ts'
+import { freePort } from './ports.ts'
 import { installKerberos } from './install.ts'
 
 export class Kdc {

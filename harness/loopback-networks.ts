@@ -5,7 +5,7 @@
  * Connections within a network have both their ends in it, as they have on machines with two interfaces: servers look at the other
  * end's address to find out whether it can still be reached.
  */
-import { complaintOf, run } from '../faults/commands.ts'
+import { complaintOf, run } from '../interop/faults/commands.ts'
 
 export class LoopbackNetworks {
   readonly #table = `quorate_loopback_${process.pid}`

@@ -3,7 +3,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs'
-import { eventually } from './eventually.ts'
+import { eventually } from './wait.ts'
 
 export interface ProgramOptions {
   readonly command: string

@@ -2,7 +2,7 @@
  * Sees to the foreign programs that the tests run against: Debian packages, installed with apt-get when they are
  * missing and this process may do so.
  *
- *     node --conditions=source interop/harness/install.ts
+ *     node --conditions=source harness/install.ts
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
