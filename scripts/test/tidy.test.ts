@@ -117,7 +117,7 @@ test('every four-letter word is in the monitoring guide', () => {
 
 test('every command of quorate is in the reference', () => {
   const commands = filesBelow('packages/cli/src', '-command.ts')
-    .map((file) => /^packages\/cli\/src\/([a-z]+)-command\.ts$/.exec(file)?.[1])
+    .map((file) => /^packages\/cli\/src\/([a-z]+)\/\1-command\.ts$/.exec(file)?.[1])
     .filter((command) => command !== undefined)
   const page = readText('docs/reference/command-line.md')
   assert.ok(commands.includes('server'))

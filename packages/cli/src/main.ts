@@ -1,6 +1,6 @@
 /** The entry point of the `quorate` command. It loads only the requested command's module, so that a server starts quickly. */
-import { ignoreSignals } from './stop-signals.ts'
-import { goOnUnread } from './unread-output.ts'
+import { ignoreSignals } from './terminal/signals.ts'
+import { ignoreClosedOutput } from './terminal/closed-output.ts'
 
 /** What every `<name>-command.ts` exports. */
 interface CommandModule {
@@ -14,61 +14,64 @@ interface Command {
 }
 
 const commands: Readonly<Record<string, Command>> = {
-  server: { summary: 'run a server', load: () => import('./server-command.ts') },
+  server: { summary: 'run a server', load: () => import('./server/server-command.ts') },
   ensemble: {
     summary: 'run a local ensemble for development and tests',
-    load: () => import('./ensemble-command.ts'),
+    load: () => import('./ensemble/ensemble-command.ts'),
   },
   certificates: {
     summary: 'create a CA, certificates and the zoo.cfg lines that turn on TLS',
-    load: () => import('./certificates-command.ts'),
+    load: () => import('./certificates/certificates-command.ts'),
   },
   shell: {
     summary: 'run zkCli commands against a server, interactively or from a script',
-    load: () => import('./shell-command.ts'),
+    load: () => import('./shell/shell-command.ts'),
   },
   status: {
     summary: 'show the role, lag and health of each member of an ensemble',
-    load: () => import('./status-command.ts'),
+    load: () => import('./status/status-command.ts'),
   },
   leave: {
     summary: 'drain a member and remove it from its cluster',
-    load: () => import('./leave-command.ts'),
+    load: () => import('./leave/leave-command.ts'),
   },
   partitions: {
     summary: 'list the groups and units of a partitioned ensemble, or move a unit',
-    load: () => import('./partitions-command.ts'),
+    load: () => import('./partitions/partitions-command.ts'),
   },
-  bench: { summary: 'benchmark a running server', load: () => import('./bench-command.ts') },
+  bench: { summary: 'benchmark a running server', load: () => import('./bench/bench-command.ts') },
   log: {
     summary: 'print, verify or truncate transaction log files',
-    load: () => import('./log-command.ts'),
+    load: () => import('./log/log-command.ts'),
   },
   snapshot: {
     summary: 'print, verify or summarize snapshot files',
-    load: () => import('./snapshot-command.ts'),
+    load: () => import('./snapshot/snapshot-command.ts'),
   },
   backup: {
     summary: 'save a verified snapshot of a running server',
-    load: () => import('./backup-command.ts'),
+    load: () => import('./backup/backup-command.ts'),
   },
   restore: {
     summary: 'build data directories from a backup, optionally up to a point in time',
-    load: () => import('./restore-command.ts'),
+    load: () => import('./restore/restore-command.ts'),
   },
-  export: { summary: 'write a subtree as JSON', load: () => import('./export-command.ts') },
-  import: { summary: 'create a subtree from JSON', load: () => import('./import-command.ts') },
+  export: { summary: 'write a subtree as JSON', load: () => import('./export/export-command.ts') },
+  import: {
+    summary: 'create a subtree from JSON',
+    load: () => import('./import/import-command.ts'),
+  },
   recover: {
     summary: 'restore an ensemble that has permanently lost its majority',
-    load: () => import('./recover-command.ts'),
+    load: () => import('./recover/recover-command.ts'),
   },
   convert: {
     summary: 'change the consensus engine of a stopped ensemble',
-    load: () => import('./convert-command.ts'),
+    load: () => import('./convert/convert-command.ts'),
   },
   simulate: {
     summary: 'test an ensemble in a deterministic simulation with injected faults',
-    load: () => import('./simulate-command.ts'),
+    load: () => import('./simulate/simulate-command.ts'),
   },
 }
 
@@ -81,7 +84,7 @@ function usage(): string {
 
 async function main(args: readonly string[]): Promise<number> {
   const [name = '', ...rest] = args
-  if (name === 'help' || args.includes('--help') || args.includes('-h')) goOnUnread()
+  if (name === 'help' || args.includes('--help') || args.includes('-h')) ignoreClosedOutput()
   if (name === '--help' || name === '-h' || name === 'help') {
     process.stdout.write(usage())
     return 0

@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import { afterEach, describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { run } from '../src/convert-command.ts'
+import { run } from '../src/convert/convert-command.ts'
 import { scratchFolder } from './ensemble/scratch-folder.ts'
 import { LostMajority } from './recover/lost-majority.ts'
 import { runTool } from './tool-run.ts'

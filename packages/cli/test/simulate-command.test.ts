@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { argumentsOf } from '@quorate/simulator'
-import { parseSimulateArguments } from '../src/simulate-command.ts'
+import { parseSimulateArguments } from '../src/simulate/simulate-command.ts'
 
 test('one seed, some from one on, or a range of seeds is asked for', () => {
   const one = parseSimulateArguments(['--seed', '7', '--steps', '100', '--trace'])

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { argumentsOf, type RunRequest } from '@quorate/simulator'
 import { faultVariable } from '../../simulator/test/planted/fault-variable.ts'
-import { parseSimulateArguments } from '../src/simulate-command.ts'
+import { parseSimulateArguments } from '../src/simulate/simulate-command.ts'
 
 const hook = new URL('../../simulator/test/planted/planting-hook.ts', import.meta.url)
 const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))

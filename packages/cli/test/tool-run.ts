@@ -1,6 +1,6 @@
 /** The commands that look at files, run in this process, and the files that Apache ZooKeeper wrote for their tests. */
 import { readFileSync } from 'node:fs'
-import type { TextOutput } from '../src/text-output.ts'
+import type { TextOutput } from '../src/terminal/text-output.ts'
 
 export function fixturePath(name: string): string {
   return new URL(`fixtures/${name}`, import.meta.url).pathname

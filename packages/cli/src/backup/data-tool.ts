@@ -1,7 +1,7 @@
 /** What `quorate backup`, `restore`, `export` and `import` share: help, the reporting of errors, and exit codes. */
 import { BackupError, printableText } from '@quorate/log'
 import { ConnectionOptionError } from '../connection/connection-error.ts'
-import { isOutputClosed, type TextOutput } from '../text-output.ts'
+import { isOutputClosed, type TextOutput } from '../terminal/text-output.ts'
 import { DataToolError, reasonOf } from './data-tool-error.ts'
 
 /** Prints escaped text. A closed pipe neither interrupts the work nor hides its exit code. */

@@ -14,7 +14,7 @@ import { nativeDecompressor, nativePlatform } from '@quorate/server'
 import { SnapshotCheck } from '@quorate/tree'
 import { readSnapshotOrCheckpoint } from '../snapshot/checkpoint-source.ts'
 import { type ProgressState, startProgress } from '../terminal/progress.ts'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 
 const ports = {
   disk: toolDisk,

@@ -12,8 +12,8 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { rethrow } from '@quorate/log'
-import { stopSignals } from '../stop-signals.ts'
-import { toolDisk } from '../tool-disk.ts'
+import { stopSignals } from '../terminal/signals.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import { DataToolError, reasonOf } from './data-tool-error.ts'
 
 export class PrivateFile {

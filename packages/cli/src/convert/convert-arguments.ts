@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { ConsensusName } from '@quorate/server'
-import { parseConsensusOption } from '../consensus-option.ts'
+import { parseConsensusOption } from '../arguments/consensus-option.ts'
 
 export type ConvertArguments =
   | { readonly action: 'help' }

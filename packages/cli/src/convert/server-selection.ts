@@ -15,7 +15,7 @@ import {
   setZooCfgKey,
   zooCfgValue,
 } from '@quorate/server'
-import { editConfigFile, withClusterId } from '../config-edit.ts'
+import { editConfigFile, withClusterId } from '../offline/config-edit.ts'
 import { EnsembleError } from '../ensemble/ensemble-error.ts'
 import { EnsembleFolder, planName } from '../ensemble/ensemble-folder.ts'
 import { editOwnZooCfg, planOf } from '../ensemble/ensemble-plan.ts'

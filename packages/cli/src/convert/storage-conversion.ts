@@ -29,12 +29,12 @@ import {
   treeStoresOf,
   zooCfgValue,
 } from '@quorate/server'
-import { editConfigFile } from '../config-edit.ts'
+import { editConfigFile } from '../offline/config-edit.ts'
 import type { EnsembleFolder } from '../ensemble/ensemble-folder.ts'
 import { editOwnZooCfg, planOf } from '../ensemble/ensemble-plan.ts'
 import { isAnswered } from '../recover/lost-servers.ts'
 import { startProgress } from '../terminal/progress.ts'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import type { StorageRequest } from './convert-arguments.ts'
 import { ConvertError } from './convert-error.ts'
 import { configFilesIn, locking, openFolder } from './server-selection.ts'

@@ -30,7 +30,7 @@ import {
   resolveConfig,
   ServerError,
 } from '@quorate/server'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import { EnsembleError } from './ensemble-error.ts'
 import {
   checkedPlan,

@@ -8,7 +8,7 @@ import {
   type StorageMode,
   storageModes,
 } from '@quorate/server'
-import { parseConsensusOption } from '../consensus-option.ts'
+import { parseConsensusOption } from '../arguments/consensus-option.ts'
 
 export interface EnsembleOptions {
   readonly folder: string

@@ -2,7 +2,7 @@
 import { LogError, LogFileReader, type LogHeader, type LogTail } from '@quorate/log'
 import { JuteError, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 
 export interface LogVisitor {
   header?(header: LogHeader): void

@@ -14,7 +14,7 @@ import {
   withSession,
 } from '../export/tool-session.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
-import type { TextOutput } from '../text-output.ts'
+import type { TextOutput } from '../terminal/text-output.ts'
 import { ask, groupNumber } from './ask.ts'
 
 const usage = `usage: quorate partitions list [options]

@@ -11,7 +11,7 @@ import { type Messages, runDataTool } from '../backup/data-tool.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { saveBackup } from '../backup/save-backup.ts'
 import { postCommand } from '../backup/snapshot-download.ts'
-import { StandardOutput, type TextOutput } from '../text-output.ts'
+import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 
 const usage = `usage: quorate partitions merge FILE|DIRECTORY [--server URL] [options]
        quorate partitions merge --cancel [--server URL] [options]

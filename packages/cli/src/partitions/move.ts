@@ -13,7 +13,7 @@ import {
   sessionHelp,
   withSession,
 } from '../export/tool-session.ts'
-import type { TextOutput } from '../text-output.ts'
+import type { TextOutput } from '../terminal/text-output.ts'
 import { ask, groupNumber } from './ask.ts'
 
 const usage = `usage: quorate partitions move UNIT GROUP [options]

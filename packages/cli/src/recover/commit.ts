@@ -27,8 +27,8 @@ import {
   blockingConfigurationDisk,
   type Releasable,
 } from '@quorate/server'
-import { editConfigFile, withClusterId } from '../config-edit.ts'
-import { toolDisk } from '../tool-disk.ts'
+import { editConfigFile, withClusterId } from '../offline/config-edit.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import { type CommitRecord, recordFolder, recordPath } from './commit-record.ts'
 import { hasSameHistory } from './new-membership.ts'
 import { RecoverError } from './recover-error.ts'

@@ -20,7 +20,7 @@ import {
   readDataEngine,
 } from '@quorate/server'
 import { readSnapshotOrCheckpoint } from '../snapshot/checkpoint-source.ts'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import { MembershipTrace } from './membership-trace.ts'
 import { ZxidRanges } from './zxid-ranges.ts'
 

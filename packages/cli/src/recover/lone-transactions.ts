@@ -2,7 +2,7 @@
 import { isSuccessor, listLogs, LogFileReader, versionDirectory } from '@quorate/log'
 import { decode, OpCode, opName, txn as txnCodec, type TxnBody, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import type { Survivor } from './survivor.ts'
 
 export interface LoneTransactions {

@@ -17,7 +17,7 @@ import {
   resolveConfig,
   ServerError,
 } from '@quorate/server'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import { type CommitRecord, commitRecords } from './commit-record.ts'
 import { type HistorySurvey, surveyHistory } from './history-survey.ts'
 import type { SurvivorName } from './recover-arguments.ts'

@@ -14,7 +14,7 @@ import {
   type ServerConfig,
   ServerError,
 } from '@quorate/server'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 
 interface Finding {
   readonly level: string

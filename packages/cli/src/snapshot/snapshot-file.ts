@@ -4,7 +4,7 @@ import { loadAtOnce, snapshotCopyAt, type SnapshotSections } from '@quorate/log'
 import { nativeDecompressor, nativePlatform } from '@quorate/server'
 import type { TreeLoader } from '@quorate/tree'
 import { startProgress } from '../terminal/progress.ts'
-import { toolDisk } from '../tool-disk.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import { readSnapshotOrCheckpoint } from './checkpoint-source.ts'
 
 /**

@@ -1,9 +1,9 @@
 /** Prints a whole snapshot, in the format of Apache ZooKeeper's SnapshotFormatter or as JSON lines. */
 import { printableJson, printableText, zxidInName } from '@quorate/log'
 import { formatSessionId, formatZxid, type Zxid } from '@quorate/protocol'
-import { rememberSecond } from '../second-memory.ts'
+import { cacheBySecond } from '../terminal/cache-by-second.ts'
 import { dateText } from '../shell/stat-text.ts'
-import type { TextOutput } from '../text-output.ts'
+import type { TextOutput } from '../terminal/text-output.ts'
 import { NodeCounter, type SnapshotNode, NodeStream } from './node-stream.ts'
 import { readSnapshotFile } from './snapshot-file.ts'
 
@@ -115,4 +115,4 @@ function paddedHex(value: number | bigint): string {
   return `0x${BigInt.asUintN(64, BigInt(value)).toString(16).padStart(14, '0')}`
 }
 
-const dateOf = rememberSecond((timeMs) => dateText(timeMs))
+const dateOf = cacheBySecond((timeMs) => dateText(timeMs))

@@ -1,6 +1,6 @@
 /** Prints a snapshot's subtree totals, in the format of Apache ZooKeeper's SnapshotRecursiveSummary or as JSON lines. */
 import { printableJson, printableText } from '@quorate/log'
-import type { TextOutput } from '../text-output.ts'
+import type { TextOutput } from '../terminal/text-output.ts'
 import { NodeStream } from './node-stream.ts'
 import type { SummaryRange } from './snapshot-arguments.ts'
 import { readSnapshotFile } from './snapshot-file.ts'

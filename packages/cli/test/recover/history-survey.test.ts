@@ -8,7 +8,7 @@ import { encode, makeZxid, OpCode, type SessionId, txn } from '@quorate/protocol
 import { nativePlatform } from '@quorate/server'
 import { Tree } from '@quorate/tree'
 import { surveyHistory } from '../../src/recover/history-survey.ts'
-import { toolDisk } from '../../src/tool-disk.ts'
+import { toolDisk } from '../../src/offline/tool-disk.ts'
 import { scratchFolder } from '../ensemble/scratch-folder.ts'
 
 const scratch = scratchFolder()

@@ -11,7 +11,7 @@ import {
   placed,
   untilGroupsServe,
 } from '../../../server/test/partitions/placed-units.ts'
-import { run as restore } from '../../src/restore-command.ts'
+import { run as restore } from '../../src/restore/restore-command.ts'
 import { scratchFolder } from '../ensemble/scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 

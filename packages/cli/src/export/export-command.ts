@@ -1,0 +1,144 @@
+/** `quorate export`: writes a subtree as JSON. */
+import { parseArgs } from 'node:util'
+import { counted, type Messages, runDataTool } from '../backup/data-tool.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
+import { PrivateFile } from '../backup/private-file.ts'
+import { connectionHelp } from '../connection/connection-flags.ts'
+import { checkedPath, headLine, nodeCountMax, nodeToJson } from './export-format.ts'
+import { SubtreeReader } from './subtree-reader.ts'
+import {
+  type Client,
+  isSystemPath,
+  type SessionArguments,
+  sessionArgumentsOf,
+  sessionFlags,
+  sessionHelp,
+  withSession,
+} from './tool-session.ts'
+import { startProgress } from '../terminal/progress.ts'
+import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
+
+const usage = `usage: quorate export PATH [--output FILE] [options]
+
+Writes a node and its descendants as JSON, with their values, ACLs and types.
+Ephemeral nodes and /zookeeper are left out. The nodes are read one by one, so
+the result is not a consistent view of a subtree that is changing.
+
+options
+  --output FILE                 a new, private file (default: standard output)
+  --without-acls                leave out the ACLs
+  --skip-unreadable             leave out subtrees that cannot be read, and list them
+${sessionHelp}
+  --help                        print this help
+
+${connectionHelp}
+
+exit codes: 0 the export is complete, 1 it failed, 2 invalid arguments
+`
+
+interface ExportArguments extends SessionArguments {
+  readonly root: string
+  readonly file: string | undefined
+  readonly readsAcls: boolean
+  readonly skipsUnreadable: boolean
+}
+
+/** @returns the exit code */
+export function run(
+  args: readonly string[],
+  output: TextOutput = new StandardOutput(),
+): Promise<number> {
+  return runDataTool({ name: 'export', usage, parse, work }, args, output)
+}
+
+function parse(args: string[]): ExportArguments {
+  const { values, positionals } = parseArgs({
+    args,
+    allowPositionals: true,
+    options: {
+      ...sessionFlags,
+      output: { type: 'string' },
+      'without-acls': { type: 'boolean', default: false },
+      'skip-unreadable': { type: 'boolean', default: false },
+    },
+  })
+  if (positionals.length !== 1) throw new Error('Name one path to export')
+  if (values.output === '') throw new Error('The value of --output is empty')
+  return {
+    ...sessionArgumentsOf(values),
+    root: checkedPath('path', positionals[0]),
+    file: values.output === '-' ? undefined : values.output,
+    readsAcls: !values['without-acls'],
+    skipsUnreadable: values['skip-unreadable'],
+  }
+}
+
+async function work(
+  options: ExportArguments,
+  messages: Messages,
+  output: TextOutput,
+): Promise<void> {
+  const file = options.file === undefined ? undefined : PrivateFile.beside(options.file)
+  const write = (line: string): void =>
+    file === undefined ? output.line(line) : file.write(`${line}\n`)
+  try {
+    await withSession(options, messages, async (zk) => {
+      const count = await writeSubtree(zk, options, messages, write)
+      if (options.file === undefined) return output.flush()
+      file?.publish(options.file)
+      messages.say(`Exported ${counted(count, 'node')} to ${options.file}.`)
+    })
+  } finally {
+    file?.close()
+  }
+}
+
+async function writeSubtree(
+  zk: Client,
+  options: ExportArguments,
+  { warn }: Messages,
+  write: (line: string) => void,
+): Promise<number> {
+  const { root, readsAcls, skipsUnreadable } = options
+  const progress =
+    options.file === undefined && process.stdout.isTTY ? undefined : startProgress('Exporting')
+  const reader = new SubtreeReader(zk, {
+    readsAcls,
+    isExcluded: (path) => isSystemPath(options, path) && !isSystemPath(options, root),
+    unreadable: (path, reason) => {
+      if (!skipsUnreadable)
+        throw new DataToolError(
+          'EXPORT_UNREADABLE',
+          `Cannot export ${path}: ${reason}. To leave out such subtrees, pass --skip-unreadable.`,
+        )
+      progress?.clear()
+      warn(`Left out ${path} and its descendants: ${reason}.`)
+    },
+  })
+  let count = 0
+  // A line is written when it is known whether a comma follows it.
+  let line = headLine(root)
+  try {
+    for await (const node of reader.nodes(root)) {
+      write(count === 0 ? line : `${line},`)
+      line = nodeToJson(node)
+      if (++count > nodeCountMax)
+        throw new DataToolError(
+          'EXPORT_TOO_LARGE',
+          `${root} has more than ${nodeCountMax} nodes. Export it in parts, or use "quorate backup".`,
+        )
+      progress?.update({ done: count, unit: 'nodes' })
+    }
+  } finally {
+    progress?.end()
+  }
+  write(line)
+  write(']}')
+  if (reader.ephemeralCount > 0)
+    warn(`Left out ${counted(reader.ephemeralCount, 'ephemeral node')}.`)
+  if (!reader.knowsTypes)
+    warn(
+      'This server does not report node types, so any container and TTL nodes are exported as persistent nodes.',
+    )
+  return count
+}

@@ -1,0 +1,166 @@
+/** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
+import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
+import { counted, type Messages, runDataTool } from '../backup/data-tool.ts'
+import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
+import { connectionHelp } from '../connection/connection-flags.ts'
+import type { ExportedNode } from '../export/export-format.ts'
+import { type Client, isSystemPath, sessionHelp, withSession } from '../export/tool-session.ts'
+import { ExportFile, type Outline, parentOf } from './export-file.ts'
+import { type ImportArguments, parseImportArguments } from './import-arguments.ts'
+import { hasCode, nodeExists, SubtreeWriter } from './subtree-writer.ts'
+import { startProgress } from '../terminal/progress.ts'
+import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
+
+const usage = `usage: quorate import FILE [--to PATH] [options]
+
+Creates the nodes in a file from "quorate export". The whole file is validated
+before anything is written. The import is not atomic, and never deletes a node.
+
+options
+  --to PATH                     the new path of the root (default: as exported)
+  --existing CHOICE             for nodes that exist: fail (default), skip or overwrite
+  --without-acls                ignore the ACLs in the file; new nodes are open to all
+  --jute-maxbuffer BYTES        the server's request limit (default 1048575)
+  --dry-run                     validate the file and look for conflicts; write nothing
+${sessionHelp}
+  --help                        print this help
+
+${connectionHelp}
+
+exit codes: 0 the import is complete, 1 it failed, 2 invalid arguments
+`
+
+/** @returns the exit code */
+export function run(
+  args: readonly string[],
+  output: TextOutput = new StandardOutput(),
+): Promise<number> {
+  return runDataTool({ name: 'import', usage, parse: parseImportArguments, work }, args, output)
+}
+
+async function work(options: ImportArguments, messages: Messages): Promise<void> {
+  const file = new ExportFile(options.file)
+  try {
+    const outline = file.validate((node, root) => checkNode(placed(node, root, options), options))
+    const root = options.to ?? outline.root
+    await withSession(options, messages, async (zk, { digest, sasl, tls }) => {
+      const writer = new SubtreeWriter(
+        zk,
+        options.existing,
+        (digest ?? sasl ?? tls?.cert) !== undefined,
+      )
+      const total = outline.hasChildrenByPath.size
+      const progress = startProgress('Importing')
+      try {
+        if (options.existing === 'fail') await checkAbsent(zk, outline, options)
+        if (options.isDryRun)
+          return messages.say(
+            `Dry run: the file is valid, and has ${counted(total, 'node')} for ${root}.`,
+          )
+        await createAncestors(zk, root, messages)
+        for (const node of file.nodes()) {
+          if (writer.failure !== undefined) break
+          await writer.write(
+            placed(node, outline.root, options),
+            outline.hasChildrenByPath.get(node.path) === true,
+          )
+          progress.update({
+            done: writer.createdCount + writer.existingCount,
+            total,
+            unit: 'nodes',
+          })
+        }
+      } catch (error) {
+        if (error instanceof DataToolError) throw error
+        writer.failure ??= error
+      } finally {
+        await writer.finish()
+        progress.end()
+      }
+      if (writer.failure !== undefined) throw incomplete(writer, options)
+      const verb = options.existing === 'overwrite' ? 'overwrote' : 'kept'
+      const others =
+        writer.existingCount === 0
+          ? ''
+          : `, and ${verb} ${counted(writer.existingCount, 'existing node')}`
+      messages.say(`Created ${counted(writer.createdCount, 'node')} at ${root}${others}.`)
+    })
+  } finally {
+    file.close()
+  }
+}
+
+function movedPath(path: string, root: string, to = root): string {
+  return path === root ? to : childPath(to, path.slice(root === '/' ? 1 : root.length + 1))
+}
+
+function placed(
+  node: ExportedNode,
+  root: string,
+  { to, writesAcls }: ImportArguments,
+): ExportedNode {
+  return { ...node, path: movedPath(node.path, root, to), acl: writesAcls ? node.acl : undefined }
+}
+
+/** A server closes the connection of a request that is too large, without a reason. */
+function checkNode(
+  { path, data, acl = openAcl, ttl }: ExportedNode,
+  options: ImportArguments,
+): void {
+  if (isSystemPath(options, path))
+    throw new Error(`${path} belongs to the server. Choose another path with --to`)
+  const aclBytes = acl.reduce((sum, { id }) => sum + 12 + Buffer.byteLength(id.scheme + id.id), 0)
+  const bytes =
+    (ttl === undefined ? 24 : 32) +
+    Buffer.byteLength(options.chroot + path) +
+    (data?.length ?? 0) +
+    aclBytes
+  if (bytes > options.requestBytesMax)
+    throw new Error(
+      `${path} needs a request of ${bytes} bytes, and the limit is ${options.requestBytesMax}. If the server allows more, pass --jute-maxbuffer`,
+    )
+}
+
+/** The root of the whole tree always exists, so there only its children can conflict. */
+async function checkAbsent(
+  zk: Client,
+  { root, hasChildrenByPath }: Outline,
+  { to = root }: ImportArguments,
+): Promise<void> {
+  const paths =
+    to === '/'
+      ? [...hasChildrenByPath.keys()].filter((path) => path !== root && parentOf(path) === root)
+      : [root]
+  for (const path of paths.map((each) => movedPath(each, root, to)))
+    if (await nodeExists(zk, path))
+      throw new DataToolError(
+        'IMPORT_NODE_EXISTS',
+        `${path} exists already. Nothing was written. Choose another path with --to, or pass --existing skip or --existing overwrite.`,
+      )
+}
+
+async function createAncestors(zk: Client, root: string, { say }: Messages): Promise<void> {
+  const parent = parentOf(root)
+  if (parent === '/' || (await nodeExists(zk, parent))) return
+  await zk.create(parent, new Uint8Array(0), { createParents: true })
+  say(`Created the missing parent ${parent} with an open ACL.`)
+}
+
+function incomplete(
+  { failure, createdCount, unsecuredPaths }: SubtreeWriter,
+  { existing }: ImportArguments,
+): DataToolError {
+  const path =
+    failure instanceof ZooKeeperError && failure.path !== undefined ? ` at ${failure.path}` : ''
+  const parts = [
+    `The import failed${path}, after creating ${counted(createdCount, 'node')}: ${reasonOf(failure)}.`,
+    hasCode(failure, 'Unimplemented') && 'TTL nodes need extendedTypesEnabled=true on the server.',
+    unsecuredPaths.length > 0 &&
+      `The final ACL is missing on ${counted(unsecuredPaths.length, 'node')}, such as ${unsecuredPaths[0]}.`,
+    // Overwriting would replace the nodes that the user asked to keep.
+    existing === 'skip'
+      ? 'Fix the cause, and repeat the import with --existing skip, which changes no existing node or ACL.'
+      : 'Fix the cause, and repeat the import with --existing overwrite.',
+  ]
+  return new DataToolError('IMPORT_INCOMPLETE', parts.filter(Boolean).join(' '), failure)
+}

@@ -1,0 +1,176 @@
+/** `quorate server`: runs one server in the foreground until it receives a stop signal, or checks its configuration. */
+import { existsSync } from 'node:fs'
+import type { AdminOptions, RunningAdmin } from '@quorate/admin'
+import {
+  buildVersion,
+  ConfigError,
+  ExitCode,
+  type LogCode,
+  type ResolvedConfig,
+  resolveConfig,
+  type RunningServer,
+  ServerError,
+  ServerLog,
+  startServer,
+  usesHttp,
+} from '@quorate/server'
+import { stopWithStdin } from '../ensemble/stop-with-stdin.ts'
+import { checkReport, warningLines } from './check-report.ts'
+import { parseServerArguments, usage, UsageError } from './server-arguments.ts'
+import { stopSignals } from '../terminal/signals.ts'
+
+/** Long enough to serve a waiting client first, and short enough that a reader of the log does not notice. */
+const logOpensAfterMs = 50
+/** How long the process may take to flush the log and exit after everything is closed. */
+const endsWithinMs = 5_000
+
+/** @returns the exit code, after the server has stopped */
+export async function run(args: readonly string[]): Promise<number> {
+  let resolved: ResolvedConfig
+  try {
+    const command = parseServerArguments(args)
+    if (command === 'help') {
+      process.stdout.write(usage)
+      return ExitCode.finished
+    }
+    resolved = resolveConfig(command.sources)
+    if (command.isCheck) {
+      const { text, exitCode } = await checkReport(resolved)
+      process.stdout.write(text)
+      return exitCode
+    }
+    if (command.stopsWithStdin) stopWithStdin()
+  } catch (error) {
+    if (!(error instanceof ConfigError) && !(error instanceof UsageError)) throw error
+    const warnings = error instanceof ConfigError ? warningLines(error.notices) : ''
+    process.stderr.write(`${warnings}quorate server: ${error.message} (${error.code})\n`)
+    return ExitCode.invalidInvocation
+  }
+  return await serve(resolved)
+}
+
+async function serve({ config, notices, settings }: ResolvedConfig): Promise<number> {
+  const output = new ServerLog(config.logLevel)
+  const log: ServerLog<LogCode> = output
+  const asked = stopSignal()
+  process.on('SIGQUIT', () => reportQuit(log))
+  for (const { level, code, message } of notices) output.write({ level, code, message })
+  let running: Running
+  try {
+    const started = await Promise.race([start({ config, settings, log }), asked])
+    if (typeof started === 'string') return await leaveStart(started, log)
+    running = started
+  } catch (error) {
+    if (!(error instanceof ServerError)) throw error
+    log.write({ level: 'fatal', code: error.code, message: error.message })
+    process.stderr.write(`quorate server: ${error.message} (${error.code})\n`)
+    await flush(log, error.exitCode)
+    return error.exitCode
+  }
+  // A server that could not start on a full disk has no port yet, and has logged DISK_FULL.
+  if (running.server.operations !== undefined) reportServing(running.server, config, log)
+  setTimeout(() => log.open(), logOpensAfterMs)
+  const code = await untilStopped(running, asked, log)
+  await flush(log, code)
+  return code
+}
+
+function reportServing(
+  server: RunningServer,
+  config: AdminOptions['config'],
+  log: ServerLog<LogCode>,
+): void {
+  const { address, port, securePort } = server
+  const secure = securePort === undefined ? '' : ` TLS is on port ${securePort}.`
+  const waiting =
+    config.ensemble === undefined ? '' : ' Clients are served once a leader is elected.'
+  log.write({
+    level: 'info',
+    code: 'SERVER_SERVING',
+    message: `Listening for clients on ${address}:${port} with data in ${config.dataDir}.${secure} The version is ${buildVersion}.${waiting}`,
+    fields: {
+      version: buildVersion,
+      address,
+      port,
+      ...(securePort !== undefined && { securePort }),
+      dataDir: config.dataDir,
+      dataLogDir: config.dataLogDir,
+    },
+  })
+}
+
+interface Running {
+  readonly server: RunningServer
+  readonly admin: RunningAdmin | undefined
+}
+
+/** The HTTP ports open first, so that probes are answered while the data loads. */
+async function start(options: AdminOptions): Promise<Running> {
+  const { config, log } = options
+  const admin = usesHttp(config)
+    ? await (await import('@quorate/admin')).startAdmin(options)
+    : undefined
+  try {
+    const server = await startServer({ config, log })
+    admin?.attach(server)
+    return { server, admin }
+  } catch (error) {
+    await admin?.stop()
+    throw error
+  }
+}
+
+/** Flushes the log, and forces an exit if the process is still running after `endsWithinMs`. */
+async function flush(log: ServerLog<LogCode>, exitCode: number): Promise<void> {
+  setTimeout(() => exitAtOnce(exitCode), endsWithinMs).unref()
+  await log.flush()
+}
+
+/**
+ * Exits even if threads are blocked in system calls, for example on a log reader that has stalled (such as a pager) or on a DNS lookup.
+ * Such threads block a normal exit, and PID 1 in a container cannot kill itself, so the process execs a shell that exits.
+ */
+function exitAtOnce(exitCode: number): never {
+  const shell = '/bin/sh'
+  // Some containers have no shell, and a failed execve aborts the process.
+  if (existsSync(shell)) process.execve?.(shell, [shell, '-c', `exit ${exitCode}`], {})
+  process.exit(exitCode)
+}
+
+/** Resolves with the first stop signal. Repeating that signal ends the process immediately. */
+function stopSignal(): Promise<string> {
+  return new Promise((resolve) => {
+    for (const signal of stopSignals) process.once(signal, () => resolve(signal))
+  })
+}
+
+/** Operators send SIGQUIT to Apache ZooKeeper to get a thread dump, and do not expect it to stop the server. */
+function reportQuit(log: ServerLog<LogCode>): void {
+  const message =
+    'SIGQUIT was ignored. Quorate has no Java thread dump. To stop the server, send SIGTERM.'
+  log.write({ level: 'warn', code: 'SIGNAL_IGNORED', message })
+}
+
+/** Exits during startup, as with kill -9. No client is served yet and recovery may take long; the next start recovers as after a crash. */
+async function leaveStart(signal: string, log: ServerLog<LogCode>): Promise<never> {
+  const message = `Received ${signal} during startup. Stopping.`
+  log.write({ level: 'info', code: 'SERVER_STOPPING', message })
+  await flush(log, ExitCode.finished)
+  exitAtOnce(ExitCode.finished)
+}
+
+/** Waits for a signal, a failure or the member's removal; the server has stopped afterwards. */
+async function untilStopped(
+  { server, admin }: Running,
+  asked: Promise<string>,
+  log: ServerLog<LogCode>,
+): Promise<number> {
+  const ended = await Promise.race([asked, server.failure, server.removed ?? asked])
+  if (typeof ended === 'string') {
+    log.write({ level: 'info', code: 'SERVER_STOPPING', message: `Received ${ended}. Stopping.` })
+  }
+  await Promise.all([server.stop(), admin?.stop()])
+  if (typeof ended === 'object') return ended.exitCode
+  log.write({ level: 'info', code: 'SERVER_STOPPED', message: 'The server has stopped.' })
+  return ExitCode.finished
+}

@@ -1,0 +1,74 @@
+/** `quorate status`: the state of every member of an ensemble, with an exit code for scripts. */
+import { printableText } from '@quorate/log'
+import { ConnectionOptionError } from '../connection/connection-error.ts'
+import { loadConnectionSecurity } from '../connection/connection-security.ts'
+import { diagnoseTls } from '../connection/tls-diagnosis.ts'
+import { assess, type Health } from './assessment.ts'
+import { surveyAutopilot } from './autopilot-survey.ts'
+import { parseStatusArguments, type StatusArguments, usage } from './status-arguments.ts'
+import { statusJson, statusLines } from './status-report.ts'
+import { surveyEnsemble } from './survey.ts'
+import { isOutputClosed, StandardOutput, type TextOutput } from '../terminal/text-output.ts'
+
+const exitCodes: Readonly<Record<Health, number>> = {
+  healthy: 0,
+  degraded: 1,
+  'no-quorum': 3,
+  unreachable: 4,
+}
+
+/** @returns the exit code */
+export async function run(
+  args: readonly string[],
+  output: TextOutput = new StandardOutput(),
+): Promise<number> {
+  if (args.includes('--help') || args.includes('-h')) {
+    process.stdout.write(usage)
+    return 0
+  }
+  const notice = (text: string): void => output.notice(`quorate status: ${printableText(text)}`)
+  let options: StatusArguments
+  try {
+    options = parseStatusArguments(args)
+  } catch (error) {
+    notice(`${(error as Error).message} See "quorate status --help".`)
+    return 2
+  }
+  try {
+    return await report(options, output, notice)
+  } catch (error) {
+    if (!(error instanceof ConnectionOptionError)) throw error
+    notice(`${error.message} (${error.code})`)
+    return 2
+  }
+}
+
+async function report(
+  options: StatusArguments,
+  output: TextOutput,
+  warn: (text: string) => void,
+): Promise<number> {
+  const security = await loadConnectionSecurity(options.connection, process.env, warn)
+  const survey = await surveyEnsemble(options, security)
+  const status = assess(survey, options.lagMax)
+  const notes = [...status.notes]
+  if (status.health === 'unreachable') {
+    // Asking a silent server again would take another timeout.
+    const rejecting = survey.members.flatMap(({ address, probe }) =>
+      address && probe?.state === 'unreachable' && !probe.reason.startsWith('no answer')
+        ? address
+        : [],
+    )
+    notes.push(...(await diagnoseTls(rejecting, security.tls)))
+  }
+  const autopilot = await surveyAutopilot(survey.members, security, options.timeoutMs)
+  const shown = { ...status, notes, autopilot }
+  try {
+    for (const line of options.isJson ? [statusJson(shown)] : statusLines(shown)) output.line(line)
+    output.flush()
+  } catch (error) {
+    // The exit code reports the health even if nobody reads the output.
+    if (!isOutputClosed(error)) throw error
+  }
+  return exitCodes[status.health]
+}

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
+import { readFileSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { it } from 'node:test'
+import { DevelopmentCa } from '@quorate/server'
+import { startEnsemble } from '@quorate/testkit'
+import { parseCertificateArguments } from '../../src/certificates/certificate-arguments.ts'
+import { CertificateDirectory } from '../../src/certificates/certificate-directory.ts'
+import { runCommand } from '../command-run.ts'
+import { scratchFolder } from '../ensemble/scratch-folder.ts'
+
+const scratch = scratchFolder()
+
+it('writes private files and settings with which an ensemble serves TLS', async () => {
+  const out = join(scratch, 'with space')
+  const { code, stdout } = await runCommand(['certificates', '127.0.0.1,localhost', '--out', out])
+  assert.equal(code, 0)
+  assert.match(stdout, /quorate shell -server 127\.0\.0\.1:2281 --tls-ca '.*with space\/ca\.pem'/)
+  for (const name of ['.', 'ca-key.pem', 'server-127.0.0.1.pem', 'client-admin.pem'])
+    assert.equal(statSync(join(out, name)).mode & 0o077, 0, name)
+  const lines = readFileSync(join(out, 'server-127.0.0.1.cfg'), 'utf8').trim().split('\n')
+  const { secureClientPort, ...settings } = Object.fromEntries(
+    lines.map((line) => line.split('=') as [string, string]),
+  )
+  assert.equal(secureClientPort, '2281')
+  await using ensemble = await startEnsemble(2, {
+    settings: { ...settings, 'client.portUnification': 'true' },
+  })
+  const store = join(out, 'client-admin.pem')
+  const zk = await ensemble.client({ tls: { ca: join(out, 'ca.pem'), cert: store, key: store } })
+  assert.match(JSON.stringify(await zk.whoAmI()), /CN=admin/)
+})
+
+it('keeps the CA and current certificates, and renews the others', async () => {
+  const { path } = await CertificateDirectory.open(join(scratch, 'again'))
+  const read = (name: string): string => readFileSync(join(path, name), 'utf8')
+  const ca = DevelopmentCa.load({ cert: read('ca.pem'), key: read('ca-key.pem') })
+  const directory = await CertificateDirectory.open(path)
+  assert.equal(await directory.ensureServer('a', ['a']), 'created')
+  assert.equal(await directory.ensureServer('a', ['a']), 'kept')
+  assert.equal(await directory.ensureServer('a', ['a', '::1']), 'renewed')
+  assert.ok(
+    new X509Certificate(read('server-a.pem')).verify(new X509Certificate(ca.cert).publicKey),
+  )
+  const { key, cert } = await ca.issue({ name: 'b', notAfter: new Date(Date.now() + 86_400_000) })
+  directory.write('client-b.pem', key + cert, 0o600)
+  assert.equal(await directory.ensureClient('b'), 'renewed')
+})
+
+it('overwrites neither a foreign key store nor half of a CA', async () => {
+  const directory = await CertificateDirectory.open(join(scratch, 'foreign'))
+  const { cert } = await (await DevelopmentCa.create()).issue({ name: 'a' })
+  directory.write('client-a.pem', cert, 0o600)
+  await assert.rejects(directory.ensureClient('a'), { code: 'CERTIFICATE_FOREIGN' })
+  assert.equal(readFileSync(join(directory.path, 'client-a.pem'), 'utf8'), cert)
+  rmSync(join(directory.path, 'ca-key.pem'))
+  await assert.rejects(CertificateDirectory.open(directory.path), {
+    code: 'CERTIFICATE_AUTHORITY_UNUSABLE',
+  })
+})
+
+it('refuses invalid arguments', () => {
+  for (const [args, message] of [
+    [[], /No host/],
+    [['zk1:2181'], /without a port/],
+    [['../zk1'], /Invalid host/],
+    [['zk1', 'ZK1'], /twice/],
+    [['--client', 'a,O=b'], /Invalid --client/],
+    [['zk1', '--port', '0'], /Invalid --port/],
+    [['zk1', '--install-dir', '/a\nskipACL=yes'], /control characters/],
+  ] as const)
+    assert.throws(() => parseCertificateArguments(args), message)
+})

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { freePorts } from '../../../../harness/ports.ts'
+import { parseLeaveArguments } from '../../src/leave/leave-arguments.ts'
+import { runCommand } from '../command-run.ts'
+
+const main = new URL('../../src/main.ts', import.meta.url).pathname
+
+test('a server that leaves exits with code 0', { timeout: 120_000 }, async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-leave-'))
+  const secret = join(directory, 'secret')
+  writeFileSync(secret, 'the secret of the test cluster\n')
+  const ports = await freePorts(6)
+  const start = async (at: number, ...flags: readonly string[]) => {
+    const child = spawn(
+      process.execPath,
+      [
+        ['--conditions=source', main, 'server', ...flags, '--stop-with-stdin'],
+        ['--data-dir', join(directory, `${at}`), '--client-port', `${ports[at]}`],
+        ['--advertise', `127.0.0.1:${ports[at + 1]}:${ports[at + 2]}`],
+        ['--join-secret-file', secret, '--set', 'admin.enableServer=false'],
+      ].flat(),
+    )
+    const exit = once(child, 'exit')
+    t.after(async () => {
+      child.kill('SIGKILL')
+      await exit
+    })
+    let output = ''
+    await new Promise<void>((resolve, reject) => {
+      child.stdout.on('data', (chunk: Buffer) => {
+        output += chunk.toString()
+        if (output.includes('TERM_STARTED')) resolve()
+      })
+      child.on('exit', () => reject(new Error(output)))
+    })
+    return { exit }
+  }
+  const starts = [start(0, '--bootstrap'), start(3, '--join', `127.0.0.1:${ports[0]}`)] as const
+  t.after(() => rmSync(directory, { recursive: true, force: true }))
+  const [, joiner] = await Promise.all(starts)
+  const leave = (at: number, ...flags: readonly string[]) =>
+    runCommand(['leave', '--server', `127.0.0.1:${ports[at]}`, '--secret-file', secret, ...flags])
+
+  assert.match((await leave(0, '--id', '2', '--dry-run')).stdout, /safely[^]*remove server 2/)
+  const { code, stdout } = await leave(3)
+  assert.deepEqual(
+    [code, stdout],
+    [0, 'Draining server 2.\nRemoving server 2.\nServer 2 has left the cluster.\n'],
+  )
+  assert.deepEqual(await joiner.exit, [0, null])
+  const last = await leave(0)
+  assert.equal(last.code, 1)
+  assert.match(last.stderr, /^quorate leave: Server 1 cannot leave now\..*\(LEAVE_UNSAFE\)\n$/)
+})
+
+test('invalid arguments are refused', () => {
+  const secret = ['--secret-file', 'secret']
+  const cases = [
+    [[], /configuration file, or --secret-file/],
+    [[...secret, '--id', 'two'], /--id/],
+    [[...secret, '--timeout', '0'], /--timeout/],
+    [[...secret, '--server', 'a:1,b:2'], /one HOST:PORT/],
+    [['--data-dir', 'data', '--server', 'a:1'], /cannot be combined/],
+    [['--force'], /quorate leave --help/],
+  ] as const
+  for (const [args, message] of cases) assert.throws(() => parseLeaveArguments(args), message)
+})

@@ -1,0 +1,279 @@
+/** `quorate server` as its own process: what it prints, and what it exits with. */
+import assert from 'node:assert/strict'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { connect, createServer, type Server } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { after, afterEach, describe, it } from 'node:test'
+
+const root = mkdtempSync(join(tmpdir(), 'quorate-command-'))
+after(() => rmSync(root, { recursive: true }))
+const main = new URL('../../src/main.ts', import.meta.url).pathname
+const children: ChildProcess[] = []
+afterEach(() => {
+  for (const child of children.splice(0)) child.kill('SIGKILL')
+})
+
+interface Line {
+  readonly code: string
+  readonly port?: number
+  readonly url?: string
+  readonly level: number
+  readonly msg: string
+}
+
+function launch(args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
+  const adminPort = args.includes('--check') ? [] : ['--set=admin.serverPort=0']
+  const words = ['--conditions=source', main, 'server', ...adminPort, ...args]
+  const child = spawn(process.execPath, words, {
+    cwd: root,
+    env: { ...process.env, JVMFLAGS: '', SERVER_JVMFLAGS: '', ...environment },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
+  children.push(child)
+  let errors = ''
+  child.stderr.on('data', (chunk) => (errors += String(chunk)))
+  const exited = once(child, 'close').then(([code]) => ({ code: code as number | null, errors }))
+  return { child, exited, lines: createInterface({ input: child.stdout }) }
+}
+
+/** The first line with this code. */
+async function lineOf(lines: AsyncIterable<string>, code: string): Promise<Line> {
+  for await (const text of lines) {
+    const line = JSON.parse(text) as Line
+    if (line.code === code) return line
+  }
+  throw new Error(`the process ended without ${code}`)
+}
+
+async function ask(port: number, word: string): Promise<string> {
+  const socket = connect(port, '127.0.0.1')
+  socket.write(word)
+  let text = ''
+  for await (const chunk of socket) text += String(chunk)
+  return text
+}
+
+async function takePort(): Promise<{ readonly taken: Server; readonly port: number }> {
+  const taken = createServer()
+  await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve))
+  return { taken, port: (taken.address() as { port: number }).port }
+}
+
+async function freePort(): Promise<number> {
+  const { taken, port } = await takePort()
+  await new Promise((resolve) => taken.close(resolve))
+  return port
+}
+
+describe('quorate server', () => {
+  it('serves without a configuration, tells its port, and stops for SIGTERM with 0', async () => {
+    const { child, exited, lines } = launch(['--client-port', '0', '--data-dir', 'plain'])
+    const { port } = await lineOf(lines, 'SERVER_SERVING')
+    assert.match(await ask(port!, 'srvr'), /Mode: standalone/)
+    child.kill('SIGTERM')
+    assert.deepEqual(await exited, { code: 0, errors: '' })
+  })
+
+  it('serves probes, and exits with 4 if its configured admin port is taken', async () => {
+    const { lines } = launch(['--client-port', '0', '--data-dir', 'admin'])
+    const { url } = await lineOf(lines, 'ADMIN_SERVING')
+    assert.equal((await fetch(`${url}/livez`)).status, 200)
+    const port = `--set=admin.serverPort=${new URL(url!).port}`
+    const second = launch(['--client-port', '0', '--data-dir', 'second', port])
+    const { code, errors } = await second.exited
+    assert.equal(code, 4)
+    assert.match(errors, /is in use.*ADMIN_PORT_UNAVAILABLE/)
+  })
+
+  it('ends when it is stopped though nobody reads its log any more', async () => {
+    const file = join(root, `${'unread'.repeat(40)}.cfg`)
+    // Each makes a line of the log, and all together more than the system takes.
+    const lines = Array.from({ length: 900 }, (_, i) => `metricsProvider.${i}${'x'.repeat(100)}=x`)
+    writeFileSync(
+      file,
+      ['dataDir=unread', 'clientPort=0', 'clientPortAddress=127.0.0.1', ...lines].join('\n'),
+    )
+    const { child } = launch([file])
+    await once(child.stdout, 'data')
+    child.stdout.pause()
+    child.kill('SIGTERM')
+    assert.deepEqual(await once(child, 'exit'), [0, null])
+  })
+
+  it('stops in order when its terminal goes, unless it is to outlive it', async () => {
+    const args = ['--client-port', '0', '--data-dir', 'hangup']
+    const first = launch(args)
+    await lineOf(first.lines, 'SERVER_SERVING')
+    first.child.kill('SIGHUP')
+    assert.equal((await first.exited).code, 0)
+
+    const second = launch(args, { QUORATE_IGNORES_SIGHUP: 'yes' })
+    const { port } = await lineOf(second.lines, 'SERVER_SERVING')
+    second.child.kill('SIGHUP')
+    assert.match(await ask(port!, 'srvr'), /Mode: standalone/)
+    second.child.kill('SIGTERM')
+    assert.equal((await second.exited).code, 0)
+  })
+
+  it('goes on at SIGQUIT, by which servers in Java are asked for their threads', async () => {
+    const { child, exited, lines } = launch(['--client-port', '0', '--data-dir', 'quit'])
+    const { port } = await lineOf(lines, 'SERVER_SERVING')
+    child.kill('SIGQUIT')
+    assert.match(await ask(port!, 'srvr'), /Mode: standalone/)
+    child.kill('SIGTERM')
+    assert.equal((await exited).code, 0)
+  })
+
+  it('says what holds up its start, and can be stopped meanwhile', async () => {
+    mkdirSync(join(root, 'waiting'))
+    writeFileSync(join(root, 'waiting', 'myid'), '1')
+    const file = join(root, 'waiting.cfg')
+    const { taken, port } = await takePort()
+    taken.unref()
+    const quorumPort = await freePort()
+    const servers = [1, 2, 3].map(
+      (id) => `server.${id}=127.0.0.1:${quorumPort}:${port};127.0.0.1:0`,
+    )
+    const keys = ['dataDir=waiting', 'initLimit=5', 'syncLimit=5', 'electionPortBindRetry=0']
+    writeFileSync(file, [...keys, ...servers].join('\n'))
+    const { child, exited, lines } = launch([file])
+    const { msg } = await lineOf(lines, 'PEER_ADDRESS_UNAVAILABLE')
+    assert.match(msg, new RegExp(`election port 127.0.0.1:${port}`))
+    child.kill('SIGTERM')
+    assert.deepEqual(await exited, { code: 0, errors: '' })
+    taken.close()
+  })
+
+  it('does not say that it serves while it looks for a leader', async () => {
+    mkdirSync(join(root, 'lonely'))
+    writeFileSync(join(root, 'lonely', 'myid'), '1')
+    const file = join(root, 'lonely.cfg')
+    const [quorumPort, electionPort] = [await freePort(), await freePort()]
+    const own = `server.1=127.0.0.1:${quorumPort}:${electionPort};127.0.0.1:0`
+    const keys = ['dataDir=lonely', 'initLimit=5', 'syncLimit=5', own]
+    const ports = [await freePort(), await freePort(), await freePort(), await freePort()]
+    const others = [2, 3].map((id) => `server.${id}=127.0.0.1:${ports.pop()}:${ports.pop()}`)
+    writeFileSync(file, [...keys, ...others].join('\n'))
+    const { lines } = launch([file])
+    const { msg } = await lineOf(lines, 'SERVER_SERVING')
+    assert.match(msg, / The version is \d+\.\d+\.\d+/)
+    assert.match(msg, /^Listening for clients on 127\.0\.0\.1:\d+ .* once a leader is elected\.$/)
+  })
+
+  it('writes its log in order, and last why it ended', async () => {
+    const { taken, port } = await takePort()
+    const { exited, lines } = launch(['--client-port', String(port), '--data-dir', 'order'])
+    const codes: string[] = []
+    for await (const line of lines) codes.push((JSON.parse(line) as Line).code)
+    taken.close()
+    assert.deepEqual(codes, ['ADMIN_SERVING', 'RECOVERED', 'CLIENT_PORT_UNAVAILABLE'])
+    assert.equal((await exited).code, 1)
+  })
+
+  it('reads zoo.cfg and JVMFLAGS, and lets --set win', async () => {
+    const file = join(root, 'zoo.cfg')
+    writeFileSync(file, 'dataDir=from-file\nclientPort=1\nclientPortAddress=127.0.0.1\n')
+    const flags = ['--set', 'clientPort=0', '--set', 'tickTime=700']
+    const { child, exited, lines } = launch([file, ...flags], {
+      JVMFLAGS: '-Dzookeeper.4lw.commands.whitelist=conf',
+    })
+    const { port } = await lineOf(lines, 'SERVER_SERVING')
+    assert.match(await ask(port!, 'conf'), /from-file\/version-2\n.*\ntickTime=700\n/s)
+    child.kill('SIGINT')
+    assert.equal((await exited).code, 0)
+  })
+
+  it('can be killed and started again on the same data', async () => {
+    const args = ['--client-port', '0', '--data-dir', 'killed']
+    const first = launch(args)
+    await lineOf(first.lines, 'SERVER_SERVING')
+    first.child.kill('SIGKILL')
+    await first.exited
+    const second = launch(args)
+    await lineOf(second.lines, 'SERVER_SERVING')
+  })
+
+  it('exits with 3 when its data directory is in use', async () => {
+    const args = ['--client-port', '0', '--data-dir', 'held']
+    const { lines } = launch(args)
+    await lineOf(lines, 'SERVER_SERVING')
+    const second = launch(args)
+    const line = await lineOf(second.lines, 'DATA_DIRECTORY_IN_USE')
+    assert.equal(line.level, 60)
+    const { code, errors } = await second.exited
+    assert.equal(code, 3)
+    assert.match(errors, /is in use by process \d+.*DATA_DIRECTORY_IN_USE/)
+  })
+
+  it('exits with 2 for a configuration or a command line that makes no sense', async () => {
+    const file = join(root, 'bad.cfg')
+    writeFileSync(file, 'dataDir=x\nclientPort=maybe\n')
+    const ensemble = join(root, 'ensemble.cfg')
+    writeFileSync(
+      ensemble,
+      'dataDir=x\nclientPort=1\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n',
+    )
+    for (const [args, message] of [
+      [[file], /bad\.cfg line 2: clientPort=maybe is not valid.*\(CONFIG_VALUE_INVALID\)/],
+      [[ensemble], /initLimit is not set.*\(CONFIG_KEY_MISSING\)/],
+      [[join(root, 'missing.cfg')], /cannot be read: ENOENT.*\(CONFIG_UNREADABLE\)/],
+      [['--set', 'x'], /--set expects NAME=VALUE.*\(COMMAND_LINE_INVALID\)/],
+      [['--port', '1'], /COMMAND_LINE_INVALID/],
+      [['a', 'b'], /at most one configuration file, but got 2/],
+    ] as const) {
+      const { code, errors } = await launch(args).exited
+      assert.equal(code, 2, errors)
+      assert.match(errors, message)
+    }
+  })
+
+  it('shows the warnings that explain why it refuses a configuration', async () => {
+    const file = join(root, 'misspelt.cfg')
+    writeFileSync(file, 'datadir=x\nclientPort=0\n')
+    const { code, errors } = await launch(['--check', file]).exited
+    assert.equal(code, 2)
+    assert.match(
+      errors,
+      /^warning: .*Did you mean dataDir\?.*\nquorate server: .*CONFIG_KEY_MISSING/,
+    )
+  })
+
+  it('prints settings, origins and warnings for --check, and changes nothing', async () => {
+    const directory = mkdtempSync(join(root, 'check-'))
+    const file = join(directory, 'zoo.cfg')
+    const { taken, port } = await takePort()
+    const keys = `dataDir=${directory}/data\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`
+    writeFileSync(file, `${keys}preAllocSize=64M\nssl.keyStore.password=walnut\n`)
+    writeFileSync(join(directory, 'java.env'), 'JVMFLAGS=-Djute.maxbuffer=0x400000\n')
+    const { exited, lines } = launch(['--check', file, '--set', 'tickTime=700'])
+    const printed: string[] = []
+    for await (const line of lines) printed.push(line)
+    const report = printed.join('\n')
+    taken.close()
+    assert.deepEqual(await exited, { code: 0, errors: '' })
+    for (const row of [
+      /^ {2}clientPort=\d+ +\S+zoo\.cfg line 2$/m,
+      /^ {2}tickTime=700 +--set$/m,
+      /^ {2}jute\.maxbuffer=4194304 +JVMFLAGS in \S+java\.env line 1$/m,
+      /^ {2}maxSessionTimeout=14000 +default$/m,
+      /^Settings without effect\n {2}ssl\.keyStore\.password=<hidden> /m,
+      /^warning: .*preAllocSize=64M is not valid.*\(CONFIG_VALUE_IGNORED\)$/m,
+      /valid for a standalone server, with 2 warnings\.$/,
+    ]) {
+      assert.match(report, row)
+    }
+    assert.deepEqual(readdirSync(directory).toSorted(), ['java.env', 'zoo.cfg'])
+  })
+
+  it('says how it is used', async () => {
+    const { exited, lines } = launch(['--help'])
+    const text: string[] = []
+    for await (const line of lines) text.push(line)
+    assert.match(text.join('\n'), /^usage: quorate server /)
+    assert.equal((await exited).code, 0)
+  })
+})
