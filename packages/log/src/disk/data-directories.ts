@@ -6,6 +6,7 @@
  */
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Disk, Done } from './disk.ts'
+import { readFile } from './read-file.ts'
 
 export interface DataFile {
   readonly name: string
@@ -77,12 +78,7 @@ export function listSnapshots(disk: Disk, directory: string): readonly SnapshotF
 /** The size in bytes, or 0 if the file cannot be read: another process may be removing it, or it may belong to another user. */
 export function fileSize(disk: Disk, path: string): number {
   try {
-    const file = disk.openForRead(path)
-    try {
-      return file.size()
-    } finally {
-      file.close()
-    }
+    return readFile(disk, path, (file) => file.size())
   } catch {
     return 0
   }

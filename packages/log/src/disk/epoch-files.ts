@@ -5,6 +5,7 @@
  * `done` is called.
  */
 import type { Disk, Done } from './disk.ts'
+import { readHead } from './read-file.ts'
 import { LogError } from '../log-error.ts'
 import { closing, inSteps, type Step } from './steps.ts'
 
@@ -29,11 +30,7 @@ export function readPendingCurrentEpoch(disk: Disk, directory: string): number |
 function readEpochFile(disk: Disk, directory: string, name: string): number | undefined {
   if (!disk.list(directory).includes(name)) return undefined
   const path = `${directory}/${name}`
-  const file = disk.openForRead(path)
-  const bytes = new Uint8Array(textBytesMax)
-  const length = file.read(bytes, 0, textBytesMax, 0)
-  file.close()
-  const text = String.fromCharCode(...bytes.subarray(0, length))
+  const text = String.fromCharCode(...readHead(disk, path, textBytesMax))
   const epoch = Number(text)
   if (!/^-?\d{1,15}\s*$/.test(text)) {
     throw new LogError(

@@ -12,6 +12,7 @@ import { purePlatform } from '@quorate/protocol'
 import { LogError } from '../log-error.ts'
 import { partitionGuardName, versionDirectory } from './data-directories.ts'
 import type { Disk, Done } from './disk.ts'
+import { readHead } from './read-file.ts'
 import { writeFileAtomically } from './epoch-files.ts'
 import { inSteps, type Step } from './steps.ts'
 
@@ -56,14 +57,8 @@ export function isPartitioned(disk: Disk, dataDir: string): boolean {
 export function readPartitionMarker(disk: Disk, dataDir: string): PartitionMarker | undefined {
   if (!isPartitioned(disk, dataDir)) return undefined
   const path = `${versionDirectory(dataDir)}/${partitionMarkerName}`
-  const file = disk.openForRead(path)
-  const bytes = new Uint8Array(markerBytesMax)
-  try {
-    const marker = parseMarker(bytes, file.read(bytes, 0, bytes.length, 0))
-    if (marker !== undefined) return marker
-  } finally {
-    file.close()
-  }
+  const marker = parseMarker(readHead(disk, path, markerBytesMax))
+  if (marker !== undefined) return marker
   throw new LogError(
     'PARTITION_MARKER_BAD',
     `expected the marker of data format ${partitionedDataFormat}. The file is damaged, or was written by a newer version of Quorate`,
@@ -92,9 +87,9 @@ export function writePartitionMarker(
   )
 }
 
-function parseMarker(bytes: Uint8Array, end: number): PartitionMarker | undefined {
+function parseMarker(bytes: Uint8Array): PartitionMarker | undefined {
   try {
-    const text = purePlatform.utf8Decode(bytes, 0, end)
+    const text = purePlatform.utf8Decode(bytes, 0, bytes.length)
     const { format, patterns, serverId } = JSON.parse(text) as Record<string, unknown>
     if (format !== partitionedDataFormat || !Array.isArray(patterns)) return undefined
     if (!patterns.every((pattern) => typeof pattern === 'string')) return undefined

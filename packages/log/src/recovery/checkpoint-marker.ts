@@ -14,6 +14,7 @@ import {
   versionDirectory,
 } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
+import { readHead } from '../disk/read-file.ts'
 import { writeFileAtomically } from '../disk/epoch-files.ts'
 
 /** "QSto" */
@@ -25,12 +26,7 @@ export function markerFormat(disk: Disk, snapshot: SnapshotFile): number | undef
   if (snapshot.compression !== 'none') return undefined
   const head = new Uint8Array(8)
   try {
-    const file = disk.openForRead(snapshot.path)
-    try {
-      file.read(head, 0, head.length, 0)
-    } finally {
-      file.close()
-    }
+    head.set(readHead(disk, snapshot.path, head.length))
   } catch {
     // Recovery reports the error when it tries to load the file as a snapshot.
     return undefined

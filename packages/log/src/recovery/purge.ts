@@ -11,6 +11,7 @@ import {
   type SnapshotFile,
 } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
+import { readFile } from '../disk/read-file.ts'
 import { isPlausibleSnapshot } from '../snapshot/snapshot-reader.ts'
 
 /** Fewer would leave nothing to fall back to. Apache ZooKeeper has the same minimum. */
@@ -66,12 +67,7 @@ export function purgeableBytes(options: PurgeOptions): number {
 
 function sizeOf(disk: Disk, path: string): number {
   try {
-    const file = disk.openForRead(path)
-    try {
-      return file.size()
-    } finally {
-      file.close()
-    }
+    return readFile(disk, path, (file) => file.size())
   } catch (error) {
     if (isUnreadable(error)) return 0
     throw error

@@ -2,16 +2,11 @@
 import type { Zxid } from '@quorate/protocol'
 import { parseSnapshotName, type SnapshotFile } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
+import { readHead } from '../disk/read-file.ts'
 
 /** Recognises the compression by the file's first bytes. The zxid is 0 if the name has none. */
 export function snapshotCopyAt(disk: Disk, path: string): SnapshotFile {
-  const file = disk.openForRead(path)
-  const bytes = new Uint8Array(2)
-  try {
-    file.read(bytes, 0, 2, 0)
-  } finally {
-    file.close()
-  }
+  const bytes = readHead(disk, path, 2)
   const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b
   const isSnappy = bytes[0] === 0x82 && bytes[1] === 0x53
   const compression = isGzip ? 'gz' : isSnappy ? 'snappy' : 'none'

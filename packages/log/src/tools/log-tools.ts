@@ -1,7 +1,9 @@
 /** Manual operations on a log file, for use while the server is stopped. They write a copy and never change the original. */
 import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import type { Disk, DiskFile, Done } from '../disk/disk.ts'
-import { asError, LogError } from '../log-error.ts'
+import { readFile } from '../disk/read-file.ts'
+import { closing, handOver, type Step } from '../disk/steps.ts'
+import { LogError } from '../log-error.ts'
 import { LogFileReader } from '../txn-log/log-file-reader.ts'
 import { findDataEnd } from '../txn-log/torn-tail.ts'
 
@@ -57,34 +59,23 @@ interface PrefixCopy extends LogCopyPlan {
 }
 
 function copyPrefix(disk: Disk, task: PrefixCopy, done: LogCopyDone): void {
-  try {
-    const copy = measurePrefix(disk, task)
-    const target = disk.openForWrite(task.to, { truncate: true })
+  let copy: LogCopy
+  const measureAndCopy: Step = (copied) => {
+    copy = measurePrefix(disk, task)
     const source = disk.openForRead(task.path)
-    copyBytesTo(source, target, copy.offset, (failure) => {
-      try {
-        source.close()
-        target.close()
-      } catch (error) {
-        return done(failure ?? asError(error))
-      }
-      if (failure === undefined) done(undefined, copy)
-      else done(failure)
-    })
-  } catch (error) {
-    done(asError(error))
+    const fillTarget: Step = (filled) => {
+      const target = disk.openForWrite(task.to, { truncate: true })
+      copyBytesTo(source, target, copy.offset, closing(target, filled))
+    }
+    handOver(fillTarget, closing(source, copied))
   }
+  handOver(measureAndCopy, (error) => (error === undefined ? done(undefined, copy) : done(error)))
 }
 
 function measurePrefix(disk: Disk, task: PrefixCopy): LogCopy {
   const prefix = findPrefix(disk, task)
-  const source = disk.openForRead(task.path)
-  try {
-    const dataEnd = findDataEnd(source, prefix.offset, source.size())
-    return { ...prefix, leftOutBytes: dataEnd - prefix.offset }
-  } finally {
-    source.close()
-  }
+  const dataEnd = readFile(disk, task.path, (file) => findDataEnd(file, prefix.offset, file.size()))
+  return { ...prefix, leftOutBytes: dataEnd - prefix.offset }
 }
 
 /** How far the records may be copied, and why no further. */
@@ -120,21 +111,26 @@ function findPrefix(disk: Disk, task: PrefixCopy): Omit<LogCopy, 'leftOutBytes'>
   }
 }
 
+/** Copies the first `length` bytes and fsyncs them. Every failure is passed to `done`. */
 function copyBytesTo(source: DiskFile, target: DiskFile, length: number, done: Done): void {
   const buffer = new Uint8Array(Math.min(copyBytes, length))
   let at = 0
+  let count = 0
   let isWriting = false
   let isLooping = false
+  const copyNext: Step = (written) => {
+    count = source.read(buffer, 0, Math.min(buffer.length, length - at), at)
+    if (count === 0) target.sync(written)
+    else target.write(buffer, 0, count, at, written)
+  }
   // Writes that complete synchronously continue the loop instead of recursing, so a large file cannot overflow the stack.
   const proceed = (): void => {
     if (isLooping) return
     isLooping = true
     while (!isWriting) {
-      const count = source.read(buffer, 0, Math.min(buffer.length, length - at), at)
-      if (count === 0) return target.sync(done)
       isWriting = true
-      target.write(buffer, 0, count, at, (error) => {
-        if (error !== undefined) return done(error)
+      handOver(copyNext, (error) => {
+        if (error !== undefined || count === 0) return done(error)
         at += count
         isWriting = false
         proceed()

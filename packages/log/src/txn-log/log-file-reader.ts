@@ -48,16 +48,15 @@ export class LogFileReader {
     this.path = path
     this.#disk = disk
     this.#file = disk.openForRead(path)
-    this.#size = this.#file.size()
     this.#platform = platform
     const offset = from?.offset ?? 0
-    this.#chunks = new ChunkReader(fileSource(this.#file, offset), {
-      offset,
-      chunkBytes: Math.min(chunkBytesDefault, this.#size + 1),
-    })
-    if (offset > 0) return
     try {
-      this.#readHeader()
+      this.#size = this.#file.size()
+      this.#chunks = new ChunkReader(fileSource(this.#file, offset), {
+        offset,
+        chunkBytes: Math.min(chunkBytesDefault, this.#size + 1),
+      })
+      if (offset === 0) this.#readHeader()
     } catch (error) {
       this.#file.close()
       throw error
