@@ -9,7 +9,6 @@
 import { concatBytes, writeInt32 } from '@quorate/protocol'
 import { keyAfter, prefixRange } from '../ports/key-order.ts'
 import type { KeyRange } from '../ports/key-value-store.ts'
-import { sha256 } from './sha256.ts'
 
 /** The first byte of a key. */
 export const KeyKind = {
@@ -115,4 +114,15 @@ function childPrefix(parent: Uint8Array): Uint8Array {
 function namePart(name: Uint8Array): Uint8Array {
   if (name.length <= nameLengthMax) return name
   return concatBytes([name.subarray(0, nameLengthMax), sha256(name)])
+}
+
+/** The part of Node's API that {@link sha256} uses. This package compiles without Node's types, and imports none of its modules. */
+declare const process: {
+  getBuiltinModule(id: 'node:crypto'): {
+    hash(algorithm: 'sha256', data: Uint8Array, encoding: 'buffer'): Uint8Array
+  }
+}
+
+function sha256(bytes: Uint8Array): Uint8Array {
+  return process.getBuiltinModule('node:crypto').hash('sha256', bytes, 'buffer')
 }

@@ -6,7 +6,6 @@ import { compareKeys, keyLengthMax, type KeyRange } from '@quorate/tree'
 import * as fc from 'fast-check'
 import { childRange, isAbbreviated, nodeKey, pathInKey } from '../../../src/stored/format/keys.ts'
 import { ownedKey } from '../../../src/stored/format/owner-index.ts'
-import { sha256 } from '../../../src/stored/format/sha256.ts'
 
 const options = { seed: 25, numRuns: 300 }
 const name = fc
@@ -22,11 +21,16 @@ const keyOf = (parts: readonly string[]): Uint8Array => nodeKey(pathOf(parts))
 const isIn = ({ start, end }: KeyRange, key: Uint8Array): boolean =>
   compareKeys(start, key) <= 0 && compareKeys(key, end) < 0
 
-test('sha256 agrees with the platform', () => {
-  const property = fc.property(fc.uint8Array({ maxLength: 300, size: 'max' }), (bytes) => {
-    assert.deepEqual(sha256(bytes), new Uint8Array(createHash('sha256').update(bytes).digest()))
-  })
-  fc.assert(property, options)
+test('a long parent path or name is abbreviated by its SHA-256', () => {
+  const [parent, last] = ['p'.repeat(600), 'n'.repeat(300)]
+  const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
+  const parts = [
+    utf8Encode('#'),
+    hash(`/${parent}`),
+    utf8Encode(`/${last.slice(0, 255)}`),
+    hash(last),
+  ]
+  assert.deepEqual(Buffer.from(pathInKey(keyOf([parent, last]))), Buffer.concat(parts))
 })
 
 test('different paths have different keys of bounded length, and a parent sorts first', () => {
