@@ -1,6 +1,4 @@
-/** What a replica needs from the driver that hosts it: sockets, disk and snapshots. The driver executes the calls in order. */
-import type { Zxid } from '@quorate/protocol'
-import type { SnapshotImage } from '@quorate/tree'
+/** What a replica exchanges with the driver that hosts it: client connections and log events. */
 import type { LanePort } from './group/lane-port.ts'
 
 /** The driver's end of one client connection. */
@@ -42,22 +40,4 @@ export interface ReplicaReport<Code extends string = string> {
   /** Says what was found, what was expected and what to do. */
   readonly message: string
   readonly fields?: Readonly<Record<string, unknown>>
-}
-
-/** The driver of the deprecated `Replica`. A `ServerReplica` takes a `ServerDriver`. */
-export interface ReplicaDriver<Code extends string = string> {
-  /** Appends a transaction to the log. The bytes are valid until the fsync that covers it has completed. */
-  append(zxid: Zxid, txn: Uint8Array): void
-  /** Makes the log durable up to `upTo`, then calls `Replica.synced(upTo)`. At most one call is in flight. */
-  sync(upTo: Zxid): void
-  /** Requests one call of `Replica.turnEnded` after all available input has been handled. */
-  requestTurnEnd(): void
-  /**
-   * Calls `Replica.advanceClock` and then `run` after `delayMs`, unless the driver has stopped. Without it, containers and TTL nodes
-   * are cleaned only in `Replica.ticked`.
-   */
-  after?(delayMs: number, run: () => void): void
-  /** Starts a new log file and writes the image to a snapshot file in slices. Not called while a snapshot is being written. */
-  takeSnapshot(image: SnapshotImage): void
-  report(report: ReplicaReport<Code>): void
 }

@@ -23,9 +23,10 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { openAclId } from './acl/acl-table.ts'
+import { DeprecatedTreeMembers } from './compat/tree-members.ts'
 import type { OwnerKind } from './store/node-owner.ts'
 import { formatDigest } from './store/node-digest.ts'
-import { absent, IntField, LongField, type NodeStore } from './store/node-store.ts'
+import { absent, IntField, LongField } from './store/node-store.ts'
 import { NodeReader } from './store/node-reader.ts'
 import { configPath } from './prepare/reserved-paths.ts'
 import { Preparer } from './prepare/preparer.ts'
@@ -69,7 +70,7 @@ export interface TreeOptions {
   }) => void
 }
 
-export class Tree {
+export class Tree extends DeprecatedTreeMembers {
   /** The znodes, for reads. */
   readonly znodes: NodeReader
   /** Undefined for a tree that is held in memory. */
@@ -88,6 +89,7 @@ export class Tree {
   #preparer: Preparer | undefined
 
   constructor(options: TreeOptions) {
+    super(() => this.#state)
     const { platform } = options
     this.#options = options
     this.storage = options.storage && new TreeStorage(options.storage, options, this.outcomes)
@@ -151,11 +153,6 @@ export class Tree {
     return this.#state.digest
   }
 
-  /** @deprecated Use {@link znodes}. In a stored tree, the links between these records reach cached nodes only. */
-  get nodes(): NodeStore {
-    return this.#state.nodes
-  }
-
   /** Timeouts in ms of the global sessions. */
   get timeoutMsBySession(): ReadonlyMap<SessionId, number> {
     return this.#state.timeoutMsBySession
@@ -170,24 +167,9 @@ export class Tree {
     return this.#state.ephemeralCount
   }
 
-  /** @deprecated Use {@link znodes}. A stored tree has to load every ephemeral for this. */
-  get ephemeralsBySession(): ReadonlyMap<SessionId, ReadonlySet<number>> {
-    return this.#state.owners.allEphemerals()
-  }
-
   /** Closed sessions that still own ephemerals, because an earlier leader mistook those for TTL nodes. The leader closes them again. */
   get closedOwners(): ReadonlySet<SessionId> {
     return this.#state.closedOwners
-  }
-
-  /** @deprecated Use {@link znodes}. A stored tree has to load every container for this. */
-  get containers(): ReadonlySet<number> {
-    return this.#state.owners.allCleanable('container')
-  }
-
-  /** @deprecated Use {@link znodes}. A stored tree has to load every TTL node for this. */
-  get ttlNodes(): ReadonlySet<number> {
-    return this.#state.owners.allCleanable('ttl')
   }
 
   /** Creates the nodes that every tree starts with. Call it only on an empty tree that will not load a snapshot. */

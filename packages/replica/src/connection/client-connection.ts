@@ -18,17 +18,14 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { identitiesLength, type Identity, ipIdentity, isSuper, type Watcher } from '@quorate/tree'
+import { DeprecatedConnectionMembers } from '../compat/connection-members.ts'
 import type { ClientLink } from '../driver-port.ts'
 import type { LanePort } from '../group/lane-port.ts'
-import { FlowControl, type InputPhase } from './flow-control.ts'
+import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import type { ConnectionView } from '../monitoring/inspection.ts'
 import { Latency } from '../monitoring/latency.ts'
-import {
-  type DeferredRequest,
-  OutstandingRequests,
-  type RequestLoad,
-} from './outstanding-requests.ts'
+import { OutstandingRequests } from './outstanding-requests.ts'
 import type { ReplyBuffers } from './reply-buffers.ts'
 import type { Session } from '../sessions/session-tracker.ts'
 import type { WithheldEvents } from '../watches/withheld-events.ts'
@@ -49,7 +46,10 @@ export interface ConnectionHost {
   eventSent(lengthBytes: number): void
 }
 
-export class ClientConnection implements ConnectionView, Watcher {
+export class ClientConnection
+  extends DeprecatedConnectionMembers
+  implements ConnectionView, Watcher
+{
   /** The connection's sequence number on its host, starting at 1. */
   readonly ordinal: number
   /** The driver's link, or a wrapper around it. */
@@ -87,6 +87,7 @@ export class ClientConnection implements ConnectionView, Watcher {
   #replyStart = 0
 
   constructor(link: ClientLink, host: ConnectionHost, ordinal: number) {
+    super()
     this.ordinal = ordinal
     this.link = link
     this.lane = link.lane
@@ -114,7 +115,7 @@ export class ClientConnection implements ConnectionView, Watcher {
   /** @deprecated Use {@link attachSession}. */
   set session(session: Session | undefined) {
     this.#session = session
-    this.#setPhase('new', false)
+    if (session !== undefined && this.flow.phase === 'new') this.flow.serve()
   }
 
   get sessionId(): SessionId {
@@ -145,122 +146,6 @@ export class ClientConnection implements ConnectionView, Watcher {
   /** @deprecated Use {@link close}. */
   set isClosed(isClosed: boolean) {
     this.flow.overwrite({ isClosed })
-  }
-
-  /** @deprecated Use `flow.phase`. */
-  get isConnecting(): boolean {
-    return this.flow.phase === 'connecting'
-  }
-
-  /** @deprecated Use `flow.phase`. */
-  set isConnecting(isConnecting: boolean) {
-    this.#setPhase('connecting', isConnecting)
-  }
-
-  /** @deprecated Use `flow.phase`. */
-  get isRefused(): boolean {
-    return this.flow.phase === 'refused'
-  }
-
-  /** @deprecated Use `flow.phase`. */
-  set isRefused(isRefused: boolean) {
-    this.#setPhase('refused', isRefused)
-  }
-
-  /** @deprecated Use `flow.isThrottled`. */
-  get isThrottled(): boolean {
-    return this.flow.isThrottled
-  }
-
-  /** @deprecated Use `flow.isThrottled`. */
-  set isThrottled(isThrottled: boolean) {
-    this.flow.overwrite({ isThrottled })
-  }
-
-  /** @deprecated Use `flow.isBacklogged`. */
-  get isBacklogged(): boolean {
-    return this.flow.isBacklogged
-  }
-
-  /** @deprecated Use `flow.isBacklogged`. */
-  set isBacklogged(isBacklogged: boolean) {
-    this.flow.overwrite({ isBacklogged })
-  }
-
-  /** @deprecated Use `flow.parkedRequest`. */
-  get parkedRequest(): Uint8Array | undefined {
-    return this.flow.parkedRequest
-  }
-
-  /** @deprecated Use `flow.parkedRequest`. */
-  set parkedRequest(parkedRequest: Uint8Array | undefined) {
-    this.#setPhase('parked', parkedRequest !== undefined)
-    this.flow.overwrite({ parkedRequest })
-  }
-
-  /** @deprecated Use `requests.submittedCount`. */
-  get writesSubmitted(): number {
-    return this.requests.submittedCount
-  }
-
-  /** @deprecated Use `requests.submittedCount`. */
-  set writesSubmitted(submittedCount: number) {
-    this.requests.overwrite({ submittedCount })
-  }
-
-  /** @deprecated Use `requests.answeredCount`. */
-  get writesAnswered(): number {
-    return this.requests.answeredCount
-  }
-
-  /** @deprecated Use `requests.answeredCount`. */
-  set writesAnswered(answeredCount: number) {
-    this.requests.overwrite({ answeredCount })
-  }
-
-  /** @deprecated Use `requests.barrierCount`. */
-  get barrierCount(): number {
-    return this.requests.barrierCount
-  }
-
-  /** @deprecated Use `requests.barrierCount`. */
-  set barrierCount(barrierCount: number) {
-    this.requests.overwrite({ barrierCount })
-  }
-
-  /** @deprecated Use `requests.deferred`. */
-  get deferred(): DeferredRequest[] {
-    return this.requests.deferred as DeferredRequest[]
-  }
-
-  /** @deprecated Use `requests.deferredBytes`. */
-  get deferredBytes(): number {
-    return this.requests.deferredBytes
-  }
-
-  /** @deprecated Use `requests.deferredBytes`. */
-  set deferredBytes(deferredBytes: number) {
-    this.requests.overwrite({ deferredBytes })
-  }
-
-  /** @deprecated Use `requests.blocked`. */
-  get deferredBehindWrites(): RequestLoad {
-    return this.requests.blocked
-  }
-
-  /** @deprecated Use `requests.blocked`. */
-  set deferredBehindWrites(blocked: RequestLoad) {
-    this.requests.overwrite({ blocked })
-  }
-
-  /** @deprecated Use `requests.answerBytes`. */
-  get deferredAnswerBytes(): number {
-    return this.requests.answerBytes
-  }
-
-  /** @deprecated Use `requests.answerBytes`. */
-  set deferredAnswerBytes(answerBytes: number) {
-    this.requests.overwrite({ answerBytes })
   }
 
   get identities(): readonly Identity[] {
@@ -380,11 +265,6 @@ export class ClientConnection implements ConnectionView, Watcher {
     return frame
   }
 
-  /** @deprecated Use {@link takeReply}. */
-  cutReply(): Uint8Array {
-    return this.takeReply()
-  }
-
   sendFrame(frame: Uint8Array): void {
     this.beginFrame().writeBytes(frame, 0, frame.length)
     this.endReply()
@@ -459,13 +339,6 @@ export class ClientConnection implements ConnectionView, Watcher {
     this.flush()
     this.flow.close()
     this.link.close(ending)
-  }
-
-  /** Enters or leaves a phase for one of the deprecated setters. */
-  #setPhase(phase: InputPhase, isIn: boolean): void {
-    if (isIn) this.flow.overwrite({ phase })
-    else if (this.flow.phase === phase)
-      this.flow.overwrite({ phase: this.#session === undefined ? 'new' : 'serving' })
   }
 }
 

@@ -28,6 +28,7 @@ import {
 } from '@quorate/log'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
+import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import type { Replayed } from './snapshot-schedule.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
@@ -47,7 +48,7 @@ export type { DiskHistoryOptions }
 
 type LoadCause = Parameters<HistoryObserver['loaded']>[1]
 
-export class DiskHistory implements MemberHistory {
+export class DiskHistory extends DeprecatedHistoryMembers implements MemberHistory {
   readonly #options: DiskHistoryOptions
   /** The directories include the version-2 folder. */
   readonly #directories: HistoryLogOptions
@@ -67,6 +68,7 @@ export class DiskHistory implements MemberHistory {
   #isStateLost = false
 
   constructor(options: DiskHistoryOptions) {
+    super()
     const { disk, platform, dataDirectory, logDirectory } = options
     this.#options = options
     // Shared by all log readers: after a failover, a leader reads the log for all learners at once.
@@ -274,11 +276,6 @@ export class DiskHistory implements MemberHistory {
 
   whenLogIdle(done: () => void): void {
     this.#log.whenIdle(done)
-  }
-
-  /** @deprecated Use {@link whenLogIdle}. */
-  whenLogRests(done: () => void): void {
-    this.whenLogIdle(done)
   }
 
   #openEngineFiles(done: () => void): void {

@@ -16,6 +16,7 @@ import type {
 import { asError, readEpoch, recover, StateSpool, versionDirectory } from '@quorate/log'
 import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
+import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
 import { type DiskHistoryOptions, loaderOptionsOf } from './disk-history-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
@@ -24,7 +25,7 @@ import { HistoryStateReceiver } from './history-state-receiver.ts'
 import type { MemberHistory } from './member-history.ts'
 import { SpoolInMemory } from './spool-in-memory.ts'
 
-export class DisklessHistory implements MemberHistory {
+export class DisklessHistory extends DeprecatedHistoryMembers implements MemberHistory {
   currentEpoch = 0
   acceptedEpoch = 0
   readonly #options: DiskHistoryOptions
@@ -37,6 +38,7 @@ export class DisklessHistory implements MemberHistory {
   #hasFailed = false
 
   constructor(options: DiskHistoryOptions) {
+    super()
     this.#options = options
     this.#loads = new HistoryLoadPacer(options)
     this.#hardState = new HardStateFile(options.disk, versionDirectory(options.dataDirectory))
@@ -145,11 +147,6 @@ export class DisklessHistory implements MemberHistory {
 
   whenLogIdle(done: () => void): void {
     done()
-  }
-
-  /** @deprecated Use {@link whenLogIdle}. */
-  whenLogRests(done: () => void): void {
-    this.whenLogIdle(done)
   }
 
   #readEngineFiles(): void {

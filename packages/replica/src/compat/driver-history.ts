@@ -2,9 +2,27 @@
 import type { Appointment, Proposal } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'
 import type { SnapshotImage, Tree } from '@quorate/tree'
-import type { ReplicaDriver } from '../driver-port.ts'
-import type { StandaloneHistory } from './member-history.ts'
-import type { Replayed } from './snapshot-schedule.ts'
+import type { ReplicaReport } from '../driver-port.ts'
+import type { StandaloneHistory } from '../history/member-history.ts'
+import type { Replayed } from '../history/snapshot-schedule.ts'
+
+/** The driver of the deprecated `Replica`. A `ServerReplica` takes a `ServerDriver`. */
+export interface ReplicaDriver<Code extends string = string> {
+  /** Appends a transaction to the log. The bytes are valid until the fsync that covers it has completed. */
+  append(zxid: Zxid, txn: Uint8Array): void
+  /** Makes the log durable up to `upTo`, then calls `Replica.synced(upTo)`. At most one call is in flight. */
+  sync(upTo: Zxid): void
+  /** Requests one call of `Replica.turnEnded` after all available input has been handled. */
+  requestTurnEnd(): void
+  /**
+   * Calls `Replica.advanceClock` and then `run` after `delayMs`, unless the driver has stopped. Without it, containers and TTL nodes
+   * are cleaned only in `Replica.ticked`.
+   */
+  after?(delayMs: number, run: () => void): void
+  /** Starts a new log file and writes the image to a snapshot file in slices. Not called while a snapshot is being written. */
+  takeSnapshot(image: SnapshotImage): void
+  report(report: ReplicaReport<Code>): void
+}
 
 export class DriverHistory implements StandaloneHistory {
   readonly hardState: undefined = undefined

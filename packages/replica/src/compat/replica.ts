@@ -1,13 +1,13 @@
 /** The form of a standalone replica whose caller recovers the tree and writes the log. It adds no behaviour to `ServerReplica`. */
 import type { Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
-import { ServerReplica } from './composition/server-replica.ts'
-import type { ClientConnection } from './connection/client-connection.ts'
-import type { ClientLink, ReplicaDriver } from './driver-port.ts'
-import { DriverHistory } from './history/driver-history.ts'
-import type { Replayed } from './history/snapshot-schedule.ts'
-import type { Counters, ServerView, SessionsView, WatchesView } from './monitoring/inspection.ts'
-import type { ReplicaOptions } from './replica-options.ts'
+import { ServerReplica } from '../composition/server-replica.ts'
+import type { ClientConnection } from '../connection/client-connection.ts'
+import type { ClientLink } from '../driver-port.ts'
+import { DriverHistory, type ReplicaDriver } from './driver-history.ts'
+import type { Replayed } from '../history/snapshot-schedule.ts'
+import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
 
 /** @deprecated Use {@link ServerReplica}, which also recovers the tree and writes the log. */
 export class Replica {

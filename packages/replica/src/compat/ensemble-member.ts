@@ -2,6 +2,9 @@
 import type {
   ConsensusHost,
   ConsensusName,
+  DialListener,
+  Dialling,
+  HostPort,
   LeaderHost,
   LeaderTerm,
   LearnerHost,
@@ -12,6 +15,7 @@ import type {
   Proposal,
   ZabOptions,
 } from '@quorate/consensus'
+import type { Disk } from '@quorate/log'
 import type { HistorySettings } from '../composition/disk-storage.ts'
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
 import { ServerReplica } from '../composition/server-replica.ts'
@@ -19,7 +23,21 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
-import type { MemberDriver } from './member-driver.ts'
+
+/** The ports of a `ServerReplica` in one object, with a dial method for each peer port. */
+export interface MemberDriver<Code extends string = string>
+  extends ServerDriver<Code>, Omit<PeerDriver, 'dial'> {
+  readonly disk: Disk
+  /** dataDir and dataLogDir; their files are in the folder version-2. */
+  readonly dataDirectory: string
+  readonly logDirectory: string
+  /** @param addresses where the server listens; if empty or absent, the addresses in the membership are used */
+  dialQuorum(serverId: number, listener: DialListener, addresses?: readonly HostPort[]): Dialling
+  /** Called only in an ensemble with observer masters. */
+  dialObserverMaster(serverId: number, listener: DialListener): Dialling
+  /** @param addresses where the server listens; if empty, the addresses in the membership are used */
+  dialElection(serverId: number, listener: DialListener, addresses: readonly HostPort[]): Dialling
+}
 
 export interface EnsembleMemberOptions {
   readonly replica: ReplicaOptions
