@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { MemoryDisk } from '@quorate/log'
 import { CreateMode, ErrorCode, sessionPassword } from '@quorate/protocol'
 import { create, exists } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
@@ -17,7 +16,7 @@ function startAgain(machine: MemberMachine): void {
   machine.start()
 }
 
-function contentsOf(disk: MemoryDisk): readonly unknown[] {
+function contentsOf({ disk }: MemberMachine): readonly unknown[] {
   const folder = '/data/version-2'
   return disk.list(folder).map((name) => [name, disk.contents(`${folder}/${name}`)])
 }
@@ -32,7 +31,7 @@ test('a voter without a disk serves reads, passes writes on and keeps sessions, 
   world.establish()
   assert.equal(machine.member.state, 'observing')
   assert.ok(machine.reports.some(({ code }) => code === 'SERVING_WITHOUT_DISK'))
-  const before = contentsOf(machine.disk)
+  const before = contentsOf(machine)
   const { sessionId } = client.connection
   const back = machine.connectedClient({ sessionId, passwd: sessionPassword(sessionId) })
   assert.equal(back.connection.sessionId, sessionId)
@@ -41,7 +40,7 @@ test('a voter without a disk serves reads, passes writes on and keeps sessions, 
   assert.equal(exists(leader.connectedClient(), '/through').err, ErrorCode.Ok)
   world.run(30_000)
   assert.equal(exists(machine.connectedClient(), '/through').err, ErrorCode.Ok)
-  assert.deepEqual(contentsOf(machine.disk), before)
+  assert.deepEqual(contentsOf(machine), before)
   startAgain(machine)
   world.establish()
   assert.equal(machine.member.state, 'following')

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type MemoryDisk, TxnLogReader } from '@quorate/log'
+import { type Disk, TxnLogReader } from '@quorate/log'
 import {
   Capability,
   type Codec,
@@ -16,7 +16,9 @@ import {
   pathWatchRequest,
   reconfigRequest,
   sessionPassword,
+  utf8Encode,
 } from '@quorate/protocol'
+import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
 import { create, createDefaults, exists, noRecord } from '../replica-fixture.ts'
 import { MemberWorld } from './member-world.ts'
 
@@ -106,7 +108,7 @@ test('a server that does not know yet that the last membership is in force keeps
   assert.ok(last.version > before.version)
   for (const machine of world.machines) machine.crash()
   // It was killed before it had written that down.
-  follower.memberships.committed = before
+  follower.disk.install(committedPath, utf8Encode(before.text))
   follower.start()
   world.runUntil(() => follower.member.state === 'read-only')
   assert.equal(new TextDecoder().decode(follower.member.tree.membership()!), last.text)
@@ -236,7 +238,7 @@ test('ZOOKEEPER-4306: a session with more than a megabyte of ephemeral paths end
   }
   const reader = new TxnLogReader({
     disk: leader.disk,
-    directory: `${leader.logDirectory}/version-2`,
+    directory: '/data/version-2',
     after: 0,
   })
   let longest = 0
@@ -301,7 +303,7 @@ test('a member that loses its leader while its history is cut shows nothing befo
 })
 
 /** From here on the disk's syncs wait until they are called. */
-function holdSyncs(disk: MemoryDisk): (() => void)[] {
+function holdSyncs(disk: Disk): (() => void)[] {
   const syncs: (() => void)[] = []
   const openForWrite = disk.openForWrite.bind(disk)
   disk.openForWrite = (path, options) => {

@@ -7,6 +7,7 @@ import {
   reconfigRequest,
   setDataRequest,
 } from '@quorate/protocol'
+import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
 import { create, exists, type TestClient } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
 
@@ -17,12 +18,13 @@ function established() {
   return { world, leader, follower, third }
 }
 
-/** @returns what lets the next membership that comes into force reach its disk */
-function holdFiles({ memberships, membershipWrites }: MemberMachine): () => void {
+/** Holds the next write of the committed membership, until the returned function is called. */
+function holdFiles({ disk }: MemberMachine): () => void {
   const held: (() => void)[] = []
-  memberships.setCommitted = (membership) => {
-    memberships.committed = membership
-    membershipWrites.add((done) => void held.push(done), assert.ifError)
+  const replace = disk.replace.bind(disk)
+  disk.replace = (path, bytes, done) => {
+    if (path === committedPath) held.push(done)
+    else replace(path, bytes, done)
   }
   return () => held[0]()
 }

@@ -1,31 +1,28 @@
-/** Members of an ensemble with everything real but their machines: disks in memory, links without delay but for the order, virtual time. */
-import {
-  type Appointment,
-  type ConsensusName,
-  type DialListener,
-  type Dialling,
-  type Membership,
-  parseMembership,
-  type PeerLink,
-  type PeerLinkListener,
-  zabDefaults,
-} from '@quorate/consensus'
-import { MemoryDisk, SnapshotWriter, StepQueue } from '@quorate/log'
+/** Real members of an ensemble on the simulator's hosts, network and disks. There are no faults but those that a test injects. */
+import { type ConsensusName, parseMembership, zabDefaults } from '@quorate/consensus'
+import { rethrow } from '@quorate/log'
 import { purePlatform } from '@quorate/protocol'
 import {
   EnsembleMember,
-  type MemberDriver,
+  type EnsembleMemberOptions,
   replicaDefaults,
   type ReplicaReport,
   type StoreOptions,
 } from '@quorate/replica'
-import { MemoryStoreDirectory, type MemoryStoreOptions, type SnapshotImage } from '@quorate/tree'
+import { MemoryStoreDirectory, type MemoryStoreOptions } from '@quorate/tree'
+import { calmDisk, SimulatedDisk } from '../../../simulator/src/disk/simulated-disk.ts'
+import { EventLog } from '../../../simulator/src/event-log.ts'
+import { FaultCounts } from '../../../simulator/src/faults/fault-counts.ts'
+import { viewTree } from '../../../simulator/src/history/tree-view.ts'
+import { Host } from '../../../simulator/src/host.ts'
+import { Network } from '../../../simulator/src/network/network.ts'
+import { Prng } from '../../../simulator/src/prng.ts'
+import { Scheduler } from '../../../simulator/src/scheduler.ts'
+import { KnownTxns } from '../../../simulator/src/server/known-txns.ts'
+import { SimulatedMemberDriver } from '../../../simulator/src/server/simulated-member-driver.ts'
+import { SimulatedMemberships } from '../../../simulator/src/server/simulated-memberships.ts'
+import { usPerMs, type World } from '../../../simulator/src/world.ts'
 import { type ClientWorld, TestClient } from '../replica-fixture.ts'
-
-interface Event {
-  readonly dueMs: number
-  readonly run: () => void
-}
 
 export interface MemberWorldOptions {
   readonly isReadOnlyModeEnabled?: boolean
@@ -33,49 +30,43 @@ export interface MemberWorldOptions {
   readonly consensus?: ConsensusName
   /** The servers that keep their tree in a store, with a cache of a few nodes. */
   readonly storedIds?: readonly number[]
-  /** Anybody may change the membership. */
+  /** Lets any client change the membership. */
   readonly reconfigEnabled?: boolean
   /** Where a member keeps its tree. Default: in memory. */
   readonly storeOf?: (serverId: number) => StoreOptions
 }
 
 const tickTimeMs = 200
+const nameOf = (serverId: number): string => `h${serverId}`
+const ignore = (): void => {}
 
-export class MemberWorld {
-  nowMs = 1_000
+export class MemberWorld implements World {
+  readonly scheduler: Scheduler = new Scheduler(new EventLog())
+  readonly random: Prng = new Prng('members')
+  readonly faults: FaultCounts = new FaultCounts()
+  readonly network: Network = new Network(this)
+  readonly observe = ignore
+  readonly reported = ignore
+  readonly membershipText: string
   readonly machines: readonly MemberMachine[]
-  #events: Event[] = []
 
   constructor(count: number, options: MemberWorldOptions = {}) {
-    const lines = Array.from(
-      { length: count },
-      (_, i) => `server.${i + 1}=h${i + 1}:2:3:participant`,
-    )
-    const membership = parseMembership([...lines, 'version=0'].join('\n'))
-    this.machines = lines.map((_, i) => new MemberMachine(this, i + 1, membership, options))
+    Object.assign(this.network.conditions, { latencyMostUs: 200, splitChance: 0 })
+    const ids = Array.from({ length: count }, (_, i) => i + 1)
+    const lines = ids.map((id) => `server.${id}=${nameOf(id)}:2:3:participant`)
+    this.membershipText = [...lines, 'version=0'].join('\n')
+    this.machines = ids.map((id) => new MemberMachine(this, id, options))
     for (const machine of this.machines) machine.start()
   }
 
-  /** Behind all that is due by then. */
-  after(delayMs: number, run: () => void): Appointment {
-    const event = { dueMs: this.nowMs + delayMs, run }
-    const at = this.#events.findIndex(({ dueMs }) => dueMs > event.dueMs)
-    this.#events.splice(at === -1 ? this.#events.length : at, 0, event)
-    return { cancel: () => void (this.#events = this.#events.filter((it) => it !== event)) }
+  get nowMs(): number {
+    return this.scheduler.nowUs / usPerMs
   }
 
   run(durationMs: number): void {
-    const endMs = this.nowMs + durationMs
-    for (
-      let next = this.#events[0];
-      next !== undefined && next.dueMs <= endMs;
-      next = this.#events[0]
-    ) {
-      this.#events.shift()
-      this.nowMs = Math.max(this.nowMs, next.dueMs)
-      next.run()
-    }
-    this.nowMs = endMs
+    const state = { isOver: false }
+    this.scheduler.after(durationMs * usPerMs, 'test', 'resumes', () => (state.isOver = true))
+    while (!state.isOver) this.scheduler.runNext()
   }
 
   runUntil(isSo: () => boolean): void {
@@ -83,7 +74,7 @@ export class MemberWorld {
       if (isSo()) return
       this.run(10)
     }
-    throw new Error('it has not come to be so in 100 s')
+    throw new Error('the condition did not become true within 100 s')
   }
 
   /** Runs until all machines that are up serve, and returns the leader's. */
@@ -94,104 +85,82 @@ export class MemberWorld {
   }
 }
 
-export class MemberMachine implements MemberDriver, ClientWorld {
+/** One server. Its clients bypass the network, so that a test can read their replies directly. */
+export class MemberMachine implements ClientWorld {
+  readonly world: MemberWorld
   readonly serverId: number
-  readonly disk: MemoryDisk = new MemoryDisk()
-  readonly dataDirectory: string = '/data'
-  readonly logDirectory: string = '/data'
-  readonly reports: ReplicaReport[] = []
+  readonly disk: SimulatedDisk
   readonly closed: TestClient[] = []
-  readonly memberships
-  readonly membershipWrites = new StepQueue()
+  readonly reports: ReplicaReport[] = []
   readonly stores: MemoryStoreDirectory = new MemoryStoreDirectory({
-    defer: (step) => this.later(step),
+    defer: (step) => this.#host.after(usPerMs, 'input', 'completes a store operation', step),
     fault: (operation) => this.storeFault?.(operation),
   })
   storeFault: MemoryStoreOptions['fault']
-  readonly world: MemberWorld
   isUp = false
-  /** The next start is one on a disk that takes nothing. */
+  /** Whether the next start finds the disk full. */
   isDiskless = false
   snapshotCount = 0
   member!: EnsembleMember
-  #life = 0
-  #links: MemoryLink[] = []
+  memberships!: SimulatedMemberships
+  readonly #host: Host
   readonly #options: MemberWorldOptions
 
-  constructor(
-    world: MemberWorld,
-    serverId: number,
-    membership: Membership,
-    options: MemberWorldOptions,
-  ) {
+  constructor(world: MemberWorld, serverId: number, options: MemberWorldOptions) {
     this.world = world
     this.serverId = serverId
     this.#options = options
-    this.memberships = {
-      committed: membership,
-      lastSeen: membership,
-      setCommitted(it: Membership): void {
-        this.committed = it
-      },
-      setLastSeen(it: Membership): void {
-        this.lastSeen = it
-      },
-    }
-  }
-
-  get monotonicMs(): number {
-    return this.world.nowMs
-  }
-
-  get wallMs(): number {
-    return 1_700_000_000_000 + this.world.nowMs
+    this.#host = new Host(nameOf(serverId), world.scheduler)
+    this.#host.powerOn()
+    world.network.addHost(this.#host)
+    this.disk = new SimulatedDisk(this.#host, world, { ...calmDisk, syncMostUs: 200 })
   }
 
   start(): void {
+    const { world, disk } = this
     this.isUp = true
-    const { serverId } = this
-    const { reconfigEnabled = false, consensus = 'zab', storedIds = [] } = this.#options
-    const store = storedIds.includes(serverId)
-      ? { directory: this.stores, cacheBytes: 4_096 }
-      : this.#options.storeOf?.(serverId)
-    this.member = new EnsembleMember(
-      {
-        replica: {
-          ...replicaDefaults,
-          serverId,
-          tickTimeMs,
-          minSessionTimeoutMs: 400,
-          random: () => 0.5,
-          snapCount: this.#options.snapCount ?? replicaDefaults.snapCount,
-          reconfigEnabled,
-          skipAcl: reconfigEnabled,
-        },
-        consensus,
-        zab: {
-          ...zabDefaults,
-          serverId,
-          tickTimeMs,
-          finalizeWaitMs: 20,
-          isDiskless: this.isDiskless,
-          reconfigEnabled,
-        },
-        electionHandshakeTimeoutMs: 500,
-        saysAllAddresses: false,
-        isReadOnlyModeEnabled: this.#options.isReadOnlyModeEnabled ?? false,
-        history: { treeOptions: { platform: purePlatform, extendedTypesEnabled: true }, store },
+    const configuration = { initialText: world.membershipText, parse: parseMembership }
+    this.memberships = new SimulatedMemberships(disk, configuration, ignore)
+    const driver = new SimulatedMemberDriver({
+      world,
+      network: world.network,
+      host: this.#host,
+      disk,
+      memberships: this.memberships,
+      knownTxns: new KnownTxns(),
+      tickTimeMs,
+      settings: { snapshotsHaveOutcomes: true, snapshotSliceBytes: 1 << 20, snapshotPauseUs: 0 },
+      viewTree,
+      nameOf,
+      listener: {
+        reported: ignore,
+        failed: rethrow,
+        synced: ignore,
+        loaded: ignore,
+        termStarted: ignore,
+        termEnded: ignore,
+        snapshotStarted: ignore,
+        snapshotEnded: () => this.snapshotCount++,
       },
-      this,
-    )
-    this.member.start(() => {})
-    this.#tick()
+      createMember: (port) => (this.member = new EnsembleMember(this.#memberOptions(), port)),
+    })
+    driver.report = (report) => this.reports.push(report)
+    const turnEnded = this.member.turnEnded.bind(this.member)
+    this.member.turnEnded = () => {
+      for (const { connection } of this.closed.splice(0)) this.member.disconnected(connection)
+      turnEnded()
+    }
+    driver.start(() => driver.listen())
   }
 
+  /** Ends the process and loses what was not fsynced. The peers see their connections reset. */
   crash(): void {
     this.isUp = false
-    this.#life++
-    this.disk.crash()
+    this.closed.length = 0
+    this.world.network.processEnded(this.#host, false)
+    this.#host.endProcess(false)
+    this.disk.losePower()
     this.stores.crash()
-    for (const link of this.#links.splice(0)) link.break()
   }
 
   connectedClient(options: Parameters<TestClient['connect']>[0] = {}): TestClient {
@@ -212,150 +181,32 @@ export class MemberMachine implements MemberDriver, ClientWorld {
     this.member.drained(client.connection)
   }
 
-  after(delayMs: number, run: () => void): Appointment {
-    return this.world.after(delayMs, this.#inThisLife(run))
-  }
-
-  dialQuorum(serverId: number, listener: DialListener): Dialling {
-    return this.#dial(serverId, listener, (member, link) => member.learnerConnected(link))
-  }
-
-  dialObserverMaster(serverId: number, listener: DialListener): Dialling {
-    return this.#dial(serverId, listener, (member, link) => member.observerConnected(link))
-  }
-
-  dialElection(serverId: number, listener: DialListener): Dialling {
-    return this.#dial(serverId, listener, (member, link) => member.electionConnected(link))
-  }
-
-  requestTurnEnd(): void {
-    this.after(0, () => {
-      for (const { connection } of this.closed.splice(0)) this.member.disconnected(connection)
-      this.member.turnEnded()
-    })
-  }
-
-  writeSnapshot(image: SnapshotImage, ended: () => void): void {
-    const writer = new SnapshotWriter(this.disk, '/data/version-2', image, {
-      platform: purePlatform,
-    })
-    const step = (): void =>
-      writer.step((error, isFinished) => {
-        if (error !== undefined) throw error
-        if (!isFinished) return step()
-        this.snapshotCount++
-        this.after(0, ended)
-      })
-    step()
-  }
-
-  abortSnapshot(): void {}
-
-  report(report: ReplicaReport): void {
-    this.reports.push(report)
-  }
-
-  failed(error: Error): void {
-    throw error
-  }
-
-  owns(link: MemoryLink): void {
-    this.#links.push(link)
-  }
-
-  later(run: () => void): void {
-    this.after(1, run)
-  }
-
-  #tick(): void {
-    this.after(tickTimeMs / 2, () => {
-      this.member.ticked()
-      this.#tick()
-    })
-  }
-
-  #inThisLife(run: () => void): () => void {
-    const life = this.#life
-    return () => {
-      if (life === this.#life) run()
+  #memberOptions(): EnsembleMemberOptions {
+    const { serverId, isDiskless } = this
+    const { reconfigEnabled = false, consensus = 'zab', storedIds = [] } = this.#options
+    const store = storedIds.includes(serverId)
+      ? { directory: this.stores, cacheBytes: 4_096 }
+      : this.#options.storeOf?.(serverId)
+    const common = { serverId, tickTimeMs, reconfigEnabled }
+    return {
+      replica: {
+        ...replicaDefaults,
+        ...common,
+        minSessionTimeoutMs: 400,
+        random: () => 0.5,
+        snapCount: this.#options.snapCount ?? replicaDefaults.snapCount,
+        skipAcl: reconfigEnabled,
+      },
+      consensus,
+      zab: { ...zabDefaults, ...common, finalizeWaitMs: 20, isDiskless },
+      electionHandshakeTimeoutMs: 500,
+      saysAllAddresses: false,
+      isReadOnlyModeEnabled: this.#options.isReadOnlyModeEnabled ?? false,
+      history: {
+        treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
+        logOptions: { preallocateBytes: 8_192 },
+        store,
+      },
     }
-  }
-
-  #dial(
-    serverId: number,
-    listener: DialListener,
-    accept: (member: EnsembleMember, link: PeerLink) => PeerLinkListener,
-  ): Dialling {
-    return this.after(1, () => {
-      const peer = this.world.machines[serverId - 1]
-      if (!peer.isUp) {
-        listener.failed('nobody listens')
-        return
-      }
-      const [here, there] = [new MemoryLink(this), new MemoryLink(peer)]
-      here.peer = there
-      there.peer = here
-      there.listener = accept(peer.member, there)
-      here.listener = listener.opened(here)
-    })
-  }
-}
-
-/** One end of a connection. */
-class MemoryLink implements PeerLink {
-  readonly queuedBytes = 0
-  peer!: MemoryLink
-  listener: PeerLinkListener | undefined
-  readonly #machine: MemberMachine
-  #isPaused = false
-  #isClosed = false
-  #held: Uint8Array[] = []
-
-  constructor(machine: MemberMachine) {
-    this.#machine = machine
-    machine.owns(this)
-  }
-
-  write(bytes: Uint8Array, start: number, end: number): boolean {
-    const copy = bytes.slice(start, end)
-    const { peer } = this
-    peer.#machine.later(() => peer.#take(copy))
-    return true
-  }
-
-  pause(): void {
-    this.#isPaused = true
-  }
-
-  resume(): void {
-    this.#isPaused = false
-    this.#machine.later(() => {
-      for (const bytes of this.#held.splice(0)) this.#take(bytes)
-    })
-  }
-
-  close(): void {
-    this.#end('closed here')
-    const { peer } = this
-    peer.#machine.later(() => peer.#end('closed by the peer'))
-  }
-
-  /** The machine is gone. */
-  break(): void {
-    this.#isClosed = true
-    const { peer } = this
-    peer.#machine.later(() => peer.#end('the peer is gone'))
-  }
-
-  #take(bytes: Uint8Array): void {
-    if (this.#isClosed) return
-    if (this.#isPaused) this.#held.push(bytes)
-    else this.listener?.received(bytes, 0, bytes.length)
-  }
-
-  #end(reason: string): void {
-    if (this.#isClosed) return
-    this.#isClosed = true
-    this.#machine.later(() => this.listener?.closed(reason))
   }
 }
