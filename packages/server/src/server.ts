@@ -273,7 +273,7 @@ export class Server implements RunningServer {
 
   /** See {@link RunningServer.stop}. */
   async stop(): Promise<void> {
-    this.#stopping ??= this.#takeApart()
+    this.#stopping ??= this.#shutDown()
     await this.#stopping
   }
 
@@ -454,7 +454,7 @@ export class Server implements RunningServer {
     this.#ensemble?.closePorts()
   }
 
-  async #takeApart(): Promise<void> {
+  async #shutDown(): Promise<void> {
     this.#ticker?.stop()
     this.operations.load?.stop()
     const agentStopped = this.operations.autopilot?.stop()

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 test('idle client and HTTP connections leave descriptors for the store, and some for probes', (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'quorate-descriptors-'))
   t.after(() => rmSync(dataDir, { recursive: true }))
-  const program = join(import.meta.dirname, 'crowded-server.ts')
+  const program = join(import.meta.dirname, 'exhausted-server.ts')
   const command = 'ulimit -n 256; exec "$0" --conditions=source "$1" "$2"'
   const options = { encoding: 'utf8', timeout: 60_000 } as const
   const { stdout, stderr } = spawnSync(

@@ -19,7 +19,7 @@ import { type EventWindow, ServerEvents, type StallEvent } from './server-events
 import { lastContactOf, type Verdict, verdictOf, windowStartOf } from './session-cause.ts'
 import { type EndedSession, SessionHistory } from './session-history.ts'
 
-export interface ServerDiagnosisParts {
+export interface ServerDiagnosisOptions {
   readonly config: Pick<ServerConfig, 'tickTimeMs' | 'fsyncWarningMs' | 'slowRequestMs'>
   /** 0 for a standalone server. */
   readonly serverId: number
@@ -51,7 +51,7 @@ export class ServerDiagnosis implements ServiceObserver {
   readonly events: ServerEvents = new ServerEvents()
   readonly roles: RoleHistory = new RoleHistory()
   readonly sessions: SessionHistory = new SessionHistory()
-  readonly #parts: ServerDiagnosisParts
+  readonly #parts: ServerDiagnosisOptions
   /** The fsyncs that were long enough to matter to a slow request. */
   readonly #longFsyncs = new Recent<StallEvent>(32)
   /** Connections that are still open although their session has ended. */
@@ -62,7 +62,7 @@ export class ServerDiagnosis implements ServiceObserver {
   #slowCount = 0
   #logTimer: NodeJS.Timeout | undefined
 
-  constructor(parts: ServerDiagnosisParts) {
+  constructor(parts: ServerDiagnosisOptions) {
     const { slowRequestMs = 1_000 } = parts.config
     this.#parts = parts
     this.serverId = parts.serverId

@@ -53,7 +53,7 @@ export class DirectFile implements DiskFile {
     try {
       return new DirectFile(path, options)
     } catch (error) {
-      if (!isRefusal(error)) throw error
+      if (!isDirectUnsupported(error)) throw error
       options.onDirectRefused?.(path)
       return undefined
     }
@@ -80,10 +80,10 @@ export class DirectFile implements DiskFile {
         `A write at offset ${position} would overwrite data in the append-only file ${this.#path}.`,
       )
     const bytes = source.subarray(start, end)
-    if (!isWrittenAhead(bytes)) {
+    if (!isPreallocation(bytes)) {
       if (this.#isSyncing)
         throw new Error(`Data was written to ${this.#path} while its fsync was in flight.`)
-      this.#makeRoom(at + bytes.length)
+      this.#growBuffer(at + bytes.length)
       this.#tail.fill(0, this.#tailLength, at).set(bytes, at)
       this.#tailLength = at + bytes.length
     }
@@ -133,7 +133,7 @@ export class DirectFile implements DiskFile {
   }
 
   #writeBlocks(length: number, done: Done): void {
-    this.#makeRoom(length)
+    this.#growBuffer(length)
     this.#tail.fill(0, this.#tailLength, length)
     this.#writeOut(0, length, (error) => {
       if (error === undefined) this.#keepLastBlock(length)
@@ -147,16 +147,16 @@ export class DirectFile implements DiskFile {
     const mode = this.#options.chooseSyncMode()
     writeSome({ descriptor: this.#descriptor, bytes: this.#tail, span, mode }, (error, count) => {
       if (error === null) return this.#writeOut(start + count, end, done)
-      if (!this.#isDirect || !isRefusal(error)) return done(error)
-      handOver((handed) => {
-        this.#goThroughCache()
-        this.#writeOut(start, end, handed)
+      if (!this.#isDirect || !isDirectUnsupported(error)) return done(error)
+      handOver((written) => {
+        this.#fallBackToPageCache()
+        this.#writeOut(start, end, written)
       }, done)
     })
   }
 
   /** Falls back to the page cache. Writes are still durable when they return. */
-  #goThroughCache(): void {
+  #fallBackToPageCache(): void {
     const direct = this.#descriptor
     this.#descriptor = this.#open(durableWrites & ~constants.O_CREAT)
     this.#isDirect = false
@@ -174,7 +174,7 @@ export class DirectFile implements DiskFile {
       this.#buffer.resize(bufferBytesKept)
   }
 
-  #makeRoom(length: number): void {
+  #growBuffer(length: number): void {
     if (length > this.#buffer.byteLength) this.#buffer.resize(wholeBlocks(length))
   }
 
@@ -206,7 +206,7 @@ function writeSome(
 }
 
 /** EINVAL means that direct writes are not supported here, or not with this alignment. */
-function isRefusal(error: unknown): boolean {
+function isDirectUnsupported(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EINVAL'
 }
 
@@ -215,7 +215,7 @@ function wholeBlocks(bytes: number): number {
 }
 
 /** Whether the bytes are preallocation. A run of zeros longer than one preallocation step is part of a large record. */
-function isWrittenAhead(bytes: Uint8Array): boolean {
+function isPreallocation(bytes: Uint8Array): boolean {
   return (
     bytes.length <= zeros.length && zeros.compare(bytes, 0, bytes.length, 0, bytes.length) === 0
   )

@@ -18,12 +18,12 @@ export function syncNames(path: string, mode: SyncMode, done: Done): void {
   }
   syncDescriptor(directory, mode, (error) => {
     closeDescriptor(directory)
-    done(error === undefined || isUnknownOperation(error) ? undefined : error)
+    done(error === undefined || isUnsupported(error) ? undefined : error)
   })
 }
 
 /** Some file systems, such as shared folders, do not support fsync on directories. */
-function isUnknownOperation(error: unknown): boolean {
+function isUnsupported(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EINVAL'
 }
 

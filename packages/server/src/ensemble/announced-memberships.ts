@@ -1,7 +1,7 @@
 /** A membership store that reports each change of the active or the pending configuration. */
 import type { Membership, MembershipStore } from '@quorate/consensus'
 
-export class AnnouncedMemberships implements MembershipStore {
+export class ObservedMemberships implements MembershipStore {
   readonly #store: MembershipStore
   readonly #changed: () => void
 

@@ -18,11 +18,11 @@ import { PeerSockets } from '../network/peer-ports/peer-sockets.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { PeerTlsSource } from '../security/peer-tls/open-peer-tls.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
-import { AnnouncedMemberships } from './announced-memberships.ts'
+import { ObservedMemberships } from './announced-memberships.ts'
 import { MemberAddresses } from './member-addresses.ts'
 import { OwnPorts } from './own-ports.ts'
 import type { PeerAuthenticator } from './peer-authentication.ts'
-import { PeerConnections, type PeerConnectionsParts } from './peer-connections.ts'
+import { PeerConnections, type PeerConnectionsOptions } from './peer-connections.ts'
 import { QuorumAlarm } from './quorum-alarm.ts'
 import { TermRecord } from './term-record.ts'
 
@@ -40,7 +40,7 @@ export interface EnsembleOptions {
   /** The driver is created after the ensemble, and is not accessed during construction. */
   readonly driver: () => ReplicaDriver
   readonly diagnosis: ServerDiagnosis
-  readonly partitions?: PeerConnectionsParts['partitions']
+  readonly partitions?: PeerConnectionsOptions['partitions']
 }
 
 /** How long a connection between servers is silent before the operating system probes it. */
@@ -78,7 +78,7 @@ export class Ensemble {
     this.#sockets = new PeerSockets({ keepAliveDelayMs, upgrade: tls })
     this.#addresses = new MemberAddresses(this.#files, this.#sockets.names)
     let active = this.#files.committed
-    const memberships = new AnnouncedMemberships(this.#files, () => {
+    const memberships = new ObservedMemberships(this.#files, () => {
       diagnosis.events.membershipChanged(active, this.#files.committed, monotonicMs())
       active = this.#files.committed
       this.#ports?.follow(this.#own)

@@ -10,7 +10,7 @@ import type {
 } from '../network/client-port/client-port.ts'
 import type { PeerPort } from '../network/peer-ports/peer-port.ts'
 
-export interface OwnPortsParts {
+export interface OwnPortsOptions {
   readonly election: PeerPort
   readonly quorum: PeerPort
   /** Open while the server is a voter, on the hosts of its quorum addresses. */
@@ -27,7 +27,7 @@ export interface OwnPortsParts {
 }
 
 export class OwnPorts {
-  readonly #parts: OwnPortsParts
+  readonly #parts: OwnPortsOptions
   #bound: BoundAddress = { address: '', port: 0 }
   /** The client address last taken from the membership. Undefined if only the static configuration sets it. */
   #clientAddress: string | undefined
@@ -36,7 +36,7 @@ export class OwnPorts {
   #movingClients: Promise<void> = Promise.resolve()
   #isClosed = false
 
-  constructor(parts: OwnPortsParts) {
+  constructor(parts: OwnPortsOptions) {
     this.#parts = parts
   }
 

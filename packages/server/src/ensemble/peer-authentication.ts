@@ -32,7 +32,7 @@ export interface PeerAuthentication {
 }
 
 /** What the handshake needs from the running member. */
-export interface PeerAuthenticationParts {
+export interface PeerAuthenticationOptions {
   /** Whether a connection to the election port starts with Zab's initial message, which precedes the handshake. */
   readonly hasElectionHello: boolean
   /** The hosts in the active and the pending configuration. */
@@ -43,4 +43,4 @@ export interface PeerAuthenticationParts {
 }
 
 /** Creates the handshake for one member. The credentials behind it outlive the member. */
-export type PeerAuthenticator = (parts: PeerAuthenticationParts) => PeerAuthentication
+export type PeerAuthenticator = (parts: PeerAuthenticationOptions) => PeerAuthentication

@@ -20,7 +20,7 @@ import { EarlyLearners } from './early-learners.ts'
 import { atPort } from './own-ports.ts'
 import type { PeerAuthentication } from './peer-authentication.ts'
 
-export interface PeerConnectionsParts {
+export interface PeerConnectionsOptions {
   readonly config: Pick<EnsembleConfig, 'consensus' | 'observerMasterPort' | 'connectTimeoutMs'>
   readonly memberships: MembershipStore
   readonly sockets: PeerSockets
@@ -34,11 +34,11 @@ export interface PeerConnectionsParts {
 }
 
 export class PeerConnections {
-  readonly #parts: PeerConnectionsParts
+  readonly #parts: PeerConnectionsOptions
   /** Zab only: its learners may be Apache servers, which call a new election when they are turned away. */
   readonly #early: EarlyLearners | undefined
 
-  constructor(parts: PeerConnectionsParts) {
+  constructor(parts: PeerConnectionsOptions) {
     this.#parts = parts
     const { consensus = 'zab' } = parts.config
     if (consensus === 'zab') this.#early = new EarlyLearners()
@@ -54,10 +54,10 @@ export class PeerConnections {
     const { config, sockets, machine, enter, dialFailed, authentication } = this.#parts
     const addresses = given.length > 0 ? given : this.#addressesOf(port, serverId)
     const connect = (options: NetConnectOpts): Socket => machine.connect(serverId, options)
-    const open = (heard: DialListener): Dialling =>
+    const open = (dialListener: DialListener): Dialling =>
       new PeerDial(
         { addresses, connect, timeoutMs: config.connectTimeoutMs, sockets, enter },
-        heard,
+        dialListener,
       )
     const reporting: DialListener = {
       ...(listener.initialMessage && { initialMessage: () => listener.initialMessage!() }),

@@ -6,7 +6,7 @@ import type { LogSink } from '../logging/server-log.ts'
 import { MemberMeters } from './member-meters.ts'
 import { ProposalSizes } from './proposal-sizes.ts'
 
-export interface TermRecordParts {
+export interface TermRecordOptions {
   readonly serverId: number
   readonly log: LogSink<LogCode>
   readonly replica: () => ServerReplica
@@ -29,7 +29,7 @@ interface RoleCounts {
 export class TermRecord implements TermObserver {
   readonly meters: MemberMeters = new MemberMeters(monotonicMs)
   readonly proposalSizes: ProposalSizes = new ProposalSizes()
-  readonly #parts: TermRecordParts
+  readonly #parts: TermRecordOptions
   #startedAtMs = 0
   /** Undefined between terms. `commitCountAtStart` is the count of applied transactions when the term began. */
   #term: { readonly counts: RoleCounts; readonly commitCountAtStart: number } | undefined
@@ -37,7 +37,7 @@ export class TermRecord implements TermObserver {
   readonly #asLearner: RoleCounts = { proposals: 0, earlierCommits: 0 }
   #isObserving = false
 
-  constructor(parts: TermRecordParts) {
+  constructor(parts: TermRecordOptions) {
     this.#parts = parts
   }
 
@@ -79,11 +79,11 @@ export class TermRecord implements TermObserver {
     const counts = state === 'leading' ? this.#asLeader : this.#asLearner
     this.#term = { counts, commitCountAtStart: this.#commitCount }
     this.#isObserving = state === 'observing'
-    const whom = leaderId === serverId ? '' : ` server ${leaderId}`
+    const leader = leaderId === serverId ? '' : ` server ${leaderId}`
     log.write({
       level: 'info',
       code: 'TERM_STARTED',
-      message: `Server ${serverId} is ${role}${whom} in epoch ${epoch}.`,
+      message: `Server ${serverId} is ${role}${leader} in epoch ${epoch}.`,
       fields: { role, epoch, leaderId },
     })
   }

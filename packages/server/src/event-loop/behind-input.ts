@@ -6,25 +6,25 @@
  * sockets: once if the timer is on time, and several times after a stall, because a connection that is waiting to be accepted is read one
  * iteration later. A stall can also happen in the middle of an iteration, after the poll.
  */
-const roundsAfterStall = 4
+const iterationsAfterStall = 4
 
 /** @param timer whether the timer fired late, and how long an event-loop iteration must take to count as a stall */
-export function runBehindInput(
+export function runAfterInput(
   timer: { readonly isStall: boolean; readonly stallMs: number },
   run: () => void,
 ): void {
-  if (timer.isStall) return runAfter(roundsAfterStall, run)
+  if (timer.isStall) return runAfter(iterationsAfterStall, run)
   const firedAtMs = performance.now()
   setImmediate(() => {
     // Check only once, so that timers still run if every iteration is this slow.
-    if (performance.now() - firedAtMs > timer.stallMs) runAfter(roundsAfterStall, run)
+    if (performance.now() - firedAtMs > timer.stallMs) runAfter(iterationsAfterStall, run)
     else run()
   })
 }
 
-function runAfter(rounds: number, run: () => void): void {
+function runAfter(iterations: number, run: () => void): void {
   setImmediate(() => {
-    if (rounds > 1) runAfter(rounds - 1, run)
+    if (iterations > 1) runAfter(iterations - 1, run)
     else run()
   })
 }

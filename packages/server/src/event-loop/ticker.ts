@@ -1,5 +1,5 @@
 /** Calls a function periodically, each time after pending socket input has been read. */
-import { runBehindInput } from './behind-input.ts'
+import { runAfterInput } from './behind-input.ts'
 
 export interface TickerOptions {
   readonly intervalMs: number
@@ -35,7 +35,7 @@ export class Ticker {
     const lateMs = performance.now() - this.#dueAtMs
     const isStall = lateMs > intervalMs
     if (isStall) stalled(lateMs)
-    runBehindInput({ isStall, stallMs: intervalMs }, () => {
+    runAfterInput({ isStall, stallMs: intervalMs }, () => {
       if (this.#isStopped) return
       this.#options.ticked()
       this.#arm()

@@ -1,6 +1,6 @@
 /** Timers whose callbacks run after pending socket input has been read. They can be cancelled until then. */
 import type { Appointment } from '@quorate/consensus'
-import { runBehindInput } from './behind-input.ts'
+import { runAfterInput } from './behind-input.ts'
 
 /** A timer that fires later than this indicates a process stall. */
 const stallMs = 100
@@ -28,7 +28,7 @@ class Timer implements Appointment {
     const dueAtMs = performance.now() + delayMs
     this.#timer = setTimeout(() => {
       const isStall = performance.now() - dueAtMs > stallMs
-      runBehindInput({ isStall, stallMs }, () => {
+      runAfterInput({ isStall, stallMs }, () => {
         if (this.#pending.delete(this)) run()
       })
     }, delayMs)

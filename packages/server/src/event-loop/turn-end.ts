@@ -13,13 +13,13 @@ const turnMsMax = 1
 let seenCount = 0
 
 export function atTurnEnd(run: () => void): void {
-  setImmediate(roundEnded, run, undefined)
+  setImmediate(iterationEnded, run, undefined)
 }
 
-function roundEnded(run: () => void, untilMs: number | undefined): void {
+function iterationEnded(run: () => void, untilMs: number | undefined): void {
   if (seenCount === acceptedCount()) return run()
   seenCount = acceptedCount()
   const nowMs = performance.now()
   if (untilMs !== undefined && nowMs >= untilMs) run()
-  else setImmediate(roundEnded, run, untilMs ?? nowMs + turnMsMax)
+  else setImmediate(iterationEnded, run, untilMs ?? nowMs + turnMsMax)
 }

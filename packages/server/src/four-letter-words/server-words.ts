@@ -17,8 +17,8 @@ export function stat(server: InspectedServer): string {
 
 function heading({ version, mode, ensemble }: InspectedServer): string {
   // A standalone server with a full disk serves reads to all clients, not only read-only ones.
-  const isCutOff = mode === 'read-only' && ensemble !== undefined
-  return `Zookeeper version: ${version}\n${isCutOff ? 'READ-ONLY mode; serving only read-only clients\n' : ''}`
+  const isWithoutQuorum = mode === 'read-only' && ensemble !== undefined
+  return `Zookeeper version: ${version}\n${isWithoutQuorum ? 'READ-ONLY mode; serving only read-only clients\n' : ''}`
 }
 
 function statistics(server: InspectedServer): string {

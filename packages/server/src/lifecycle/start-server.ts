@@ -1,26 +1,26 @@
 /** Starts a server that keeps running on a full disk. */
 import type { ServerJoin } from '../join/server-join.ts'
-import { LastingServer, type LastingServerOptions } from './lasting-server.ts'
+import { DiskFullSupervisor, type SupervisorOptions } from './disk-full-supervisor.ts'
 import type { RunningServer } from './running-server.ts'
 import { openSecurity } from '../security/server-security.ts'
 import { Server, type ServerOptions } from '../server.ts'
 
-/** {@link LastingServer} locks the directories of a server that is started this way. */
+/** {@link DiskFullSupervisor} locks the directories of a server that is started this way. */
 export interface StartOptions extends Pick<ServerOptions, 'config' | 'log' | 'machine'> {
   /** Ends the wait of a server that has not joined yet. The start then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
 }
 
-const textsOfServer = {
+const standaloneMessages = {
   diskFull:
     'The disk is full or its quota is exceeded. The server serves reads and refuses writes with NotReadOnly. Free some disk space; writes then resume automatically.',
-  diskHasRoom: 'The disk has free space again. Writes have resumed.',
+  diskHasSpace: 'The disk has free space again. Writes have resumed.',
 }
 
-const textsOfMember = {
+const memberMessages = {
   diskFull:
     'The disk is full or its quota is exceeded. This member has stopped voting. Free some disk space; it then rejoins automatically.',
-  diskHasRoom: 'The disk has free space again. This member is rejoining the ensemble.',
+  diskHasSpace: 'The disk has free space again. This member is rejoining the ensemble.',
 }
 
 /**
@@ -28,9 +28,9 @@ const textsOfMember = {
  * @throws ServerError; nothing is left running or locked
  */
 export async function startStandaloneServer(
-  options: Omit<LastingServerOptions, 'texts'>,
+  options: Omit<SupervisorOptions, 'messages'>,
 ): Promise<RunningServer> {
-  return await LastingServer.start({ ...options, texts: textsOfServer })
+  return await DiskFullSupervisor.start({ ...options, messages: standaloneMessages })
 }
 
 /**
@@ -52,11 +52,11 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
       const module = await import('../join/server-join.ts')
       join = await module.ServerJoin.open(options.config, security, options.log)
     }
-    return await LastingServer.start({
+    return await DiskFullSupervisor.start({
       ...options,
       prepare: join && ((config) => join!.prepare(config, options.signal)),
       untilRemoved: join?.untilRemoved.bind(join),
-      texts: options.config.ensemble === undefined ? textsOfServer : textsOfMember,
+      messages: options.config.ensemble === undefined ? standaloneMessages : memberMessages,
       begin: async (how) => {
         const server = await Server.start({
           ...options,

@@ -10,7 +10,7 @@ import { isatty, WriteStream } from 'node:tty'
 import type { Logger } from 'pino'
 import { withReserve } from '../network/descriptor-reserve.ts'
 import { LogOutput } from './log-output.ts'
-import { logText } from '../log-text.ts'
+import { logText } from './log-text.ts'
 
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal'
 

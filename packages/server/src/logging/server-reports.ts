@@ -4,7 +4,7 @@ import type { TreeOptions } from '@quorate/tree'
 import type { LogSink } from './server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 
-type Told<Name extends 'digestMismatched' | 'softQuotaExceeded'> = Parameters<
+type TreeNotice<Name extends 'digestMismatched' | 'softQuotaExceeded'> = Parameters<
   NonNullable<TreeOptions[Name]>
 >[0]
 
@@ -58,13 +58,13 @@ export class ServerReports {
     })
   }
 
-  digestMismatched({ zxid, expected, found }: Told<'digestMismatched'>): void {
+  digestMismatched({ zxid, expected, found }: TreeNotice<'digestMismatched'>): void {
     this.#meters.digestMismatchCount++
     const message = `Digest mismatch after zxid 0x${zxid.toString(16)}: the data tree has ${found}, but the transaction records ${expected}. The data of this server, or of the server that wrote the transaction, is corrupt. Compare it with a backup, or with the other servers (four-letter word hash).`
     this.#log.write({ level: 'error', code: 'DIGEST_MISMATCH', message })
   }
 
-  softQuotaExceeded({ path, limits, use }: Told<'softQuotaExceeded'>): void {
+  softQuotaExceeded({ path, limits, use }: TreeNotice<'softQuotaExceeded'>): void {
     const message = `The subtree ${path} has ${use}, which exceeds its soft quota of ${limits}. Writes are still accepted.`
     this.#log.write({ level: 'warn', code: 'SOFT_QUOTA_EXCEEDED', message })
   }

@@ -21,19 +21,19 @@ export function environmentLines(version: string): readonly (readonly [string, s
     ['os.name', os.type()],
     ['os.arch', javaArchitectures[process.arch] ?? process.arch],
     ['os.version', os.release()],
-    ['user.name', told(() => os.userInfo().username)],
-    ['user.home', told(() => os.userInfo().homedir)],
-    ['user.dir', told(() => process.cwd())],
-    ['node.memory.rss', told(() => megabytes(process.memoryUsage().rss))],
-    ['node.memory.heap', told(() => megabytes(process.memoryUsage().heapTotal))],
-    ['node.memory.external', told(() => megabytes(process.memoryUsage().external))],
+    ['user.name', orUnknown(() => os.userInfo().username)],
+    ['user.home', orUnknown(() => os.userInfo().homedir)],
+    ['user.dir', orUnknown(() => process.cwd())],
+    ['node.memory.rss', orUnknown(() => megabytes(process.memoryUsage().rss))],
+    ['node.memory.heap', orUnknown(() => megabytes(process.memoryUsage().heapTotal))],
+    ['node.memory.external', orUnknown(() => megabytes(process.memoryUsage().external))],
   ]
 }
 
 /** Returns `?` on failure, as Java does. A container's user may have no name, a directory may be gone, or descriptors may run out. */
-function told(ask: () => string): string {
+function orUnknown(read: () => string): string {
   try {
-    return ask()
+    return read()
   } catch {
     return '?'
   }

@@ -8,7 +8,7 @@ import { GroupDirectories } from '../storage/group-directories.ts'
 import type { GroupSetup } from './group-messages.ts'
 import { GroupThread, type GroupThreadHost } from './group-thread.ts'
 
-export interface GroupThreadsParts extends GroupThreadHost {
+export interface GroupThreadsOptions extends GroupThreadHost {
   readonly config: ServerConfig
   readonly patterns: readonly string[]
   readonly ensemble: GroupSetup['ensemble']
@@ -16,10 +16,10 @@ export interface GroupThreadsParts extends GroupThreadHost {
 
 export class GroupThreads implements LocalReplicas {
   readonly directories: GroupDirectories
-  readonly #parts: GroupThreadsParts
+  readonly #parts: GroupThreadsOptions
   readonly #loading = new Set<Promise<void>>()
 
-  constructor(parts: GroupThreadsParts) {
+  constructor(parts: GroupThreadsOptions) {
     const { machine, config } = parts
     const disk = machine.openDisk({ chooseSyncMode: () => 'threaded' })
     this.#parts = parts

@@ -9,10 +9,10 @@ import type { ClientPortHandler } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
-import { GroupThreads, type GroupThreadsParts } from './group-threads.ts'
+import { GroupThreads, type GroupThreadsOptions } from './group-threads.ts'
 
-export interface PartitionHostParts extends Pick<
-  GroupThreadsParts,
+export interface PartitionHostOptions extends Pick<
+  GroupThreadsOptions,
   'config' | 'machine' | 'log' | 'failed'
 > {
   readonly settings: PartitionConfig
@@ -30,7 +30,7 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
   readonly #threads: GroupThreads
   #isStopped = false
 
-  constructor(parts: PartitionHostParts) {
+  constructor(parts: PartitionHostOptions) {
     const { settings, root } = parts
     const { ensemble, options } = root
     const patterns = new UnitPatterns(settings.patterns)

@@ -14,7 +14,7 @@ import { LogMarkerWriter } from './log-marker.ts'
 import { SnapshotKeeper } from './snapshot-keeper.ts'
 import { type TreeStores, treeStoresOf } from './tree-stores.ts'
 
-export interface ReplicaFilesParts {
+export interface ReplicaFilesOptions {
   readonly config: ServerConfig
   readonly machine: Machine
   readonly log: LogSink<LogCode>
@@ -36,7 +36,7 @@ export class ReplicaFiles {
   readonly storage: DiskStorage
 
   /** @throws ServerError STORAGE_UNAVAILABLE */
-  constructor(parts: ReplicaFilesParts) {
+  constructor(parts: ReplicaFilesOptions) {
     const { config, machine, reports } = parts
     const marker = new LogMarkerWriter(config)
     this.disk = machine.openDisk({

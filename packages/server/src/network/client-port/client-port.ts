@@ -20,7 +20,6 @@ import { type BoundAddress, ClientListener, type ListenAddress } from './client-
 import type { ClientTls } from './client-tls.ts'
 import { ConnectionLimits } from './connection-limits.ts'
 import { ConnectionThrottle, type ConnectionThrottleOptions } from './connection-throttle.ts'
-import type { Greeting } from './first-bytes.ts'
 import {
   type InProcessConnection,
   type InProcessListener,
@@ -29,6 +28,7 @@ import {
 } from './in-process-socket.ts'
 import { plainAddress } from './plain-address.ts'
 import { type AcceptJoin, type LinkOwner, SocketLink } from './socket-link.ts'
+import type { WrongProtocol } from './first-bytes.ts'
 
 export type { BoundAddress }
 
@@ -320,9 +320,9 @@ export class ClientPort<C> implements LinkOwner<C> {
     return this.#handler.answer(word, argument)
   }
 
-  reportStranger(link: SocketLink<C>, greeting: Extract<Greeting, { kind: 'stranger' }>): void {
-    const message = `from ${link.remoteAddress}:${link.remotePort}: ${greeting.advice}`
-    this.#handler.report('warn', greeting.code, message)
+  reportWrongProtocol(link: SocketLink<C>, protocol: WrongProtocol): void {
+    const message = `from ${link.remoteAddress}:${link.remotePort}: ${protocol.advice}`
+    this.#handler.report('warn', protocol.code, message)
   }
 
   closing(link: SocketLink<C>): void {

@@ -58,7 +58,7 @@ export class ConnectionThrottle {
   admit(attempt: SessionAttempt, nowMs: number): boolean {
     if (this.#capacity === 0) return true
     this.#fill(nowMs)
-    if (this.#options.freezeTimeMs !== -1 && this.#isDrawn(nowMs)) return false
+    if (this.#options.freezeTimeMs !== -1 && this.#isDroppedAtRandom(nowMs)) return false
     const cost = this.#options.weights?.[attempt] ?? 1
     if (this.#tokens < cost) return false
     this.#tokens -= cost
@@ -74,7 +74,7 @@ export class ConnectionThrottle {
     this.#filledAtMs = nowMs
   }
 
-  #isDrawn(nowMs: number): boolean {
+  #isDroppedAtRandom(nowMs: number): boolean {
     if (nowMs - this.#shareChangedAtMs > this.#options.freezeTimeMs) {
       this.#shareChangedAtMs = nowMs
       this.#changeShare()

@@ -5,27 +5,34 @@
 import type { LogCode } from '@quorate/consensus'
 import { type FourLetterWord, telnetCloseCode, wordOf } from '../../four-letter-words/word.ts'
 
-export type Greeting =
+export type DetectedProtocol =
   | { readonly kind: 'frames' }
   | { readonly kind: 'word'; readonly word: FourLetterWord }
   | { readonly kind: 'telnetClose' }
   /** The join protocol, either with a secret or inside TLS with peer certificates. */
   | { readonly kind: 'join'; readonly isCertified: boolean }
-  /** Another protocol. `advice` is the log message, which says what to do. */
-  | { readonly kind: 'stranger'; readonly code: LogCode; readonly advice: string }
+  | WrongProtocol
 
-const frames: Greeting = { kind: 'frames' }
-const telnetClose: Greeting = { kind: 'telnetClose' }
+/** A protocol that the port does not serve. */
+export interface WrongProtocol {
+  readonly kind: 'wrong'
+  readonly code: LogCode
+  /** The log message, which says what to do. */
+  readonly advice: string
+}
 
-const http: Greeting = {
-  kind: 'stranger',
+const frames: DetectedProtocol = { kind: 'frames' }
+const telnetClose: DetectedProtocol = { kind: 'telnetClose' }
+
+const http: DetectedProtocol = {
+  kind: 'wrong',
   code: 'CLIENT_SPOKE_HTTP',
   advice:
     'Received an HTTP request on the client port, which uses the ZooKeeper protocol. Connect with a ZooKeeper client, or use admin.serverPort for the console, metrics and /readyz.',
 }
 
-const tls: Greeting = {
-  kind: 'stranger',
+const tls: DetectedProtocol = {
+  kind: 'wrong',
   code: 'CLIENT_SPOKE_TLS',
   advice:
     'Received a TLS handshake on the plaintext client port. Connect to the secureClientPort, set client.portUnification=true on the server, or disable TLS in the client (zookeeper.client.secure=false).',
@@ -37,8 +44,8 @@ export const certifiedJoinWord = 'jtls'
 const joinCode = Buffer.from('join').readInt32BE(0)
 const certifiedJoinCode = Buffer.from(certifiedJoinWord).readInt32BE(0)
 
-export const unwantedJoin: Extract<Greeting, { kind: 'stranger' }> = {
-  kind: 'stranger',
+export const unwantedJoin: WrongProtocol = {
+  kind: 'wrong',
   code: 'JOIN_CALLER_REFUSED',
   advice:
     'Refused a join or leave request, because this server does not accept any. Set quorate.joinSecretFile on every member of the ensemble.',
@@ -54,7 +61,7 @@ const httpMethods = new Set(
  * @param code the first four bytes as a big-endian signed integer
  * @param juteMaxBuffer the longest frame that is read
  */
-export function greetingOf(code: number, juteMaxBuffer: number): Greeting {
+export function detectProtocol(code: number, juteMaxBuffer: number): DetectedProtocol {
   if (code >= 0 && code <= juteMaxBuffer) return frames
   const word = wordOf(code)
   if (word !== undefined) return { kind: 'word', word }

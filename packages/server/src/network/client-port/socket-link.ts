@@ -3,7 +3,7 @@ import { readInt32 } from '@quorate/protocol'
 import type { ClientLink } from '@quorate/replica'
 import { argumentLength, type FourLetterWord } from '../../four-letter-words/word.ts'
 import type { ClientSocket, SocketListener } from '../sockets/client-socket.ts'
-import { type Greeting, greetingOf, unwantedJoin } from './first-bytes.ts'
+import { detectProtocol, unwantedJoin, type WrongProtocol } from './first-bytes.ts'
 
 /** The receiver of a connection that uses the join protocol. It owns the bytes that it is given. */
 export interface JoinConnection {
@@ -28,7 +28,7 @@ export interface LinkOwner<C> {
   received(connection: C, bytes: Uint8Array, start: number, end: number): void
   isWhitelisted(word: FourLetterWord): boolean
   answer(word: FourLetterWord, argument: Uint8Array): string
-  reportStranger(link: SocketLink<C>, greeting: Extract<Greeting, { kind: 'stranger' }>): void
+  reportWrongProtocol(link: SocketLink<C>, protocol: WrongProtocol): void
   drained(connection: C): void
   closing(link: SocketLink<C>): void
   closed(link: SocketLink<C>): void
@@ -113,8 +113,8 @@ export class SocketLink<C> implements ClientLink, SocketListener {
 
   #receiveOpening(bytes: Uint8Array, start: number, end: number): void {
     if (this.#openingLength === 0 && end - start >= 4) {
-      const greeting = greetingOf(readInt32(bytes, start), this.#owner.juteMaxBuffer)
-      if (greeting.kind === 'frames') {
+      const protocol = detectProtocol(readInt32(bytes, start), this.#owner.juteMaxBuffer)
+      if (protocol.kind === 'frames') {
         this.#connect(bytes, start, end)
         return
       }
@@ -122,26 +122,26 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     while (start < end && this.#openingLength < longestOpening) {
       this.#opening[this.#openingLength++] = bytes[start++]!
     }
-    if (this.#openingLength >= 4) this.#greet(bytes, start, end)
+    if (this.#openingLength >= 4) this.#dispatch(bytes, start, end)
   }
 
   /** `#opening` holds at least four bytes, and `bytes[start, end)` is the input that follows it. */
-  #greet(bytes: Uint8Array, start: number, end: number): void {
-    const greeting = greetingOf(readInt32(this.#opening, 0), this.#owner.juteMaxBuffer)
-    switch (greeting.kind) {
+  #dispatch(bytes: Uint8Array, start: number, end: number): void {
+    const protocol = detectProtocol(readInt32(this.#opening, 0), this.#owner.juteMaxBuffer)
+    switch (protocol.kind) {
       case 'frames': {
         this.#connect(this.#opening, 0, this.#openingLength)
         if (start < end) this.#receive(bytes, start, end)
         break
       }
       case 'word':
-        this.#receiveWord(greeting.word)
+        this.#receiveWord(protocol.word)
         break
       case 'join':
-        this.#receiveJoin(greeting.isCertified, bytes.subarray(start, end))
+        this.#receiveJoin(protocol.isCertified, bytes.subarray(start, end))
         break
-      case 'stranger':
-        this.#owner.reportStranger(this, greeting)
+      case 'wrong':
+        this.#owner.reportWrongProtocol(this, protocol)
         this.close()
         break
       default:
@@ -156,7 +156,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
   }
 
   #receiveJoin(isCertified: boolean, rest: Uint8Array): void {
-    if (this.#owner.acceptJoin === undefined) this.#owner.reportStranger(this, unwantedJoin)
+    if (this.#owner.acceptJoin === undefined) this.#owner.reportWrongProtocol(this, unwantedJoin)
     this.#join = this.#owner.acceptJoin?.(this, isCertified)
     if (this.#join === undefined) return this.close()
     const bytes = Buffer.concat([this.#opening.subarray(4, this.#openingLength), rest])
@@ -197,8 +197,8 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     this.closingSinceMs = performance.now()
     this.#owner.closing(this)
     // Destroying the socket is cheaper than ending it, but resets the connection if there is unread input.
-    const isAllSaid = ending === 'asked' && this.queuedBytes === 0
-    if (isAllSaid || this.queuedBytes > unsentBytesMax) this.#socket.destroy()
+    const isFlushed = ending === 'asked' && this.queuedBytes === 0
+    if (isFlushed || this.queuedBytes > unsentBytesMax) this.#socket.destroy()
     else this.#socket.end()
   }
 

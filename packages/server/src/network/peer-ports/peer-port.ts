@@ -70,7 +70,7 @@ export class PeerPort {
     }
     const missing = [...wanted.values()].filter((each) => !this.#isOpenAt(each))
     const failures = await Promise.all(missing.map((address) => this.#openOnce(address)))
-    const opening = missing.map((address, i) => this.#goOnOpening(address, failures[i]))
+    const opening = missing.map((address, i) => this.#retryBind(address, failures[i]))
     const done = this.#report(opening)
     if (this.#serverByAddress.size === 0) await done
     // By the time this rejects, the port may be moving and briefly bound nowhere. The caller has returned, so only report the error.
@@ -140,25 +140,25 @@ export class PeerPort {
    * @param firstFailure the error of the first attempt, or undefined if the address is bound
    * @throws ServerError if the last attempt fails
    */
-  async #goOnOpening(address: HostPort, firstFailure: BindFailure | undefined): Promise<void> {
+  async #retryBind(address: HostPort, firstFailure: BindFailure | undefined): Promise<void> {
     const { bindAttemptsMax, name, addressUnavailable, addressOpened } = this.#options
     const where = this.#nameOf(address)
     let failure = firstFailure
     // With unlimited attempts, report the first failure. Otherwise nothing would show why the server does not start.
-    const isTold = bindAttemptsMax === 0 && failure !== undefined
-    if (isTold) addressUnavailable(unavailable(name, where, failure!))
+    const isReported = bindAttemptsMax === 0 && failure !== undefined
+    if (isReported) addressUnavailable(unavailable(name, where, failure!))
     for (let attempt = 1; failure !== undefined && attempt !== bindAttemptsMax; attempt++) {
       await pause(bindRetryMs, { keepsProcess: true })
       if (!this.#isMissing(address)) return
       failure = await this.#openOnce(address)
     }
-    if (isTold) addressOpened(where)
+    if (isReported) addressOpened(where)
     if (failure === undefined) return
-    void this.#openLate(address)
+    void this.#retryBindInBackground(address)
     throw unavailable(name, where, failure)
   }
 
-  async #openLate(address: HostPort): Promise<void> {
+  async #retryBindInBackground(address: HostPort): Promise<void> {
     const { lateBindIntervalMs, addressOpened } = this.#options
     const name = this.#nameOf(address)
     if (this.#late.has(name)) return

@@ -8,30 +8,30 @@ export class WaitingOutput {
   length = 0
   #blocks: Buffer[] = []
   /** Bytes that are free at the end of the last block. */
-  #room = 0
+  #freeBytes = 0
 
   /** Copies `bytes[start, end)`. */
   append(bytes: Uint8Array, start: number, end: number): void {
     const last = this.#blocks.at(-1)
-    const fitting = Math.min(this.#room, end - start)
-    last?.set(bytes.subarray(start, start + fitting), last.length - this.#room)
-    this.#room -= fitting
+    const fitting = Math.min(this.#freeBytes, end - start)
+    last?.set(bytes.subarray(start, start + fitting), last.length - this.#freeBytes)
+    this.#freeBytes -= fitting
     this.length += end - start
     const rest = end - start - fitting
     if (rest === 0) return
     const block = Buffer.allocUnsafeSlow(Math.max(blockBytes, rest))
     block.set(bytes.subarray(start + fitting, end))
     this.#blocks.push(block)
-    this.#room = block.length - rest
+    this.#freeBytes = block.length - rest
   }
 
   /** Removes and returns all waiting output, in order. */
   take(): readonly Buffer[] {
     const blocks = this.#blocks
     const last = blocks.pop()
-    if (last !== undefined) blocks.push(last.subarray(0, last.length - this.#room))
+    if (last !== undefined) blocks.push(last.subarray(0, last.length - this.#freeBytes))
     this.#blocks = []
-    this.#room = 0
+    this.#freeBytes = 0
     this.length = 0
     return blocks
   }

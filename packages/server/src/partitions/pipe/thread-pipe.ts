@@ -14,7 +14,7 @@ const batchBytesMax = 131_072
 /** Copying a shorter batch is cheaper than transferring its buffer. */
 const transferBytesMin = 16_384
 
-export interface ThreadPipeParts<In> {
+export interface ThreadPipeOptions<In> {
   /** A `MessagePort` or a `Worker`. */
   readonly port: Pick<MessagePort, 'postMessage'> & {
     on(event: 'message', listener: (message: In | Uint8Array) => void): unknown
@@ -25,14 +25,14 @@ export interface ThreadPipeParts<In> {
 }
 
 export class ThreadPipe<In extends object, Out extends object> {
-  readonly #parts: ThreadPipeParts<In>
+  readonly #parts: ThreadPipeOptions<In>
   readonly #linkById = new Map<number, ThreadLink>()
   readonly #batch = new Uint8Array(batchBytesMax)
   readonly #view = new DataView(this.#batch.buffer)
   #length = 0
   #isFlushDue = false
 
-  constructor(parts: ThreadPipeParts<In>) {
+  constructor(parts: ThreadPipeOptions<In>) {
     this.#parts = parts
     parts.port.on('message', (message) => {
       if (message instanceof Uint8Array) this.#deliver(message)

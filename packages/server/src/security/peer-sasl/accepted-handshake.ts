@@ -14,7 +14,7 @@ import type { SaslServer } from '../sasl/mechanism.ts'
 import { HandshakeInterrupted, type HandshakeStream } from './handshake-stream.ts'
 import { CredentialsRefused, verifyPeer } from './token-exchange.ts'
 
-export interface AcceptedHandshakeParts {
+export interface AcceptedHandshakeOptions {
   readonly stream: HandshakeStream
   readonly startsWithHello: boolean
   readonly isRequired: boolean
@@ -36,10 +36,10 @@ export type Verdict =
 export class AcceptedHandshake {
   /** The server ID in the initial message. It is not verified. */
   claimedId: number | undefined
-  readonly #parts: AcceptedHandshakeParts
+  readonly #parts: AcceptedHandshakeOptions
   readonly #hello: Uint8Array[] = []
 
-  constructor(parts: AcceptedHandshakeParts) {
+  constructor(parts: AcceptedHandshakeOptions) {
     this.#parts = parts
   }
 

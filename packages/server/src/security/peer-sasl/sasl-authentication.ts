@@ -16,7 +16,7 @@ import type {
 import type {
   DialTarget,
   PeerAuthentication,
-  PeerAuthenticationParts,
+  PeerAuthenticationOptions,
 } from '../../ensemble/peer-authentication.ts'
 import type { SaslClient, SaslServer } from '../sasl/mechanism.ts'
 import { AcceptedHandshake, type Verdict } from './accepted-handshake.ts'
@@ -39,10 +39,10 @@ export const handshakesMax = 256
 
 export class SaslAuthentication implements PeerAuthentication {
   readonly #logins: PeerLogins
-  readonly #parts: PeerAuthenticationParts
+  readonly #parts: PeerAuthenticationOptions
   readonly #accepted = new Set<HandshakeStream>()
 
-  constructor(logins: PeerLogins, parts: PeerAuthenticationParts) {
+  constructor(logins: PeerLogins, parts: PeerAuthenticationOptions) {
     this.#logins = logins
     this.#parts = parts
     // The resolver remembers the canonical names, in case the name service is down when they are needed.

@@ -20,7 +20,7 @@ import { closeDatabase, getValue, scanRange, storeError, withStoreErrors } from 
 import { claimBlockCache, type MemoryShares, releaseBlockCache } from './memory-shares.ts'
 import { ReadQueue } from './read-queue.ts'
 
-export interface RocksStoreParts {
+export interface RocksStoreOptions {
   readonly path: string
   readonly shares: MemoryShares
   readonly isReadOnly: boolean
@@ -35,7 +35,7 @@ const sliceCostMax = 2_097_152
 const costPerKey = 1_024
 
 export class RocksStore implements KeyValueStore {
-  readonly #parts: RocksStoreParts
+  readonly #parts: RocksStoreOptions
   readonly #database: NativeDatabase
   readonly #reads = new ReadQueue((keys) => this.#run(() => this.#database.getManyBinary(keys)))
   /** Open views, and a batch that is not yet being committed. */
@@ -45,7 +45,7 @@ export class RocksStore implements KeyValueStore {
   #hasUnflushedWrites = false
   #isOpen = true
 
-  constructor(parts: RocksStoreParts) {
+  constructor(parts: RocksStoreOptions) {
     this.#parts = parts
     this.#blockCacheBytes = claimBlockCache(this, parts.shares, 0)
     try {

@@ -370,7 +370,7 @@ describe('ClientPort', () => {
   })
 
   it('leaves descriptors for other servers when clients take all that they get', () => {
-    const program = join(import.meta.dirname, 'crowded-port.ts')
+    const program = join(import.meta.dirname, 'exhausted-port.ts')
     const command = 'ulimit -n 128; exec "$0" --conditions=source "$1"'
     const options = { encoding: 'utf8', timeout: 20_000 } as const
     const { stdout, stderr } = spawnSync('sh', ['-c', command, process.execPath, program], options)

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { greetingOf } from '../../../src/network/client-port/first-bytes.ts'
+import { detectProtocol } from '../../../src/network/client-port/first-bytes.ts'
 import { fourLetterWords } from '../../../src/four-letter-words/word.ts'
 
 function greet(text: string, juteMaxBuffer = 1_048_575) {
-  return greetingOf(Buffer.from(text, 'latin1').readInt32BE(0), juteMaxBuffer)
+  return detectProtocol(Buffer.from(text, 'latin1').readInt32BE(0), juteMaxBuffer)
 }
 
-describe('greetingOf', () => {
+describe('detectProtocol', () => {
   it('takes small lengths for frames', () => {
     assert.equal(greet('\0\0\0\x2d').kind, 'frames')
     assert.equal(greet('\0\x0f\xff\xff').kind, 'frames')

@@ -71,11 +71,11 @@ export function NodePanel(props: NodePanelProps) {
 
 function NodeActions({ path, resource: { data: node, error, reload }, onChanged }: NodePanelProps) {
   const [isCreating, setCreating] = useState(false)
-  const [doomed, setDoomed] = useState<TreeNode>()
+  const [nodeToDelete, setNodeToDelete] = useState<TreeNode>()
   // The watch does not report changes deeper in the subtree, so the descendants are counted again.
   const confirmDelete = async (shown: TreeNode): Promise<void> => {
     const fresh = await request<TreeNode>('v1/node', { query: { path } }).catch(() => shown)
-    setDoomed({ ...shown, descendantCount: fresh.descendantCount })
+    setNodeToDelete({ ...shown, descendantCount: fresh.descendantCount })
   }
   const onDeleted = (): void => {
     setDraft(path, undefined)
@@ -102,12 +102,12 @@ function NodeActions({ path, resource: { data: node, error, reload }, onChanged 
           onClose={() => setCreating(false)}
         />
       )}
-      {doomed && (
+      {nodeToDelete && (
         <DeleteDialog
-          node={doomed}
+          node={nodeToDelete}
           reload={reload}
           onDeleted={onDeleted}
-          onClose={() => setDoomed(undefined)}
+          onClose={() => setNodeToDelete(undefined)}
         />
       )}
     </div>

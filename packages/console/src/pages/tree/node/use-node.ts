@@ -15,16 +15,16 @@ export function useNode(path: string): Resource<TreeNode> {
   const handled = useRef<string>()
   const latest = useRef(reported)
   latest.current = reported
-  const isBehind = !isLoading && ![undefined, shown, handled.current].includes(reported)
+  const isStale = !isLoading && ![undefined, shown, handled.current].includes(reported)
   // The timer does not depend on the reported state, so a node that changes constantly is still read.
   useEffect(() => {
-    if (!isBehind) return undefined
+    if (!isStale) return undefined
     const timer = setTimeout(() => {
       handled.current = latest.current
       reload()
     }, mergeMs)
     return () => clearTimeout(timer)
-  }, [isBehind, data, error])
+  }, [isStale, data, error])
   useEffect(() => {
     if (reported === shown) handled.current = undefined
   }, [reported, shown])

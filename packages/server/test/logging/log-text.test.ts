@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
 import * as fc from 'fast-check'
-import { logText } from '../src/log-text.ts'
+import { logText } from '../../src/logging/log-text.ts'
 
 const time = new Date(2030, 0, 1, 9, 5, 7, 42).getTime()
 

@@ -1,5 +1,5 @@
 /**
- * A server that survives a full disk. When the log cannot be written for lack of space, the server continues without writing, and restarts
+ * Restarts a server around a full disk. When the log cannot be written for lack of space, the server continues without writing, and restarts
  * normally once there is space. Meanwhile, an ensemble member acts as an observer and a standalone server serves reads.
  *
  * 1. The directories stay locked throughout, because there may be no space to create a new lock.
@@ -25,7 +25,7 @@ import { claimDirectory } from '../storage/engine-check.ts'
 import { openDirectories } from '../storage/open-directories.ts'
 import { isStoredMode } from '../storage/tree-stores.ts'
 
-export interface LastingServerOptions {
+export interface SupervisorOptions {
   readonly config: ServerConfig
   readonly log: LogSink
   /** Default: the real machine. */
@@ -54,35 +54,35 @@ export interface LastingServerOptions {
   /** Called when the server has stopped for good, to free what its restarts share. It may be called more than once. */
   readonly stopped?: () => void
   /** The log messages for when the disk fills up and when it has space again. */
-  readonly texts: { readonly diskFull: string; readonly diskHasRoom: string }
+  readonly messages: { readonly diskFull: string; readonly diskHasSpace: string }
 }
 
 /** The interval between checks of free disk space. */
-const lookIntervalMs = 1_000
+const checkIntervalMs = 1_000
 /** The limit of that interval, which doubles whenever writes resume and fail again. */
-const lookIntervalMsMax = 16_000
+const checkIntervalMsMax = 16_000
 /** If the disk is full again this soon after writes resumed, the checks back off. */
-const relapseWithinMs = 30_000
+const backOffWindowMs = 30_000
 /** The free space that writes need before they resume, in addition to `preAllocSize`. */
-const roomBytes = 4 * 1_048_576
+const freeBytesMin = 4 * 1_048_576
 
 const diskFullWithoutService =
   'The disk is full or its quota is exceeded. With RocksDB storage or partitioning, the server serves no clients meanwhile. Free some disk space; it then resumes automatically.'
 
-export class LastingServer implements RunningServer {
+export class DiskFullSupervisor implements RunningServer {
   readonly failure: Promise<ServerError>
   readonly removed: Promise<void>
-  readonly #options: LastingServerOptions
+  readonly #options: SupervisorOptions
   readonly #log: LogSink<LogCode>
   readonly #lock: Releasable
   #server: RunningServer
   #isStopped = false
   /** Whether the server is being rebuilt after a failure or for a restart. */
   #isRebuilding = false
-  #lookIntervalMs = lookIntervalMs
+  #checkIntervalMs = checkIntervalMs
   #resumedAtMs = -Infinity
   /** Settles when no server start is in flight. */
-  #beginning: Promise<unknown> = Promise.resolve()
+  #starting: Promise<unknown> = Promise.resolve()
   /** Settles when no test file is being written. */
   #probing: Promise<unknown> = Promise.resolve()
   /** Ends the wait for free disk space early. */
@@ -90,7 +90,7 @@ export class LastingServer implements RunningServer {
   #reportFailure: (error: ServerError) => void = () => {}
 
   /** @throws ServerError; nothing is left running or locked */
-  static async start(given: LastingServerOptions): Promise<LastingServer> {
+  static async start(given: SupervisorOptions): Promise<DiskFullSupervisor> {
     const { prepare, begin, log } = given
     const anchored = anchoredConfig(given.config)
     const lock = openDirectories(anchored, machineOf(given), log)
@@ -110,21 +110,21 @@ export class LastingServer implements RunningServer {
         if (!isDiskFull(error)) throw error
         return failedServer(config, error as ServerError)
       })
-      return new LastingServer({ ...given, config, begin: claimAndBegin }, lock, server)
+      return new DiskFullSupervisor({ ...given, config, begin: claimAndBegin }, lock, server)
     } catch (error) {
       lock.release()
       throw error
     }
   }
 
-  private constructor(options: LastingServerOptions, lock: Releasable, server: RunningServer) {
+  private constructor(options: SupervisorOptions, lock: Releasable, server: RunningServer) {
     this.#options = options
     this.#log = options.log
     this.#lock = lock
     this.#server = server
     this.failure = new Promise((resolve) => (this.#reportFailure = resolve))
     this.removed = new Promise((resolve) => void this.#watchMembership(resolve))
-    void this.#live()
+    void this.#supervise()
   }
 
   get address(): string {
@@ -150,7 +150,7 @@ export class LastingServer implements RunningServer {
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#wake()
-    await this.#beginning
+    await this.#starting
     await this.#server.stop()
     await this.#probing
     this.#options.stopped?.()
@@ -173,9 +173,9 @@ export class LastingServer implements RunningServer {
     try {
       whileStopped()
     } finally {
-      const begun = this.#begin({ isDiskless: false })
-      void this.#live(
-        begun.then(
+      const started = this.#begin({ isDiskless: false })
+      void this.#supervise(
+        started.then(
           () => {
             this.#isRebuilding = false
             return this.#server.failure
@@ -186,7 +186,7 @@ export class LastingServer implements RunningServer {
           },
         ),
       )
-      await begun
+      await started
     }
   }
 
@@ -203,11 +203,11 @@ export class LastingServer implements RunningServer {
     }
   }
 
-  async #live(firstFailure = this.#server.failure): Promise<void> {
+  async #supervise(firstFailure = this.#server.failure): Promise<void> {
     let error = await firstFailure
     this.#isRebuilding = true
     while (isDiskFull(error)) {
-      const failure = await this.#outlastFullDisk()
+      const failure = await this.#recoverFromFullDisk()
       if (this.#isStopped) return
       this.#isRebuilding = failure !== undefined
       error = failure ?? (await this.#server.failure)
@@ -220,23 +220,23 @@ export class LastingServer implements RunningServer {
   }
 
   /** @returns the error if the restart failed for a reason other than a full disk */
-  async #outlastFullDisk(): Promise<ServerError | undefined> {
-    const { texts, config } = this.#options
+  async #recoverFromFullDisk(): Promise<ServerError | undefined> {
+    const { messages, config } = this.#options
     // The cache of a stored tree cannot hold changes without writing them, and a replica without its disk cannot serve a group.
     const needsDisk = isStoredMode(config) || config.partitions !== undefined
-    this.#report('error', 'DISK_FULL', needsDisk ? diskFullWithoutService : texts.diskFull)
-    if (performance.now() - this.#resumedAtMs < relapseWithinMs) this.#backOff()
-    else this.#lookIntervalMs = lookIntervalMs
+    this.#report('error', 'DISK_FULL', needsDisk ? diskFullWithoutService : messages.diskFull)
+    if (performance.now() - this.#resumedAtMs < backOffWindowMs) this.#backOff()
+    else this.#checkIntervalMs = checkIntervalMs
     for (;;) {
       await this.#server.stop()
-      if (!needsDisk) await this.#goOnWithoutDisk()
-      await this.#untilThereIsRoom()
+      if (!needsDisk) await this.#startDiskless()
+      await this.#waitForFreeSpace()
       await this.#server.stop()
       if (this.#isStopped) return undefined
       try {
         await this.#begin({ isDiskless: false })
         this.#resumedAtMs = performance.now()
-        this.#report('info', 'DISK_HAS_ROOM', texts.diskHasRoom)
+        this.#report('info', 'DISK_HAS_ROOM', messages.diskHasSpace)
         return undefined
       } catch (error) {
         if (isDiskFull(error)) {
@@ -250,7 +250,7 @@ export class LastingServer implements RunningServer {
     }
   }
 
-  async #goOnWithoutDisk(): Promise<void> {
+  async #startDiskless(): Promise<void> {
     try {
       await this.#begin({ isDiskless: true })
     } catch (error) {
@@ -268,35 +268,35 @@ export class LastingServer implements RunningServer {
     const { address: clientAddress, port: clientPort } = this.#server
     const clientTls = withSecurePort(this.#options.config.clientTls, this.#server.securePort)
     const config = { ...this.#options.config, clientAddress, clientPort, clientTls }
-    const beginning = this.#options.begin({ config, isDiskless })
-    this.#beginning = beginning.catch(() => {})
-    this.#server = await beginning
+    const starting = this.#options.begin({ config, isDiskless })
+    this.#starting = starting.catch(() => {})
+    this.#server = await starting
     if (this.#isStopped) await this.#server.stop()
   }
 
-  async #untilThereIsRoom(): Promise<void> {
+  async #waitForFreeSpace(): Promise<void> {
     const { wakeAfter = wakeInRealTime } = this.#options
     while (!this.#isStopped) {
       await new Promise<void>((resolve) => {
-        const cancel = wakeAfter(this.#lookIntervalMs, resolve)
+        const cancel = wakeAfter(this.#checkIntervalMs, resolve)
         this.#wake = () => {
           cancel()
           resolve()
         }
       })
-      if ((await this.#hasRoom()) && (await this.#takesWrites())) return
+      if ((await this.#hasFreeSpace()) && (await this.#canWrite())) return
       // The checks detect this shortage, so they will also detect its end and need no back-off.
-      this.#lookIntervalMs = lookIntervalMs
+      this.#checkIntervalMs = checkIntervalMs
     }
   }
 
   /** The server stays in service during this test, whereas a failed restart would disconnect every client. */
-  async #takesWrites(): Promise<boolean> {
+  async #canWrite(): Promise<boolean> {
     const { dataDir, dataLogDir } = this.#options.config
     const machine = machineOf(this.#options)
     for (const directory of new Set([dataLogDir, dataDir])) {
       if (this.#isStopped || machine.canWrite === undefined) break
-      const probing = machine.canWrite(directory, roomBytes)
+      const probing = machine.canWrite(directory, freeBytesMin)
       this.#probing = probing
       if (!(await probing)) return false
     }
@@ -305,16 +305,16 @@ export class LastingServer implements RunningServer {
 
   #backOff(): void {
     if (machineOf(this.#options).isFreeSpaceExact === true) return
-    this.#lookIntervalMs = Math.min(2 * this.#lookIntervalMs, lookIntervalMsMax)
+    this.#checkIntervalMs = Math.min(2 * this.#checkIntervalMs, checkIntervalMsMax)
   }
 
-  async #hasRoom(): Promise<boolean> {
+  async #hasFreeSpace(): Promise<boolean> {
     const { dataDir, dataLogDir, preAllocBytes } = this.#options.config
     const machine = machineOf(this.#options)
     try {
       return (
-        (await machine.freeBytes(dataLogDir)) >= preAllocBytes + roomBytes &&
-        (await machine.freeBytes(dataDir)) >= roomBytes
+        (await machine.freeBytes(dataLogDir)) >= preAllocBytes + freeBytesMin &&
+        (await machine.freeBytes(dataDir)) >= freeBytesMin
       )
     } catch {
       // If free space cannot be determined, assume that there is none.
@@ -343,6 +343,6 @@ function wakeInRealTime(delayMs: number, wake: () => void): () => void {
   return () => clearTimeout(timer)
 }
 
-function machineOf({ machine = thisMachine }: LastingServerOptions): Machine {
+function machineOf({ machine = thisMachine }: SupervisorOptions): Machine {
   return machine
 }

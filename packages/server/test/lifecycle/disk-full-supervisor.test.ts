@@ -3,7 +3,7 @@ import { constants } from 'node:os'
 import { it } from 'node:test'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { ExitCode } from '../../src/lifecycle/exit-code.ts'
-import { LastingServer } from '../../src/lifecycle/lasting-server.ts'
+import { DiskFullSupervisor } from '../../src/lifecycle/disk-full-supervisor.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { ServerError } from '../../src/lifecycle/server-error.ts'
@@ -36,11 +36,11 @@ it('a server that does not come back when its disk has room again says why', asy
   const portTaken = new ServerError('CLIENT_PORT_UNAVAILABLE', ExitCode.unexpectedError, 'taken')
   let starts = 0
   const log = new LineLog()
-  const server = await LastingServer.start({
+  const server = await DiskFullSupervisor.start({
     config,
     log,
     machine,
-    texts: { diskFull: 'full', diskHasRoom: 'room' },
+    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless }) {
       if (isDiskless) return serverThat(new Promise(() => {}))
       if (++starts === 2) throw portTaken
@@ -58,7 +58,7 @@ it('a server goes on without its disk when that does not say what room it has', 
   })
   const starts: boolean[] = []
   const asked = Promise.withResolvers<void>()
-  const server = await LastingServer.start({
+  const server = await DiskFullSupervisor.start({
     config,
     log: new LineLog(),
     machine: {
@@ -68,7 +68,7 @@ it('a server goes on without its disk when that does not say what room it has', 
         throw new Error('EIO')
       },
     },
-    texts: { diskFull: 'full', diskHasRoom: 'room' },
+    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless }) {
       starts.push(isDiskless)
       return serverThat(isDiskless ? new Promise(() => {}) : Promise.resolve(full))
@@ -86,11 +86,11 @@ it('a server comes back to the port that a reconfiguration has moved it to while
   })
   const ports: number[] = []
   const isBack = Promise.withResolvers<void>()
-  const server = await LastingServer.start({
+  const server = await DiskFullSupervisor.start({
     config: { ...config, clientPort: 1 },
     log: new LineLog(),
     machine,
-    texts: { diskFull: 'full', diskHasRoom: 'room' },
+    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless, config: { clientPort } }) {
       ports.push(clientPort)
       if (isDiskless) return serverThat(new Promise(() => {}), 2)
@@ -124,12 +124,12 @@ function recordingWaits(delaysMs: number[]) {
 it('a server over its quota stays read-only until a write succeeds, although the disk has free space', async () => {
   const events: string[] = []
   const log = new LineLog()
-  const server = await LastingServer.start({
+  const server = await DiskFullSupervisor.start({
     config,
     log,
     machine: { ...machine, canWrite: async () => events.push('probe') === 5 },
     wakeAfter: recordingWaits([]),
-    texts: { diskFull: 'full', diskHasRoom: 'room' },
+    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless }) {
       const isFirst = events.push(isDiskless ? 'read-only' : 'start') === 1
       return serverThat(isFirst ? Promise.resolve(overQuota) : new Promise(() => {}))
@@ -143,12 +143,12 @@ it('a server over its quota stays read-only until a write succeeds, although the
 it('a server whose writes fail again at once waits longer each time', async () => {
   const delaysMs: number[] = []
   const isBack = Promise.withResolvers<void>()
-  const server = await LastingServer.start({
+  const server = await DiskFullSupervisor.start({
     config,
     log: new LineLog(),
     machine,
     wakeAfter: recordingWaits(delaysMs),
-    texts: { diskFull: 'full', diskHasRoom: 'room' },
+    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless }) {
       if (!isDiskless && delaysMs.length < 6) return serverThat(Promise.resolve(overQuota))
       if (!isDiskless) isBack.resolve()
@@ -166,11 +166,11 @@ for (const line of ['quorate.storage=rocksdb', 'quorate.storage=memory'])
     const starts: unknown[] = []
     const isBack = Promise.withResolvers<void>()
     const log = new LineLog()
-    const server = await LastingServer.start({
+    const server = await DiskFullSupervisor.start({
       config: resolveConfig({ file: { path: 'zoo.cfg', text } }).config,
       log,
       machine,
-      texts: { diskFull: 'full', diskHasRoom: 'room' },
+      messages: { diskFull: 'full', diskHasSpace: 'room' },
       wakeAfter(_, wake) {
         const immediate = setImmediate(wake)
         return () => clearImmediate(immediate)
