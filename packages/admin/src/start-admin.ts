@@ -6,18 +6,19 @@ import {
   ExitCode,
   type LogCode,
   type LogSink,
+  type MetricsPortConfig,
   openHttps,
   RateLimitedLog,
   type RunningServer,
   type ServerConfig,
   ServerError,
 } from '@quorate/server'
+import { Histogram, type HistogramView } from '@quorate/replica'
 import type { AdminContext } from './admin-context.ts'
 import { HttpError } from './http-error.ts'
 import { LazyListener } from './listener/lazy-listener.ts'
-import { measureEventLoopDelays } from './metrics/event-loop-delay.ts'
-import { openMetricsPort } from './metrics/metrics-port.ts'
 import { SeriesRecorder } from './metrics/series-recorder.ts'
+import type { MetricsContext } from './metrics/reading.ts'
 
 /** Options of {@link startAdmin}. */
 export interface AdminOptions {
@@ -135,4 +136,43 @@ function reportUnavailable(admin: AdminConfig, log: LogSink<LogCode>, cause: Err
 function throwStarting(): never {
   const message = 'The server is still loading its data. Try again shortly.'
   throw new HttpError(503, 'SERVER_STARTING', message, { retryAfterSeconds: 1 })
+}
+
+const delayProbeIntervalMs = 100
+const delayBoundsMs = [2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000, 60_000]
+
+/** Measures how late timers run, until `closing` is aborted. Node's own monitor has no buckets, and wakes the process far more often. */
+function measureEventLoopDelays(closing: AbortSignal): HistogramView {
+  const delays = new Histogram(delayBoundsMs)
+  let dueAtMs = performance.now() + delayProbeIntervalMs
+  const timer = setInterval(() => {
+    const nowMs = performance.now()
+    delays.record(Math.max(0, nowMs - dueAtMs))
+    dueAtMs = nowMs + delayProbeIntervalMs
+  }, delayProbeIntervalMs).unref()
+  closing.addEventListener('abort', () => clearInterval(timer))
+  return delays
+}
+
+/** @throws ServerError if the port cannot be bound */
+async function openMetricsPort(
+  { address, port }: MetricsPortConfig,
+  context: MetricsContext,
+  log: LogSink<LogCode>,
+): Promise<{ readonly listener: LazyListener; readonly url: string }> {
+  const load = async () => (await import('./metrics/metrics-http.ts')).serveMetrics(context, log)
+  const listener = await LazyListener.open({ address, port, log, load }).catch((cause: unknown) => {
+    const { code, message: reason } = cause as NodeJS.ErrnoException
+    const problem = code === 'EADDRINUSE' ? 'it is in use' : (code ?? reason)
+    const message = `Cannot open the metrics port ${address}:${port} (${problem}). Change metricsProvider.httpHost or metricsProvider.httpPort.`
+    throw new ServerError('ADMIN_PORT_UNAVAILABLE', ExitCode.adminServer, message, { cause })
+  })
+  const url = `http://${listener.reachableHost}:${listener.port}/metrics`
+  log.write({
+    level: 'info',
+    code: 'METRICS_SERVING',
+    message: `Prometheus metrics are at ${url}.`,
+    fields: { url, metricsAddress: address, metricsPort: listener.port },
+  })
+  return { listener, url }
 }

@@ -2,7 +2,6 @@
 export { type AcceptorLogin, type AcceptorStep, checkKeytab, GssapiAcceptor } from './acceptor.ts'
 export { canonicalHostName } from './host-name.ts'
 export { checkTicketCache, GssapiInitiator, type InitiatorLogin } from './initiator.ts'
-export { applyJavaSettings, configuredRealm } from './java-settings.ts'
 export { KerberosError, type KerberosErrorCode } from './kerberos-error.ts'
 export { defaultRealm } from './native/krb5-settings.ts'
 export { loadGssapi } from './native/library.ts'

@@ -2,7 +2,8 @@
  * The resources that a host program can replace: disks, directory locks, and connections to other servers. {@link thisMachine} is
  * the real machine; the test kit passes one that is in memory.
  */
-import { statfs } from 'node:fs/promises'
+import { randomBytes } from 'node:crypto'
+import { open, rm, statfs } from 'node:fs/promises'
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import type { Disk } from '@quorate/log'
 import { lockDirectories, type Releasable } from './storage/data-lock.ts'
@@ -15,7 +16,6 @@ import type { LogLine } from './logging/server-log.ts'
 import type { DirectoryTree } from './storage/group-directories.ts'
 import type { Directories } from './storage/log-marker.ts'
 import { missingDataWarnings } from './storage/missing-data.ts'
-import { canWrite } from './storage/space-probe.ts'
 import type { OpenStores } from './storage/tree-stores.ts'
 
 export interface Machine {
@@ -57,4 +57,30 @@ export const thisMachine: Machine = {
   },
   canWrite,
   connect: (_serverId, options) => connect(options),
+}
+
+const chunkBytes = 1_048_576
+
+/**
+ * Whether a temporary file of this size can be written and fsynced in the directory. `statfs` shows neither user quotas nor the limits of
+ * many network file systems.
+ */
+export async function canWrite(directory: string, sizeBytes: number): Promise<boolean> {
+  const path = `${directory}/quorate.probe`
+  // A compressing file system would store zeros in no space.
+  const chunk = randomBytes(chunkBytes)
+  try {
+    const file = await open(path, 'w')
+    try {
+      for (let size = 0; size < sizeBytes; size += chunkBytes) await file.writeFile(chunk)
+      await file.datasync()
+    } finally {
+      await file.close()
+    }
+    return true
+  } catch {
+    return false
+  } finally {
+    await rm(path, { force: true }).catch(() => {})
+  }
 }

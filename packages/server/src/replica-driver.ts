@@ -17,8 +17,7 @@ import {
   type TermObserver,
 } from '@quorate/replica'
 import type { SnapshotImage } from '@quorate/tree'
-import { monotonicMs } from './event-loop/monotonic-ms.ts'
-import { Timers } from './event-loop/timers.ts'
+import { monotonicMs, Timers } from './event-loop/timers.ts'
 import { atTurnEnd } from './event-loop/turn-end.ts'
 import { isStoreFailure } from './lifecycle/running-failure.ts'
 import type { LogSink } from './logging/server-log.ts'

@@ -7,12 +7,10 @@ import type { ReplicaOptions, ServerReplica, ServerReplicaParts } from '@quorate
 import { type AgentFactory, agentFactoryOf } from './autopilot/agent-factory.ts'
 import type { ServerConfig } from './config/server-config.ts'
 import { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
-import type { SyncMode } from './disk/sync-mode.ts'
-import { SyncPolicy } from './disk/sync-policy.ts'
+import { type SyncMode, SyncPolicy } from './disk/sync-mode.ts'
 import { Ensemble } from './ensemble/ensemble.ts'
 import { InspectedMember } from './ensemble/inspected-member.ts'
-import { monotonicMs } from './event-loop/monotonic-ms.ts'
-import { Ticker } from './event-loop/ticker.ts'
+import { monotonicMs, Ticker } from './event-loop/timers.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { partitionFailure, runningFailure } from './lifecycle/running-failure.ts'
@@ -23,14 +21,12 @@ import {
   replicaOptionsOf,
   tickerIntervalMs,
 } from './lifecycle/server-options.ts'
-import type { ServerOptions } from './lifecycle/start-options.ts'
-import { ConnectionShedding } from './load/connection-shedding.ts'
+import { ConnectionShedding } from './network/client-port/connection-shedding.ts'
 import { RateLimitedLog } from './logging/rate-limited-log.ts'
 import type { LogLine, LogSink } from './logging/server-log.ts'
 import { ServerReports } from './logging/server-reports.ts'
 import { type Machine, thisMachine } from './machine.ts'
-import { DigestHistory } from './monitoring/digest-history.ts'
-import { ObservedHistory } from './monitoring/observed-history.ts'
+import { DigestHistory, ObservedHistory } from './monitoring/digest-history.ts'
 import { ReplicaView } from './monitoring/replica-view.ts'
 import { ServerHealth } from './monitoring/server-health.ts'
 import { ServerInspection } from './monitoring/server-inspection.ts'
@@ -46,18 +42,37 @@ import { limitConnections } from './network/descriptor-shares.ts'
 import type { PartitionHost } from './partitions/partition-host.ts'
 import { ReplicaDriver, type ReplicaDriverOptions } from './replica-driver.ts'
 import { openSecurity, type ServerSecurity } from './security/server-security.ts'
-import { anchoredConfig } from './storage/anchored-config.ts'
+import { openDirectories, withAbsolutePaths } from './storage/open-directories.ts'
 import type { Releasable } from './storage/data-lock.ts'
 import { claimDirectory } from './storage/engine-check.ts'
-import { openDirectories } from './storage/open-directories.ts'
 import { recoveryFailed } from './storage/recovered-tree.ts'
 import { ReplicaFiles } from './storage/replica-files.ts'
 import { RequestedSnapshots } from './storage/requested-snapshots.ts'
+import type { EnsembleConfig } from './config/ensemble-config.ts'
+import type { AcceptJoin } from './network/client-port/socket-link.ts'
 
-export type { ServerOptions }
+/** The options of {@link Server.start}. */
+export interface ServerOptions {
+  readonly config: ServerConfig
+  /** Makes the server a member of this ensemble, normally `config.ensemble`. Default: the server is standalone. */
+  readonly ensemble?: EnsembleConfig | undefined
+  readonly log: LogSink
+  /** Default: the real machine. */
+  readonly machine?: Machine
+  /** Whether the caller has already locked the directories and checked their engine. Default false. */
+  readonly isLocked?: boolean
+  /** Whether the disk is full. A standalone server then refuses writes, and a member observes from memory. Default false. */
+  readonly isDiskless?: boolean
+  /** Credentials that the caller has opened and will close. Default: the server opens and closes its own. */
+  readonly security?: ServerSecurity
+  /** Answers requests to join and leave. Default: they are refused. */
+  readonly acceptJoin?: AcceptJoin | undefined
+  /** Called after a member's configuration has changed. */
+  readonly membershipChanged?: (() => void) | undefined
+}
 
 /** The code that only some servers need, and that is loaded only for them. */
-interface OptionalParts {
+interface OptionalModules {
   readonly newAgent: AgentFactory | undefined
   readonly Partitions: typeof PartitionHost | undefined
 }
@@ -99,7 +114,7 @@ export class Server implements RunningServer {
    */
   static async start(options: ServerOptions): Promise<Server> {
     const { machine = thisMachine, isLocked = false } = options
-    const config = anchoredConfig(options.config)
+    const config = withAbsolutePaths(options.config)
     const lock = isLocked ? undefined : openDirectories(config, machine, options.log)
     limitConnections(config)
     let security = options.security
@@ -131,7 +146,7 @@ export class Server implements RunningServer {
     options: ServerOptions,
     lock: Releasable | undefined,
     security: ServerSecurity,
-    { newAgent, Partitions }: OptionalParts,
+    { newAgent, Partitions }: OptionalModules,
   ) {
     const { config, machine = thisMachine, isDiskless = false } = options
     const log = new RateLimitedLog(options.log, monotonicMs)

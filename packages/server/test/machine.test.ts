@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import fs from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { it, mock } from 'node:test'
-import { thisMachine } from '../src/machine.ts'
+import { canWrite, thisMachine } from '../src/machine.ts'
 
 type Room = Record<'bavail' | 'bsize' | 'files' | 'ffree', number>
 
@@ -25,4 +28,12 @@ it('a disk that takes no more files has no room', async () => {
 
 it('a disk that does not count its files has room for more', async () => {
   assert.equal(await freeBytesOf({ bavail: 1_000, bsize: 4_096, files: 0, ffree: 0 }), 4_096_000)
+})
+
+it('canWrite reports whether a file can be written, and leaves none behind', async (context) => {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-probe-'))
+  context.after(() => rmSync(directory, { recursive: true }))
+  assert.equal(await canWrite(directory, 1_048_576), true)
+  assert.equal(await canWrite(join(directory, 'missing'), 1_048_576), false)
+  assert.deepEqual(readdirSync(directory), [])
 })

@@ -8,7 +8,7 @@ import { certificateNameOf } from '../listener/https.ts'
 import { hostPatternsOf, isAllowedHost, isCrossSite } from './browser-guards.ts'
 import { clientAddressOf } from './client-address.ts'
 import { type Credentials, credentialsOf, parseAuthorization } from './credentials.ts'
-import { loginIntervalSeconds, LoginLimiter } from './login-limiter.ts'
+import { loginIntervalSeconds, LoginLimiter } from './rate-limiter.ts'
 
 export class Authenticator {
   readonly context: AdminContext

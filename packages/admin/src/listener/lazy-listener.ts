@@ -2,7 +2,8 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { isWildcardHost } from '@quorate/protocol'
-import { admitHttpConnection, listeningHost, type LogCode, type LogSink } from '@quorate/server'
+import { listeningHost, type LogCode, type LogSink } from '@quorate/server'
+import { admitHttpConnection } from '@quorate/server/internal'
 
 export interface ConnectionHandler {
   /** Receives a paused socket. */

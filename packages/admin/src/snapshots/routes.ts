@@ -4,15 +4,14 @@
  * Compatibility: both commands need an administrator. Apache ZooKeeper allows them to any client with all permissions on the root node,
  * and the default ACL grants those to all clients.
  */
-import { fileSize } from '@quorate/log'
+import { Readable } from 'node:stream'
+import { type DiskFile, fileSize } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { requireAdministrator, requireWritable } from '../access/access.ts'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { notServingError, sendCommand, sendRefusal } from '../commands/command-reply.ts'
 import { HttpError } from '../http-error.ts'
-import { Cooldown } from './cooldown.ts'
-import { fileStream } from './file-stream.ts'
 import { isPartitioned, stopWrites, writePartitionedSnapshot } from './partitioned-snapshot.ts'
 import { refusal } from './snapshot-refusal.ts'
 import { restoreUpload } from './upload-restore.ts'
@@ -187,4 +186,71 @@ function restoreCommand(context: AdminContext): Command {
     })
     return sendCommand(reply, 'restore', { last_zxid: zxid })
   }
+}
+
+/**
+ * Runs an expensive command one at a time, and at most once per interval. A failed attempt does not count.
+ *
+ * Compatibility: `admin.rateLimiterIntervalInMS` is in milliseconds for both commands, as documented. Apache ZooKeeper 3.9 reads it as
+ * microseconds for `snapshot`.
+ */
+class Cooldown {
+  readonly #intervalMs: number
+  #allowedAtMs = -Infinity
+  #isRunning = false
+
+  constructor(intervalMs: number) {
+    this.#intervalMs = intervalMs
+  }
+
+  /** @throws HttpError COMMAND_TOO_SOON */
+  async run<T>(work: () => Promise<T>): Promise<T> {
+    const nowMs = performance.now()
+    if (this.#isRunning || nowMs < this.#allowedAtMs) {
+      const retryAfterSeconds = Math.max(1, Math.ceil((this.#allowedAtMs - nowMs) / 1_000))
+      const message = this.#isRunning
+        ? 'The command is already running.'
+        : `The command is allowed again in ${retryAfterSeconds} s.`
+      throw refusal('COMMAND_TOO_SOON', message, { retryAfterSeconds })
+    }
+    this.#isRunning = true
+    try {
+      const result = await work()
+      this.#allowedAtMs = nowMs + this.#intervalMs
+      return result
+    } finally {
+      this.#isRunning = false
+    }
+  }
+}
+
+const chunkBytes = 262_144
+
+/** Streams a file at the reader's pace, one chunk per event-loop iteration. The stream closes the file when it ends or is destroyed. */
+function fileStream(file: DiskFile): Readable {
+  let position = 0
+  let next: NodeJS.Immediate | undefined
+  const stream: Readable = new Readable({
+    read: () => void (next = setImmediate(readChunk)),
+    destroy: (error, done) => {
+      clearImmediate(next)
+      try {
+        file.close()
+      } catch {
+        // The file was only read, so nothing is lost.
+      }
+      done(error)
+    },
+  })
+  function readChunk(): void {
+    try {
+      const chunk = Buffer.allocUnsafe(chunkBytes)
+      const length = file.read(chunk, 0, chunkBytes, position)
+      position += length
+      stream.push(length === 0 ? null : chunk.subarray(0, length))
+    } catch (error) {
+      stream.destroy(error as Error)
+    }
+  }
+  return stream
 }

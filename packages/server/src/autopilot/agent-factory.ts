@@ -16,13 +16,9 @@ export async function agentFactoryOf(server: {
   const { autopilot: config, autoscale: policy, join } = server.config
   if (server.ensemble === undefined || config === undefined) return undefined
   if (!config.policy.enabled && policy === undefined && join === undefined) return undefined
-  const { hostAgent } = await import('./host-agent.ts')
-  const load = policy && (await import('../load/host-load-agent.ts'))
+  const { hostAgent, hostLoadAgent } = await import('./host-agent.ts')
   return (host) => {
     const agent = hostAgent({ ...host, config })
-    return {
-      autopilot: agent,
-      load: policy && load?.hostLoadAgent({ ...host, config, policy, agent }),
-    }
+    return { autopilot: agent, load: policy && hostLoadAgent({ ...host, config, policy, agent }) }
   }
 }

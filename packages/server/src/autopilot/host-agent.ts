@@ -1,17 +1,24 @@
-/** Runs the cluster agent in a member of an ensemble. This module is loaded only if the server needs an agent. */
+/** Runs the cluster agent and the load agent in a member of an ensemble. This module is loaded only if the server needs an agent. */
 import { randomUUID } from 'node:crypto'
-import { Agent, type AgentPorts, leaderReportOf } from '@quorate/cluster'
+import {
+  Agent,
+  type AgentPorts,
+  leaderReportOf,
+  LoadAgent,
+  type LoadPolicy,
+} from '@quorate/cluster'
 import type { LogCode } from '@quorate/consensus'
 import { absent, type Tree } from '@quorate/tree'
+import { nodeWorld, type Transport } from '@quorate/client'
+import { ZooKeeper } from '@quorate/client/core'
 import type { AutopilotConfig } from '../config/scaling/autopilot-config.ts'
 import type { Ensemble } from '../ensemble/ensemble.ts'
-import { monotonicMs } from '../event-loop/monotonic-ms.ts'
-import { Timers } from '../event-loop/timers.ts'
+import { monotonicMs, Timers } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerHealth } from '../monitoring/server-health.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
-import { agentClient } from './agent-client.ts'
+import type { ConnectionShedding } from '../network/client-port/connection-shedding.ts'
 
 export interface AgentHost extends Pick<ServerOperations, 'openConnection' | 'partitions'> {
   readonly config: AutopilotConfig
@@ -32,7 +39,7 @@ export function hostAgent(host: AgentHost): Agent {
   )
 }
 
-export function portsOf(host: AgentHost): AgentPorts {
+function portsOf(host: AgentHost): AgentPorts {
   const { ensemble, driver, log } = host
   const { replica } = driver
   const { memberships, config } = ensemble
@@ -72,4 +79,46 @@ function dataOf({ nodes }: Tree, path: string): Uint8Array | undefined {
   const bytes = Buffer.from(path)
   const node = nodes.find(bytes, 0, bytes.length)
   return node === absent ? undefined : (nodes.dataCopy(node) ?? new Uint8Array(0))
+}
+
+/** A call fails after this long, for example while there is no leader. */
+const deadlineMs = 10_000
+
+/** The in-process superuser client through which the agents change the ensemble. It connects on its first call, and the caller closes it. */
+export function agentClient(operations: Pick<ServerOperations, 'openConnection'>): ZooKeeper {
+  const transport: Transport = {
+    dial: (_server, listener) =>
+      operations.openConnection({ address: '127.0.0.1', isAgent: true }, listener),
+  }
+  const { clock, random, platform } = nodeWorld
+  return new ZooKeeper('in-process', { deadlineMs }, { transport, clock, random, platform })
+}
+
+export interface LoadHost extends AgentHost {
+  readonly policy: LoadPolicy
+  readonly agent: Agent
+  readonly shedding: ConnectionShedding
+}
+
+/** The caller starts and stops the agent. */
+export function hostLoadAgent(host: LoadHost): LoadAgent {
+  const { agent, driver, shedding } = host
+  const { replica } = driver
+  return new LoadAgent(host.ensemble.config.serverId, host.policy, {
+    ...portsOf(host),
+    registry: () => agent.registry(),
+    withClient: (work) => agent.withClient(work),
+    counters: () => ({
+      nowMs: monotonicMs(),
+      busyMs: performance.eventLoopUtilization().active,
+      readCount: replica.inspection.requestLatencies().read.count,
+      txnCount: replica.inspection.counters()['commit_count'] ?? 0,
+    }),
+    clients: () => ({
+      connections: shedding.clientCount,
+      acceptsClients: driver.admitsClients && !shedding.isDraining,
+    }),
+    moveClients: (count) => shedding.move(count),
+    log: (event) => host.log.write(event),
+  })
 }

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { existsSync, readdirSync } from 'node:fs'
 import { partitionGuardName } from '@quorate/log'
-import { isSameDirectory } from '../disk/same-directory.ts'
+import { isSameDirectory } from '../disk/paths.ts'
 import { ConfigError, describeSource } from './config-problem.ts'
 import { type PathReading, pathReadings, type PathReadings } from './path-readings.ts'
 import { describeSetting, type RawSetting } from './raw-setting.ts'

@@ -1,6 +1,6 @@
 /** The public interface of the configuration reader. */
 export type { AdminConfig } from './admin/admin-config.ts'
-export { usesHttp } from './admin/uses-http.ts'
+export { usesHttp } from './server-config.ts'
 export type { MetricsPortConfig } from './admin/metrics-config.ts'
 export type { ConfigArea, ConfigKey, ValueKind } from './config-key.ts'
 export { configKeys } from './config-keys.ts'

@@ -23,8 +23,11 @@ import {
   type JaasSource,
   jaasSourceOf,
 } from './security/sasl-config.ts'
-import { securityOf } from './security/security-config.ts'
-import { type SessionSecretConfig, sessionSecretOf } from './security/session-secret-config.ts'
+import {
+  securityOf,
+  type SessionSecretConfig,
+  sessionSecretOf,
+} from './security/security-config.ts'
 import { type EffectiveSetting, Settings } from './settings.ts'
 import { noticeDisagreements, noticeInertKeys, noticeInferredSettings } from './source-notices.ts'
 import { storageOf, type StorageSettings } from './storage-config.ts'
@@ -364,4 +367,9 @@ function connectionThrottleOf(settings: Settings): ConnectionThrottleOptions {
         }
       : undefined,
   }
+}
+
+/** Whether the configuration asks for any HTTP port. */
+export function usesHttp(config: ServerConfig): boolean {
+  return config.admin !== undefined || config.metricsPort !== undefined
 }

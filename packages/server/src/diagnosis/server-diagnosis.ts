@@ -10,7 +10,7 @@ import type {
   SessionEnding,
 } from '@quorate/replica'
 import type { ServerConfig } from '../config/server-config.ts'
-import { monotonicMs } from '../event-loop/monotonic-ms.ts'
+import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
 import { expiryLine, type SlowRequest, slowRequestLine } from './diagnosis-lines.ts'
 import { Recent } from './recent.ts'

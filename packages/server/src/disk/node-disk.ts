@@ -12,7 +12,14 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs'
-import type { Disk, DiskFile, Done, WriteOptions } from '@quorate/log'
+import {
+  type Disk,
+  type DiskFile,
+  type Done,
+  handOver,
+  type Step,
+  type WriteOptions,
+} from '@quorate/log'
 import {
   closeDescriptor,
   reserveDescriptors,
@@ -162,4 +169,11 @@ class NodeDiskFile implements DiskFile {
     if (this.#isSyncing) this.#closesAfterSync = true
     else closeDescriptor(this.#descriptor)
   }
+}
+
+/** Runs a disk operation, and rejects with the error that it throws or reports. */
+export async function whenDone(step: Step): Promise<void> {
+  await new Promise<void>((resolve, reject) =>
+    handOver(step, (error) => (error === undefined ? resolve() : reject(error))),
+  )
 }

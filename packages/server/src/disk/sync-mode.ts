@@ -1,4 +1,4 @@
-/** Runs an fsync on this thread or on another one. */
+/** Runs an fsync on this thread or on another one, and chooses between the two. */
 import { fsync, fsyncSync } from 'node:fs'
 import type { Done } from '@quorate/log'
 
@@ -24,4 +24,30 @@ export function syncDescriptor(descriptor: number, mode: SyncMode, done: Done): 
     return done(error as Error)
   }
   done()
+}
+
+const connectionsWithoutOtherWork = 4
+const slowSyncMs = 5
+
+/**
+ * Decides whether the next fsync of the log blocks the event loop (see {@link SyncMode}). With few connections the loop has no other work,
+ * so the lower latency of blocking wins. With many, there are always reads to serve. After a slow fsync the next one does not block,
+ * because the server must keep reading session heartbeats.
+ */
+export class SyncPolicy {
+  #lastSyncMs = 0
+  readonly #connectionCount: () => number
+
+  constructor(connectionCount: () => number) {
+    this.#connectionCount = connectionCount
+  }
+
+  recordSync(durationMs: number): void {
+    this.#lastSyncMs = durationMs
+  }
+
+  choose(): SyncMode {
+    if (this.#lastSyncMs > slowSyncMs) return 'threaded'
+    return this.#connectionCount() <= connectionsWithoutOtherWork ? 'blocking' : 'threaded'
+  }
 }

@@ -1,10 +1,16 @@
 /** The parts that a server has only as a member of an ensemble: its membership, its peer ports and its connections to peers. */
-import type { LogCode, Member, MembershipStore, PeerPort as PortName } from '@quorate/consensus'
+import type {
+  LogCode,
+  Member,
+  Membership,
+  MembershipStore,
+  PeerPort as PortName,
+} from '@quorate/consensus'
 import type { EnsembleParts } from '@quorate/replica'
 import type { EnsembleConfig } from '../config/ensemble-config.ts'
 import type { ServerConfig } from '../config/server-config.ts'
 import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
-import { monotonicMs } from '../event-loop/monotonic-ms.ts'
+import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogLine, LogSink } from '../logging/server-log.ts'
 import type { Machine } from '../machine.ts'
 import { FileMembershipStore } from '../membership-store/file-membership-store.ts'
@@ -16,9 +22,8 @@ import type {
 import { PeerPort } from '../network/peer-ports/peer-port.ts'
 import { PeerSockets } from '../network/peer-ports/peer-sockets.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
-import type { PeerTlsSource } from '../security/peer-tls/open-peer-tls.ts'
+import type { PeerTlsSource } from '../security/peer-tls/peer-tls.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
-import { ObservedMemberships } from './announced-memberships.ts'
 import { MemberAddresses } from './member-addresses.ts'
 import { OwnPorts } from './own-ports.ts'
 import type { PeerAuthenticator } from './peer-authentication.ts'
@@ -273,5 +278,34 @@ function openMemberships({ config, machine, unlimitedLog }: EnsembleOptions): Fi
     return FileMembershipStore.open(config.membershipFiles, report, machine.configurationDisk)
   } catch (error) {
     throw recoveryFailed(error)
+  }
+}
+
+/** A membership store that reports each change of the active or the pending configuration. */
+class ObservedMemberships implements MembershipStore {
+  readonly #store: MembershipStore
+  readonly #changed: () => void
+
+  constructor(store: MembershipStore, changed: () => void) {
+    this.#store = store
+    this.#changed = changed
+  }
+
+  get committed(): Membership {
+    return this.#store.committed
+  }
+
+  get lastSeen(): Membership {
+    return this.#store.lastSeen
+  }
+
+  setCommitted(membership: Membership): void {
+    this.#store.setCommitted(membership)
+    this.#changed()
+  }
+
+  setLastSeen(membership: Membership): void {
+    this.#store.setLastSeen(membership)
+    this.#changed()
   }
 }

@@ -1,6 +1,6 @@
 /** Counts the elections, outages and learner synchronisations of an ensemble member, as ZooKeeper's metrics define them. */
 import type { MemberState } from '@quorate/replica'
-import { Summary } from '../monitoring/summary.ts'
+import { Summary } from '../monitoring/server-meters.ts'
 import type { Outage } from './quorum-alarm.ts'
 
 export class MemberMeters {

@@ -1,10 +1,9 @@
 /** Logs the terms of a member, and keeps the figures that the four-letter words show of them. */
 import type { LogCode, Role } from '@quorate/consensus'
 import type { ServerReplica, TermObserver } from '@quorate/replica'
-import { monotonicMs } from '../event-loop/monotonic-ms.ts'
+import { monotonicMs } from '../event-loop/timers.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { MemberMeters } from './member-meters.ts'
-import { ProposalSizes } from './proposal-sizes.ts'
 
 export interface TermRecordOptions {
   readonly serverId: number
@@ -93,5 +92,24 @@ export class TermRecord implements TermObserver {
     const counts = this.#term?.counts
     if (counts !== undefined) counts.earlierCommits = this.#commitsOf(counts)
     this.#term = undefined
+  }
+}
+
+/** The sizes in bytes of this server's proposals as leader since the last reset. Each is −1 if there has been no proposal. */
+class ProposalSizes {
+  last = -1
+  min = -1
+  max = -1
+
+  record(bytes: number): void {
+    this.last = bytes
+    this.min = this.min === -1 ? bytes : Math.min(this.min, bytes)
+    this.max = Math.max(this.max, bytes)
+  }
+
+  reset(): void {
+    this.last = -1
+    this.min = -1
+    this.max = -1
   }
 }

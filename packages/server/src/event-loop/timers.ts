@@ -1,10 +1,22 @@
-/** Timers whose callbacks run after pending socket input has been read. They can be cancelled until then. */
+/**
+ * The server's clock, and timers whose callbacks run after pending socket input has been read.
+ *
+ * Node runs due timers before it reads sockets. After a process stall (a stopped container, a blocked loop, a sleeping laptop), the pings
+ * of live peers and sessions are still unread when the timer would declare them dead. So the callback waits until the loop has polled its
+ * sockets: once if the timer is on time, and several times after a stall, because a connection that is waiting to be accepted is read one
+ * iteration later. A stall can also happen in the middle of an iteration, after the poll.
+ */
 import type { Appointment } from '@quorate/consensus'
-import { runAfterInput } from './behind-input.ts'
 
 /** A timer that fires later than this indicates a process stall. */
 const stallMs = 100
 
+/** Monotonic time in whole milliseconds, ZooKeeper's unit for latencies and session times. */
+export function monotonicMs(): number {
+  return Math.floor(performance.now())
+}
+
+/** One-shot timers, which can be cancelled until their callback runs. */
 export class Timers {
   readonly #pending = new Set<Timer>()
 
@@ -38,4 +50,78 @@ class Timer implements Appointment {
     this.#pending.delete(this)
     clearTimeout(this.#timer)
   }
+}
+
+export interface TickerOptions {
+  readonly intervalMs: number
+  readonly ticked: () => void
+  /** Called when the timer fires more than one interval late. */
+  readonly stalled: (lateMs: number) => void
+}
+
+/** Calls a function periodically, each time after pending socket input has been read. */
+export class Ticker {
+  readonly #options: TickerOptions
+  #timer: NodeJS.Timeout | undefined
+  #dueAtMs = 0
+  #isStopped = false
+
+  constructor(options: TickerOptions) {
+    this.#options = options
+    this.#arm()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+  }
+
+  #arm(): void {
+    const { intervalMs } = this.#options
+    this.#dueAtMs = performance.now() + intervalMs
+    this.#timer = setTimeout(() => this.#fired(), intervalMs)
+  }
+
+  #fired(): void {
+    const { intervalMs, stalled } = this.#options
+    const lateMs = performance.now() - this.#dueAtMs
+    const isStall = lateMs > intervalMs
+    if (isStall) stalled(lateMs)
+    runAfterInput({ isStall, stallMs: intervalMs }, () => {
+      if (this.#isStopped) return
+      this.#options.ticked()
+      this.#arm()
+    })
+  }
+}
+
+/**
+ * Delays a timer's callback until pending socket input has been read.
+ *
+ * Node runs due timers before it reads sockets. After a process stall (a stopped container, a blocked loop, a sleeping laptop), the pings
+ * of live peers and sessions are still unread when the timer would declare them dead. So the callback waits until the loop has polled its
+ * sockets: once if the timer is on time, and several times after a stall, because a connection that is waiting to be accepted is read one
+ * iteration later. A stall can also happen in the middle of an iteration, after the poll.
+ */
+const iterationsAfterStall = 4
+
+/** @param timer whether the timer fired late, and how long an event-loop iteration must take to count as a stall */
+function runAfterInput(
+  timer: { readonly isStall: boolean; readonly stallMs: number },
+  run: () => void,
+): void {
+  if (timer.isStall) return runAfter(iterationsAfterStall, run)
+  const firedAtMs = performance.now()
+  setImmediate(() => {
+    // Check only once, so that timers still run if every iteration is this slow.
+    if (performance.now() - firedAtMs > timer.stallMs) runAfter(iterationsAfterStall, run)
+    else run()
+  })
+}
+
+function runAfter(iterations: number, run: () => void): void {
+  setImmediate(() => {
+    if (iterations > 1) runAfter(iterations - 1, run)
+    else run()
+  })
 }

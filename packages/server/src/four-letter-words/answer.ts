@@ -1,10 +1,9 @@
 /** Answers a four-letter word. Each answer is one complete string, after which the connection is closed. */
 import { autopilotReport, type AutopilotSource } from './autopilot-word.ts'
 import { cons, crst } from './connection-words.ts'
-import { dump } from './dump-word.ts'
+import { dump, wchc, wchp, wchs } from './list-words.ts'
 import type { InspectedServer } from './inspected-server.ts'
 import { conf, dirs, envi, hash, mntr, srvr, stat } from './server-words.ts'
-import { wchc, wchp, wchs } from './watch-words.ts'
 import type { FourLetterWord } from './word.ts'
 
 export type Whitelist = ReadonlySet<string> | 'all'

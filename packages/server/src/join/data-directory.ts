@@ -20,8 +20,7 @@ import { groupsDirectory, rethrow, versionDirectory } from '@quorate/log'
 import { hasDatabase } from '../config/directories.ts'
 import { decodeConfigText } from '../config/sources/config-text.ts'
 import { makeDurableDirectory, syncNames } from '../disk/durable-directory.ts'
-import { ExitCode } from '../lifecycle/exit-code.ts'
-import { ServerError } from '../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { blockingConfigurationDisk as disk } from '../membership-store/configuration-disk.ts'
 import { formatNextFile, nextFilePath, parseNextFile } from '../membership-store/dynamic-file.ts'
 import { identityFileName, membershipFileName } from '../membership-store/membership-files.ts'
@@ -89,35 +88,23 @@ export class JoinDirectory implements IdentityStore {
     for (const directory of this.#directories) {
       const files = versionDirectory(directory)
       if (!existsSync(files) || readdirSync(files).length === 0) continue
-      const aside = join(directory, 'retired')
-      rmSync(versionDirectory(aside), { recursive: true, force: true })
-      makeDurableDirectory(aside)
-      renameSync(files, versionDirectory(aside))
-      syncNames(aside, 'blocking', rethrow)
+      moveToRetired(directory, versionDirectory)
       // With datadir.autocreate=false, the next start requires it.
       makeDurableDirectory(files)
     }
-    for (const directory of this.#directories) setGroupsAside(directory)
-    this.#setStoreAside()
+    for (const directory of this.#directories)
+      if (existsSync(groupsDirectory(directory))) moveToRetired(directory, groupsDirectory)
+    if (new StoreFiles(this.#dataDir).exists()) moveToRetired(this.#dataDir, storeDirectoryOf)
     for (const path of [logMarkerPath(this.#dataDir), join(this.#dataDir, 'myid')])
       disk.remove(path, rethrow)
   }
-
-  #setStoreAside(): void {
-    if (!new StoreFiles(this.#dataDir).exists()) return
-    const aside = join(this.#dataDir, 'retired')
-    rmSync(storeDirectoryOf(aside), { recursive: true, force: true })
-    makeDurableDirectory(aside)
-    renameSync(storeDirectoryOf(this.#dataDir), storeDirectoryOf(aside))
-    for (const directory of [aside, this.#dataDir]) syncNames(directory, 'blocking', rethrow)
-  }
 }
 
-function setGroupsAside(directory: string): void {
-  if (!existsSync(groupsDirectory(directory))) return
-  const aside = join(directory, 'retired')
-  rmSync(groupsDirectory(aside), { recursive: true, force: true })
-  makeDurableDirectory(aside)
-  renameSync(groupsDirectory(directory), groupsDirectory(aside))
-  for (const each of [aside, directory]) syncNames(each, 'blocking', rethrow)
+/** Durably moves a subdirectory into `retired/`, where it replaces that of an earlier member. */
+function moveToRetired(directory: string, subdirectoryOf: (parent: string) => string): void {
+  const retired = join(directory, 'retired')
+  rmSync(subdirectoryOf(retired), { recursive: true, force: true })
+  makeDurableDirectory(retired)
+  renameSync(subdirectoryOf(directory), subdirectoryOf(retired))
+  for (const each of [retired, directory]) syncNames(each, 'blocking', rethrow)
 }

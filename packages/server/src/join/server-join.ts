@@ -1,8 +1,8 @@
 /** Joining and leaving for one server, through all its restarts on a full disk. This module is loaded only if `config.join` is set. */
 import { randomUUID } from 'node:crypto'
 import {
-  type Enrolled,
   enrol,
+  type Enrolled,
   JoinError,
   type JoinErrorCode,
   MemberService,
@@ -14,9 +14,8 @@ import type { EnsembleConfig } from '../config/ensemble-config.ts'
 import type { EnrolmentConfig } from '../config/scaling/join-settings.ts'
 import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
-import { monotonicMs } from '../event-loop/monotonic-ms.ts'
-import { ExitCode } from '../lifecycle/exit-code.ts'
-import { ServerError, type ServerErrorCode } from '../lifecycle/server-error.ts'
+import { monotonicMs } from '../event-loop/timers.ts'
+import { ExitCode, ServerError, type ServerErrorCode } from '../lifecycle/server-error.ts'
 import { RateLimitedLog } from '../logging/rate-limited-log.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { AcceptJoin } from '../network/client-port/socket-link.ts'

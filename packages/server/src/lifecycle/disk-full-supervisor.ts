@@ -20,9 +20,8 @@ import type { ServerOperations } from '../monitoring/server-operations.ts'
 import type { RunningServer } from './running-server.ts'
 import type { ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
-import { anchoredConfig } from '../storage/anchored-config.ts'
+import { withAbsolutePaths, openDirectories } from '../storage/open-directories.ts'
 import { claimDirectory } from '../storage/engine-check.ts'
-import { openDirectories } from '../storage/open-directories.ts'
 import { isStoredMode } from '../storage/tree-stores.ts'
 
 export interface SupervisorOptions {
@@ -92,10 +91,10 @@ export class DiskFullSupervisor implements RunningServer {
   /** @throws ServerError; nothing is left running or locked */
   static async start(given: SupervisorOptions): Promise<DiskFullSupervisor> {
     const { prepare, begin, log } = given
-    const anchored = anchoredConfig(given.config)
-    const lock = openDirectories(anchored, machineOf(given), log)
+    const resolved = withAbsolutePaths(given.config)
+    const lock = openDirectories(resolved, machineOf(given), log)
     try {
-      const config = prepare === undefined ? anchored : await prepare(anchored)
+      const config = prepare === undefined ? resolved : await prepare(resolved)
       let isClaimed = false
       const claimAndBegin: typeof begin = async (how) => {
         const machine = machineOf(given)

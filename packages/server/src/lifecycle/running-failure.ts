@@ -1,7 +1,6 @@
 /** The error with which a running server stops after its replica has failed. */
 import { describeDiskError } from '../disk/disk-full.ts'
-import { ExitCode } from './exit-code.ts'
-import { ServerError } from './server-error.ts'
+import { ExitCode, ServerError } from './server-error.ts'
 
 /** Whether an error, or one of its causes, comes from the key-value store. */
 export function isStoreFailure(error: unknown): error is Error {

@@ -77,6 +77,3 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
     throw error
   }
 }
-
-/** @deprecated Use {@link startStandaloneServer}. */
-export const startServerAlone: typeof startStandaloneServer = startStandaloneServer

@@ -16,7 +16,7 @@ import { dynamicFileOf } from '../config/path-readings.ts'
 import { decodeConfigText, editConfigBytes } from '../config/sources/config-text.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import type { LogLine } from '../logging/server-log.ts'
-import { absolutePath } from '../storage/absolute-path.ts'
+import { absolutePath } from '../disk/paths.ts'
 import { type ConfigurationDisk, blockingConfigurationDisk } from './configuration-disk.ts'
 import {
   dynamicFilePath,

@@ -1,4 +1,5 @@
 import { lowHalf, type Zxid } from '@quorate/protocol'
+import type { HistoryObserver } from '@quorate/replica'
 
 /** Apache ZooKeeper records the tree's digest every `interval` zxids, and keeps `entriesMax` of them. */
 const interval = 128
@@ -21,4 +22,34 @@ export class DigestHistory {
   entries(): Iterable<readonly [Zxid, bigint]> {
     return this.#entries
   }
+}
+
+export interface ObservedHistoryParts {
+  /** Undefined if transactions have no digest. */
+  readonly digests: DigestHistory | undefined
+  /** Undefined on a standalone server, which also lists no digests from before its start. */
+  readonly ensemble: { appended(lengthBytes: number): void } | undefined
+}
+
+/** Records what the four-letter words show of the history. */
+export class ObservedHistory implements HistoryObserver {
+  readonly ignoresReplay: boolean
+  readonly #parts: ObservedHistoryParts
+
+  constructor(parts: ObservedHistoryParts) {
+    this.#parts = parts
+    this.ignoresReplay = parts.ensemble === undefined
+  }
+
+  appended(_zxid: Zxid, _bytes: Uint8Array, start: number, end: number): void {
+    this.#parts.ensemble?.appended(end - start)
+  }
+
+  applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
+    this.#parts.digests?.record(zxid, bytes, start, end)
+  }
+
+  synced(): void {}
+
+  loaded(): void {}
 }

@@ -3,7 +3,7 @@ import type { Agent } from '@quorate/cluster'
 import { ensembleTolerance, type GroupHealth, rootHealthOf } from '@quorate/consensus/internal'
 import type { PartitionNode } from '@quorate/partition'
 import type { Ensemble } from '../ensemble/ensemble.ts'
-import { monotonicMs } from '../event-loop/monotonic-ms.ts'
+import { monotonicMs } from '../event-loop/timers.ts'
 import type { HealthView, NotReadyCode } from '../four-letter-words/inspected-server.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 

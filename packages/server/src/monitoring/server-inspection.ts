@@ -1,6 +1,6 @@
 /** Exposes the running server's state to the four-letter words. */
 import { resolve } from 'node:path'
-import { type Disk, directorySizes, listSnapshots, versionDirectory } from '@quorate/log'
+import { directorySizes, type Disk, listSnapshots, versionDirectory } from '@quorate/log'
 import type { PartitionNode } from '@quorate/partition'
 import type { SessionId, Zxid } from '@quorate/protocol'
 import type {
@@ -28,14 +28,12 @@ import type {
   ServerMode,
 } from '../four-letter-words/inspected-server.ts'
 import { javaAverage } from '../four-letter-words/java-text.ts'
-import { monotonicMs } from '../event-loop/monotonic-ms.ts'
-import { partitionedView, partitionLines } from './partitioned-view.ts'
+import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerHealth } from './server-health.ts'
-import type { ServerMeters } from './server-meters.ts'
+import type { ServerMeters, Summary } from './server-meters.ts'
 import { serverVersion } from './server-version.ts'
 import { type Figures, storageLines } from './storage-figures.ts'
 import type { MachineStores } from '../storage/tree-stores.ts'
-import type { Summary } from './summary.ts'
 
 /** The inspected state of a standalone replica or an ensemble member. */
 export interface InspectedReplica {
@@ -307,4 +305,39 @@ function sessionlessView(link: SocketLink<ServedConnection>, timeoutMs: number):
       // There are no statistics to reset yet.
     },
   }
+}
+
+/** Adds the data groups and the gateway to the view of the root group's replica. */
+function partitionedView(root: ServerView, { totals, gateway }: PartitionNode): ServerView {
+  const { traffic, outstandingCount } = gateway
+  return {
+    ...root,
+    latency: traffic.latency,
+    receivedCount: traffic.answeredCount + outstandingCount,
+    sentCount: traffic.answeredCount + traffic.eventCount,
+    outstandingCount,
+    nodeCount: root.nodeCount + totals.nodeCount,
+    approximateDataSize: root.approximateDataSize + totals.dataBytes,
+    ephemeralCount: root.ephemeralCount + totals.ephemeralCount,
+    watchCount: root.watchCount + totals.watchCount,
+  }
+}
+
+/** The lines of `mntr` that only a partitioned server has. */
+export function* partitionLines(node: PartitionNode): Iterable<readonly [string, string]> {
+  const { totals, gateway } = node
+  const { switches, barriers, retries, handovers, refusedMultis } = gateway.counters
+  const figures = {
+    groups: totals.groupCount,
+    unavailable_groups: totals.unavailableCount,
+    degraded_groups: node.degradedCount,
+    writes_stopped: Number(node.areWritesStopped),
+    group_switches: switches,
+    barriers,
+    retries,
+    watch_handovers: handovers,
+    refused_multis: refusedMultis,
+  }
+  for (const [name, value] of Object.entries(figures))
+    if (value !== undefined) yield [`quorate_partition_${name}`, String(value)]
 }

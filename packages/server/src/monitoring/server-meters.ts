@@ -1,5 +1,4 @@
 import { Histogram } from '@quorate/replica'
-import { Summary } from './summary.ts'
 
 const syncBoundsMs = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000]
 
@@ -24,5 +23,24 @@ export class ServerMeters {
 
   constructor(startedAtMs: number) {
     this.startedAtMs = startedAtMs
+  }
+}
+
+/** The count, sum, minimum and maximum of a measurement: a summary in Apache ZooKeeper's metrics. */
+export class Summary {
+  count = 0
+  sum = 0
+  min = 0
+  max = 0
+
+  record(value: number): void {
+    this.min = this.count === 0 ? value : Math.min(this.min, value)
+    this.max = Math.max(this.max, value)
+    this.sum += value
+    this.count++
+  }
+
+  get average(): number {
+    return this.count === 0 ? 0 : this.sum / this.count
   }
 }

@@ -1,7 +1,7 @@
 /** What a running server offers to the admin server. */
 import type { Agent, LoadAgent } from '@quorate/cluster'
 import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
-import type { ConnectionShedding } from '../load/connection-shedding.ts'
+import type { ConnectionShedding } from '../network/client-port/connection-shedding.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import type { RequestedSnapshots } from '../storage/requested-snapshots.ts'
 import type {

@@ -1,7 +1,7 @@
 /** A data group keeps its membership in the file `membership` in its directory. A group without that file is not stored yet. */
 import { type LogCode, parseMembership } from '@quorate/consensus'
 import { type Disk, handOver, writeFileAtomically } from '@quorate/log'
-import { whenDone } from '../disk/when-done.ts'
+import { whenDone } from '../disk/node-disk.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ConfigurationDisk } from '../membership-store/configuration-disk.ts'
 import { formatNextFile, parseNextFile } from '../membership-store/dynamic-file.ts'

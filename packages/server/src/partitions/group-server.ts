@@ -1,12 +1,11 @@
 /** Runs one replica of a data group with the same driver and files as the root group's. It has no sockets: all links use the pipe. */
 import type { MessagePort } from 'node:worker_threads'
-import type { LogCode } from '@quorate/consensus'
-import { GroupReplica, UnitPatterns } from '@quorate/partition'
+import type { Dialling, DialListener, LogCode } from '@quorate/consensus'
+import { GroupReplica, type LinkKind, UnitPatterns } from '@quorate/partition'
 import type { EnsembleParts, ServerDriver, ServerReplicaParts } from '@quorate/replica'
 import { isDiskFull } from '../disk/disk-full.ts'
 import { TermRecord } from '../ensemble/term-record.ts'
-import { monotonicMs } from '../event-loop/monotonic-ms.ts'
-import { Ticker } from '../event-loop/ticker.ts'
+import { monotonicMs, Ticker } from '../event-loop/timers.ts'
 import { runningFailure } from '../lifecycle/running-failure.ts'
 import { ServerError } from '../lifecycle/server-error.ts'
 import { replicaOptionsOf, tickerIntervalMs } from '../lifecycle/server-options.ts'
@@ -21,7 +20,6 @@ import { claimEngine } from '../storage/engine-check.ts'
 import { writeLayoutId } from '../storage/group-directories.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { ReplicaFiles } from '../storage/replica-files.ts'
-import { GroupDials } from './group-dials.ts'
 import { openMemberships, writeFirstMembership } from './group-memberships.ts'
 import type { FromGroup, GroupSetup, ToGroup } from './group-messages.ts'
 import { ThreadPipe } from './pipe/thread-pipe.ts'
@@ -196,4 +194,47 @@ export class GroupServer {
 function failureOf(error: ServerError): FromGroup {
   const { code, exitCode, message } = error
   return { type: 'failed', failure: { code, exitCode, message, isDiskFull: isDiskFull(error) } }
+}
+
+/** The attempts of a data group's engine to connect to its peers. The main thread owns the sockets, and dials on the group's behalf. */
+class GroupDials {
+  readonly #pipe: ThreadPipe<ToGroup, FromGroup>
+  readonly #enter: (event: () => void) => void
+  readonly #listenerByLinkId = new Map<number, DialListener>()
+  #lastLinkId = 0
+
+  constructor(pipe: ThreadPipe<ToGroup, FromGroup>, enter: (event: () => void) => void) {
+    this.#pipe = pipe
+    this.#enter = enter
+  }
+
+  dial(kind: LinkKind, serverId: number, listener: DialListener): Dialling {
+    const linkId = (this.#lastLinkId = (this.#lastLinkId + 2) >>> 0)
+    this.#listenerByLinkId.set(linkId, listener)
+    this.#pipe.send({ type: 'dial', linkId, kind, serverId })
+    return {
+      cancel: () => {
+        if (this.#listenerByLinkId.delete(linkId)) this.#pipe.send({ type: 'cancel', linkId })
+      },
+    }
+  }
+
+  opened(linkId: number): void {
+    const listener = this.#take(linkId)
+    const link = this.#pipe.open(linkId)
+    if (listener === undefined) link.close()
+    else link.offer(() => listener.opened(link))
+  }
+
+  failed(linkId: number, reason: string): void {
+    const listener = this.#take(linkId)
+    this.#enter(() => listener?.failed(reason))
+  }
+
+  /** Undefined if the attempt was cancelled while the answer was on its way. */
+  #take(linkId: number): DialListener | undefined {
+    const listener = this.#listenerByLinkId.get(linkId)
+    this.#listenerByLinkId.delete(linkId)
+    return listener
+  }
 }

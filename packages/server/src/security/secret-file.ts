@@ -1,7 +1,6 @@
 /** Reads a secret that the members of an ensemble share. */
 import { readFileSync, statSync } from 'node:fs'
-import { ExitCode } from '../lifecycle/exit-code.ts'
-import { ServerError } from '../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 
 const secretBytesMin = 16
 const fileBytesMax = 4_096

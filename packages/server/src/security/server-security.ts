@@ -5,10 +5,9 @@
 import type { SaslOptions } from '@quorate/replica'
 import type { ServerConfig } from '../config/server-config.ts'
 import type { PeerAuthenticator } from '../ensemble/peer-authentication.ts'
-import { ExitCode } from '../lifecycle/exit-code.ts'
-import { ServerError } from '../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
-import type { PeerTlsSource } from './peer-tls/open-peer-tls.ts'
+import type { PeerTlsSource } from './peer-tls/peer-tls.ts'
 import type { TlsConfig } from '../config/security/tls-config.ts'
 import type { HttpsAcceptor } from './tls/https-acceptor.ts'
 import type { AuditLog } from './audit/audit-log.ts'
@@ -121,7 +120,7 @@ async function openFeatures(config: ServerConfig, log: LogSink, opened: Closable
   const peerTlsConfig = config.ensemble?.peerTls
   const peerTls =
     peerTlsConfig &&
-    (await (await import('./peer-tls/open-peer-tls.ts')).openPeerTls(peerTlsConfig, log))
+    (await (await import('./peer-tls/peer-tls.ts')).openPeerTls(peerTlsConfig, log))
   if (peerTls !== undefined) opened.push(peerTls)
 
   // SASL for clients

@@ -16,8 +16,7 @@ import { secretBytesEqual, type SessionId, sessionPassword } from '@quorate/prot
 import type { SessionPasswords } from '@quorate/replica'
 import type { ServerConfig } from '../config/server-config.ts'
 import { syncNames } from '../disk/durable-directory.ts'
-import { ExitCode } from '../lifecycle/exit-code.ts'
-import { ServerError } from '../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { readSecretFile } from './secret-file.ts'
 
 const sessionSecretFileName = 'session-secret.json'

@@ -26,8 +26,7 @@ import {
   writeFileAtomically,
 } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
-import { ExitCode } from '../lifecycle/exit-code.ts'
-import { ServerError } from '../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import type { Directories } from './log-marker.ts'
 
 export const conversionFileName = 'conversion.json'

@@ -3,8 +3,7 @@ import { type Disk, handOver, listLogs, type Step, versionDirectory } from '@quo
 import type { EnsembleConfig } from '../config/ensemble-config.ts'
 import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
-import { ExitCode } from '../lifecycle/exit-code.ts'
-import { ServerError } from '../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import {
   type DataEngine,
   readDataEngine,

@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { type Disk, groupDirectory, groupsDirectory, writeFileAtomically } from '@quorate/log'
-import { whenDone } from '../disk/when-done.ts'
+import { whenDone } from '../disk/node-disk.ts'
 import { membershipFileName } from '../membership-store/membership-files.ts'
 import { readSmallFile } from './data-engine.ts'
 import type { Directories } from './log-marker.ts'

@@ -1,9 +1,10 @@
-/** The first step of a start: locks the directories and reports what is suspicious about them. */
+/** The first steps of a start: resolves the directories, locks them, and warns if data seems to be missing. */
 import type { LogCode } from '@quorate/consensus'
 import type { ServerConfig } from '../config/server-config.ts'
 import type { Releasable } from './data-lock.ts'
 import type { Machine } from '../machine.ts'
 import type { LogSink } from '../logging/server-log.ts'
+import { absolutePath } from '../disk/paths.ts'
 
 /** @throws ServerError DATA_DIRECTORY_IN_USE, DATA_DIRECTORY_UNUSABLE */
 export function openDirectories(
@@ -23,4 +24,27 @@ export function openDirectories(
   const anyCodes: LogSink = log
   for (const line of machine.missingDataWarnings?.(config) ?? []) anyCodes.write(line)
   return lock
+}
+
+/** The configuration with its relative paths fixed to the current working directory, which the host program may change later. */
+export function withAbsolutePaths(config: ServerConfig): ServerConfig {
+  const { dataDir, dataLogDir, ensemble } = config
+  return {
+    ...config,
+    dataDir: absolutePath(dataDir),
+    dataLogDir: absolutePath(dataLogDir),
+    ensemble: ensemble && {
+      ...ensemble,
+      membershipFiles: { ...workingDirectory(), ...ensemble.membershipFiles },
+    },
+  }
+}
+
+function workingDirectory(): { readonly workingDirectory?: string } {
+  try {
+    return { workingDirectory: process.cwd() }
+  } catch {
+    // The directory was removed. A configuration with absolute paths does not need it.
+    return {}
+  }
 }

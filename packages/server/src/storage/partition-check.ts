@@ -13,9 +13,8 @@ import {
 import { printable } from '../config/config-problem.ts'
 import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
-import { whenDone } from '../disk/when-done.ts'
-import { ExitCode } from '../lifecycle/exit-code.ts'
-import { ServerError } from '../lifecycle/server-error.ts'
+import { whenDone } from '../disk/node-disk.ts'
+import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { type DirectoryTree, GroupDirectories } from './group-directories.ts'
 
 /**

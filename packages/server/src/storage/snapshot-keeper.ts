@@ -10,19 +10,22 @@ import {
   purge,
   purgeableBytes,
   type PurgeOptions,
+  snappyStreamCompressor,
   SnapshotWriter,
+  type SnapshotWriterOptions,
   versionDirectory,
 } from '@quorate/log'
 import type { SnapshotImage } from '@quorate/tree'
+import { compress } from 'snappyjs'
 import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import type { Machine } from '../machine.ts'
 import { nativePlatform } from '../platform/native-platform.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
-import { compressionOptions } from './snapshot-compression.ts'
 import { SnapshotJob } from './snapshot-job.ts'
 import { isStoredMode } from './tree-stores.ts'
+import { newGzipCompressor } from '../platform/native-gzip.ts'
 
 /** Checkpoints are not written here, so a server with a store checks the size of its old logs periodically. */
 const sizeCheckIntervalMs = 5_000
@@ -204,4 +207,12 @@ export class SnapshotKeeper {
 
 function exportDirectory(dataDir: string): string {
   return `${dataDir}/export`
+}
+
+/** The compressor that `snapshot.compression.method` selects. Each {@link SnapshotWriter} needs its own. */
+export function compressionOptions(
+  config: ServerConfig,
+): Partial<Pick<SnapshotWriterOptions, 'gzip' | 'snappy'>> {
+  if (config.compressesSnapshots) return { gzip: newGzipCompressor() }
+  return config.snapshotCompression === 'snappy' ? { snappy: snappyStreamCompressor(compress) } : {}
 }

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict'
-import { constants } from 'node:os'
 import { it } from 'node:test'
 import { resolveConfig } from '../../src/config/server-config.ts'
-import { ExitCode } from '../../src/lifecycle/exit-code.ts'
+import { ExitCode, ServerError } from '../../src/lifecycle/server-error.ts'
 import { DiskFullSupervisor } from '../../src/lifecycle/disk-full-supervisor.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
-import { ServerError } from '../../src/lifecycle/server-error.ts'
 import { LineLog } from '../line-log.ts'
 
 const { config } = resolveConfig({ file: undefined })

@@ -13,7 +13,7 @@ import { encode, OpCode, openAcl, type SessionId, txn } from '@quorate/protocol'
 import { nativeDecompressor, nativePlatform, recoverTree, resolveConfig } from '@quorate/server'
 import { Tree } from '@quorate/tree'
 import * as fc from 'fast-check'
-import { compressionOptions } from '../../src/storage/snapshot-compression.ts'
+import { compressionOptions } from '../../src/storage/snapshot-keeper.ts'
 
 const directory = '/data/version-2'
 const notices = { digestMismatched: () => assert.fail('digest'), softQuotaExceeded() {} }

@@ -1,5 +1,5 @@
 /** Metrics that Apache ZooKeeper does not have. They follow Prometheus's naming rules. */
-import { buildVersion } from '@quorate/server'
+import { buildVersion } from '@quorate/server/internal'
 import { counter, gauge, type MetricGroup, secondsOf } from '../metric.ts'
 import type { Reading } from '../reading.ts'
 

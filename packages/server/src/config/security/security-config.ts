@@ -1,5 +1,7 @@
 /** The settings that demand or grant access. Each one either takes effect or is reported. */
 import { getHashes } from 'node:crypto'
+import { resolve } from 'node:path'
+import type { SessionProtection } from '@quorate/cluster'
 import { offeredSchemesOf } from './auth-providers.ts'
 import { ConfigError, describeSource } from '../config-problem.ts'
 import { describeSetting, type RawSetting } from '../raw-setting.ts'
@@ -205,4 +207,21 @@ export function commaList(text: string): string[] {
     .split(',')
     .map((word) => word.trim())
     .filter((word) => word !== '')
+}
+
+export interface SessionSecretConfig {
+  /** `quorate.sessionSecretFile` */
+  readonly sessionSecretFile?: string
+  /** `quorate.sessionProtection`. Absent: as stored in the data directory, or else `off`. */
+  readonly sessionProtection?: SessionProtection
+}
+
+export function sessionSecretOf(settings: Settings): SessionSecretConfig {
+  const file = settings.optional('quorate.sessionSecretFile') as string | undefined
+  const given = settings.optional('quorate.sessionProtection') as SessionProtection | undefined
+  const sessionProtection = given ?? (file === undefined ? undefined : 'require')
+  return {
+    ...(file !== undefined && { sessionSecretFile: resolve(file) }),
+    ...(sessionProtection && { sessionProtection }),
+  }
 }

@@ -7,7 +7,7 @@ import { CertificateHosts } from '../../security/peer-tls/certificate-hosts.ts'
 import { assertTrusted } from '../../security/peer-tls/handshake.ts'
 import { HostAliases } from '../../security/peer-tls/host-aliases.ts'
 import { javaDistinguishedName } from '../../security/tls/java-name.ts'
-import { plainAddress } from './plain-address.ts'
+import { plainAddress } from '../addresses.ts'
 
 /** Caches no answers: unlike member addresses, client addresses are numerous and often reassigned. */
 const aliases = new HostAliases(

@@ -1,8 +1,7 @@
 /** One listening socket for clients. It can move to another address while its connections stay open. */
 import { type AddressInfo, createServer, type Server } from 'node:net'
-import { ExitCode } from '../../lifecycle/exit-code.ts'
-import { ServerError } from '../../lifecycle/server-error.ts'
-import { listeningHost } from '../listening-host.ts'
+import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
+import { listeningHost } from '../addresses.ts'
 import { type Accepted, acceptFrom } from '../sockets/acceptance.ts'
 
 export interface ListenAddress {

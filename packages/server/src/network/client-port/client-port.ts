@@ -11,14 +11,12 @@ import { hasDescriptorLeft } from '../descriptor-reserve.ts'
 import { admitConnection } from '../descriptor-shares.ts'
 import type { ClientTlsConfig } from '../../config/security/client-tls-config.ts'
 import type { FourLetterWord } from '../../four-letter-words/word.ts'
-import { ExitCode } from '../../lifecycle/exit-code.ts'
-import { ServerError } from '../../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
 import type { Accepted } from '../sockets/acceptance.ts'
 import { clientSocketOf } from '../sockets/bare-socket.ts'
 import type { ClientSocket } from '../sockets/client-socket.ts'
 import { type BoundAddress, ClientListener, type ListenAddress } from './client-listener.ts'
 import type { ClientTls } from './client-tls.ts'
-import { ConnectionLimits } from './connection-limits.ts'
 import { ConnectionThrottle, type ConnectionThrottleOptions } from './connection-throttle.ts'
 import {
   type InProcessConnection,
@@ -26,7 +24,7 @@ import {
   type InProcessPeer,
   InProcessSocket,
 } from './in-process-socket.ts'
-import { plainAddress } from './plain-address.ts'
+import { plainAddress } from '../addresses.ts'
 import { type AcceptJoin, type LinkOwner, SocketLink } from './socket-link.ts'
 import type { WrongProtocol } from './first-bytes.ts'
 
@@ -329,5 +327,40 @@ export class ClientPort<C> implements LinkOwner<C> {
     // The client may reconnect before the socket has closed, so release its slot now. A link with pending output may linger, so it keeps
     // counting against the limits.
     if (link.queuedBytes === 0) this.#release(link)
+  }
+}
+
+/** Counts connections, in total and per address, and enforces their limits. */
+class ConnectionLimits {
+  readonly #countsByAddress = new Map<string, number>()
+  readonly #maxByAddress: number
+  readonly #maxTotal: number
+  #total = 0
+
+  /** @param options the limits; 0 means unlimited */
+  constructor(options: { readonly maxByAddress: number; readonly maxTotal: number }) {
+    this.#maxByAddress = options.maxByAddress
+    this.#maxTotal = options.maxTotal
+  }
+
+  get total(): number {
+    return this.#total
+  }
+
+  /** Counts a connection, or names the key whose limit it would exceed. */
+  admit(address: string): 'admitted' | 'maxClientCnxns' | 'maxCnxns' {
+    const count = this.#countsByAddress.get(address) ?? 0
+    if (this.#maxTotal > 0 && this.#total >= this.#maxTotal) return 'maxCnxns'
+    if (this.#maxByAddress > 0 && count >= this.#maxByAddress) return 'maxClientCnxns'
+    this.#countsByAddress.set(address, count + 1)
+    this.#total++
+    return 'admitted'
+  }
+
+  release(address: string): void {
+    const count = this.#countsByAddress.get(address)!
+    if (count === 1) this.#countsByAddress.delete(address)
+    else this.#countsByAddress.set(address, count - 1)
+    this.#total--
   }
 }

@@ -7,7 +7,7 @@
 import { type NetConnectOpts, Socket } from 'node:net'
 import type { DialListener, Dialling, HostPort } from '@quorate/consensus'
 import { readingSocket } from '../sockets/acceptance.ts'
-import { readBuffer } from '../sockets/read-buffer.ts'
+import { readBuffer } from '../sockets/tcp-handle.ts'
 import { type Enter, PeerSocketLink } from './peer-socket-link.ts'
 import type { PeerSockets } from './peer-sockets.ts'
 

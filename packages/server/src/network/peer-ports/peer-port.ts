@@ -7,10 +7,9 @@
  */
 import { type AddressInfo, createServer, isIP, type Server, type Socket } from 'node:net'
 import type { HostPort, PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { listeningHost } from '../listening-host.ts'
+import { listeningHost } from '../addresses.ts'
 import { type Accepted, acceptFrom, readingSocket } from '../sockets/acceptance.ts'
-import { ExitCode } from '../../lifecycle/exit-code.ts'
-import { ServerError } from '../../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
 import { isTlsHandshake } from './connection-upgrade.ts'
 import type { Enter, PeerSocketLink } from './peer-socket-link.ts'
 import type { PeerSockets } from './peer-sockets.ts'

@@ -9,9 +9,8 @@ import { readSync } from 'node:fs'
 import { Socket } from 'node:net'
 import type { Accepted } from './acceptance.ts'
 import type { ClientSocket, SocketListener, SocketPeer } from './client-socket.ts'
-import { readBuffer } from './read-buffer.ts'
+import { isUsableBare, readBuffer, type TcpHandle, writeAtOnce } from './tcp-handle.ts'
 import { StreamSocket } from './stream-socket.ts'
-import { isUsableBare, type TcpHandle, writeAtOnce } from './tcp-handle.ts'
 
 /** The cheapest socket that the runtime allows for a connection. */
 export function clientSocketOf(connection: Accepted): ClientSocket {

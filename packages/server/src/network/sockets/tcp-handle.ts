@@ -4,7 +4,15 @@
  */
 import { writeSync } from 'node:fs'
 import { Socket, type SocketConstructorOpts } from 'node:net'
-import { readBuffer } from './read-buffer.ts'
+
+/** The most that one read takes from a peer. A longer burst needs several reads. */
+const readBufferBytes = 262_144
+
+/**
+ * The read buffer that all sockets of this thread share, across ports and servers. Reads never overlap, and each receiver consumes or
+ * copies the bytes before it returns.
+ */
+export const readBuffer: Uint8Array<ArrayBuffer> = new Uint8Array(readBufferBytes)
 
 /** Receives `bytes[0, end)`, which are valid only during the call. */
 export type Receiver = (bytes: Uint8Array, end: number) => void

@@ -21,7 +21,7 @@ import type { AuditConfig } from '../../config/security/audit-config.ts'
 import { makeDurableDirectory } from '../../disk/durable-directory.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import { closeDescriptor, withDescriptor } from '../../network/descriptor-reserve.ts'
-import { absolutePath } from '../../storage/absolute-path.ts'
+import { absolutePath } from '../../disk/paths.ts'
 
 const waitingBytesMax = 16 * 1_048_576
 /** The entries of one transaction are written in pieces of about this size. */

@@ -6,7 +6,8 @@ export async function applyKerberosSettings(
   settings: Pick<KerberosConfig, 'configFile' | 'realm' | 'kdc'>,
   environment: NodeJS.ProcessEnv,
 ): Promise<void> {
-  const { applyJavaSettings, KerberosError } = await import('@quorate/gssapi')
+  const { KerberosError } = await import('@quorate/gssapi')
+  const { applyJavaSettings } = await import('@quorate/gssapi/internal')
   try {
     applyJavaSettings(settings, environment)
   } catch (error) {

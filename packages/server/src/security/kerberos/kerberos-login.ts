@@ -2,10 +2,8 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import {
-  applyJavaSettings,
   checkKeytab,
   checkTicketCache,
-  configuredRealm,
   defaultRealm,
   GssapiAcceptor,
   GssapiInitiator,
@@ -13,11 +11,11 @@ import {
   KerberosError,
   loadGssapi,
 } from '@quorate/gssapi'
+import { assertInvariant, type SaslClient, type SaslServer } from '@quorate/protocol'
+import { applyJavaSettings, configuredRealm } from '@quorate/gssapi/internal'
 import { ConfigError } from '../../config/config-problem.ts'
 import type { KerberosConfig } from '../../config/security/kerberos-config.ts'
-import type { JaasSection } from '../sasl/jaas.ts'
-import type { SaslClient, SaslServer } from '../sasl/mechanism.ts'
-import { loginOptionsOf } from './login-options.ts'
+import { type JaasSection, kerberosModuleOf } from '../sasl/jaas.ts'
 
 /**
  * @returns a function that starts one exchange, whose authorization ID is the client's whole principal
@@ -165,5 +163,29 @@ function clientOf(initiator: GssapiInitiator): SaslClient {
       return initiator.start()
     },
     dispose: () => initiator.close(),
+  }
+}
+
+export interface KerberosLoginOptions {
+  readonly principal: string | undefined
+  readonly usesKeytab: boolean
+  /** An absolute path. Undefined: the system's keytab. */
+  readonly keytab: string | undefined
+  readonly usesTicketCache: boolean
+  readonly ticketCache: string | undefined
+}
+
+/** Reads the options of a JAAS section's `Krb5LoginModule`. */
+function loginOptionsOf(section: JaasSection): KerberosLoginOptions {
+  const options = kerberosModuleOf(section)?.options
+  assertInvariant(options !== undefined, 'the JAAS section has a Krb5LoginModule')
+  const isOn = (name: string): boolean => options.get(name)?.toLowerCase() === 'true'
+  const keytab = options.get('keyTab')?.replace(/^(?:file|wrfile):/i, '')
+  return {
+    principal: options.get('principal'),
+    usesKeytab: isOn('useKeyTab'),
+    keytab: keytab === undefined ? undefined : resolve(keytab),
+    usesTicketCache: isOn('useTicketCache'),
+    ticketCache: options.get('ticketCache'),
   }
 }

@@ -1,6 +1,6 @@
 /** Applies the principal mapping to the SASL exchanges of the client port. */
+import type { SaslServer } from '@quorate/protocol'
 import type { KerberosConfig } from '../../config/security/kerberos-config.ts'
-import type { SaslServer } from '../sasl/mechanism.ts'
 import { type DefaultRealm, defaultRealmOf } from './kerberos-login.ts'
 import { principalMapping } from './principal-mapping.ts'
 

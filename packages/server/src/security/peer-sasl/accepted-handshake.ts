@@ -9,8 +9,8 @@ import {
   hasQuorumAuthMagic,
   isElectionRefusal,
   quorumAuthMagicLength,
+  type SaslServer,
 } from '@quorate/protocol'
-import type { SaslServer } from '../sasl/mechanism.ts'
 import { HandshakeInterrupted, type HandshakeStream } from './handshake-stream.ts'
 import { CredentialsRefused, verifyPeer } from './token-exchange.ts'
 

@@ -5,12 +5,15 @@ import type { KerberosConfig } from '../../config/security/kerberos-config.ts'
 import type { PeerSaslConfig } from '../../config/security/peer-sasl-config.ts'
 import type { ServerConfig } from '../../config/server-config.ts'
 import type { PeerAuthenticator } from '../../ensemble/peer-authentication.ts'
-import { digestMd5Client } from '../sasl/digest-md5-client.ts'
+import { digestMd5Client, type SaslService } from '../sasl/digest-md5.ts'
 import { type JaasSection, jaasSection, kerberosModuleOf, readJaasFile } from '../sasl/jaas.ts'
-import type { SaslService } from '../sasl/mechanism.ts'
 import { openSaslServer } from '../sasl/server-login.ts'
-import { type PrincipalHostOf, servicePrincipalAt } from './peer-principals.ts'
-import { type PeerLogins, SaslAuthentication } from './sasl-authentication.ts'
+import {
+  type PeerLogins,
+  type PrincipalHostOf,
+  SaslAuthentication,
+  servicePrincipalAt,
+} from './sasl-authentication.ts'
 
 export const quorumService: SaslService = {
   protocol: 'zookeeper-quorum',

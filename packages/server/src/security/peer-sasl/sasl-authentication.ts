@@ -13,15 +13,14 @@ import type {
   PeerLinkListener,
   PeerPort,
 } from '@quorate/consensus'
+import type { SaslClient, SaslServer } from '@quorate/protocol'
 import type {
   DialTarget,
   PeerAuthentication,
   PeerAuthenticationOptions,
 } from '../../ensemble/peer-authentication.ts'
-import type { SaslClient, SaslServer } from '../sasl/mechanism.ts'
 import { AcceptedHandshake, type Verdict } from './accepted-handshake.ts'
 import { HandshakeStream } from './handshake-stream.ts'
-import { isPrincipalOfMember, type PrincipalHostOf } from './peer-principals.ts'
 import { proveToPeer } from './token-exchange.ts'
 
 /** This server's credentials, and when it uses them. */
@@ -204,4 +203,18 @@ async function failureOf(exchange: Promise<void>): Promise<string | undefined> {
   } catch (error) {
     return (error as Error).message
   }
+}
+
+/** The name under which a host of a `server.N` line appears in principals. */
+export type PrincipalHostOf = (host: string) => Promise<string>
+
+/** Replaces `_HOST` in `service/_HOST` or `service/_HOST@REALM` with the host in lower case. */
+export function servicePrincipalAt(pattern: string, host: string): string {
+  return pattern.replace(/(?<=^[^/@]+\/)_HOST(?=@|$)/, () => host.toLowerCase())
+}
+
+/** Whether the principal has the form `service/host@REALM`, with one of these hosts. */
+function isPrincipalOfMember(principal: string, memberHosts: readonly string[]): boolean {
+  const host = /^[^/@\\]+\/([^/@\\]+)@[^/@\\]+$/.exec(principal)?.[1]?.toLowerCase()
+  return memberHosts.some((each) => each.toLowerCase() === host)
 }

@@ -4,8 +4,9 @@ import {
   encodeQuorumAuthPacket,
   quorumAuthHeaderLength,
   type QuorumAuthStatus,
+  type SaslClient,
+  type SaslServer,
 } from '@quorate/protocol'
-import type { SaslClient, SaslServer } from '../sasl/mechanism.ts'
 import type { HandshakeStream } from './handshake-stream.ts'
 
 /** DIGEST-MD5 needs one challenge and Kerberos two. */

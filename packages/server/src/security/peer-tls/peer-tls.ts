@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { NameService } from '@quorate/client/internal'
-import type { LogCode } from '@quorate/consensus'
+import type { LogCode, PeerLinkListener } from '@quorate/consensus'
 import type { PeerTlsConfig } from '../../config/security/peer-tls-config.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import {
@@ -11,15 +11,15 @@ import {
   isTlsHandshake,
 } from '../../network/peer-ports/connection-upgrade.ts'
 import { readingSocket } from '../../network/sockets/acceptance.ts'
-import type { TlsCredentials } from '../tls/credentials.ts'
+import { TlsCredentials } from '../tls/credentials.ts'
 import { acceptTls, dialTls } from '../tls/secure-sockets.ts'
 import { describeTlsError } from '../tls/tls-errors.ts'
 import { CertificateHosts } from './certificate-hosts.ts'
 import { assertTrusted, HandshakeAborted, handshakeOf } from './handshake.ts'
-import { HeldLink } from './held-link.ts'
 import { HostAliases } from './host-aliases.ts'
 import type { Memberships } from './member-identities.ts'
 import { type IncomingPeer, PeerVerifier } from './peer-verifier.ts'
+import type { PeerSocketLink } from '../../network/peer-ports/peer-socket-link.ts'
 
 export interface PeerTlsOptions {
   readonly config: PeerTlsConfig
@@ -199,5 +199,70 @@ export class PeerTls implements ConnectionUpgrade {
   #settle(handshake: Handshake): boolean {
     clearTimeout(handshake.deadline)
     return this.#pending.delete(handshake)
+  }
+}
+
+/** Outlives the restarts of a server on a full disk, each of which creates its own {@link PeerTls}. */
+export interface PeerTlsSource {
+  readonly credentials: TlsCredentials
+  create(memberships: Memberships, log: LogSink<LogCode>): PeerTls
+  /** When the certificate in use expires, in milliseconds since 1970. */
+  expiresAtMs(): number
+  close(): void
+}
+
+/** @throws Error if the key store or the trust store cannot be used */
+export async function openPeerTls(
+  config: PeerTlsConfig,
+  credentialsLog: LogSink,
+): Promise<PeerTlsSource> {
+  const credentials = await TlsCredentials.open(config.tls, credentialsLog)
+  return {
+    credentials,
+    create: (memberships, log) => new PeerTls({ config, credentials, memberships, log }),
+    expiresAtMs: () => credentials.expiresAtMs,
+    close: () => credentials.close(),
+  }
+}
+
+/** The link is paused when it holds more than this. */
+const heldBytesMax = 16_384
+
+/**
+ * Holds the input of a link while its certificate is verified. The end of the connection is held too: a Zab server with a lower ID
+ * sends its first election message and hangs up at once, and that message must still reach the engine.
+ */
+class HeldLink implements PeerLinkListener {
+  readonly #link: PeerSocketLink
+  readonly #chunks: Uint8Array[] = []
+  #heldBytes = 0
+  #closeReason: string | undefined
+
+  constructor(link: PeerSocketLink) {
+    this.#link = link
+    link.attach(this)
+  }
+
+  /** Hands the link to its listener, followed by everything that was held. */
+  release(accepted: (link: PeerSocketLink) => PeerLinkListener): void {
+    this.#link.resume()
+    this.#link.offer(() => {
+      const listener = accepted(this.#link)
+      for (const chunk of this.#chunks.splice(0)) listener.received(chunk, 0, chunk.length)
+      if (this.#closeReason !== undefined) listener.closed(this.#closeReason)
+      return listener
+    })
+  }
+
+  received(bytes: Uint8Array, start: number, end: number): void {
+    this.#chunks.push(new Uint8Array(bytes.subarray(start, end)))
+    this.#heldBytes += end - start
+    if (this.#heldBytes > heldBytesMax) this.#link.pause()
+  }
+
+  drained(): void {}
+
+  closed(reason: string): void {
+    this.#closeReason = reason
   }
 }

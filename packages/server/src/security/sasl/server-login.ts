@@ -1,9 +1,9 @@
 /** Chooses the mechanism that a server's JAAS section asks for. */
+import type { SaslServer } from '@quorate/protocol'
 import type { KerberosConfig } from '../../config/security/kerberos-config.ts'
-import { DigestMd5Server } from './digest-md5-server.ts'
+import { DigestMd5Server, type SaslService } from './digest-md5.ts'
 import { digestUsersOf } from './digest-users.ts'
 import { type JaasSection, kerberosModuleOf } from './jaas.ts'
-import type { SaslServer, SaslService } from './mechanism.ts'
 
 export interface SaslServerOptions extends SaslService {
   /** Replaces the password of the DIGEST-MD5 user `super`, if the section has that user. */

@@ -1,7 +1,6 @@
 /** Loads the optional RocksDB binding. Its used part is declared here, so that Quorate compiles without it. */
 import { createRequire } from 'node:module'
-import { ExitCode } from '../../lifecycle/exit-code.ts'
-import { ServerError } from '../../lifecycle/server-error.ts'
+import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
 
 export const bindingName = '@harperfast/rocksdb-js'
 export const bindingVersion = '2.15.0'

@@ -4,15 +4,14 @@ import { describe, it } from 'node:test'
 import { setImmediate as settled } from 'node:timers/promises'
 import type { Dialling, PeerLink, PeerLinkListener, PeerPort } from '@quorate/consensus'
 import { encodeElectionHello, encodeQuorumAuthPacket } from '@quorate/protocol'
-import { servicePrincipalAt } from '../../../src/security/peer-sasl/peer-principals.ts'
-import { quorumService } from '../../../src/security/peer-sasl/peer-sasl.ts'
 import {
   handshakesMax,
   type PeerLogins,
   SaslAuthentication,
+  servicePrincipalAt,
 } from '../../../src/security/peer-sasl/sasl-authentication.ts'
-import { digestMd5Client } from '../../../src/security/sasl/digest-md5-client.ts'
-import { DigestMd5Server } from '../../../src/security/sasl/digest-md5-server.ts'
+import { quorumService } from '../../../src/security/peer-sasl/peer-sasl.ts'
+import { digestMd5Client, DigestMd5Server } from '../../../src/security/sasl/digest-md5.ts'
 import { jaasSection, parseJaas } from '../../../src/security/sasl/jaas.ts'
 import { LineLog } from '../../line-log.ts'
 import { peerJaas } from './peer-jaas.ts'

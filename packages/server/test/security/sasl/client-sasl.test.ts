@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { DigestMd5Responder, type SaslServer } from '@quorate/protocol'
-import { md5, newNonce } from '../../../src/security/sasl/digest-md5-server.ts'
+import { md5, newNonce } from '../../../src/security/sasl/digest-md5.ts'
 import { openSecurity } from '../../../src/security/server-security.ts'
 import { resolveLines, warningsOf } from '../../config/config-fixture.ts'
 

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { digestMd5Proofs, parseDigestMd5Directives, quoteDigestMd5Value } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { digestMd5Client } from '../../../src/security/sasl/digest-md5-client.ts'
-import { DigestMd5Server, md5 } from '../../../src/security/sasl/digest-md5-server.ts'
+import { digestMd5Client, DigestMd5Server, md5 } from '../../../src/security/sasl/digest-md5.ts'
 import { jaasSection, parseJaas } from '../../../src/security/sasl/jaas.ts'
 
 const empty = new Uint8Array(0)

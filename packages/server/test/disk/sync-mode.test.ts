@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { SyncPolicy } from '../../src/disk/sync-policy.ts'
+import { SyncPolicy } from '../../src/disk/sync-mode.ts'
 
 it('syncs block the loop only with few connections and a quick disk', () => {
   let connections = 1

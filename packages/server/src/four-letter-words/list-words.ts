@@ -1,13 +1,40 @@
+/** The words that list watches and sessions: wchs, wchc, wchp and dump. As in Apache ZooKeeper, only data and exists watches count. */
+import type { SessionIdsByExpiry, SessionsView } from '@quorate/replica'
+import type { InspectedServer, ListedConnection } from './inspected-server.ts'
+import { javaSocketAddress } from './connection-words.ts'
+import { javaDate } from './java-text.ts'
+
+export function wchs(server: InspectedServer): string {
+  const { connectionCount, pathCount, watchCount } = server.watches()
+  return `${connectionCount} connections watching ${pathCount} paths\nTotal watches:${watchCount}\n`
+}
+
+export function wchc(server: InspectedServer): string {
+  return `${listText(pathsBySession(server))}\n`
+}
+
+function* pathsBySession(server: InspectedServer): IterableIterator<string> {
+  for (const [sessionId, paths] of server.watches().pathsBySessionId) {
+    yield `0x${sessionId.toString(16)}\n`
+    for (const path of paths) yield `\t${path}\n`
+  }
+}
+
+export function wchp(server: InspectedServer): string {
+  return `${listText(sessionsByPath(server))}\n`
+}
+
+function* sessionsByPath(server: InspectedServer): IterableIterator<string> {
+  for (const [path, sessionIds] of server.watches().sessionIdsByPath) {
+    yield `${path}\n`
+    for (const sessionId of sessionIds) yield `\t0x${sessionId.toString(16)}\n`
+  }
+}
+
 /**
  * The word `dump`: sessions grouped by expiry time, their ephemeral nodes, and connections grouped by expiry time. A learner does not know
  * when global sessions expire, so it lists them with their timeouts.
  */
-import type { SessionIdsByExpiry, SessionsView } from '@quorate/replica'
-import { javaSocketAddress } from './connection-words.ts'
-import type { InspectedServer, ListedConnection } from './inspected-server.ts'
-import { javaDate } from './java-text.ts'
-import { listText } from './list-text.ts'
-
 export function dump(server: InspectedServer): string {
   const sessions = server.sessions()
   const wallOffsetMs = server.wallMs() - server.monotonicMs()
@@ -89,4 +116,23 @@ function connectionSets(server: InspectedServer, sessions: SessionsView): LinesB
 /** For a connection whose session this server does not expire: the time by which its client must send something. */
 function expiryOf({ view }: ListedConnection): number {
   return Math.max(view.establishedAtMs, view.lastResponseAtMs) + view.sessionTimeoutMs
+}
+
+/** The maximum length of a list, in characters. */
+const lengthMax = 64 * 1_048_576
+
+/**
+ * Joins the lines of an answer that could be arbitrarily long.
+ *
+ * Compatibility: four-letter words truncate lists of watches and ephemeral nodes at 64 MiB, with a line that says so. ZooKeeper has no
+ * limit.
+ */
+function listText(lines: Iterable<string>): string {
+  let text = ''
+  for (const line of lines) {
+    if (text.length + line.length > lengthMax)
+      return `${text}(the list is too long, and ends here)\n`
+    text += line
+  }
+  return text
 }

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it } from 'node:test'
-import { agentClient } from '../../src/autopilot/agent-client.ts'
-import { resolveConfig } from '../../src/config/server-config.ts'
-import { Server } from '../../src/server.ts'
-import { LineLog } from '../line-log.ts'
-import { ask, RawClient } from '../raw-client.ts'
+import { agentClient } from '../../../src/autopilot/host-agent.ts'
+import { resolveConfig } from '../../../src/config/server-config.ts'
+import { Server } from '../../../src/server.ts'
+import { LineLog } from '../../line-log.ts'
+import { ask, RawClient } from '../../raw-client.ts'
 
 it('a draining server closes connections in steps, and refuses clients until it resumes', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'quorate-drain-'))

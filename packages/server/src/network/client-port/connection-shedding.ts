@@ -3,8 +3,8 @@
  * Connections inside this process and connections without a session are never closed.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ServedConnection } from '../network/client-port/client-port.ts'
-import type { SocketLink } from '../network/client-port/socket-link.ts'
+import type { ServedConnection } from './client-port.ts'
+import type { SocketLink } from './socket-link.ts'
 
 type Link = SocketLink<ServedConnection>
 

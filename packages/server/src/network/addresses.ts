@@ -1,17 +1,24 @@
+/** The addresses that ports listen on, and those of their clients. */
+import { isIP } from 'node:net'
+import { hostResolver } from '@quorate/client/internal'
+import { isWildcardHost } from '@quorate/protocol'
+
 /**
  * Chooses the host to listen on for a configured address, so that the server is reachable wherever a Java server would be.
  *
  * 1. 0.0.0.0 includes the machine's IPv6 addresses, because the peers of a server that has it in its own line often connect over IPv6.
  * 2. A name resolves to its IPv4 address if it has one, since Java connects only to that. Node would use the first address, which is IPv6
  *    on most dual-stack machines (`localhost`).
+ *
+ * @returns undefined to listen on all addresses
  */
-import { isIP } from 'node:net'
-import { hostResolver } from '@quorate/client/internal'
-import { isWildcardHost } from '@quorate/protocol'
-
-/** @returns undefined to listen on all addresses */
 export async function listeningHost(address: string | undefined): Promise<string | undefined> {
   if (address === undefined || isWildcardHost(address)) return undefined
   if (isIP(address) !== 0) return address
   return (await hostResolver.addressesOf(address))[0]
+}
+
+/** Converts an IPv4-mapped IPv6 address to IPv4, so that limits and ACLs treat it as IPv4. */
+export function plainAddress(address: string): string {
+  return address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address
 }

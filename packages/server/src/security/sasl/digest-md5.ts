@@ -1,5 +1,5 @@
 /**
- * The server's side of DIGEST-MD5 (RFC 2831).
+ * DIGEST-MD5 (RFC 2831): the server's side, and the client's side for a server that logs in to its peers. On the server's side:
  *
  * 1. Each exchange has a new nonce and accepts one response, so a recorded response cannot be replayed.
  * 2. An unknown user takes the same steps as a wrong password, so a client cannot find out which users exist.
@@ -8,14 +8,27 @@ import { createHash, randomBytes } from 'node:crypto'
 import {
   digestMd5NonceCount,
   digestMd5Proofs,
+  DigestMd5Responder,
   parseDigestMd5Directives,
   quoteDigestMd5Value,
+  type SaslClient,
+  type SaslServer,
+  type SaslStep,
   secretTextsEqual,
 } from '@quorate/protocol'
-import type { SaslServer, SaslService, SaslStep } from './mechanism.ts'
+import { digestCredentialsOf } from './digest-users.ts'
+import type { JaasSection } from './jaas.ts'
 
 /** The limit of the RFC. */
 const responseBytesMax = 4_096
+
+/** The name of a service in a DIGEST-MD5 exchange. Kerberos uses the service's principal instead. */
+export interface SaslService {
+  /** `zookeeper` or `zookeeper-quorum` */
+  readonly protocol: string
+  /** `zk-sasl-md5` or `zk-quorum-sasl-md5` */
+  readonly serverName: string
+}
 
 export function md5(bytes: Uint8Array): Uint8Array {
   return createHash('md5').update(bytes).digest()
@@ -100,4 +113,33 @@ function directivesOf(token: Uint8Array): ReadonlyMap<string, string> {
   }
   const directives = parse('utf8')
   return directives.has('charset') ? directives : parse('latin1')
+}
+
+/**
+ * @returns a function that starts one exchange with the section's `username` and `password`
+ * @throws ConfigError if the section lacks them
+ */
+export function digestMd5Client(section: JaasSection, service: SaslService): () => SaslClient {
+  const digestUri = `${service.protocol}/${service.serverName}`
+  const options = { ...digestCredentialsOf(section), digestUri, md5, nonce: newNonce }
+  return () => new DigestMd5Client(new DigestMd5Responder(options))
+}
+
+class DigestMd5Client implements SaslClient {
+  isComplete = false
+  readonly #responder: DigestMd5Responder
+  #hasStarted = false
+
+  constructor(responder: DigestMd5Responder) {
+    this.#responder = responder
+  }
+
+  evaluate(challenge: Uint8Array): Uint8Array | null {
+    const isInitial = !this.#hasStarted && challenge.length === 0
+    this.#hasStarted = true
+    if (isInitial) return challenge
+    const response = this.#responder.answer(challenge)
+    this.isComplete = response === undefined
+    return response ?? null
+  }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import type { EngineName } from '@quorate/consensus'
 import { makeZxid } from '@quorate/protocol'
-import { learnerLags } from '../../src/monitoring/learner-lag.ts'
+import { learnerLags } from '../../src/monitoring/server-metrics.ts'
 
 function lagOf(name: EngineName, ackedZxid: number, isObserver = false): number | undefined {
   const learner = { serverId: 2, isFed: true, isVoter: !isObserver, lastContactMs: 700 }
