@@ -52,7 +52,7 @@ export const apache: ServerKind = {
     const jars = classPath(serverJars)
     return {
       command: java,
-      words: [
+      args: [
         `-Xmx${options.heapMb ?? 384}m`,
         ...jvmSettings,
         ...properties.map(([name, value]) => `-D${name}=${value}`),

@@ -13,13 +13,13 @@ export interface CachedInstall {
   /** As `name@version`. */
   readonly packages: readonly string[]
   /** Said to `npm install` beside them. */
-  readonly words: readonly string[]
+  readonly args: readonly string[]
   readonly environment?: NodeJS.ProcessEnv
   /** What has to be there, for the message when it is not. */
   readonly wants: string
 }
 
-/** npm tries for minutes to reach a registry that cannot be reached; with these words it is some seconds. */
+/** By default, npm retries an unreachable registry for minutes. With these flags it gives up after seconds. */
 export const impatient: readonly string[] = [
   '--fetch-retries=1',
   '--fetch-retry-mintimeout=1000',
@@ -48,13 +48,10 @@ export function installOnce(install: CachedInstall): string {
   return modules
 }
 
-function installIn(
-  directory: string,
-  { packages, words, environment, wants }: CachedInstall,
-): void {
+function installIn(directory: string, { packages, args, environment, wants }: CachedInstall): void {
   const { status, stdout, stderr, error } = spawnSync(
     'npm',
-    ['install', '--no-audit', '--no-fund', ...words, ...packages],
+    ['install', '--no-audit', '--no-fund', ...args, ...packages],
     { cwd: directory, env: environment ?? process.env, encoding: 'utf8', timeout: timeoutMs },
   )
   if (status === 0) return

@@ -64,8 +64,8 @@ export class CertificateAuthority {
     return files
   }
 
-  #openssl(...words: readonly string[]): void {
-    execFileSync('openssl', words, { stdio: ['ignore', 'ignore', 'pipe'] })
+  #openssl(...args: readonly string[]): void {
+    execFileSync('openssl', args, { stdio: ['ignore', 'ignore', 'pipe'] })
   }
 
   #file(name: string): string {

@@ -118,8 +118,8 @@ function install(packages: readonly ForeignPackage[]): void {
   const names = missing.map(({ name }) => name)
   const environment = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' }
   const installation = ['install', '--yes', '--no-install-recommends', ...waitForLock, ...names]
-  for (const words of [['update'], installation]) {
-    const result = spawnSync('apt-get', words, { env: environment, encoding: 'utf8' })
+  for (const args of [['update'], installation]) {
+    const result = spawnSync('apt-get', args, { env: environment, encoding: 'utf8' })
     if (result.status !== 0)
       throw new Error(refusal(missing, result.stderr ?? ''), { cause: result.error })
   }

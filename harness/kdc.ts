@@ -44,8 +44,8 @@ export class Kdc {
   }
 
   /** Runs one command of `kadmin.local`. */
-  admin(...words: readonly string[]): Promise<void> {
-    return this.#run('/usr/sbin/kadmin.local', words)
+  admin(...args: readonly string[]): Promise<void> {
+    return this.#run('/usr/sbin/kadmin.local', args)
   }
 
   /** Logs in with `kinit`. @returns a new ticket cache */
@@ -98,7 +98,7 @@ export class Kdc {
     await this.#run('/usr/sbin/kdb5_util', ['create', '-s', '-P', randomBytes(16).toString('hex')])
     const program = await ChildProgram.start({
       command: '/usr/sbin/krb5kdc',
-      words: ['-n'],
+      args: ['-n'],
       environment: this.#environment,
       logFile: join(this.directory, 'kdc.log'),
     })
@@ -145,8 +145,8 @@ export class Kdc {
     )
   }
 
-  async #run(command: string, words: readonly string[]): Promise<void> {
+  async #run(command: string, args: readonly string[]): Promise<void> {
     const env = { ...process.env, ...this.#environment }
-    await promisify(execFile)(command, words, { env, timeout: 30_000 })
+    await promisify(execFile)(command, args, { env, timeout: 30_000 })
   }
 }

@@ -5,7 +5,7 @@
  * Connections within a network have both their ends in it, as they have on machines with two interfaces: servers look at the other
  * end's address to find out whether it can still be reached.
  */
-import { complaintOf, run } from '../interop/faults/commands.ts'
+import { runChecked, tryCommand } from './run-program.ts'
 
 export class LoopbackNetworks {
   readonly #table = `quorate_loopback_${process.pid}`
@@ -24,7 +24,7 @@ export class LoopbackNetworks {
    */
   static async create(count: number): Promise<LoopbackNetworks> {
     const networks = new LoopbackNetworks(count)
-    for (const route of networks.#routes) await run(['ip', 'route', 'add', ...route])
+    for (const route of networks.#routes) await runChecked(['ip', 'route', 'add', ...route])
     const table = `inet ${networks.#table}`
     const lines = [
       `add table ${table}`,
@@ -33,7 +33,7 @@ export class LoopbackNetworks {
       `add rule ${table} in ip daddr @cut drop`,
       `add rule ${table} in ip saddr @cut drop`,
     ]
-    await run(['nft', lines.join('\n')])
+    await runChecked(['nft', lines.join('\n')])
     return networks
   }
 
@@ -50,15 +50,18 @@ export class LoopbackNetworks {
   }
 
   async cut(network: number): Promise<void> {
-    await run(['nft', `add element inet ${this.#table} cut { ${this.address(network, 0)}/24 }`])
+    await runChecked([
+      'nft',
+      `add element inet ${this.#table} cut { ${this.address(network, 0)}/24 }`,
+    ])
   }
 
   async heal(): Promise<void> {
-    await run(['nft', `flush set inet ${this.#table} cut`])
+    await runChecked(['nft', `flush set inet ${this.#table} cut`])
   }
 
   dispose(): void {
-    for (const route of this.#routes) complaintOf(['ip', 'route', 'del', ...route])
-    complaintOf(['nft', `delete table inet ${this.#table}`])
+    for (const route of this.#routes) tryCommand(['ip', 'route', 'del', ...route])
+    tryCommand(['nft', `delete table inet ${this.#table}`])
   }
 }

@@ -1,22 +1,54 @@
-/** Our server, run through the command that users run. */
+/** Runs the `quorate` command, as a server or with any other arguments. */
 import { join } from 'node:path'
+import { ChildProgram, type Command, type ProgramOptions } from './child-program.ts'
 import { repositoryRoot } from './repository.ts'
+import { type ProgramResult, type ProgramRun, runProgram } from './run-program.ts'
 import { type ServerKind, type ServerOptions, ServerProcess } from './server-process.ts'
 
-const command = join(repositoryRoot, 'node_modules', '.bin', 'quorate')
+/** One installation of the `quorate` command. */
+export class QuorateProgram implements ServerKind {
+  readonly name: string
+  /** The executable, and the arguments that come before the subcommand. */
+  readonly prefix: readonly string[]
 
-export const quorate: ServerKind = {
-  name: 'quorate',
-  command(configurationFile, options) {
-    const properties = Object.entries(options.properties ?? {})
-    return {
-      command,
-      words: ['server', configurationFile],
-      // Where Apache's start scripts look for system properties; our server reads them there too.
-      environment: { JVMFLAGS: properties.map(([name, value]) => `-D${name}=${value}`).join(' ') },
-    }
-  },
+  constructor(prefix: readonly string[], name = 'quorate') {
+    this.prefix = prefix
+    this.name = name
+  }
+
+  command(configurationFile: string, options: ServerOptions): Command {
+    return this.commandLine(['server', configurationFile], options)
+  }
+
+  commandLine(args: readonly string[], { properties }: ServerOptions = {}): Command {
+    const [command, ...rest] = [...this.prefix, ...args]
+    // Quorate reads system properties from the same variable as Apache's start scripts.
+    const flags = Object.entries(properties ?? {}).map(([name, value]) => `-D${name}=${value}`)
+    return { command: command!, args: rest, environment: { JVMFLAGS: flags.join(' ') } }
+  }
+
+  /** Starts `quorate ARGS…`. */
+  start(args: readonly string[], options: Partial<ProgramOptions> = {}): Promise<ChildProgram> {
+    return ChildProgram.start({ ...this.commandLine(args), ...options })
+  }
+
+  /** Runs `quorate ARGS…` to completion, by default for at most 60 s. */
+  run(args: readonly string[], options: Partial<ProgramRun> = {}): Promise<ProgramResult> {
+    return runProgram({ ...this.commandLine(args), timeoutMs: 60_000, ...options })
+  }
 }
+
+/** The built command of this checkout, as users run it. */
+export const quorate: QuorateProgram = new QuorateProgram([
+  join(repositoryRoot, 'node_modules/.bin/quorate'),
+])
+
+/** The command run from its TypeScript source, which needs no build. */
+export const quorateFromSource: QuorateProgram = new QuorateProgram([
+  process.execPath,
+  '--conditions=source',
+  join(repositoryRoot, 'packages/cli/src/main.ts'),
+])
 
 export function startQuorate(options: ServerOptions = {}): Promise<ServerProcess> {
   return ServerProcess.start(quorate, options)

@@ -1,8 +1,7 @@
-/**
- * One connection to a server's client port, frame by frame. What arrives is kept in the order of its arrival;
- * nothing is interpreted but the length in front of each frame.
- */
+/** One connection to a server's client port. It queues the frames that arrive and does not interpret them. */
+import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import {
   connectRequest,
   type ConnectRequest,
@@ -10,12 +9,27 @@ import {
   type ConnectResponse,
   decode,
   encode,
+  OpCode,
   type SessionId,
 } from '@quorate/protocol'
+import { frame, onFrames } from './frames.ts'
 
 export const frameTimeoutMs = 30_000
 const connectTimeoutMs = 10_000
+/** A starting Apache server may accept a connection and never reply on it. */
+const probeTimeoutMs = 1_500
 const emptyBody = new Uint8Array(0)
+
+export interface Dial {
+  /** Default: 127.0.0.1. */
+  readonly host?: string | undefined
+  readonly tls?: ConnectionOptions | undefined
+}
+
+export function dial(port: number, { host = '127.0.0.1', tls }: Dial = {}): Socket {
+  const socket = tls === undefined ? connect({ host, port }) : connectTls({ ...tls, host, port })
+  return socket.setNoDelay(true)
+}
 
 export function newSession(timeOut: number): ConnectRequest {
   return {
@@ -28,21 +42,22 @@ export function newSession(timeOut: number): ConnectRequest {
   }
 }
 
-/** Nothing came in time. */
 export class FrameTimeoutError extends Error {
   override readonly name = 'FrameTimeoutError'
 }
 
 export class RawClient {
-  readonly #socket: Socket
+  readonly socket: Socket
   readonly #frames: Uint8Array[] = []
-  #received: Buffer = Buffer.alloc(0)
   #isClosed = false
   #wake: (() => void) | undefined
 
   private constructor(socket: Socket) {
-    this.#socket = socket
-    socket.on('data', (chunk) => this.#take(chunk))
+    this.socket = socket
+    onFrames(socket, (body) => {
+      this.#frames.push(new Uint8Array(body))
+      this.#wake?.()
+    })
     socket.on('close', () => {
       this.#isClosed = true
       this.#wake?.()
@@ -51,38 +66,32 @@ export class RawClient {
     socket.on('error', () => {})
   }
 
-  /** Opens the TCP connection only. */
-  static connect(port: number, host = '127.0.0.1'): Promise<RawClient> {
-    return new Promise((resolve, reject) => {
-      const socket = connect({ host, port, noDelay: true })
-      const timer = setTimeout(() => {
-        socket.destroy()
-        reject(new Error(`no connection to port ${port} within ${connectTimeoutMs} ms`))
-      }, connectTimeoutMs)
-      socket.once('error', (cause) => {
-        clearTimeout(timer)
-        reject(new Error(`no connection to port ${port}`, { cause }))
-      })
-      socket.once('connect', () => {
-        clearTimeout(timer)
-        resolve(new RawClient(socket))
-      })
-    })
+  /** Opens a connection without a session. */
+  static async connect(port: number, options: Dial = {}): Promise<RawClient> {
+    const socket = dial(port, options)
+    const signal = AbortSignal.timeout(connectTimeoutMs)
+    try {
+      await once(socket, options.tls === undefined ? 'connect' : 'secureConnect', { signal })
+    } catch (cause) {
+      socket.destroy()
+      throw new Error(`no connection to port ${port}: ${String(cause)}`, { cause })
+    }
+    return new RawClient(socket)
   }
 
-  /** The server has closed the connection and every frame before that was taken. */
+  /** The server has closed the connection and no frame is left in the queue. */
   get isClosed(): boolean {
     return this.#isClosed && this.#frames.length === 0
   }
 
-  /** Frames that have arrived and were not taken yet. */
+  /** The number of queued frames. */
   get pendingCount(): number {
     return this.#frames.length
   }
 
-  /** Bytes as they are, without a length in front. */
+  /** Sends bytes without a length prefix. */
   sendBytes(bytes: Uint8Array): void {
-    if (!this.#isClosed) this.#socket.write(bytes)
+    if (!this.#isClosed) this.socket.write(bytes)
   }
 
   sendFrame(body: Uint8Array): void {
@@ -105,14 +114,14 @@ export class RawClient {
     }
   }
 
-  /** Waits until the server closes; false when it has not after the timeout. Frames that arrive meanwhile are kept. */
-  async awaitClose(timeoutMs: number): Promise<boolean> {
+  /** Waits until the server closes the connection. Frames that arrive meanwhile are queued. @returns false after the timeout */
+  async awaitClose(timeoutMs: number = frameTimeoutMs): Promise<boolean> {
     const deadline = performance.now() + timeoutMs
     while (!this.#isClosed) if (!(await this.#arrival(deadline - performance.now()))) return false
     return true
   }
 
-  /** The connect exchange; undefined when the server closes instead of answering. */
+  /** Sends the connect request. @returns undefined if the server closes the connection instead of replying */
   async handshake(
     request: ConnectRequest,
     timeoutMs: number = frameTimeoutMs,
@@ -123,7 +132,7 @@ export class RawClient {
   }
 
   destroy(): void {
-    this.#socket.destroy()
+    this.socket.destroy()
   }
 
   #arrival(timeoutMs: number): Promise<boolean> {
@@ -142,25 +151,23 @@ export class RawClient {
       }
     })
   }
-
-  #take(chunk: Buffer): void {
-    let bytes = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk])
-    while (bytes.length >= 4) {
-      const length = bytes.readInt32BE(0)
-      if (bytes.length < 4 + length) break
-      this.#frames.push(new Uint8Array(bytes.subarray(4, 4 + length)))
-      bytes = bytes.subarray(4 + length)
-    }
-    this.#received = bytes
-    this.#wake?.()
-  }
 }
 
-export function frame(body: Uint8Array): Uint8Array {
-  const framed = Buffer.allocUnsafe(4 + body.length)
-  framed.writeInt32BE(body.length, 0)
-  framed.set(body, 4)
-  return framed
+/** Whether a session can be opened now. The session is closed again. */
+export async function acceptsSessions(port: number, options: Dial = {}): Promise<boolean> {
+  let client: RawClient | undefined
+  try {
+    client = await RawClient.connect(port, options)
+    const response = await client.handshake(newSession(10_000), probeTimeoutMs)
+    if (response === undefined || response.timeOut <= 0) return false
+    client.sendRequest(1, OpCode.closeSession)
+    await client.nextFrame(probeTimeoutMs)
+    return true
+  } catch {
+    return false
+  } finally {
+    client?.destroy()
+  }
 }
 
 export function requestBytes(xid: number, type: number, body: Uint8Array = emptyBody): Uint8Array {

@@ -1,13 +1,16 @@
-/**
- * A session over a raw connection: requests with a codec in and a codec out, one at a time or several on the way.
- * Notifications are kept in the order of their arrival.
- */
+/** A session over a raw connection. Requests can be pipelined, and notifications are recorded in the order of their arrival. */
 import {
   type Codec,
+  createRequest,
   decode,
   encode,
   errorName,
+  getDataResponse,
+  openAcl,
   OpCode,
+  pathRecord,
+  pathWatchRequest,
+  reconfigRequest,
   replyHeader,
   replyHeaderLength,
   type SessionId,
@@ -15,13 +18,11 @@ import {
   type WatcherEvent,
   Xid,
 } from '@quorate/protocol'
-import { newSession, RawClient } from './raw-client.ts'
+import { type Dial, newSession, RawClient } from './raw-client.ts'
 
-export interface SessionStart {
-  /** Default: the loopback interface. */
-  readonly host?: string
+export interface SessionStart extends Dial {
   readonly timeOut?: number
-  /** The session to take up again. */
+  /** The session to resume. */
   readonly sessionId?: SessionId
   readonly password?: Uint8Array
 }
@@ -29,7 +30,7 @@ export interface SessionStart {
 export interface RawReply {
   readonly zxid: number
   readonly err: number
-  /** Behind the header. */
+  /** The bytes after the header. */
   readonly body: Uint8Array
 }
 
@@ -58,7 +59,7 @@ export class RawSession {
 
   /** @throws Error when the server refuses the session or closes */
   static async open(port: number, start: SessionStart = {}): Promise<RawSession> {
-    const client = await RawClient.connect(port, start.host)
+    const client = await RawClient.connect(port, start)
     const request = newSession(start.timeOut ?? 30_000)
     const response = await client.handshake({
       ...request,
@@ -76,13 +77,14 @@ export class RawSession {
     })
   }
 
+  /** Sends a request without waiting for its reply. @returns its xid */
   send<Q>(type: OpCode, codec: Codec<Q>, request: Q): number {
     this.client.sendRequest(++this.#xid, type, encode(codec, request))
     return this.#xid
   }
 
   /**
-   * The next reply; notifications before it are put aside.
+   * The next reply. Notifications that precede it are recorded.
    * @throws ClosedError when the server has closed
    */
   async reply(timeoutMs?: number): Promise<RawReply & { readonly xid: number }> {
@@ -96,7 +98,7 @@ export class RawSession {
     }
   }
 
-  /** One request and its reply, whatever its error. */
+  /** Sends a request and returns its reply, even if that is an error. */
   async call<Q>(type: OpCode, codec: Codec<Q>, request: Q): Promise<RawReply> {
     this.send(type, codec, request)
     return this.reply()
@@ -108,6 +110,32 @@ export class RawSession {
     if (err !== 0)
       throw new Error(`${JSON.stringify(request)} failed with ${errorName(err) ?? err}`)
     return decode(response, body)
+  }
+
+  sendCreate(path: string, data = '', flags = 0): number {
+    const node = { path, data: Buffer.from(data), acl: openAcl, flags }
+    return this.send(OpCode.create, createRequest, node)
+  }
+
+  create(path: string, data = '', flags = 0): Promise<RawReply> {
+    this.sendCreate(path, data, flags)
+    return this.reply()
+  }
+
+  /** @returns the node's data, or the error code */
+  async get(path: string): Promise<string | number> {
+    const { err, body } = await this.call(OpCode.getData, pathWatchRequest, { path, watch: false })
+    return err === 0 ? Buffer.from(decode(getDataResponse, body).data ?? []).toString() : err
+  }
+
+  sync(path: string): Promise<RawReply> {
+    return this.call(OpCode.sync, pathRecord, { path })
+  }
+
+  /** Adds or changes the servers of these `server.N=…` lines. @returns the error code */
+  async reconfigure(joiningServers: string): Promise<number> {
+    const request = { joiningServers, leavingServers: null, newMembers: null, curConfigId: -1 }
+    return (await this.call(OpCode.reconfig, reconfigRequest, request)).err
   }
 
   async ping(): Promise<RawReply> {
@@ -122,7 +150,7 @@ export class RawSession {
     this.client.destroy()
   }
 
-  /** Drops the connection; the session lives on until it expires. */
+  /** Drops the connection without closing the session. */
   abandon(): void {
     this.client.destroy()
   }

@@ -1,39 +1,51 @@
-/** Runs a foreign program to its end, bounded in time. */
-import { spawn } from 'node:child_process'
+/** Runs a program to completion, with a time limit. */
+import { spawnSync } from 'node:child_process'
+import { ChildProgram, type Command } from './child-program.ts'
 
-export interface ProgramRun {
-  readonly command: string
-  readonly words: readonly string[]
-  /** Written to standard input, which is closed behind it. */
-  readonly input?: string
+export interface ProgramRun extends Command {
+  readonly directory?: string | undefined
+  /** Written to standard input, which is then closed. */
+  readonly input?: string | undefined
   readonly timeoutMs: number
 }
 
 export interface ProgramResult {
-  /** Null when the program was ended because its time was over. */
+  /** Null when a signal ended the program, as happens at the time limit. */
   readonly status: number | null
   readonly output: string
   readonly errors: string
 }
 
-export function runProgram(run: ProgramRun): Promise<ProgramResult> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(run.command, run.words, { stdio: ['pipe', 'pipe', 'pipe'] })
-    let output = ''
-    let errors = ''
-    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (output += chunk))
-    child.stderr.setEncoding('utf8').on('data', (chunk: string) => (errors += chunk))
-    // A program that ends without reading its input is no failure of ours.
-    child.stdin.on('error', () => {})
-    child.stdin.end(run.input ?? '')
-    const timer = setTimeout(() => child.kill('SIGKILL'), run.timeoutMs)
-    child.once('error', (cause) => {
-      clearTimeout(timer)
-      reject(new Error(`${run.command} does not start`, { cause }))
-    })
-    child.once('close', (status) => {
-      clearTimeout(timer)
-      resolve({ status, output, errors })
-    })
-  })
+const systemTimeoutMs = 30_000
+
+export async function runProgram(run: ProgramRun): Promise<ProgramResult> {
+  const program = await ChildProgram.start(run)
+  program.child.stdin!.end(run.input ?? '')
+  const timer = setTimeout(() => program.signal('SIGKILL'), run.timeoutMs)
+  const { code } = await program.exited
+  clearTimeout(timer)
+  return { status: code, output: program.output, errors: program.errors }
+}
+
+/**
+ * Runs a system command such as ip, nft or mount.
+ * @returns its standard output
+ * @throws Error with its standard error, if it fails
+ */
+export async function runChecked([command, ...args]: readonly string[]): Promise<string> {
+  const run = await runProgram({ command: command!, args, timeoutMs: systemTimeoutMs })
+  if (run.status === 0) return run.output
+  const detail = run.errors.trim() || `exit code ${run.status}`
+  throw new Error(`${command} ${args.join(' ')}: ${detail}`)
+}
+
+/**
+ * Runs a system command synchronously, for probes and exit handlers.
+ * @returns the first line of its error message, or undefined if it succeeded
+ */
+export function tryCommand([command, ...args]: readonly string[]): string | undefined {
+  const options = { encoding: 'utf8', timeout: systemTimeoutMs } as const
+  const { status, stderr, error } = spawnSync(command!, args, options)
+  if (status === 0) return undefined
+  return (stderr ?? '').trim().split('\n')[0] || error?.message || `exit code ${status}`
 }

@@ -1,70 +1,105 @@
 /**
- * A ZooKeeper server as a child process with a data directory of its own. Apache's and ours differ only in the
- * command that runs them, so that every test can be proven against Apache first.
+ * A ZooKeeper server as a child process. Its configuration and data outlive its processes. Apache ZooKeeper and Quorate differ only in
+ * the command that runs them, so a test can be validated against Apache first.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ChildProgram } from './child-program.ts'
+import { ChildProgram, type Command } from './child-program.ts'
+import { type Mode, type ServerState, serverState } from './four-letter-words.ts'
 import { freePort } from './ports.ts'
-import { awaitServing } from './serving.ts'
+import { acceptsSessions } from './raw-client.ts'
 
 export interface ServerOptions {
-  /** Lines of zoo.cfg besides the port and the data directory. */
+  /** Lines of zoo.cfg. A line replaces the default for its key. */
   readonly configuration?: readonly string[]
   /** Java system properties, without -D. */
   readonly properties?: Readonly<Record<string, string>>
-  /** Heap of a Java server in MB. */
+  /** The heap size of a Java server. */
   readonly heapMb?: number
-  /** An existing data directory, which is not removed at the end; default: a new one. */
+  /** For zoo.cfg, server.log and the data. Default: a temporary directory. `dispose` removes it. */
+  readonly directory?: string
+  /** Default: `data` in `directory`. */
   readonly dataDirectory?: string
-  /** A command put in front of the server's, as `strace -f`. */
+  /** A command to put in front of the server's, such as `strace -f`. */
   readonly wrapper?: readonly string[]
+  /** Appended to the server's command. */
+  readonly args?: readonly string[]
+  readonly environment?: Command['environment']
 }
 
-export interface ServerCommand {
-  readonly command: string
-  readonly words: readonly string[]
-  readonly environment?: Readonly<Record<string, string>>
+/** Where a server accepts clients, and its ID if it is a member of a static ensemble. */
+export interface ServerIdentity {
+  readonly port: number
+  readonly host?: string
+  /** Written to `myid`. The configuration must then have the client address in this server's `server.N` line. */
+  readonly id?: number
 }
 
 /** How one kind of server is run. */
 export interface ServerKind {
-  readonly name: 'apache' | 'quorate'
-  command(configurationFile: string, options: ServerOptions): ServerCommand
+  readonly name: string
+  command(configurationFile: string, options: ServerOptions): Command
 }
 
-/** Long enough for a Java server on a busy machine. */
-const startTimeoutMs = 30_000
+/** @param commandLine the executable and its arguments, in which `{config}` stands for the path of zoo.cfg */
+export function serverKind(name: string, commandLine: readonly string[]): ServerKind {
+  return {
+    name,
+    command(file) {
+      const [command, ...args] = commandLine.map((part) => part.replace('{config}', file))
+      return { command: command!, args }
+    },
+  }
+}
 
-const configurationDefaults = [
+/** Returns the `key=value` lines, preceded by the defaults for the keys that they do not set. */
+export function withDefaults(defaults: readonly string[], lines: readonly string[] = []): string[] {
+  const keys = new Set(lines.map((line) => line.split('=', 1)[0]!.trim()))
+  return [...defaults.filter((line) => !keys.has(line.split('=', 1)[0]!)), ...lines]
+}
+
+export const serverDefaults: readonly string[] = [
   'tickTime=2000',
   'maxClientCnxns=0',
   'admin.enableServer=false',
   '4lw.commands.whitelist=*',
 ]
 
-export class ServerProcess {
-  readonly kind: ServerKind
+export class ServerProcess implements AsyncDisposable {
+  readonly host: string
   readonly port: number
-  readonly dataDirectory: string
   readonly directory: string
+  readonly dataDirectory: string
+  readonly configurationFile: string
+  /** The output of all processes of this server. */
+  readonly logFile: string
+  protected serverKind: ServerKind
   readonly #options: ServerOptions
   #program: ChildProgram | undefined
 
-  private constructor(kind: ServerKind, port: number, options: ServerOptions) {
-    this.kind = kind
+  /** Writes the server's files, and does not start it. */
+  constructor(kind: ServerKind, identity: ServerIdentity, options: ServerOptions = {}) {
+    const { port, host = '127.0.0.1', id } = identity
+    this.serverKind = kind
+    this.host = host
     this.port = port
     this.#options = options
-    this.directory = mkdtempSync(join(tmpdir(), `interop-${kind.name}-`))
+    this.directory = options.directory ?? mkdtempSync(join(tmpdir(), 'quorate-server-'))
     this.dataDirectory = options.dataDirectory ?? join(this.directory, 'data')
-    mkdirSync(this.dataDirectory, { recursive: true })
-    writeFileSync(this.#configurationFile, this.#configuration())
+    this.configurationFile = join(this.directory, 'zoo.cfg')
+    this.logFile = join(this.directory, 'server.log')
+    for (const each of [this.directory, this.dataDirectory]) mkdirSync(each, { recursive: true })
+    if (id !== undefined) writeFileSync(join(this.dataDirectory, 'myid'), `${id}\n`)
+    const address = id === undefined ? [`clientPort=${port}`, `clientPortAddress=${host}`] : []
+    const settings = withDefaults(serverDefaults, options.configuration)
+    const lines = [`dataDir=${this.dataDirectory}`, ...address, ...settings, '']
+    writeFileSync(this.configurationFile, lines.join('\n'))
   }
 
-  /** Starts a server on a free port and returns when it answers. */
+  /** Starts a standalone server on a free port, and returns when it accepts sessions. */
   static async start(kind: ServerKind, options: ServerOptions = {}): Promise<ServerProcess> {
-    const server = new ServerProcess(kind, await freePort(), options)
+    const server = new ServerProcess(kind, { port: await freePort() }, options)
     try {
       await server.restart()
       return server
@@ -74,82 +109,109 @@ export class ServerProcess {
     }
   }
 
-  get pid(): number {
-    return this.#running().pid
+  get kind(): string {
+    return this.serverKind.name
+  }
+
+  get name(): string {
+    return `the ${this.kind} server at ${this.address}`
   }
 
   get address(): string {
-    return `127.0.0.1:${this.port}`
+    return `${this.host}:${this.port}`
   }
 
-  /** Starts the server, which is not running, on its port and data again. */
-  async restart(): Promise<void> {
-    const { command, words, environment } = this.kind.command(
-      this.#configurationFile,
-      this.#options,
-    )
-    const [first, ...rest] = [...(this.#options.wrapper ?? []), command, ...words]
+  /** The latest process. @throws Error before the first start */
+  get program(): ChildProgram {
+    if (this.#program === undefined) throw new Error(`${this.name} was never started`)
+    return this.#program
+  }
+
+  get pid(): number {
+    return this.program.pid
+  }
+
+  get isRunning(): boolean {
+    return this.#program?.isRunning === true
+  }
+
+  /** Sets a key of zoo.cfg for the next start. */
+  configure(key: string, value: string): void {
+    const lines = readFileSync(this.configurationFile, 'utf8').trimEnd().split('\n')
+    const changed = withDefaults(lines, [`${key}=${value}`])
+    writeFileSync(this.configurationFile, `${changed.join('\n')}\n`)
+  }
+
+  /** Starts the process, and does not wait for it to serve. */
+  async start(): Promise<void> {
+    if (this.isRunning) throw new Error(`${this.name} is already running`)
+    const { wrapper = [], args = [], environment } = this.#options
+    const own = this.serverKind.command(this.configurationFile, this.#options)
+    const [command, ...rest] = [...wrapper, own.command, ...own.args, ...args]
     this.#program = await ChildProgram.start({
-      command: first!,
-      words: rest,
-      ...(environment === undefined ? {} : { environment }),
-      logFile: join(this.directory, 'server.log'),
-    })
-    const program = this.#program
-    await awaitServing(this.port, startTimeoutMs, () => {
-      if (!program.isRunning)
-        throw new Error(
-          `the ${this.kind.name} server ended while it started:\n${program.logTail()}`,
-        )
+      command: command!,
+      args: rest,
+      environment: { ...own.environment, ...environment },
+      logFile: this.logFile,
     })
   }
 
-  signal(signal: NodeJS.Signals): void {
-    this.#running().signal(signal)
+  /** Starts the stopped server, and returns when it accepts sessions. */
+  async restart(): Promise<void> {
+    await this.start()
+    const probe = async () => (await acceptsSessions(this.port, this)) || undefined
+    await this.program.eventually(`${this.name} to accept sessions`, probe)
   }
 
-  /** SIGTERM; the data stays. */
-  async stop(): Promise<void> {
-    await this.#program?.stop()
+  /** Undefined while the server does not serve. */
+  state(): Promise<ServerState | undefined> {
+    return serverState(this.port, this.host)
   }
 
-  /** SIGKILL; the data stays. */
+  /** Waits until `srvr` reports `mode`, or any mode. @throws Error after 60 s, or when the process exits */
+  awaitServing(mode?: Mode): Promise<ServerState> {
+    const what = `${this.name} to serve${mode === undefined ? '' : ` as ${mode}`}`
+    return this.program.eventually(what, async () => {
+      const state = await this.state()
+      return mode === undefined || state?.mode === mode ? state : undefined
+    })
+  }
+
+  /** Sends SIGSTOP. The server's connections stay open. */
+  async suspend(): Promise<void> {
+    await this.#program?.suspend()
+  }
+
+  resume(): void {
+    this.#program?.signal('SIGCONT')
+  }
+
+  /** Sends SIGTERM, and SIGKILL after `graceMs`. The data stays. */
+  async stop(graceMs?: number): Promise<void> {
+    await this.#program?.stop(graceMs)
+  }
+
+  /** Sends SIGKILL. The data stays. */
   async kill(): Promise<void> {
     await this.#program?.kill()
   }
 
-  /** Ends the server and removes its directory. */
+  /** Kills the server and removes its directory. */
   async dispose(): Promise<void> {
     await this.kill()
     rmSync(this.directory, { recursive: true, force: true })
   }
 
-  logTail(): string {
-    return this.#running().logTail()
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.dispose()
   }
 
-  #running(): ChildProgram {
-    if (this.#program === undefined) throw new Error('the server was never started')
-    return this.#program
+  /** The output of the latest process. */
+  log(): string {
+    return this.#program?.output ?? ''
   }
 
-  get #configurationFile(): string {
-    return join(this.directory, 'zoo.cfg')
+  logTail(lineCount?: number): string {
+    return this.#program?.logTail(lineCount) ?? ''
   }
-
-  #configuration(): string {
-    const own = [
-      `dataDir=${this.dataDirectory}`,
-      `clientPort=${this.port}`,
-      'clientPortAddress=127.0.0.1',
-    ]
-    const given = this.#options.configuration ?? []
-    const keysGiven = new Set(given.map(keyOf))
-    const defaults = configurationDefaults.filter((line) => !keysGiven.has(keyOf(line)))
-    return [...own, ...defaults, ...given, ''].join('\n')
-  }
-}
-
-function keyOf(line: string): string {
-  return line.split('=', 1)[0]!.trim()
 }

@@ -1,53 +1,99 @@
-/** A way to a server that can be cut, and that can swallow what the server says. */
+/** A TCP proxy on the loopback interface that can cut connections and drop the server's replies. */
 import { once } from 'node:events'
-import { createServer, connect, type AddressInfo, type Server, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 
-export class TcpProxy {
+/** A connection is cut after this many bytes in one direction. Those bytes still arrive. */
+export interface Cut {
+  readonly direction: 'toServer' | 'toClient'
+  readonly bytes: number
+}
+
+export interface ProxyOptions {
+  /** The host of the server. Default: 127.0.0.1. */
+  readonly host?: string
+  /** Default: any free port. */
+  readonly listenPort?: number
+  readonly allowHalfOpen?: boolean
+  /** Called for each new connection. Undefined leaves it intact. */
+  readonly nextCut?: () => Cut | undefined
+  /** Replaces the forwarding of a connection. `dial` connects to the server. The proxy ignores errors and closes both sockets. */
+  readonly forward?: (client: Socket, dial: () => Socket) => void
+}
+
+export class TcpProxy implements AsyncDisposable {
+  /** The number of connections that were cut as `nextCut` planned. */
+  cutCount = 0
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
-  readonly #answers: (() => void)[] = []
+  readonly #upstreams = new WeakSet<Socket>()
+  readonly #muted = new WeakSet<Socket>()
 
-  private constructor(server: Server) {
-    this.#server = server
+  private constructor(port: number, options: ProxyOptions) {
+    const { host = '127.0.0.1', allowHalfOpen = false } = options
+    const dial = (): Socket => this.#track(connect({ host, port, allowHalfOpen, noDelay: true }))
+    this.#server = createServer({ allowHalfOpen, noDelay: true }, (client) => {
+      this.#track(client)
+      if (options.forward !== undefined) return options.forward(client, dial)
+      const server = dial()
+      const cut = options.nextCut?.()
+      this.#upstreams.add(server)
+      this.#pipe(client, server, cut?.direction === 'toServer' ? cut.bytes : Infinity)
+      this.#pipe(server, client, cut?.direction === 'toClient' ? cut.bytes : Infinity)
+    })
   }
 
-  static async start(port: number): Promise<TcpProxy> {
-    const server = createServer()
-    const proxy = new TcpProxy(server)
-    server.on('connection', (near) => {
-      const far = connect(port, '127.0.0.1')
-      for (const [from, to] of [
-        [near, far],
-        [far, near],
-      ] as const) {
-        proxy.#sockets.add(from)
-        from.pipe(to)
-        from.on('error', () => {})
-        from.on('close', () => to.destroy())
-      }
-      proxy.#answers.push(() => far.unpipe(near))
-    })
-    server.listen(0, '127.0.0.1')
-    await once(server, 'listening')
+  /** @param port the port of the server */
+  static async start(port: number, options: ProxyOptions = {}): Promise<TcpProxy> {
+    const proxy = new TcpProxy(port, options)
+    await once(proxy.#server.listen(options.listenPort ?? 0, '127.0.0.1'), 'listening')
     return proxy
   }
 
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port
+  }
+
   get address(): string {
-    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`
+    return `127.0.0.1:${this.port}`
   }
 
-  /** What the server says from now on never arrives. */
-  swallowAnswers(): void {
-    for (const swallow of this.#answers) swallow()
+  /** Drops everything that the server sends from now on, on the connections that are open. */
+  dropReplies(): void {
+    for (const socket of this.#sockets) if (this.#upstreams.has(socket)) this.#muted.add(socket)
   }
 
+  /** Closes the open connections. New ones are still accepted. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy()
-    this.#sockets.clear()
   }
 
   close(): void {
     this.#server.close()
     this.cut()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.close()
+    await once(this.#server, 'close')
+  }
+
+  #track(socket: Socket): Socket {
+    this.#sockets.add(socket)
+    return socket.on('error', () => {}).once('close', () => this.#sockets.delete(socket))
+  }
+
+  #pipe(from: Socket, to: Socket, bytesMax: number): void {
+    let left = bytesMax
+    from.on('data', (bytes: Buffer) => {
+      if (left <= 0 || this.#muted.has(from)) return
+      if (bytes.length < left) to.write(bytes)
+      else {
+        this.cutCount++
+        to.end(bytes.subarray(0, left))
+        from.destroy()
+      }
+      left -= bytes.length
+    })
+    from.on('close', (hadError) => (hadError ? to.destroy() : to.destroySoon()))
   }
 }

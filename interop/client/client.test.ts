@@ -96,7 +96,7 @@ for (const underTest of serversOfEitherKind)
       const proxy = await TcpProxy.start(server.port)
       await using cut = new ZooKeeper(proxy.address)
       await cut.exists(root)
-      proxy.swallowAnswers()
+      proxy.dropReplies()
       const options = { protected: true, ephemeral: true, sequential: true } as const
       const made = cut.create(`${root}/lock-`, '', options)
       while ((await zk.children(root)).length === 0) await zk.sync(root)

@@ -32,8 +32,14 @@ describe('the client in a project of its own', () => {
     async () => {
       project = mkdtempSync(join(tmpdir(), 'quorate-installation-'))
       const tarballs = await packTarballs(['client'], project)
-      const words = ['--offline', `--cache=${join(project, '.npm')}`]
-      await installProject({ directory: project, tarballs, others: {}, words, timeoutMs: 60_000 })
+      const args = ['--offline', `--cache=${join(project, '.npm')}`]
+      await installProject({
+        directory: project,
+        tarballs,
+        others: {},
+        words: args,
+        timeoutMs: 60_000,
+      })
       writeFileSync(join(project, 'first-call.js'), program)
       server = await startServer()
     },
@@ -49,8 +55,8 @@ describe('the client in a project of its own', () => {
       `has its first answer within a second on Node ${version}`,
       { timeout: 300_000 },
       async () => {
-        const words = ['first-call.js', server.connectString]
-        const { stdout } = await promisify(execFile)(installNode(version), words, { cwd: project })
+        const args = ['first-call.js', server.connectString]
+        const { stdout } = await promisify(execFile)(installNode(version), args, { cwd: project })
         const [ranOn, tookMs] = stdout.trim().split(' ')
         assert.equal(ranOn, `v${version}`)
         assert.ok(Number(tookMs) < firstCallMostMs, `${tookMs} ms`)
@@ -66,7 +72,7 @@ function installNode(version: string): string {
   const modules = installOnce({
     name: `${name}-${version}`,
     packages: [`${name}@${version}`],
-    words: ['--ignore-scripts', '--prefer-offline', ...impatient],
+    args: ['--ignore-scripts', '--prefer-offline', ...impatient],
     wants: "npm's registry",
   })
   return join(modules, name, 'bin', platform === 'win32' ? 'node.exe' : 'node')

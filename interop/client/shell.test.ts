@@ -77,7 +77,7 @@ function apacheShell(server: ServerProcess, commands: readonly string[]): Promis
   const options = ['-waitforconnection', '-server', server.address]
   return runProgram({
     command: java,
-    words: [
+    args: [
       '-XX:TieredStopAtLevel=1',
       '-cp',
       classPath(['slf4j-nop', 'zookeeper']),
@@ -91,12 +91,12 @@ function apacheShell(server: ServerProcess, commands: readonly string[]): Promis
 
 function ourShell(
   server: ServerProcess,
-  words: readonly string[],
+  args: readonly string[],
   input: readonly string[] = [],
 ): Promise<ProgramResult> {
   return runProgram({
     command: join(repositoryRoot, 'node_modules', '.bin', 'quorate'),
-    words: ['shell', '-server', server.address, ...words],
+    args: ['shell', '-server', server.address, ...args],
     input: input.map((line) => `${line}\n`).join(''),
     timeoutMs: 40_000,
   })

@@ -47,12 +47,12 @@ export interface LocalEnsemble {
 }
 
 /** Runs the command behind `npm start`, on free ports. */
-export async function startLocalEnsemble(words: readonly string[] = []): Promise<LocalEnsemble> {
+export async function startLocalEnsemble(args: readonly string[] = []): Promise<LocalEnsemble> {
   const directory = mkdtempSync(join(tmpdir(), 'interop-console-'))
   const logFile = join(directory, 'output.log')
   const program = await ChildProgram.start({
     command: join(repositoryRoot, 'node_modules/.bin/quorate'),
-    words: ['ensemble', '--client-port', '0', '--data-dir', join(directory, 'data'), ...words],
+    args: ['ensemble', '--client-port', '0', '--data-dir', join(directory, 'data'), ...args],
     logFile,
   })
   const stop = async (): Promise<void> => {

@@ -29,10 +29,10 @@ test(
       const fields = { data: null, acl: openAcl, flags: CreateMode.ephemeral }
       const created = await session.call(OpCode.create, createRequest, { path: '/mine', ...fields })
       assert.equal(created.err, 0)
-      server.signal('SIGSTOP')
+      server.program.signal('SIGSTOP')
       const pings = pingRegularly(session, stallMs)
       await pings
-      server.signal('SIGCONT')
+      server.program.signal('SIGCONT')
       // Every buffered ping is answered, and the session's node is still there.
       for (let i = 0; i < Math.floor(stallMs / pingIntervalMs); i++) await session.reply()
       const { stat } = await session.ask(

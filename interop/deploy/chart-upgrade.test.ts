@@ -36,8 +36,8 @@ class Release {
     this.node = new SimulatedNode(api, namespace, directory)
   }
 
-  helm(...words: readonly string[]): Promise<ProgramResult> {
-    return api.helm([...words, '--namespace', this.#namespace])
+  helm(...args: readonly string[]): Promise<ProgramResult> {
+    return api.helm([...args, '--namespace', this.#namespace])
   }
 
   upgrade(values: string): Promise<ProgramResult> {

@@ -14,8 +14,8 @@ type Values = Readonly<Record<string, unknown>>
 const defaults = parse(readFileSync(join(chartDirectory, 'values.yaml'), 'utf8')) as Values
 
 function render(values: Values): Promise<ProgramResult> {
-  const words = ['template', 'zk', chartDirectory, '--kubeconfig=/dev/null', '--values=-']
-  return runProgram({ command: 'helm', words, input: JSON.stringify(values), timeoutMs: 60_000 })
+  const args = ['template', 'zk', chartDirectory, '--kubeconfig=/dev/null', '--values=-']
+  return runProgram({ command: 'helm', args, input: JSON.stringify(values), timeoutMs: 60_000 })
 }
 
 /** Without the Secret, which is random. Fails on a duplicate key. */

@@ -237,7 +237,7 @@ test('systemd finds nothing wrong with the unit', async () => {
   const unit = join(repositoryRoot, 'deploy/systemd/quorate.service')
   const result = await runProgram({
     command: 'systemd-analyze',
-    words: ['verify', unit],
+    args: ['verify', unit],
     timeoutMs: 120_000,
   })
   assert.equal(result.status, 0, result.errors)

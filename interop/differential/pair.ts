@@ -14,7 +14,7 @@ const tinyCacheServer: ServerKind = {
   command: (file, options) => ({
     ...quorate.command(file, options),
     command: process.execPath,
-    words: ['--conditions=source', join(import.meta.dirname, 'tiny-cache-server.ts'), file],
+    args: ['--conditions=source', join(import.meta.dirname, 'tiny-cache-server.ts'), file],
   }),
 }
 
@@ -48,7 +48,7 @@ export class Pair {
     this.#subject = subject
     this.#referenceWorld = new ServerWorld(reference.port)
     this.#subjectWorld = new ServerWorld(subject.port)
-    this.#intended = reference.kind.name === subject.kind.name ? [] : intendedDifferences
+    this.#intended = reference.kind === subject.kind ? [] : intendedDifferences
   }
 
   static async start(configuration: Configuration, subject: SubjectKind): Promise<Pair> {

@@ -62,6 +62,6 @@ describe('an ensemble of three Apache servers in the harness', () => {
   test('leaves nothing behind', { timeout }, async () => {
     await ensemble.dispose()
     assert.deepEqual(ensemble.running, [])
-    assert.equal(existsSync(ensemble.member(1).settings.directory), false)
+    assert.equal(existsSync(ensemble.member(1).directory), false)
   })
 })

@@ -24,8 +24,8 @@ async function slowDown(pid: number): Promise<ChildProcess> {
   // A direct write of the log is its sync.
   const calls = 'fdatasync,fsync,pwrite64'
   const inject = `inject=${calls}:delay_enter=${syncMs * 1_000}`
-  const words = [...threads.flatMap((id) => ['-p', id]), '-e', `trace=${calls}`, '-e', inject]
-  const tracer = spawn('strace', words, { stdio: ['ignore', 'ignore', 'pipe'] })
+  const args = [...threads.flatMap((id) => ['-p', id]), '-e', `trace=${calls}`, '-e', inject]
+  const tracer = spawn('strace', args, { stdio: ['ignore', 'ignore', 'pipe'] })
   let said = ''
   for await (const [text] of on(tracer.stderr, 'data')) {
     said += String(text)

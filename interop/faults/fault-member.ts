@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ChildProgram } from '../../harness/child-program.ts'
 import { quorate } from '../../harness/quorate-server.ts'
-import { askWord, type ServerState, serverState } from '../../harness/server-word.ts'
+import { fourLetterWord, type ServerState, serverState } from '../../harness/four-letter-words.ts'
 import type { FaultDisk } from './disk/fault-disk.ts'
 import type { Address, FaultNetwork } from './network/fault-network.ts'
 
@@ -73,7 +73,7 @@ export class FaultMember {
     this.#isEnding = false
     const program = await ChildProgram.start({
       command: command.command,
-      words: command.words,
+      args: command.args,
       ...(command.environment === undefined ? {} : { environment: command.environment }),
       logFile: this.#logFile,
     })
@@ -121,7 +121,7 @@ export class FaultMember {
 
   ask(word: string): Promise<string> {
     const { host, port } = this.address
-    return askWord(port, word, host)
+    return fourLetterWord(port, word, { host, timeoutMs: 2_000 })
   }
 
   /** Of all its lives. */

@@ -17,7 +17,7 @@ export function installAddon(): string {
   const modules = installOnce({
     name: `interop-zookeeper-${version}-abi${process.versions.modules}`,
     packages: [`zookeeper@${version}`],
-    words: [],
+    args: [],
     environment,
     wants: "npm's registry, g++ and make",
   })

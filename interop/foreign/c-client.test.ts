@@ -27,8 +27,8 @@ const commands = [
 
 /** One session a command: so the handshake is tried as often. (In this mode cli_mt never ends after `exists` and `getacl`.) */
 async function batch(server: ServerProcess, command: string): Promise<Transcript> {
-  const words = ['-h', server.address, '-c', command]
-  const printed = transcript(await runProgram({ command: client, words, timeoutMs: 15_000 }))
+  const args = ['-h', server.address, '-c', command]
+  const printed = transcript(await runProgram({ command: client, args, timeoutMs: 15_000 }))
   // Children come in no order.
   return { ...printed, errors: printed.errors.toSorted() }
 }

@@ -11,7 +11,7 @@ import { Ensemble } from '../../harness/ensemble.ts'
 import { eventually } from '../../harness/wait.ts'
 import { installForeignPrograms } from '../../harness/install.ts'
 import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
-import { killInTurn } from '../../harness/turmoil.ts'
+import { killInTurn } from '../../harness/rolling-kills.ts'
 import { installAddon } from './addon.ts'
 import type { WriterMessage } from './addon-writer.ts'
 import { python } from './kazoo-client.ts'
@@ -173,8 +173,8 @@ describe('while servers are killed', () => {
 
   test('the addon zookeeper keeps its session and what it wrote', { timeout }, async (context) => {
     const script = join(import.meta.dirname, 'addon-writer.ts')
-    const words = [addon, ensemble.connectString, 'addon-']
-    const child = fork(script, words, { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
+    const args = [addon, ensemble.connectString, 'addon-']
+    const child = fork(script, args, { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
     context.after(() => child.kill('SIGKILL'))
     let said: WriterMessage | undefined
     child.on('message', (message: WriterMessage) => (said = message))
@@ -249,7 +249,7 @@ describe('while servers are killed', () => {
       (path) =>
         runProgram({
           command: '/usr/lib/zookeeper/bin/cli_mt',
-          words: ['-h', ensemble.connectString, '-c', `create ${path}`],
+          args: ['-h', ensemble.connectString, '-c', `create ${path}`],
           timeoutMs: 30_000,
         }),
       ({ output, errors }) => /rc = 0\b/.test(output + errors),
@@ -262,7 +262,7 @@ describe('while servers are killed', () => {
       (path) =>
         runProgram({
           command: java,
-          words: [...javaWords, '-server', ensemble.connectString, 'create', path],
+          args: [...javaWords, '-server', ensemble.connectString, 'create', path],
           timeoutMs: 60_000,
         }),
       ({ output, errors }) => /Created \/cli-/.test(output + errors),

@@ -6,11 +6,11 @@ import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
 /** Debian's own Python: others on the machine do not have its packages. */
 export const python = '/usr/bin/python3'
 
-export function runKazooScript(script: string, words: readonly string[]): Promise<ProgramResult> {
+export function runKazooScript(script: string, args: readonly string[]): Promise<ProgramResult> {
   installForeignPrograms()
   return runProgram({
     command: python,
-    words: [join(import.meta.dirname, 'kazoo', script), ...words],
+    args: [join(import.meta.dirname, 'kazoo', script), ...args],
     timeoutMs: 60_000,
   })
 }

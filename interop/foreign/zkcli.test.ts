@@ -76,7 +76,7 @@ const conversations: Readonly<Record<string, readonly string[]>> = {
 async function converse(server: ServerProcess, commands: readonly string[]): Promise<Transcript> {
   const result = await runProgram({
     command: java,
-    words: [
+    args: [
       '-XX:TieredStopAtLevel=1',
       '-cp',
       classPath(['slf4j-nop', 'zookeeper']),

@@ -9,7 +9,7 @@ import { after, describe, it, type TestContext } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
 import { eventually } from '../../harness/wait.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
-import { askWord } from '../../harness/server-word.ts'
+import { fourLetterWord } from '../../harness/four-letter-words.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'quorate-terminal-'))
 after(() => rmSync(scratch, { recursive: true, force: true }))
@@ -71,7 +71,7 @@ describe('on a terminal', () => {
     )
     const { port } = JSON.parse(line) as { readonly port: number }
     process.kill(pid, 'SIGHUP')
-    assert.match(await askWord(port, 'srvr'), /Mode: standalone/)
+    assert.match(await fourLetterWord(port, 'srvr'), /Mode: standalone/)
     process.kill(pid, 'SIGTERM')
     await exited
     assert.match(log(), /SIGTERM.*\n.*SERVER_STOPPED/)

@@ -37,7 +37,7 @@ export class WorkerProcess {
     const full: WorkerPlan = { ...plan, journalFile }
     const child = await ChildProgram.start({
       command: process.execPath,
-      words: ['--conditions=source', program, JSON.stringify(full)],
+      args: ['--conditions=source', program, JSON.stringify(full)],
       logFile: outputFile,
     })
     return new WorkerProcess(plan.name, child, new Journal(journalFile), outputFile)
@@ -101,7 +101,7 @@ export class WorkerProcess {
     this.#program.signal('SIGTERM')
   }
 
-  get ended(): Promise<void> {
+  get ended(): Promise<unknown> {
     return this.#program.exited
   }
 }

@@ -16,8 +16,8 @@ interface Dashboard {
   readonly panels: readonly { readonly targets: readonly { readonly expr: string }[] }[]
 }
 
-function promtool(words: readonly string[], input = '') {
-  return runProgram({ command: 'promtool', words, input, timeoutMs: 60_000 })
+function promtool(args: readonly string[], input = '') {
+  return runProgram({ command: 'promtool', args, input, timeoutMs: 60_000 })
 }
 
 describe('promtool', () => {
@@ -85,7 +85,7 @@ describe('Prometheus scraping an ensemble', () => {
     writeFileSync(file, JSON.stringify(configuration))
     prometheus = await ChildProgram.start({
       command: 'prometheus',
-      words: [
+      args: [
         `--config.file=${file}`,
         `--storage.tsdb.path=${join(directory, 'data')}`,
         `--web.listen-address=${address}`,

@@ -18,9 +18,9 @@ export function runCommands(
   const launch = ['-waitforconnection', '-server', address]
   if (kind === 'quorate') {
     const command = join(repositoryRoot, 'node_modules', '.bin', 'quorate')
-    return runProgram({ command, words: ['shell', ...launch], input, timeoutMs })
+    return runProgram({ command, args: ['shell', ...launch], input, timeoutMs })
   }
   const jvm = ['-Xmx64m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
   const main = ['-cp', classPath(['slf4j-nop', 'zookeeper']), 'org.apache.zookeeper.ZooKeeperMain']
-  return runProgram({ command: java, words: [...jvm, ...main, ...launch], input, timeoutMs })
+  return runProgram({ command: java, args: [...jvm, ...main, ...launch], input, timeoutMs })
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { askWord } from '../../harness/server-word.ts'
+import { fourLetterWord } from '../../harness/four-letter-words.ts'
 import { mixedOptions } from './mixed-options.ts'
 import type { Mix } from './node-calls.ts'
 
@@ -37,7 +37,7 @@ const cases: readonly Case[] = [
 ]
 
 async function lastCounterAt(port: number): Promise<number> {
-  const [, zxid] = /^Zxid: (0x[0-9a-f]+)$/m.exec(await askWord(port, 'srvr'))!
+  const [, zxid] = /^Zxid: (0x[0-9a-f]+)$/m.exec(await fourLetterWord(port, 'srvr'))!
   return Number(BigInt(zxid!) & 0xffff_ffffn)
 }
 

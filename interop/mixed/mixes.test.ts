@@ -7,7 +7,7 @@ import { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { eventually } from '../../harness/wait.ts'
 import { RawSession } from '../../harness/raw-session.ts'
-import { askWord, serverFigures } from '../../harness/server-word.ts'
+import { fourLetterWord, serverMetrics } from '../../harness/four-letter-words.ts'
 import { writeSampleTree } from '../interchange/sample-tree.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
 import { mixedOptions } from './mixed-options.ts'
@@ -44,9 +44,9 @@ interface Words {
 
 async function wordsOf(port: number): Promise<Words> {
   const [figures, conf, srvr] = await Promise.all([
-    serverFigures(port),
-    askWord(port, 'conf'),
-    askWord(port, 'srvr'),
+    serverMetrics(port),
+    fourLetterWord(port, 'conf'),
+    fourLetterWord(port, 'srvr'),
   ])
   const names = conf.split('\n').map((line) => line.replace(/[=:].*$/, ''))
   return { figures, settings: names, srvr }

@@ -7,7 +7,7 @@ import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { eventually } from '../../harness/wait.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { freePorts } from '../../harness/ports.ts'
-import { serverFigures } from '../../harness/server-word.ts'
+import { serverMetrics } from '../../harness/four-letter-words.ts'
 import { writeSampleTree } from '../interchange/sample-tree.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
 import { mixedOptions } from './mixed-options.ts'
@@ -39,7 +39,7 @@ function peerHosts(id: number): readonly string[] {
 
 /** Who serves the observer, as it says itself. */
 async function masterOf(observer: EnsembleMember): Promise<number> {
-  return Number((await serverFigures(observer.port)).get('observer_master_id'))
+  return Number((await serverMetrics(observer.port)).get('observer_master_id'))
 }
 
 for (const { voters, observers } of mixes)

@@ -5,7 +5,7 @@ import { createRequest, decode, openAcl, OpCode, pathRecord } from '@quorate/pro
 import { Ensemble } from '../../harness/ensemble.ts'
 import { eventually } from '../../harness/wait.ts'
 import { RawSession } from '../../harness/raw-session.ts'
-import { askWord } from '../../harness/server-word.ts'
+import { fourLetterWord } from '../../harness/four-letter-words.ts'
 import { mixedOptions } from './mixed-options.ts'
 
 function sendCreate(session: RawSession, path: string, flags: number): void {
@@ -15,7 +15,7 @@ function sendCreate(session: RawSession, path: string, flags: number): void {
 /** Waits until the server on this port has a request in flight. */
 async function awaitOutstanding(port: number): Promise<void> {
   await eventually({ what: 'a request in flight', timeoutMs: 10_000 }, async () =>
-    /^Outstanding: [1-9]/m.test(await askWord(port, 'srvr')) ? true : undefined,
+    /^Outstanding: [1-9]/m.test(await fourLetterWord(port, 'srvr')) ? true : undefined,
   )
 }
 

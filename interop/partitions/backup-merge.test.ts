@@ -14,13 +14,13 @@ import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
 const units = ['/t/a', '/t/b', '/t/c'] as const
 const counters = [...units, '/plain'] as const
 
-function quorate(...words: readonly string[]): Promise<ProgramResult> {
+function quorate(...args: readonly string[]): Promise<ProgramResult> {
   const command = join(repositoryRoot, 'node_modules', '.bin', 'quorate')
-  return runProgram({ command, words, timeoutMs: 60_000 })
+  return runProgram({ command, args, timeoutMs: 60_000 })
 }
 
-async function succeeds(...words: readonly string[]): Promise<string> {
-  const { status, output, errors } = await quorate(...words)
+async function succeeds(...args: readonly string[]): Promise<string> {
+  const { status, output, errors } = await quorate(...args)
   assert.equal(status, 0, errors)
   return output
 }
@@ -108,7 +108,7 @@ for (const [size, consensus, storage] of [
     first.configure('admin.enableServer', 'true')
     first.configure('admin.serverAddress', '127.0.0.1')
     first.configure('admin.serverPort', String(adminPort))
-    const file = (name: string): string => join(first.settings.directory, name)
+    const file = (name: string): string => join(first.directory, name)
     writeFileSync(file('password'), 'test-password')
     const login = ['--digest-user', 'super', '--digest-password-file', file('password')]
     const admin = ['--server', `127.0.0.1:${adminPort}`, ...login]

@@ -55,14 +55,14 @@ test(
     const source = join(import.meta.dirname, 'programs', 'WatchRestorer.java')
     const program = await ChildProgram.start({
       command: java,
-      words: [...javaWords(source), proxy.address, ...watchedParents],
-      logFile: join(ensemble.member(1).settings.directory, 'watches.log'),
+      args: [...javaWords(source), proxy.address, ...watchedParents],
+      logFile: join(ensemble.member(1).directory, 'watches.log'),
     })
     t.after(() => program.kill())
     await untilPrinted(program, ['state Watching'])
 
     // The events are lost with the connection, so the client can learn of the changes only by restoring its watches.
-    proxy.swallowAnswers()
+    proxy.dropReplies()
     for (const parent of watchedParents) {
       await zk.set(`${parent}/data`, 'changed')
       await zk.create(`${parent}/children/child`)

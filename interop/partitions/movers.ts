@@ -64,11 +64,11 @@ export class Movers {
   }
 
   async #moveByCommand(unit: string, to: number): Promise<boolean> {
-    const words = ['partitions', 'move', unit, String(to), '--server', this.#connectString]
-    const { status, errors } = await runProgram({ command, words, timeoutMs: commandTimeoutMs })
+    const args = ['partitions', 'move', unit, String(to), '--server', this.#connectString]
+    const { status, errors } = await runProgram({ command, args, timeoutMs: commandTimeoutMs })
     if (status === 0) this.commandCount++
     else if (!interrupted.test(errors))
-      throw new Error(`quorate ${words.join(' ')} exited with ${status}: ${errors}`)
+      throw new Error(`quorate ${args.join(' ')} exited with ${status}: ${errors}`)
     return status === 0
   }
 }

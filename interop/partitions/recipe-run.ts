@@ -40,8 +40,8 @@ export async function runRecipes(options: RecipeRunOptions): Promise<RecipeRunRe
     await run.kill()
     if (problems.length === 0) rmSync(keptAt, { recursive: true })
     else
-      for (const { id, settings } of ensemble.members)
-        cpSync(settings.directory, join(keptAt, `server${id}`), { recursive: true })
+      for (const { id, directory } of ensemble.members)
+        cpSync(directory, join(keptAt, `server${id}`), { recursive: true })
     return { problems, figures, keptAt }
   } finally {
     await ensemble.dispose()

@@ -42,14 +42,14 @@ export class Tenant {
   async start(zk: ZooKeeper, connectString: string): Promise<void> {
     installForeignPrograms()
     for (const recipe of exclusiveRecipes) await zk.create(this.#counter(recipe), '0')
-    const [command, ...words] =
+    const [command, ...args] =
       this.library === 'kazoo'
         ? ['/usr/bin/python3', join(programs, 'kazoo_tenant.py')]
         : [java, ...javaWords(join(programs, 'CuratorTenant.java'))]
     writeFileSync(this.#file('journal'), '')
     this.#program = await ChildProgram.start({
       command,
-      words: [...words, connectString, this.#file('journal'), this.#file('stop')],
+      args: [...args, connectString, this.#file('journal'), this.#file('stop')],
       logFile: this.#file('log'),
     })
   }

@@ -85,7 +85,7 @@ async function run(
   program: readonly string[],
   { address, recipe, path, rounds }: Contention,
 ): Promise<void> {
-  const words = [...program, address, recipe, path, String(rounds)]
-  const result = await runProgram({ command, words, timeoutMs })
+  const args = [...program, address, recipe, path, String(rounds)]
+  const result = await runProgram({ command, args, timeoutMs })
   assert.equal(result.output, 'passed\n', result.errors)
 }

@@ -22,8 +22,8 @@ async function writeSnapshot(directory: string): Promise<void> {
   ])
   const jars = classPath(['slf4j-simple', 'zookeeper', 'snappy-java', 'metrics-core'])
   const program = join(import.meta.dirname, 'programs/ExhaustedCounters.java')
-  const words = ['-XX:TieredStopAtLevel=1', '-cp', jars, program, directory, '/numbers', ...paths]
-  const result = await runProgram({ command: java, words, timeoutMs: timeout })
+  const args = ['-XX:TieredStopAtLevel=1', '-cp', jars, program, directory, '/numbers', ...paths]
+  const result = await runProgram({ command: java, args, timeoutMs: timeout })
   assert.equal(result.output, 'written\n', result.errors)
 }
 
@@ -60,7 +60,7 @@ for (const underTest of serversOfEitherKind)
         ...paths.map((path) => Number(path.slice('/numbers/c'.length))),
         await create('e'),
       )
-      const last = server.kind.name === 'apache' ? 2147483647 : -2147483647
+      const last = server.kind === 'apache' ? 2147483647 : -2147483647
       assert.deepEqual(numbers, [2147483645, 2147483646, 2147483647, -2147483648, last])
     })
 

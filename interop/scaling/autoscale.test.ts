@@ -17,13 +17,13 @@ after(() => rmSync(scratch, { recursive: true, force: true }))
 
 const tuning = { targetUtilization: 1, sustainMs: 1_500, cooldownMs: 8_000 }
 
-async function launch(name: string, ...words: readonly string[]) {
+async function launch(name: string, ...args: readonly string[]) {
   const folder = join(scratch, name)
   const logFile = join(mkdtempSync(`${folder}-`), 'output')
   const flags = Object.entries(tuning).map(([key, value]) => `-Dquorate.autoscale.${key}=${value}`)
   const program = await ChildProgram.start({
     command: join(repositoryRoot, 'node_modules', '.bin', 'quorate'),
-    words: ['ensemble', '--data-dir', folder, '--client-port', '0', ...words],
+    args: ['ensemble', '--data-dir', folder, '--client-port', '0', ...args],
     environment: { JVMFLAGS: flags.join(' ') },
     logFile,
   })

@@ -12,7 +12,7 @@ import { eventually } from '../../harness/wait.ts'
 import { installForeignPrograms } from '../../harness/install.ts'
 import { repositoryRoot } from '../../harness/repository.ts'
 import { freePorts } from '../../harness/ports.ts'
-import { askWord, serverState } from '../../harness/server-word.ts'
+import { fourLetterWord, serverState } from '../../harness/four-letter-words.ts'
 
 const timeoutMs = 90_000
 const voterCount = 3
@@ -73,7 +73,7 @@ class Fleet {
     ]
     const program = await ChildProgram.start({
       command: join(repositoryRoot, 'node_modules', '.bin', 'quorate'),
-      words: [
+      args: [
         'server',
         ...(index === 0 ? ['--bootstrap'] : ['--join', this.connectString]),
         `--data-dir=${join(this.directory, `data-${index}`)}`,
@@ -111,7 +111,9 @@ class Fleet {
 async function voterPortsAt(port: number): Promise<readonly number[]> {
   const mode = (await serverState(port))?.mode
   if (mode !== 'leader' && mode !== 'follower') return []
-  const lines = (await askWord(port, 'conf')).matchAll(/^server\.\d+=.*:participant;.*:(\d+)$/gm)
+  const lines = (await fourLetterWord(port, 'conf')).matchAll(
+    /^server\.\d+=.*:participant;.*:(\d+)$/gm,
+  )
   return Array.from(lines, ([, clientPort]) => Number(clientPort)).toSorted((a, b) => a - b)
 }
 
@@ -144,7 +146,7 @@ for (const consensus of consensusEngines)
     const stopFile = join(fleet.directory, 'stop')
     const holder = await ChildProgram.start({
       command: python,
-      words: [join(import.meta.dirname, 'healing_lock_holder.py'), fleet.connectString, stopFile],
+      args: [join(import.meta.dirname, 'healing_lock_holder.py'), fleet.connectString, stopFile],
       logFile: join(fleet.directory, 'holder.log'),
     })
     t.after(() => holder.kill())

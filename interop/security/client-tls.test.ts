@@ -64,7 +64,7 @@ describe('mutual TLS on secureClientPort', () => {
     const main = ['-cp', jars, 'org.apache.zookeeper.ZooKeeperMain']
     const { output, errors } = await runProgram({
       command: java,
-      words: [...jvm, ...properties, ...main, '-waitforconnection', '-server', address],
+      args: [...jvm, ...properties, ...main, '-waitforconnection', '-server', address],
       input: 'create /java x auth::cdrwa\ngetAcl /java\nquit\n',
       timeoutMs: timeout,
     })
@@ -74,7 +74,7 @@ describe('mutual TLS on secureClientPort', () => {
   test('gives kazoo the x509 identity', { timeout }, async () => {
     const { output, errors } = await runProgram({
       command: '/usr/bin/python3',
-      words: ['-c', kazooProgram, address, tls.ca, tls.cert, tls.key],
+      args: ['-c', kazooProgram, address, tls.ca, tls.cert, tls.key],
       timeoutMs: timeout,
     })
     assert.equal(output, 'x509:CN=alice\n', errors)
@@ -112,7 +112,7 @@ test('1,000 handshakes at once expire no session and start no election', { timeo
   const port = leader.address.split(':')[1]!
   const { output, errors } = await runProgram({
     command: process.execPath,
-    words: [program, '1000', port, tls.ca, tls.cert, tls.key],
+    args: [program, '1000', port, tls.ca, tls.cert, tls.key],
     timeoutMs: timeout / 2,
   })
 

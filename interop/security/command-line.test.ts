@@ -9,10 +9,10 @@ import { runProgram } from '../../harness/run-program.ts'
 
 const program = join(import.meta.dirname, '../../packages/cli/bin/quorate')
 
-async function run(words: readonly string[], variables: readonly string[] = []): Promise<string> {
+async function run(args: readonly string[], variables: readonly string[] = []): Promise<string> {
   const { status, output, errors } = await runProgram({
     command: 'env',
-    words: [...variables, process.execPath, program, ...words],
+    args: [...variables, process.execPath, program, ...args],
     timeoutMs: 60_000,
   })
   assert.equal(status, 0, errors)

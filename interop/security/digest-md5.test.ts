@@ -56,7 +56,7 @@ describe('DIGEST-MD5 with an ensemble that requires SASL', { timeout: 240_000 },
   async function zkCli(section: string, ...command: string[]): Promise<string> {
     const { output, errors } = await runProgram({
       command: java,
-      words: [
+      args: [
         '-XX:TieredStopAtLevel=1',
         '-Dfile.encoding=UTF-8',
         `-Djava.security.auth.login.config=${jaasFile}`,
@@ -111,8 +111,8 @@ describe('DIGEST-MD5 with an ensemble that requires SASL', { timeout: 240_000 },
   test('kazoo logs in', async () => {
     await using zk = client(4, 'bob', 'secret')
     await zk.create('/kazoo', 'private data', { acl: only('bob') })
-    const words = ['-c', kazooProgram, ensemble.member(4).address]
-    const { output, errors } = await runProgram({ command: '/usr/bin/python3', words, timeoutMs })
+    const args = ['-c', kazooProgram, ensemble.member(4).address]
+    const { output, errors } = await runProgram({ command: '/usr/bin/python3', args, timeoutMs })
     assert.equal(output, 'private data\n', errors)
   })
 })

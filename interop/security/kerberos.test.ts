@@ -112,7 +112,7 @@ describe('Kerberos', { timeout: 240_000 }, () => {
     await assert.rejects(other.get('/alice'), { code: 'NoAuth' })
     const { output, errors } = await runProgram({
       command: java,
-      words: [
+      args: [
         '-XX:TieredStopAtLevel=1',
         `-Djava.security.auth.login.config=${jaasFile}`,
         `-Djava.security.krb5.conf=${kdc.configFile}`,
@@ -214,7 +214,7 @@ describe('Kerberos', { timeout: 240_000 }, () => {
       const { command } = quorate.command(file, {})
       const run = await runProgram({
         command,
-        words: ['server', '--check', file],
+        args: ['server', '--check', file],
         timeoutMs: 30_000,
       })
       assert.match(run.output + run.errors, reason)

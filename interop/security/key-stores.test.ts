@@ -15,8 +15,8 @@ const password = 'changeit'
 const path = (name: string): string => join(directory, name)
 const quickJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
-function run(program: string, words: readonly string[]): string {
-  return execFileSync(program, words, {
+function run(program: string, args: readonly string[]): string {
+  return execFileSync(program, args, {
     cwd: directory,
     encoding: 'utf8',
     stdio: 'pipe',

@@ -24,7 +24,7 @@ test('no session is lost, and clients can move at every step', { timeout: 180_00
 
   for (const protection of ['accept', 'issue', 'require'])
     for (const member of ensemble.members) {
-      const file = join(member.settings.directory, 'session-secret')
+      const file = join(member.directory, 'session-secret')
       writeFileSync(file, 'the secret of this ensemble\n')
       member.configure('quorate.sessionSecretFile', file)
       member.configure('quorate.sessionProtection', protection)

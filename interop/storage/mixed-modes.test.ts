@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
-import { serverFigures } from '../../harness/server-word.ts'
+import { serverMetrics } from '../../harness/four-letter-words.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from '../mixed/equal-trees.ts'
 import { mixedOptions } from '../mixed/mixed-options.ts'
 import { Ballast } from './ballast.ts'
@@ -23,7 +23,7 @@ test(
     stored.configure('quorate.storage', 'rocksdb')
     stored.configure('quorate.storage.cacheMb', '1')
     await ensemble.startInOrder([2, 3])
-    assert.equal((await serverFigures(stored.port)).get('quorate_storage'), 'rocksdb')
+    assert.equal((await serverMetrics(stored.port)).get('quorate_storage'), 'rocksdb')
 
     /** The learner misses some writes, and the leader sends it a snapshot. */
     async function sends(leader: EnsembleMember, learner: EnsembleMember): Promise<void> {

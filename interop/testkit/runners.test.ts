@@ -63,7 +63,7 @@ function installRunners(): string {
   return installOnce({
     name: `interop-${packages.join('-')}`,
     packages,
-    words: ['--ignore-scripts', '--prefer-offline', ...impatient],
+    args: ['--ignore-scripts', '--prefer-offline', ...impatient],
     wants: "npm's registry",
   })
 }
@@ -100,7 +100,7 @@ async function run(
   const report = `${files[0]}.report`
   const program = await ChildProgram.start({
     command: process.execPath,
-    words: runner.words({ files, report }),
+    args: runner.args({ files, report }),
     directory: project,
     // With it Node's runner takes itself for a part of this run, and does not run anything.
     environment: { NODE_TEST_CONTEXT: undefined },

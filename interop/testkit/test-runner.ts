@@ -16,7 +16,7 @@ export interface TestRunner {
   /** What a sample has to be called for it. */
   testName(sample: string): string
   /** What Node is called with, in a project that has the runner installed. */
-  words(run: { readonly files: readonly string[]; readonly report: string }): readonly string[]
+  args(run: { readonly files: readonly string[]; readonly report: string }): readonly string[]
   tally(report: string): Tally
   /** What it says of a process that it had to wait for, or to end. */
   readonly complaint: RegExp
@@ -33,7 +33,7 @@ export const nodeTest: TestRunner = {
   module: 'node:test',
   names: { after: 'after', before: 'before', test: 'test' },
   testName: asTypeScript,
-  words: ({ files, report }) => [
+  args: ({ files, report }) => [
     '--test',
     '--test-reporter=spec',
     '--test-reporter-destination=stdout',
@@ -58,7 +58,7 @@ export const vitest: TestRunner = {
   module: 'vitest',
   names: namesOfJest,
   testName: asTypeScript,
-  words: ({ files, report }) => [
+  args: ({ files, report }) => [
     'node_modules/vitest/vitest.mjs',
     'run',
     testTimeout,
@@ -76,7 +76,7 @@ export const jest: TestRunner = {
   module: '@jest/globals',
   names: namesOfJest,
   testName: (sample) => sample.replace(/\.(c?js)$/, '.test.$1'),
-  words: ({ files, report }) => [
+  args: ({ files, report }) => [
     '--experimental-vm-modules',
     'node_modules/jest/bin/jest.js',
     // In a process of its own a file that leaves something open would just be killed.

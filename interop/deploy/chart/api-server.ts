@@ -77,15 +77,15 @@ export class ApiServer {
   }
 
   /** Runs helm against this server only. */
-  helm(words: readonly string[], input = ''): Promise<ProgramResult> {
+  helm(args: readonly string[], input = ''): Promise<ProgramResult> {
     const server = ['--kubeconfig', this.#file('kubeconfig')]
-    return runProgram({ command: 'helm', words: [...server, ...words], input, timeoutMs })
+    return runProgram({ command: 'helm', args: [...server, ...args], input, timeoutMs })
   }
 
   /** Runs kubectl against this server only. */
-  kubectl(words: readonly string[], input = ''): Promise<ProgramResult> {
+  kubectl(args: readonly string[], input = ''): Promise<ProgramResult> {
     const server = ['--kubeconfig', this.#file('kubeconfig'), '--cache-dir', this.#file('cache')]
-    return runProgram({ command: 'kubectl', words: [...server, ...words], input, timeoutMs })
+    return runProgram({ command: 'kubectl', args: [...server, ...args], input, timeoutMs })
   }
 
   /** Much faster than kubectl. A PATCH is a merge patch. @returns the body of a successful response */
@@ -113,8 +113,8 @@ export class ApiServer {
     await this.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } })
   }
 
-  async create(object: object, ...words: readonly string[]): Promise<void> {
-    outputOf(await this.kubectl(['create', '--filename=-', ...words], JSON.stringify(object)))
+  async create(object: object, ...args: readonly string[]): Promise<void> {
+    outputOf(await this.kubectl(['create', '--filename=-', ...args], JSON.stringify(object)))
   }
 
   /** @param kinds separated by commas */
@@ -143,9 +143,9 @@ export class ApiServer {
   }
 
   async #launch(command: string, flags: Readonly<Record<string, string>>): Promise<void> {
-    const words = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
+    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
     const logFile = this.#file(`${command}.log`)
-    this.#programs.push(await ChildProgram.start({ command, words, logFile }))
+    this.#programs.push(await ChildProgram.start({ command, args, logFile }))
   }
 
   #file(name: string): string {

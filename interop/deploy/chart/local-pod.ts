@@ -117,7 +117,7 @@ export class LocalPod {
     overrides: Readonly<Record<string, string>> = {},
   ): Promise<ChildProgram> {
     const variables = this.#variables()
-    const [command, ...words] = commandLine.map((word) =>
+    const [command, ...args] = commandLine.map((word) =>
       this.#relocate(word).replaceAll(
         /\$\((\w+)\)/g,
         (all, name: string) => variables[name] ?? all,
@@ -131,7 +131,7 @@ export class LocalPod {
       ...overrides,
     }
     const logFile = this.#logFile
-    return ChildProgram.start({ command: command!, words, environment, logFile, isGroup: true })
+    return ChildProgram.start({ command: command!, args, environment, logFile, isGroup: true })
   }
 
   /** As in the downward API, a missing label gives an empty value. */

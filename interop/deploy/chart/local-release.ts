@@ -157,14 +157,14 @@ export class LocalRelease {
     return join(this.#directory, 'hosts.json')
   }
 
-  async #helm(words: readonly string[], values: object): Promise<void> {
+  async #helm(args: readonly string[], values: object): Promise<void> {
     const target = [name, chartDirectory, '--namespace', this.#namespace, '--values=-']
-    outputOf(await this.#api.helm([...words, ...target], JSON.stringify(values)))
+    outputOf(await this.#api.helm([...args, ...target], JSON.stringify(values)))
     await this.reconcile()
   }
 
-  async #kubectl(...words: readonly string[]): Promise<string> {
-    return outputOf(await this.#api.kubectl([...words, '--namespace', this.#namespace]))
+  async #kubectl(...args: readonly string[]): Promise<string> {
+    return outputOf(await this.#api.kubectl([...args, '--namespace', this.#namespace]))
   }
 }
 

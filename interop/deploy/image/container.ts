@@ -41,9 +41,9 @@ export class Container {
     const chroot = ['/usr/sbin/chroot', `--userspec=${image.user}`, image.root]
     const isolate = ['--mount', '--uts', '--pid', '--fork', 'sh', '-ec', setupScript(options), 'sh']
     const run = ['env', '-i', ...variablesOf(options), ...chroot, ...image.entryPoint, ...command]
-    const words = [...isolate, ...run]
+    const args = [...isolate, ...run]
     const program = await ChildProgram.start({
-      ...network.placed(host, { command: 'unshare', words }),
+      ...network.placed(host, { command: 'unshare', args }),
       isGroup: true,
       logFile: join(directory, 'log'),
     })
@@ -60,8 +60,8 @@ export class Container {
     const places = ['--mount', '--net', '--pid', '--uts', '--root', '--wd']
     const target = `--target=${await this.#firstProcess()}`
     const enter = ['/usr/bin/nsenter', target, ...places, `--setuid=${uid}`, `--setgid=${gid}`]
-    const words = ['-i', ...variablesOf(this.#options), ...enter, ...command]
-    return await runProgram({ command: 'env', words, timeoutMs })
+    const args = ['-i', ...variablesOf(this.#options), ...enter, ...command]
+    return await runProgram({ command: 'env', args, timeoutMs })
   }
 
   /** Repeats a command until it succeeds. @returns its output */

@@ -44,7 +44,7 @@ export async function buildImage(root: string): Promise<Image> {
   assert.equal(only('COPY'), `--from=build ${target} /`)
   const { status, errors } = await runProgram({
     command: 'env',
-    words: [
+    args: [
       `PATH=${dirname(process.execPath)}:${process.env['PATH']}`,
       join(repositoryRoot, script!),
       root,

@@ -16,7 +16,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { complaintOf, run } from '../commands.ts'
+import { runChecked, tryCommand } from '../../../harness/run-program.ts'
 
 export type DiskFault = 'full' | 'slow'
 
@@ -42,8 +42,8 @@ const loop: DiskKind = {
     closeSync(openSync(image, 'w'))
     truncateSync(image, sizeMb * 1_048_576)
     return (
-      complaintOf(['mkfs.ext4', '-q', '-m', '0', '-F', image]) ??
-      complaintOf(['mount', '-o', 'loop', image, directory])
+      tryCommand(['mkfs.ext4', '-q', '-m', '0', '-F', image]) ??
+      tryCommand(['mount', '-o', 'loop', image, directory])
     )
   },
 }
@@ -52,7 +52,7 @@ const tmpfs: DiskKind = {
   name: 'tmpfs',
   faults: new Set<DiskFault>(['full']),
   mount: (_image, directory) =>
-    complaintOf(['mount', '-t', 'tmpfs', '-o', `size=${sizeMb}m`, 'quorate-faults', directory]),
+    tryCommand(['mount', '-t', 'tmpfs', '-o', `size=${sizeMb}m`, 'quorate-faults', directory]),
 }
 
 const plain: DiskKind = {
@@ -86,8 +86,8 @@ export function sweepDisks(): void {
   const folders = new Set<string>()
   for (const [, disk, folder, pid] of readFileSync('/proc/mounts', 'utf8').matchAll(leftMount)) {
     if (existsSync(`/proc/${pid}`)) continue
-    complaintOf(['fsfreeze', '--unfreeze', disk!])
-    complaintOf(['umount', '--lazy', disk!])
+    tryCommand(['fsfreeze', '--unfreeze', disk!])
+    tryCommand(['umount', '--lazy', disk!])
     folders.add(folder!)
   }
   for (const folder of folders) rmSync(folder, { recursive: true, force: true })
@@ -124,8 +124,8 @@ export class FaultDisk {
 
   probeHold(): string | undefined {
     return (
-      complaintOf(['fsfreeze', '--freeze', this.directory]) ??
-      complaintOf(['fsfreeze', '--unfreeze', this.directory])
+      tryCommand(['fsfreeze', '--freeze', this.directory]) ??
+      tryCommand(['fsfreeze', '--unfreeze', this.directory])
     )
   }
 
@@ -134,7 +134,7 @@ export class FaultDisk {
     const { bavail, bsize } = statfsSync(this.directory)
     // The file system needs some blocks for the file itself, and the server takes more meanwhile.
     const atOnce = bavail * bsize - writtenMb * 1_048_576
-    if (atOnce > 0) await run(['fallocate', '--length', String(atOnce), this.#filler])
+    if (atOnce > 0) await runChecked(['fallocate', '--length', String(atOnce), this.#filler])
     const file = openSync(this.#filler, 'a')
     try {
       for (const length of fillingWrites) writeUntilFull(file, length)
@@ -151,20 +151,20 @@ export class FaultDisk {
   async hold(): Promise<void> {
     if (this.#isHeld) return
     this.#isHeld = true
-    await run(['fsfreeze', '--freeze', this.directory])
+    await runChecked(['fsfreeze', '--freeze', this.directory])
   }
 
   async release(): Promise<void> {
     if (!this.#isHeld) return
-    await run(['fsfreeze', '--unfreeze', this.directory])
+    await runChecked(['fsfreeze', '--unfreeze', this.directory])
     this.#isHeld = false
   }
 
   dispose(): void {
-    if (this.#isHeld) complaintOf(['fsfreeze', '--unfreeze', this.directory])
+    if (this.#isHeld) tryCommand(['fsfreeze', '--unfreeze', this.directory])
     this.#isHeld = false
     // Lazily: a process that was just killed may still be there.
-    if (this.#isMounted) complaintOf(['umount', '--lazy', this.directory])
+    if (this.#isMounted) tryCommand(['umount', '--lazy', this.directory])
     this.#isMounted = false
     rmSync(this.#image, { force: true })
   }

@@ -5,7 +5,7 @@
  * 2. `heal` ends all that was begun, whatever it was.
  * 3. `dispose` works at any moment, at once, and more than once: it is what the end of the process calls.
  */
-import type { ServerCommand } from '../../../harness/server-process.ts'
+import type { Command } from '../../../harness/child-program.ts'
 
 /** A server's id, or all clients together. */
 export type Place = number | 'clients'
@@ -42,7 +42,7 @@ export interface FaultNetwork {
   /** Where clients find a server; what is cut off from clients isn't there. */
   clientAddress(server: number): Address
   /** The command that runs a server on its place in the network. */
-  placed(server: number, command: ServerCommand): ServerCommand
+  placed(server: number, command: Command): Command
   /** Nothing that is sent this way arrives, and nobody is told. */
   cut(ways: readonly Way[]): Promise<void>
   impose(condition: Condition): Promise<void>

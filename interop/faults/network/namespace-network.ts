@@ -5,8 +5,8 @@
  * found by the next one.
  */
 import { existsSync } from 'node:fs'
-import { complaintOf, run } from '../commands.ts'
-import type { ServerCommand } from '../../../harness/server-process.ts'
+import { runChecked, tryCommand } from '../../../harness/run-program.ts'
+import type { Command } from '../../../harness/child-program.ts'
 import {
   type Address,
   type Condition,
@@ -60,25 +60,25 @@ export class NamespaceNetwork implements FaultNetwork {
   static refusal(): string | undefined {
     if (process.getuid?.() !== 0) return 'not run as root'
     const name = `${prefix}${process.pid}-0`
-    const complaint = complaintOf(['ip', 'netns', 'add', name])
+    const complaint = tryCommand(['ip', 'netns', 'add', name])
     if (complaint !== undefined) return `ip netns add: ${complaint}`
     try {
-      const words = ['ip', '-n', name, 'link', 'add', 'probe0', 'type', 'veth', 'peer', 'probe1']
-      const refused = complaintOf(words) ?? complaintOf(inside(name, ['true']))
+      const args = ['ip', '-n', name, 'link', 'add', 'probe0', 'type', 'veth', 'peer', 'probe1']
+      const refused = tryCommand(args) ?? tryCommand(inside(name, ['true']))
       return refused === undefined ? undefined : `veth: ${refused}`
     } finally {
-      complaintOf(['ip', 'netns', 'del', name])
+      tryCommand(['ip', 'netns', 'del', name])
     }
   }
 
   /** Removes what runs have left whose processes are no more, with their servers. */
   static async sweep(): Promise<void> {
-    for (const [, pid, id] of (await run(['ip', 'netns', 'list'])).matchAll(
+    for (const [, pid, id] of (await runChecked(['ip', 'netns', 'list'])).matchAll(
       /^quorate-faults-(\d+)-(\d+)/gm,
     )) {
       if (existsSync(`/proc/${pid}`)) continue
       const names = new Names(Number(pid))
-      const servers = await run(['ip', 'netns', 'pids', names.namespace(Number(id))])
+      const servers = await runChecked(['ip', 'netns', 'pids', names.namespace(Number(id))])
       for (const server of servers.split('\n').filter(Boolean))
         process.kill(Number(server), 'SIGKILL')
       names.removeAll([Number(id)])
@@ -89,10 +89,10 @@ export class NamespaceNetwork implements FaultNetwork {
     const names = new Names(process.pid)
     const hosts = new Map<number, Host>()
     try {
-      await run(['ip', 'link', 'add', names.bridge, 'type', 'bridge'])
+      await runChecked(['ip', 'link', 'add', names.bridge, 'type', 'bridge'])
       const bridgeAddress = await addBridgeAddress(names.bridge)
       const subnet = bridgeAddress.split('.').slice(0, 3).join('.')
-      await run(['ip', 'link', 'set', names.bridge, 'up'])
+      await runChecked(['ip', 'link', 'set', names.bridge, 'up'])
       for (const id of serverIds(plan)) hosts.set(id, await addHost(names, id, `${subnet}.${id}`))
       const clients = { address: bridgeAddress, namespace: undefined, device: names.bridge }
       const network = new NamespaceNetwork({ plan, names, hosts, clients })
@@ -119,9 +119,9 @@ export class NamespaceNetwork implements FaultNetwork {
     return { host: this.#host(server).address, port: clientPort }
   }
 
-  placed(server: number, { command, words, ...rest }: ServerCommand): ServerCommand {
-    const [first, ...others] = inside(this.#host(server).namespace!, [command, ...words])
-    return { command: first!, words: others, ...rest }
+  placed(server: number, { command, args, ...rest }: Command): Command {
+    const [first, ...others] = inside(this.#host(server).namespace!, [command, ...args])
+    return { command: first!, args: others, ...rest }
   }
 
   async cut(ways: readonly Way[]): Promise<void> {
@@ -134,7 +134,7 @@ export class NamespaceNetwork implements FaultNetwork {
     this.#shaped.add(server)
     const { namespace, device } = this.#host(server)
     const qdisc = this.#shaper.qdisc(weather, severity)
-    await run(['tc', '-n', namespace!, 'qdisc', 'replace', 'dev', device, 'root', ...qdisc])
+    await runChecked(['tc', '-n', namespace!, 'qdisc', 'replace', 'dev', device, 'root', ...qdisc])
   }
 
   async heal(): Promise<void> {
@@ -142,7 +142,7 @@ export class NamespaceNetwork implements FaultNetwork {
       const others = [...this.#hosts.values(), this.#clients].filter((other) => other !== host)
       await this.#filter.clear(host, others)
       if (!this.#shaped.delete(id)) continue
-      await run(['tc', '-n', host.namespace!, 'qdisc', 'del', 'dev', host.device, 'root'])
+      await runChecked(['tc', '-n', host.namespace!, 'qdisc', 'del', 'dev', host.device, 'root'])
     }
   }
 
@@ -180,21 +180,21 @@ class Names {
   removeAll(ids: Iterable<number>): void {
     // The kernel keeps a namespace while connections of processes that are gone still wait for answers: not the interfaces, too.
     for (const id of ids) {
-      complaintOf(['ip', 'link', 'del', this.veth(id)])
-      complaintOf(['ip', 'netns', 'del', this.namespace(id)])
+      tryCommand(['ip', 'link', 'del', this.veth(id)])
+      tryCommand(['ip', 'netns', 'del', this.namespace(id)])
     }
-    complaintOf(['ip', 'link', 'del', this.bridge])
+    tryCommand(['ip', 'link', 'del', this.bridge])
   }
 }
 
 /** In a subnet that nobody has. */
 async function addBridgeAddress(bridge: string): Promise<string> {
-  const taken = await run(['ip', '-o', '-4', 'address'])
+  const taken = await runChecked(['ip', '-o', '-4', 'address'])
   for (let i = 0; i < 250; i++) {
     const subnet = `10.214.${1 + ((process.pid + i) % 250)}`
     if (taken.includes(`inet ${subnet}.`)) continue
     const address = `${subnet}.${bridgeNumber}`
-    await run(['ip', 'address', 'add', `${address}/24`, 'dev', bridge])
+    await runChecked(['ip', 'address', 'add', `${address}/24`, 'dev', bridge])
     return address
   }
   throw new Error('all subnets 10.214.1.0/24 to 10.214.250.0/24 are taken')
@@ -202,13 +202,13 @@ async function addBridgeAddress(bridge: string): Promise<string> {
 
 async function addHost(names: Names, id: number, address: string): Promise<Host> {
   const [namespace, veth, device] = [names.namespace(id), names.veth(id), 'eth0']
-  await run(['ip', 'netns', 'add', namespace])
+  await runChecked(['ip', 'netns', 'add', namespace])
   const peer = ['peer', 'name', device, 'netns', namespace]
-  await run(['ip', 'link', 'add', veth, 'type', 'veth', ...peer])
-  await run(['ip', 'link', 'set', veth, 'master', names.bridge, 'up'])
-  await run(['ip', '-n', namespace, 'link', 'set', 'lo', 'up'])
-  await run(['ip', '-n', namespace, 'link', 'set', device, 'up'])
-  await run(['ip', '-n', namespace, 'address', 'add', `${address}/24`, 'dev', device])
+  await runChecked(['ip', 'link', 'add', veth, 'type', 'veth', ...peer])
+  await runChecked(['ip', 'link', 'set', veth, 'master', names.bridge, 'up'])
+  await runChecked(['ip', '-n', namespace, 'link', 'set', 'lo', 'up'])
+  await runChecked(['ip', '-n', namespace, 'link', 'set', device, 'up'])
+  await runChecked(['ip', '-n', namespace, 'address', 'add', `${address}/24`, 'dev', device])
   return { address, namespace, device }
 }
 
@@ -226,9 +226,9 @@ function chooseShaper(namespace: string): {
   const refused: string[] = []
   for (const shaper of [netem, tokenBucket]) {
     const place = ['tc', '-n', namespace, 'qdisc', 'replace', 'dev', 'lo', 'root']
-    const complaint = complaintOf([...place, ...shaper.qdisc(shaper.weathers[0]!, 0)])
+    const complaint = tryCommand([...place, ...shaper.qdisc(shaper.weathers[0]!, 0)])
     if (complaint === undefined) {
-      complaintOf(['tc', '-n', namespace, 'qdisc', 'del', 'dev', 'lo', 'root'])
+      tryCommand(['tc', '-n', namespace, 'qdisc', 'del', 'dev', 'lo', 'root'])
       return { shaper, refused }
     }
     refused.push(`no ${shaper.name} (${complaint})`)

@@ -2,7 +2,7 @@
  * How packets on their way into a network namespace are dropped: by nftables, else by iptables. Where there is neither, by
  * neighbour entries, which send the packets to a machine that is not there.
  */
-import { complaintOf, run } from '../commands.ts'
+import { runChecked, tryCommand } from '../../../harness/run-program.ts'
 
 export interface PacketFilter {
   readonly name: string
@@ -35,15 +35,15 @@ export function choosePacketFilter(namespace: string): {
     { filter: nftables, probe: ['nft', 'list', 'ruleset'] },
     { filter: iptables, probe: ['iptables', '--list'] },
   ]) {
-    const complaint = complaintOf(inside(namespace, probe))
+    const complaint = tryCommand(inside(namespace, probe))
     if (complaint === undefined) return { filter, refused }
     refused.push(`no ${filter.name} (${complaint})`)
   }
   return { filter: neighbours, refused }
 }
 
-export function inside(namespace: string, words: readonly string[]): readonly string[] {
-  return ['nsenter', `--net=/run/netns/${namespace}`, ...words]
+export function inside(namespace: string, args: readonly string[]): readonly string[] {
+  return ['nsenter', `--net=/run/netns/${namespace}`, ...args]
 }
 
 function namespaceOf({ namespace, address }: Host): string {
@@ -65,7 +65,7 @@ const nftables: PacketFilter = {
       'add rule inet faults in ip saddr @from drop',
       'add rule inet faults out ip daddr @to drop',
     ]
-    await run(inside(namespace, ['nft', lines.join('\n')]))
+    await runChecked(inside(namespace, ['nft', lines.join('\n')]))
   },
   async drop(source, target) {
     // Clients have no namespace of their own: what is on its way to them is dropped where it comes from.
@@ -74,12 +74,12 @@ const nftables: PacketFilter = {
         ? [source, 'to', target.address]
         : [target, 'from', source.address]
     const line = `add element inet faults ${set} { ${address} }`
-    await run(inside(namespaceOf(at), ['nft', line]))
+    await runChecked(inside(namespaceOf(at), ['nft', line]))
   },
   async lose(target, part) {
     const percent = Math.round(part * 100)
     const line = `add rule inet faults losses numgen random mod 100 < ${percent} drop`
-    await run(inside(namespaceOf(target), ['nft', line]))
+    await runChecked(inside(namespaceOf(target), ['nft', line]))
   },
   async clear(host) {
     const lines = [
@@ -87,7 +87,7 @@ const nftables: PacketFilter = {
       'flush set inet faults to',
       'flush chain inet faults losses',
     ]
-    await run(inside(namespaceOf(host), ['nft', lines.join('\n')]))
+    await runChecked(inside(namespaceOf(host), ['nft', lines.join('\n')]))
   },
 }
 
@@ -96,18 +96,20 @@ const iptables: PacketFilter = {
   hasLoss: true,
   async prepare() {},
   async drop(source, target) {
-    const words =
+    const args =
       target.namespace === undefined
         ? inside(namespaceOf(source), ['iptables', '-A', 'OUTPUT', '-d', target.address])
         : inside(target.namespace, ['iptables', '-A', 'INPUT', '-s', source.address])
-    await run([...words, '-j', 'DROP'])
+    await runChecked([...args, '-j', 'DROP'])
   },
   async lose(target, part) {
     const match = ['-m', 'statistic', '--mode', 'random', '--probability', String(part)]
-    await run(inside(namespaceOf(target), ['iptables', '-A', 'INPUT', ...match, '-j', 'DROP']))
+    await runChecked(
+      inside(namespaceOf(target), ['iptables', '-A', 'INPUT', ...match, '-j', 'DROP']),
+    )
   },
   async clear(host) {
-    await run(inside(namespaceOf(host), ['iptables', '-F']))
+    await runChecked(inside(namespaceOf(host), ['iptables', '-F']))
   },
 }
 
@@ -120,7 +122,7 @@ const neighbours: PacketFilter = {
   async prepare() {},
   async drop(source, target) {
     const entry = ['neigh', 'replace', target.address, 'lladdr', nobody, 'nud', 'permanent']
-    await run([...ipOf(source), ...entry, 'dev', source.device])
+    await runChecked([...ipOf(source), ...entry, 'dev', source.device])
   },
   lose() {
     throw new Error('neighbour entries cannot drop some packets only')
@@ -132,9 +134,9 @@ const neighbours: PacketFilter = {
         [host, other],
         [other, host],
       ] as const) {
-        const found = await run([...ipOf(here), 'neigh', 'show', there.address])
+        const found = await runChecked([...ipOf(here), 'neigh', 'show', there.address])
         if (found.includes(nobody))
-          await run([...ipOf(here), 'neigh', 'del', there.address, 'dev', here.device])
+          await runChecked([...ipOf(here), 'neigh', 'del', there.address, 'dev', here.device])
       }
     }
   },

@@ -4,7 +4,7 @@
  */
 import type { Prng } from '@quorate/simulator'
 import { freePorts } from '../../../harness/ports.ts'
-import type { ServerCommand } from '../../../harness/server-process.ts'
+import type { Command } from '../../../harness/child-program.ts'
 import {
   type Address,
   type Condition,
@@ -94,7 +94,7 @@ export class RelayNetwork implements FaultNetwork {
     return { host, port: this.#relayed.get(`clients>${server}`)!.client }
   }
 
-  placed(_server: number, command: ServerCommand): ServerCommand {
+  placed(_server: number, command: Command): Command {
     return command
   }
 

@@ -21,7 +21,7 @@ const guide = readGuide(join(repositoryRoot, 'docs', 'guides', 'migrate-from-apa
 
 /** Maps the guide's command, paths and port to those of a member. */
 function placesOf(member: EnsembleMember): readonly (readonly [string, string])[] {
-  const { directory } = member.settings
+  const { directory } = member
   return [
     ['quorate server', `${join(repositoryRoot, 'node_modules', '.bin', 'quorate')} server`],
     ['/etc/zookeeper/conf/zoo.cfg', member.configurationFile],
@@ -58,7 +58,7 @@ async function run(member: EnsembleMember, command: string): Promise<void> {
   const placed = placesOf(member).reduce((text, [from, to]) => text.replaceAll(from, to), command)
   const { status, output, errors } = await runProgram({
     command: 'bash',
-    words: ['-o', 'pipefail', '-c', placed],
+    args: ['-o', 'pipefail', '-c', placed],
     timeoutMs: commandTimeoutMs,
   })
   assert.equal(status, 0, `${member.name}: ${command}\n${placed}\n${output}${errors}`)
