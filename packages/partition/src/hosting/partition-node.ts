@@ -148,7 +148,11 @@ export class PartitionNode {
     const root = rootHealthOf({ serverId, status, memberships, nowMs: clock.nowMs, tickTimeMs })
     if (root === undefined) return undefined
     const connectedAtMs = new Map(status?.learners.map((it) => [it.serverId, it.connectedAtMs]))
-    const founded = this.placement.groups.filter(({ founders }) => founders.length === 0)
+    // A new group can receive a unit before the root group has recorded that it was founded.
+    const founded = this.placement.groups.filter(
+      ({ id, founders }) =>
+        founders.length === 0 || [...this.placement.units.values()].some((it) => it.group === id),
+    )
     const groups = founded.map((record) => {
       const sample = this.#census.sampleOf(record.id)
       const isPresent = (id: number): boolean =>
