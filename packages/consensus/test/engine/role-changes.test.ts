@@ -1,18 +1,17 @@
 /** What autopilot needs of every engine: the progress of observers, and role changes that survive a crash at any point. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type ConsensusName, consensusNames, parseMembership } from '@quorate/consensus'
-import { Ensemble, serverLine } from '../replication/ensemble.ts'
+import { type ConsensusName, consensusNames } from '@quorate/consensus'
+import { Ensemble } from '../replication/ensemble.ts'
+import { serverLine } from '../world/memberships.ts'
 
 const options = { reconfigEnabled: true, standaloneEnabled: false }
 
 /** Servers 1 to `voterCount` vote, and the others up to `size` observe. All of them serve. */
 function ensembleOf(engine: ConsensusName, voterCount: number, size: number): Ensemble {
   const ids = Array.from({ length: size }, (_, i) => i + 1)
-  const lines = ids.map((id) => serverLine(id, id > voterCount ? 'observer' : 'participant'))
-  const membership = parseMembership([...lines, 'version=0'].join('\n'))
-  const ensemble = new Ensemble(engine, { voters: [] })
-  ensemble.servers.push(...ids.map((id) => ensemble.world.add(id, membership, options)))
+  const [voters, observers] = [ids.slice(0, voterCount), ids.slice(voterCount)]
+  const ensemble = new Ensemble(engine, { ...options, voters, observers })
   ensemble.serve().write()
   ensemble.world.run(100)
   return ensemble
@@ -87,8 +86,7 @@ for (const engine of consensusNames) {
     ensemble.write([leader])
     assert.equal(isCaughtUp(), true, 'a short delay does not count')
     world.runUntil(() => isCaughtUp() === false, 5_000)
-    observer.isDiskHeld = false
-    while (observer.completeNext());
+    observer.releaseDisk()
     world.run(100)
     assert.equal(isCaughtUp(), true)
   })

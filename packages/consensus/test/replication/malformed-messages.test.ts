@@ -1,67 +1,55 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type PeerLink, replicationWire } from '@quorate/consensus'
+import { replicationWire } from '@quorate/consensus'
 import { encode, JuteWriter, txnHeaderLength, writeQuorumPacket } from '@quorate/protocol'
 import { greetingByEngine } from '../../src/parts/engine-greeting.ts'
-import { randomOf } from '../zab/random-run.ts'
-import { textTxn } from '../zab/text-txn.ts'
+import { textTransaction } from '../world/transactions.ts'
 import { engines, Ensemble } from './ensemble.ts'
+import { FakeLink } from '../world/fake-link.ts'
+import { Prng } from '../../../simulator/src/prng.ts'
 
 const { helloCodec, joinCodec, Message, questionCodec, QuestionKind, wireVersion } = replicationWire
 const types = Object.values(Message)
 
-class FakeLink implements PeerLink {
-  readonly queuedBytes = 0
-  isClosed = false
-
-  write(): boolean {
-    return true
-  }
-
-  pause(): void {}
-
-  resume(): void {}
-
-  close(): void {
-    this.isClosed = true
-  }
-}
-
 /** Messages of known types with random contents, and then one that no parser accepts. */
-function writeNoise(writer: JuteWriter, random: () => number, among: readonly number[]): void {
-  const below = (limit: number): number => Math.floor(random() * limit)
-  for (let count = below(4); count > 0; count--) {
-    const data = Uint8Array.from({ length: below(60) }, () => below(256))
-    const zxid = [-1, 0, below(9), 2 ** 32 + below(9), below(2 ** 52)][below(5)]
-    writeQuorumPacket(writer, among[below(among.length)], zxid, below(4) === 0 ? null : data)
+function writeNoise(writer: JuteWriter, prng: Prng, among: readonly number[]): void {
+  for (let count = prng.below(4); count > 0; count--) {
+    const data = Uint8Array.from({ length: prng.below(60) }, () => prng.below(256))
+    const zxid = [-1, 0, prng.below(9), 2 ** 32 + prng.below(9), prng.below(2 ** 52)][prng.below(5)]
+    writeQuorumPacket(
+      writer,
+      among[prng.below(among.length)],
+      zxid,
+      prng.below(4) === 0 ? null : data,
+    )
   }
-  if (below(2) === 0) writeQuorumPacket(writer, 9_999, 0, null)
+  if (prng.below(2) === 0) writeQuorumPacket(writer, 9_999, 0, null)
   else writer.writeBytes(new Uint8Array(24).fill(0x80))
 }
 
 for (const engine of engines) {
   test(`${engine}: malformed input on either port closes that link and nothing else`, () => {
-    const random = randomOf(7)
+    const prng = new Prng('7')
     const ensemble = new Ensemble(engine).serve()
     const terms = ensemble.servers.map(({ term }) => term)
     for (let round = 0; round < 1_500; round++) {
       const server = ensemble.servers[round % 3]
       const writer = new JuteWriter()
-      const depth = Math.floor(random() * 3)
+      const depth = prng.below(3)
       const hello = encode(helloCodec, { serverId: 77, clusterId: '', isClusterFinal: false })
       const join = {
         epoch: terms[0]!.epoch,
-        isFetch: random() < 0.2,
+        isFetch: prng.chance(0.2),
         isObserver: false,
         isDiskless: false,
-        isJoining: random() < 0.5,
+        isJoining: prng.chance(0.5),
       }
       if (depth > 0) writeQuorumPacket(writer, greetingByEngine[engine], wireVersion, hello)
       if (depth > 1) writeQuorumPacket(writer, Message.join, 0, encode(joinCodec, join))
-      writeNoise(writer, random, types)
+      writeNoise(writer, prng, types)
       const link = new FakeLink()
-      const listener = server.member!.accept(random() < 0.5 ? 'election' : 'quorum', link)
-      const split = Math.floor(random() * writer.position)
+      const listener = server.member!.accept(prng.chance(0.5) ? 'election' : 'quorum', link)
+      const split = prng.below(writer.position)
       listener.received(writer.bytes, 0, split)
       listener.received(writer.bytes, split, writer.position)
       assert.ok(link.isClosed, `round ${round}`)
@@ -72,7 +60,7 @@ for (const engine of engines) {
   })
 
   test(`${engine}: a follower drops a leader's malformed stream and rejoins with its log intact`, () => {
-    const random = randomOf(11)
+    const prng = new Prng('11')
     const ensemble = new Ensemble(engine).serve()
     const { leader, world } = ensemble
     const { term } = leader
@@ -83,7 +71,7 @@ for (const engine of engines) {
       // A well-formed stepDown is an instruction, not noise.
       writeNoise(
         writer,
-        random,
+        prng,
         types.filter((type) => type !== Message.stepDown),
       )
       follower.newestLinkTo(leader.id).listener!.received(writer.bytes, 0, writer.position)
@@ -105,7 +93,7 @@ for (const engine of engines) {
       writer,
       Message.entry,
       zxid,
-      textTxn(zxid, 'cut short').subarray(0, txnHeaderLength + 6),
+      textTransaction(zxid, 'cut short').subarray(0, txnHeaderLength + 6),
     )
     follower.newestLinkTo(leader.id).listener!.received(writer.bytes, 0, writer.position)
     assert.equal(follower.history.lastZxid, zxid - 1)

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseMembership } from '@quorate/consensus'
 import { ErrorCode } from '@quorate/protocol'
-import { engines, Ensemble, serverLine, votersOf } from './ensemble.ts'
+import { engines, Ensemble } from './ensemble.ts'
+import { membershipOf, serverLine } from '../world/memberships.ts'
 
 const reconfigurable = { reconfigEnabled: true, standaloneEnabled: false }
 
@@ -12,7 +13,7 @@ for (const engine of engines) {
     const { world, servers } = ensemble
     for (const id of [2, 3]) {
       // A new server starts with server lines that already include it.
-      const joiner = world.add(id, votersOf([1, 2, 3].slice(0, id)), reconfigurable)
+      const joiner = world.add(id, membershipOf({ voters: [1, 2, 3].slice(0, id) }), reconfigurable)
       servers.push(joiner)
       ensemble.serve()
       assert.equal(joiner.committed.quorums.isVoter(id), false)

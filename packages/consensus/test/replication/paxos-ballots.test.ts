@@ -1,7 +1,8 @@
 /** Ballots are finite, so a proposer that cannot succeed must not use them up. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Ensemble, serverLine, votersOf } from './ensemble.ts'
+import { Ensemble } from './ensemble.ts'
+import { membershipOf, serverLine } from '../world/memberships.ts'
 
 const reconfigurable = { reconfigEnabled: true, standaloneEnabled: false }
 
@@ -10,7 +11,9 @@ test('a proposer with an old configuration spends no ballot without a majority o
   const { world, leader } = ensemble
   const [stale, informed] = ensemble.followers
   stale.crash()
-  const joiners = [4, 5].map((id) => world.add(id, votersOf([1, 2, 3]), reconfigurable))
+  const joiners = [4, 5].map((id) =>
+    world.add(id, membershipOf({ voters: [1, 2, 3] }), reconfigurable),
+  )
   ensemble.serve(joiners)
   for (const { id } of joiners) {
     assert.ok(leader.reconfigure({ joining: serverLine(id) }) > 0)

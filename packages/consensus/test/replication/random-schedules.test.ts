@@ -1,7 +1,7 @@
 /** Random runs of Raft and Paxos ensembles. ENGINE_SEEDS=1..5000 in the environment selects other seeds; a failure names its seed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RandomRun, type RunFigures } from '../zab/random-run.ts'
+import { RandomRun, type RunFigures } from '../world/random-run.ts'
 
 const [first, last] = (process.env['ENGINE_SEEDS'] ?? '1..60').split('..').map(Number)
 

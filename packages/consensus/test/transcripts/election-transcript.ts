@@ -6,32 +6,28 @@
  *     part 3 elector                      what it contributes from its next start on
  *     start 1 2                           begin an election, or the next round
  *     deliver all | deliver 1->2 3->1     the oldest message of each path
- *     drop 1->2                           what is under way there is lost
+ *     drop 1->2                           messages in flight there are lost
  *     disconnect 1-2 | cut 1-2 | heal 1-2
  *     crash 1
  *     advance 200                         ms of virtual time
  *     active 1 2 epoch=3                  discovery is over: they are active in this epoch
  *     tell 9->1 looking leader=9 epoch=9 zxid=9:9 round=9 [version=0]
  *     membership 5 of 1 2 version=100 voters 1 2 4 [observers 3]   …committed there, or `proposed` instead of `of`
- *     activate 1 2                        a membership has come into force there: rounds and connections begin anew
+ *     activate 1 2                        a membership has become active there: rounds and connections are reset
  *     designate 2 of 1 2 3                these have 2 for their leader, as a reconfiguration says so
  *     state
  */
-import { makeZxid, type Notification, noVote, PeerState } from '@quorate/protocol'
+import { type Notification, noVote, PeerState } from '@quorate/protocol'
 import type { ElectionPart, FastLeaderElection, Membership, Vote } from '@quorate/consensus'
 import { isFollower } from '../../src/quorum/membership.ts'
-import { membershipOf, type MembershipShape } from '../zab/election/election-membership.ts'
+import { membershipOf, type MembershipShape } from '../world/memberships.ts'
 import { ElectionWorld, type Message } from '../zab/election/election-world.ts'
-import type { TranscriptWorld } from './transcript.ts'
+import { type Command, pairIn, TranscriptPlayer, valuesIn, zxidIn } from './transcript.ts'
+import { zxidText } from '../world/memory-history.ts'
 
-type Command = (words: readonly string[]) => void
-
-export class ElectionTranscript implements TranscriptWorld {
-  #lines: string[] = []
-  /** One notification to several servers is one line. */
-  #sending: { readonly text: string; readonly from: number; readonly to: number[] } | undefined
+export class ElectionTranscript extends TranscriptPlayer {
   #world: ElectionWorld | undefined
-  readonly #commands: ReadonlyMap<string, Command> = new Map<string, Command>([
+  protected readonly commands: ReadonlyMap<string, Command> = new Map<string, Command>([
     ['servers', (words) => this.#servers(words)],
     ['history', (words) => this.#history(words)],
     ['part', ([id, part]) => this.#part(Number(id), part as ElectionPart)],
@@ -42,7 +38,7 @@ export class ElectionTranscript implements TranscriptWorld {
     ['disconnect', (words) => this.#here.disconnect(...pairIn(words[0]))],
     ['cut', (words) => this.#here.cut(...pairIn(words[0]))],
     ['heal', (words) => this.#here.heal(...pairIn(words[0]))],
-    ['advance', (words) => this.#here.advance(Number(words[0]))],
+    ['advance', (words) => this.#here.run(Number(words[0]))],
     ['active', (words) => this.#active(words)],
     ['tell', (words) => this.#tell(words)],
     ['membership', (words) => this.#membership(words)],
@@ -51,31 +47,9 @@ export class ElectionTranscript implements TranscriptWorld {
     ['state', () => this.#state()],
   ])
 
-  run(words: readonly string[]): readonly string[] {
-    this.#lines = []
-    const command = this.#commands.get(words[0])
-    if (command === undefined) throw new Error(`there is no command ${words[0]}`)
-    command(words.slice(1))
-    this.#endSending()
-    return this.#lines
-  }
-
   get #here(): ElectionWorld {
     if (this.#world === undefined) throw new Error('a transcript begins with the servers')
     return this.#world
-  }
-
-  #trace(line: string): void {
-    this.#endSending()
-    this.#lines.push(line)
-  }
-
-  #endSending(): void {
-    const sending = this.#sending
-    this.#sending = undefined
-    if (sending !== undefined) {
-      this.#lines.push(`${sending.from} -> ${sending.to.join(' ')}: ${sending.text}`)
-    }
   }
 
   #servers(words: readonly string[]): void {
@@ -84,27 +58,18 @@ export class ElectionTranscript implements TranscriptWorld {
       membership: membershipOf(shape),
       serverIds: [...shape.voters, ...(shape.observers ?? [])],
       observer: {
-        sent: (from, to, notification) => {
-          const text = textOf(notification)
-          const sending = this.#sending
-          if (sending?.from === from && sending.text === text && !sending.to.includes(to)) {
-            sending.to.push(to)
-          } else {
-            this.#endSending()
-            this.#sending = { text, from, to: [to] }
-          }
-        },
+        sent: (from, to, notification) => this.traceMessage(from, to, textOf(notification)),
         heard: (from, to, notification) => {
-          this.#trace(`${to} hears ${from}: ${textOf(notification)}`)
+          this.trace(`${to} hears ${from}: ${textOf(notification)}`)
         },
-        decided: (id, state, vote) => this.#trace(`${id} decides: ${state}, ${voteText(vote)}`),
-        voterLeft: (id, voterId) => this.#trace(`${id} sees its voter ${voterId} leave`),
-        leaderLeft: (id) => this.#trace(`${id} sees its leader leave`),
-        connectsToAll: (id) => this.#trace(`${id} connects to all`),
+        decided: (id, state, vote) => this.trace(`${id} decides: ${state}, ${voteText(vote)}`),
+        voterLeft: (id, voterId) => this.trace(`${id} sees its voter ${voterId} leave`),
+        leaderLeft: (id) => this.trace(`${id} sees its leader leave`),
+        connectsToAll: (id) => this.trace(`${id} connects to all`),
         membershipSeen: (id, text) => {
-          this.#trace(`${id} sees the membership ${/version=.*/.exec(text)?.[0]}`)
+          this.trace(`${id} sees the membership ${/version=.*/.exec(text)?.[0]}`)
         },
-        reported: (id, code) => this.#trace(`${id} reports ${code}`),
+        reported: (id, code) => this.trace(`${id} reports ${code}`),
       },
     })
   }
@@ -150,7 +115,7 @@ export class ElectionTranscript implements TranscriptWorld {
   }
 
   #tell([path, state, ...words]: readonly string[]): void {
-    const [from, to] = path.split('->').map(Number)
+    const [from, to] = pairIn(path)
     const values = valuesIn(words)
     const version = Number(values.get('version') ?? 1)
     this.#here.tell({
@@ -190,7 +155,7 @@ export class ElectionTranscript implements TranscriptWorld {
     return this.#here.server(Number(id)).machine
   }
 
-  /** As the engine does, whose role has ended. */
+  /** Does what the engine does when a role ends with a designated leader. */
   #designate(id: string, leader: number): void {
     const { machine, history, committed } = this.#here.server(Number(id))
     const { lastZxid: zxid, currentEpoch: peerEpoch } = history
@@ -207,25 +172,14 @@ export class ElectionTranscript implements TranscriptWorld {
   #state(): void {
     for (const { id, isUp, machine } of this.#here.servers) {
       const text = isUp ? `${machine.state}, ${voteText(machine.vote)}` : 'down'
-      this.#trace(`${id} ${text}`)
+      this.trace(`${id} ${text}`)
     }
   }
 }
 
 function onPath(word: string): (message: Message) => boolean {
-  const [from, to] = word.split('->').map(Number)
+  const [from, to] = pairIn(word)
   return (message) => message.from === from && message.to === to
-}
-
-function pairIn(word: string): [number, number] {
-  const [a, b] = word.split('-').map(Number)
-  return [a, b]
-}
-
-function valuesIn(words: readonly string[]): ReadonlyMap<string, string> {
-  return new Map(
-    words.filter((word) => word.includes('=')).map((word) => word.split('=') as [string, string]),
-  )
 }
 
 /** `voters 1 2 3 observers 4 groups 1,2 3 weights 1=0` */
@@ -248,16 +202,6 @@ function shapeIn(words: readonly string[]): MembershipShape {
     ...(groups !== undefined && { groups }),
     ...(weights !== undefined && { weights: new Map(weights as [number, number][]) }),
   }
-}
-
-function zxidIn(text: string): number {
-  if (text === 'none') return -1
-  const [epoch, counter] = text.split(':').map(Number)
-  return makeZxid(epoch, counter)
-}
-
-function zxidText(zxid: number): string {
-  return zxid === -1 ? 'none' : `${Math.floor(zxid / 2 ** 32)}:${zxid % 2 ** 32}`
 }
 
 function textOf(notification: Notification): string {

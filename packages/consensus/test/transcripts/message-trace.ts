@@ -2,7 +2,7 @@
 import { type ConsensusName, replicationWire } from '@quorate/consensus'
 import { long, QuorumPacketSplitter } from '@quorate/protocol'
 import type { ReceivedPacket } from '../../src/parts/packet-channel.ts'
-import { zxidText } from '../zab/memory-history.ts'
+import { zxidText } from '../world/memory-history.ts'
 
 const { answerCodec, dataOf, Message, questionCodec, QuestionKind } = replicationWire
 

@@ -14,8 +14,8 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { membershipTextIn } from '../../src/parts/reconfig-txn.ts'
-import { zxidText } from '../zab/memory-history.ts'
-import { textOf } from '../zab/text-txn.ts'
+import { zxidText } from '../world/memory-history.ts'
+import { textOf } from '../world/transactions.ts'
 
 const nameByType: ReadonlyMap<number, string> = new Map(
   Object.entries(PacketType).map(([name, type]) => [type, name.toUpperCase()]),

@@ -3,19 +3,26 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { transcriptWorlds } from './transcript-worlds.ts'
-import { play } from './transcript.ts'
+import type { TranscriptPlayer } from './transcript.ts'
+import { ElectionTranscript } from './election-transcript.ts'
+import { EnsembleTranscript } from './ensemble-transcript.ts'
 
 const isRewriting = process.env['REWRITE'] === '1'
+
+/** The player for each first word of a transcript's file name. */
+const players: Readonly<Record<string, () => TranscriptPlayer>> = {
+  election: () => new ElectionTranscript(),
+  paxos: () => new EnsembleTranscript('paxos'),
+  raft: () => new EnsembleTranscript('raft'),
+  zab: () => new EnsembleTranscript(),
+}
 
 for (const name of readdirSync(import.meta.dirname).toSorted()) {
   if (!name.endsWith('.txt')) continue
   test(`the transcript ${name} is what happens`, () => {
     const path = join(import.meta.dirname, name)
-    const newWorld = transcriptWorlds.get(name.split('-')[0])
-    assert.ok(newWorld, `no world is registered for ${name}`)
     const text = readFileSync(path, 'utf8')
-    const seen = play(text, newWorld())
+    const seen = players[name.split('-')[0]]().play(text)
     if (isRewriting) writeFileSync(path, seen)
     else assert.equal(seen, text)
   })

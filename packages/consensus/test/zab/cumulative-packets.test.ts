@@ -9,7 +9,8 @@ import {
   PeerCapability,
   type Zxid,
 } from '@quorate/protocol'
-import { follow, RoleFixture, serveLearner, txnOf } from './role-fixture.ts'
+import { follow, RoleFixture, serveLearner } from './role-fixture.ts'
+import { inEpoch1, txnOf } from '../world/transactions.ts'
 
 const [z11, z20, z21, z22, z23] = [
   makeZxid(1, 1),
@@ -27,7 +28,7 @@ interface Following {
 /** A follower that serves under a leader with these capabilities. */
 function serving(capabilities: number | undefined, options: Partial<ZabOptions> = {}): Following {
   const fixture = new RoleFixture({
-    disk: { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(z11)] },
+    disk: { ...inEpoch1, log: [txnOf(z11)] },
     options,
   })
   const leader = fixture.learn()
@@ -107,7 +108,7 @@ test('a COMMIT of a leader that sends one for each may leave none out', () => {
 
 test('a leader sends one COMMIT for what it commits together, and each by itself to a learner that needs that', () => {
   const fixture = new RoleFixture({
-    disk: { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(z11)] },
+    disk: { ...inEpoch1, log: [txnOf(z11)] },
   })
   const leader = fixture.lead()
   const ours = follow(fixture, leader, {

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { serverOfLearner, disklessIdOf } from '@quorate/consensus'
-import { membershipOf } from './election/election-membership.ts'
-import { type ZabServer, ZabWorld } from './zab-world.ts'
+import { disklessIdOf, serverOfLearner } from '@quorate/consensus'
+import { membershipOf } from '../world/memberships.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import type { MemoryServer } from '../world/memory-server.ts'
 
 /** Three voters, of which the third, who would lead, has no disk. */
-function ensemble(world: ZabWorld, started: readonly number[]): readonly ZabServer[] {
+function ensemble(world: MemoryEnsemble, started: readonly number[]): readonly MemoryServer[] {
   const membership = membershipOf({ voters: [1, 2, 3] })
   const servers = [1, 2, 3].map((id) => world.add(id, membership, { isDiskless: id === 3 }))
   for (const id of started) world.server(id).start()
@@ -13,9 +14,9 @@ function ensemble(world: ZabWorld, started: readonly number[]): readonly ZabServ
 }
 
 test('a voter without a disk observes whom the others elect, under an id that is none of theirs', () => {
-  const world = new ZabWorld()
+  const world = new MemoryEnsemble()
   const servers = ensemble(world, [1, 2, 3])
-  world.runUntil(() => servers.every(({ term }) => term !== undefined))
+  world.runUntilServing(servers)
   assert.equal(world.leader!.id, 2)
   assert.equal(world.server(3).term!.role, 'observing')
   const learners = [...world.leader!.engine!.learners()]
@@ -31,12 +32,12 @@ test('a voter without a disk observes whom the others elect, under an id that is
 })
 
 test('nobody leads by the vote, the epoch or the acknowledgement of a voter without a disk', () => {
-  const world = new ZabWorld()
+  const world = new MemoryEnsemble()
   const servers = ensemble(world, [1, 3])
   world.run(30_000)
   assert.ok(servers.every(({ term }) => term === undefined))
   world.server(2).start()
-  world.runUntil(() => servers.every(({ term }) => term !== undefined))
+  world.runUntilServing(servers)
   const leader = world.leader!
   const other = world.server(leader.id === 1 ? 2 : 1)
   other.isDiskHeld = true
@@ -46,7 +47,7 @@ test('nobody leads by the vote, the epoch or the acknowledgement of a voter with
 })
 
 test('a voter without a disk that joins an election late makes nobody wait, and finds the leader', () => {
-  const world = new ZabWorld()
+  const world = new MemoryEnsemble()
   const servers = ensemble(world, [1, 2])
   world.runUntil(() => world.leader !== undefined)
   world.server(3).start()

@@ -1,35 +1,28 @@
 /** A membership that was proposed, and is put in force by the next leader, who does not lead on in it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
 import { makeZxid } from '@quorate/protocol'
-import { txnOf } from './role-fixture.ts'
-import { ZabWorld } from './zab-world.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import { membershipOf } from '../world/memberships.ts'
+import { inEpoch1, txnOf } from '../world/transactions.ts'
 
 const proposedAt = makeZxid(1, 2)
 
-function lineOf(id: number, role: 'participant' | 'observer'): string {
-  return `server.${id}=s${id}:2888:3888:${role};2181`
-}
-
 test('who votes from then on looks for a leader at once, instead of asking the one that has left', () => {
   const leaders: { readonly id: number; readonly atMs: number }[] = []
-  const world: ZabWorld = new ZabWorld({
+  const world: MemoryEnsemble = new MemoryEnsemble({
     observer: {
       termStarted: (id, { role }) => {
         if (role === 'leading') leaders.push({ id, atMs: world.nowMs })
       },
     },
   })
-  const voters = [lineOf(2, 'participant'), lineOf(3, 'participant')]
-  const inForce = parseMembership([lineOf(1, 'observer'), ...voters, 'version=0'].join('\n'))
-  const version = `version=${proposedAt.toString(16)}`
-  const proposed = [lineOf(1, 'participant'), lineOf(2, 'participant'), version].join('\n')
+  const active = membershipOf({ voters: [2, 3], observers: [1] })
   for (const id of [1, 2, 3]) {
-    const server = world.add(id, inForce, { reconfigEnabled: true })
+    const server = world.add(id, active, { reconfigEnabled: true })
     const log = [txnOf(makeZxid(1, 1)), txnOf(proposedAt)]
-    server.history.plant({ currentEpoch: 1, acceptedEpoch: 1, log })
-    server.lastSeen = parseMembership(proposed)
+    server.history.plant({ ...inEpoch1, log })
+    server.lastSeen = membershipOf({ voters: [1, 2], version: proposedAt })
     server.start()
   }
   world.runUntil(() => leaders.length === 2)

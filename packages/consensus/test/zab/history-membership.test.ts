@@ -3,29 +3,18 @@ import { test } from 'node:test'
 import { makeZxid } from '@quorate/protocol'
 import { formatMembership, type Membership } from '@quorate/consensus'
 import { followHistory } from '../../src/zab/history-membership.ts'
-import { membershipOf } from './election/election-membership.ts'
-import { MemoryHistory } from './memory-history.ts'
-import { txnOf } from './role-fixture.ts'
-import { ZabWorld } from './zab-world.ts'
+import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
+import { MemoryHistory } from '../world/memory-history.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import { inEpoch1, txnOf } from '../world/transactions.ts'
 
 function lastSeenAfter(lastZxid: number, lastSeen: Membership, text?: string): Membership {
-  const committed = membershipOf({ voters: [1, 2, 3] })
-  let kept = lastSeen
+  const memberships = new MemoryMemberships(membershipOf({ voters: [1, 2, 3] }), lastSeen)
   const history = new MemoryHistory((_what, run) => run())
   history.plant({ log: [{ zxid: lastZxid, bytes: new Uint8Array(1) }] })
   history.membershipText = text
-  followHistory({
-    history,
-    memberships: {
-      committed,
-      lastSeen,
-      setCommitted() {},
-      setLastSeen(membership) {
-        kept = membership
-      },
-    },
-  })
-  return kept
+  followHistory({ history, memberships })
+  return memberships.lastSeen
 }
 
 const proposed = membershipOf({ voters: [1, 2, 3, 4], version: makeZxid(1, 50) })
@@ -54,14 +43,13 @@ test('an ensemble that was stopped and given other server lines does not go back
   // The state shows the membership that is in force, and snapshots keep that.
   const before = formatMembership(membershipOf({ voters: [1, 2, 3], version: makeZxid(1, 0) }))
   const after = membershipOf({ voters: [1, 2, 3, 4, 5] })
-  const world = new ZabWorld()
-  const servers = [1, 2, 3, 4, 5].map((id) => world.add(id, after, { reconfigEnabled: true }))
+  const world = new MemoryEnsemble()
+  const servers = world.addAll([1, 2, 3, 4, 5], after, { reconfigEnabled: true })
   for (const { id, history } of servers) {
     if (id > 3) continue
-    history.plant({ currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(makeZxid(1, 1))] })
+    history.plant({ ...inEpoch1, log: [txnOf(makeZxid(1, 1))] })
     history.membershipText = before
   }
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every(({ term }) => term !== undefined))
+  world.serve(servers)
   for (const { committed } of servers) assert.equal(committed.memberById.size, 5)
 })

@@ -1,12 +1,13 @@
 /** The leader was lost during a reconfiguration, and the surviving servers hold different prefixes of its log. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Membership, parseMembership, type Proposal } from '@quorate/consensus'
+import type { Proposal } from '@quorate/consensus'
 import { makeZxid } from '@quorate/protocol'
-import { randomOf } from './random-run.ts'
-import { txnOf } from './role-fixture.ts'
-import { reconfigTxn } from './zab-server.ts'
-import { type ZabServer, ZabWorld } from './zab-world.ts'
+import type { MemoryServer } from '../world/memory-server.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import { membershipOf } from '../world/memberships.ts'
+import { inEpoch1, reconfigTxn, txnOf } from '../world/transactions.ts'
+import { Prng } from '../../../simulator/src/prng.ts'
 
 const proposedAt = makeZxid(1, 2)
 
@@ -17,31 +18,25 @@ interface Situation {
   readonly logLengthById: Readonly<Record<number, number>>
 }
 
-function membershipOf(voters: readonly number[], version: number): Membership {
-  const lines = voters.map((id) => `server.${id}=s${id}:2888:3888:participant;2181`)
-  return parseMembership([...lines, `version=${version.toString(16)}`].join('\n'))
-}
-
-function ensembleOf({ active, proposed, logLengthById }: Situation, world = new ZabWorld()) {
-  const next = membershipOf(proposed, proposedAt)
+function ensembleOf({ active, proposed, logLengthById }: Situation, world = new MemoryEnsemble()) {
+  const next = membershipOf({ voters: proposed, version: proposedAt })
   const entryAt = (zxid: number): Proposal =>
     zxid === proposedAt ? { zxid, bytes: reconfigTxn(zxid, next.text) } : txnOf(zxid)
   const servers = Object.entries(logLengthById).map(([id, length]) => {
     const options = { reconfigEnabled: true, standaloneEnabled: false }
-    const server = world.add(Number(id), membershipOf(active, 0), options)
+    const server = world.add(Number(id), membershipOf({ voters: active }), options)
     const log = Array.from({ length }, (_, at) => entryAt(makeZxid(1, at + 1)))
-    server.history.plant({ currentEpoch: 1, acceptedEpoch: 1, log })
+    server.history.plant({ ...inEpoch1, log })
     return server
   })
   return { world, servers }
 }
 
-function settle(world: ZabWorld, servers: readonly ZabServer[]): void {
-  const allServe = (): boolean => servers.every(({ term }) => term !== undefined)
-  world.runUntil(allServe, 30_000)
+function settle(world: MemoryEnsemble, servers: readonly MemoryServer[]): void {
+  world.runUntilServing(servers, 30_000)
   // The first leader may hand over to a voter of the new configuration.
   world.run(1_000)
-  world.runUntil(allServe, 30_000)
+  world.runUntilServing(servers, 30_000)
 }
 
 /** The end of the longest prefix that may have been committed, given that a server that is down may hold anything. */
@@ -86,7 +81,7 @@ test('no server leads without a quorum of a configuration that may be active', (
     logLengthById: { 1: 2, 2: 1, 4: 3 },
   })
   for (const server of servers) server.start()
-  assert.throws(() => world.runUntil(() => world.leader !== undefined, 60_000), /is not so/)
+  assert.throws(() => world.runUntil(() => world.leader !== undefined, 60_000), /timed out/)
 })
 
 test('a reconfiguration that a later epoch has discarded is abandoned', () => {
@@ -122,13 +117,11 @@ test('either end of a history transfer may crash at any point', () => {
   for (const victimId of [1, 4]) {
     let isOver = false
     for (let stepCount = 0; !isOver; stepCount++) {
-      const codes = new Set<string>()
-      const observer = { reported: (_id: number, { code }: { code: string }) => codes.add(code) }
-      const { world, servers } = ensembleOf(situation, new ZabWorld({ observer }))
+      const { world, servers } = ensembleOf(situation)
       for (const server of servers) server.start()
-      world.runUntil(() => codes.has('HISTORY_FETCHING'))
+      world.runUntil(() => world.hasReported('HISTORY_FETCHING'))
       for (let step = 0; step < stepCount; step++) world.step()
-      isOver = codes.has('HISTORY_FETCHED')
+      isOver = world.hasReported('HISTORY_FETCHED')
       world.server(victimId).crash()
       world.server(victimId).start()
       settle(world, servers)
@@ -140,10 +133,13 @@ test('either end of a history transfer may crash at any point', () => {
 test('quorums of both configurations elect a leader, whatever their logs and start order', () => {
   const seedCount = Number(process.env['RECONFIG_SEEDS'] ?? 150)
   for (let seed = 1; seed <= seedCount; seed++) {
-    const random = randomOf(seed)
-    const below = (count: number): number => Math.floor(random() * count)
+    const prng = new Prng(`${seed}`)
+    const below = (count: number): number => prng.below(count)
     const situation = drawSituation(below)
-    const { world, servers } = ensembleOf(situation, new ZabWorld({ delayMs: () => 1 + below(8) }))
+    const { world, servers } = ensembleOf(
+      situation,
+      new MemoryEnsemble({ delayMs: () => 1 + below(8) }),
+    )
     for (const server of servers) world.after(below(2) * below(8_000), () => server.start())
     assert.doesNotThrow(() => settle(world, servers), `seed ${seed}: ${JSON.stringify(situation)}`)
     for (const { history } of servers)

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
-import { acceptEpoch, follow, RoleFixture, txnOf } from './role-fixture.ts'
+import { acceptEpoch, follow, RoleFixture } from './role-fixture.ts'
+import { inEpoch1, txnOf } from '../world/transactions.ts'
 
 const [z11, z12] = [makeZxid(1, 1), makeZxid(1, 2)]
-const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
 const initMs = 2_000
 
 test('a leader waits for a voter that reports its load, and drops it when the reports stop', () => {
@@ -14,12 +14,12 @@ test('a leader waits for a voter that reports its load, and drops it when the re
   const peer = follow(fixture, fixture.lead(), { id: 2, lastZxid: 0, epoch: 0 })
   for (let ms = 0; ms < 3 * initMs; ms += 200) {
     peer.send(PacketType.ack, -1)
-    fixture.advance(200)
+    fixture.run(200)
   }
   assert.equal(fixture.isOver, false)
   assert.equal(peer.isClosed, false)
   assert.ok(!peer.packets.some((packet) => packet.startsWith('UPTODATE')))
-  fixture.advance(initMs + 400)
+  fixture.run(initMs + 400)
   assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
 })
 
@@ -35,10 +35,10 @@ for (const [kind, capabilities, expected] of [
     acceptEpoch(fixture, leader, makeZxid(2, 0), capabilities)
     leader.send(PacketType.trunc, z11)
     for (let ms = 0; ms < 1_000; ms += 10) {
-      fixture.advance(10)
+      fixture.run(10)
       progressed?.()
       fixture.endTurn()
     }
-    fixture.advance(initMs)
+    fixture.run(initMs)
     assert.equal(leader.packets.filter((packet) => packet === 'ACK').length, expected)
   })

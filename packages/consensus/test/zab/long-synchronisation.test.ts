@@ -2,27 +2,19 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { encodeAckEpoch, JuteWriter, makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
-import {
-  acceptEpoch,
-  follow,
-  introduce,
-  type PeerByHand,
-  RoleFixture,
-  txnOf,
-} from './role-fixture.ts'
-import { textTxn } from './text-txn.ts'
+import { acceptEpoch, follow, introduce, RoleFixture, type ScriptedPeer } from './role-fixture.ts'
+import { inEpoch1, textTransaction, txnOf } from '../world/transactions.ts'
 
 const [z11, z12] = [makeZxid(1, 1), makeZxid(1, 2)]
 const z20 = makeZxid(2, 0)
-const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
 /** Of initLimit and syncLimit. */
 const [initMs, syncMs] = [2_000, 1_000]
 
-function pingsOf(peer: PeerByHand): readonly string[] {
+function pingsOf(peer: ScriptedPeer): readonly string[] {
   return peer.packets.filter((packet) => packet.startsWith('PING'))
 }
 
-function following(): { readonly fixture: RoleFixture; readonly leader: PeerByHand } {
+function following(): { readonly fixture: RoleFixture; readonly leader: ScriptedPeer } {
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, z20)
@@ -44,11 +36,11 @@ describe('a leader', () => {
     for (let ms = 0; ms < 3 * initMs; ms += 200) {
       // A little of it is taken each tick, and it never comes to nothing.
       peer.queuedBytes = 1_000_000 - ms
-      fixture.advance(200)
+      fixture.run(200)
     }
     assert.equal(fixture.isOver, false)
     assert.equal(peer.isClosed, false)
-    fixture.advance(initMs + 400)
+    fixture.run(initMs + 400)
     assert.ok(peer.isClosed)
     assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
   })
@@ -60,7 +52,7 @@ describe('a leader', () => {
     const observer = follow(fixture, leader, { id: 9, ...behind })
     for (let ms = 0; ms <= initMs; ms += 200) {
       observer.queuedBytes = 1_000_000 - ms
-      fixture.advance(200)
+      fixture.run(200)
     }
     assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
   })
@@ -75,16 +67,16 @@ describe('a leader', () => {
       fixture.completeAll()
       peer.send(PacketType.ackEpoch, 0, encodeAckEpoch(0))
       assert.equal(fixture.complete(), 'writes currentEpoch 2')
-      fixture.advance(3 * initMs)
+      fixture.run(3 * initMs)
       assert.deepEqual([fixture.isOver, peer.isClosed], [false, false])
       const pings = pingsOf(peer).length
       assert.equal(pings, capabilities === undefined ? 0 : (3 * initMs) / 100)
       assert.equal(peer.packets.length, pings + 1, 'nothing but LEADERINFO and pings')
       assert.equal(fixture.complete(), 'opens an image of the state')
       // Its time begins with its image.
-      fixture.advance(initMs - 100)
+      fixture.run(initMs - 100)
       assert.equal(peer.isClosed, false)
-      fixture.advance(400)
+      fixture.run(400)
       assert.ok(peer.isClosed)
     }
   })
@@ -103,7 +95,7 @@ describe('a leader', () => {
     const pingsBefore = pingsOf(first).length
     for (let ms = 0; ms < 3 * syncMs; ms += 200) {
       second.queuedBytes = 1_000_000 - ms
-      fixture.advance(200)
+      fixture.run(200)
     }
     assert.equal(first.isClosed, false)
     assert.equal(pingsOf(first).length - pingsBefore, (3 * syncMs) / 100)
@@ -114,7 +106,7 @@ describe('a leader', () => {
     assert.ok(fixture.isServing)
     // Nobody owes an answer to what came before UPTODATE.
     for (let ms = 0; ms < 3 * syncMs; ms += 100) {
-      fixture.advance(100)
+      fixture.run(100)
       for (const peer of [first, second]) peer.send(PacketType.ping, z11)
     }
     assert.equal(fixture.isOver, false)
@@ -133,7 +125,7 @@ describe('a leader', () => {
     peer.send(PacketType.ackEpoch, 0, encodeAckEpoch(0))
     for (const text of ['x'.repeat(1_048_576), 'y']) {
       const zxid = fixture.term!.nextZxid()
-      fixture.term!.submit({ zxid, bytes: textTxn(zxid, text) })
+      fixture.term!.submit({ zxid, bytes: textTransaction(zxid, text) })
     }
     other.send(PacketType.ack, z20 + 2)
     fixture.endTurn()
@@ -144,7 +136,7 @@ describe('a leader', () => {
     const pass = (bytesLeft: number): void => {
       peer.queuedBytes = bytesLeft
       other.send(PacketType.ping, z11)
-      fixture.advance(200)
+      fixture.run(200)
     }
     for (let ms = 0; ms < 3 * syncMs; ms += 200) pass(2_000_000 - ms)
     assert.equal(peer.isClosed, false)
@@ -158,11 +150,11 @@ describe('a learner', () => {
   test('waits for an image as long as its leader shows that it is there', () => {
     const { fixture, leader } = following()
     for (let ms = 0; ms < 3 * initMs; ms += 200) {
-      fixture.advance(200)
+      fixture.run(200)
       leader.send(PacketType.ping, z11)
     }
     assert.equal(fixture.isOver, false)
-    fixture.advance(initMs + 100)
+    fixture.run(initMs + 100)
     assert.equal(fixture.end?.code, 'LEADER_SILENT')
   })
 
@@ -175,11 +167,11 @@ describe('a learner', () => {
     writer.writeInt(1_000_000)
     leader.sendRaw(writer.copy())
     for (let ms = 0; ms < 3 * initMs; ms += 200) {
-      fixture.advance(200)
+      fixture.run(200)
       leader.sendRaw(new Uint8Array(100))
     }
     assert.equal(fixture.isOver, false)
-    fixture.advance(initMs + 200)
+    fixture.run(initMs + 200)
     assert.equal(fixture.end?.code, 'LEADER_SILENT')
   })
 
@@ -189,12 +181,12 @@ describe('a learner', () => {
     leader.send(PacketType.newLeader, z20)
     fixture.endTurn()
     fixture.completeAll()
-    fixture.advance(initMs - 100)
+    fixture.run(initMs - 100)
     assert.equal(fixture.isOver, false)
     leader.send(PacketType.upToDate, -1)
-    fixture.advance(syncMs - 100)
+    fixture.run(syncMs - 100)
     assert.equal(fixture.isOver, false)
-    fixture.advance(300)
+    fixture.run(300)
     assert.equal(fixture.end?.code, 'LEADER_SILENT')
   })
 })

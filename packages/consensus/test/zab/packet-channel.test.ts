@@ -2,34 +2,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { JuteWriter, PacketType, writeQuorumPacket } from '@quorate/protocol'
 import { type ChannelOwner, PacketChannel } from '../../src/parts/packet-channel.ts'
-
-class Link {
-  queuedBytes = 0
-  isPaused = false
-  isClosed = false
-  isTaking = true
-  readonly written: Uint8Array[] = []
-
-  write(bytes: Uint8Array, start: number, end: number): boolean {
-    this.written.push(this.isTaking ? bytes.slice(start, end) : bytes.subarray(start, end))
-    return this.isTaking
-  }
-
-  pause(): void {
-    this.isPaused = true
-  }
-
-  resume(): void {
-    this.isPaused = false
-  }
-
-  close(): void {
-    this.isClosed = true
-  }
-}
+import { FakeLink } from '../world/fake-link.ts'
 
 interface Setup {
-  readonly link: Link
+  readonly link: FakeLink
   readonly channel: PacketChannel
   /** What the owner was told. */
   readonly told: string[]
@@ -37,7 +13,7 @@ interface Setup {
 
 /** @param rawLength bytes of the raw stream behind a SNAP */
 function setup(react: (type: number, channel: PacketChannel) => void = () => {}): Setup {
-  const link = new Link()
+  const link = new FakeLink()
   const told: string[] = []
   const raw: number[] = []
   const owner: ChannelOwner = {
@@ -172,7 +148,7 @@ describe('a channel of packets', () => {
 
   test('does not write into a buffer that the link holds on to', () => {
     const { channel, link } = setup()
-    link.isTaking = false
+    link.isBlocked = true
     channel.send(PacketType.ack, 1)
     channel.flush()
     const before = link.written[0].slice()

@@ -1,19 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
-import { ZabWorld } from './zab-world.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import { membershipOf, serverLine } from '../world/memberships.ts'
 
 function membershipText(...voters: readonly number[]): string {
-  return voters.map((id) => `server.${id}=s${id}:2888:3888:participant;2181`).join('\n')
+  return voters.map((id) => serverLine(id)).join('\n')
 }
 
 test('a learner that comes while a membership is proposed does not put it in force before it is committed', () => {
   let diskDelayMs = 1
-  const world = new ZabWorld({ diskDelayMs: () => diskDelayMs })
-  const membership = parseMembership(`${membershipText(1, 2, 3)}\nversion=0`)
-  const servers = [1, 2, 3, 4, 5].map((id) => world.add(id, membership, { reconfigEnabled: true }))
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  const world = new MemoryEnsemble({ diskDelayMs: () => diskDelayMs })
+  const membership = membershipOf({ voters: [1, 2, 3] })
+  const servers = world.addAll([1, 2, 3, 4, 5], membership, { reconfigEnabled: true })
+  world.serve(servers)
   assert.equal(world.leader?.id, 3)
   world.cut(3, 5)
   world.run(150)
@@ -33,7 +32,7 @@ test('who comes between a membership and the next one elects nobody by the one b
   // Servers 1 and 2 knew the first membership and the third, which have the same voters; the second one's elected another leader.
   let nextDelaysMs: number[] = []
   let isAckLate = false
-  const world = new ZabWorld({
+  const world = new MemoryEnsemble({
     delayMs: () => nextDelaysMs.shift() ?? 1,
     diskDelayMs: () => 1,
     observer: {
@@ -48,11 +47,10 @@ test('who comes between a membership and the next one elects nobody by the one b
       },
     },
   })
-  const membership = parseMembership(`${membershipText(1, 2, 3)}\nversion=0`)
-  const servers = [1, 2, 3, 4, 5].map((id) => world.add(id, membership, { reconfigEnabled: true }))
+  const membership = membershipOf({ voters: [1, 2, 3] })
+  const servers = world.addAll([1, 2, 3, 4, 5], membership, { reconfigEnabled: true })
   const [first, second, leader, fourth, fifth] = servers
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.serve(servers)
   assert.equal(world.leader, leader)
   world.hold(1, 3)
   world.cut(1, 3)
@@ -70,7 +68,7 @@ test('who comes between a membership and the next one elects nobody by the one b
   assert.ok(leader.reconfigure({ newMembers: membershipText(1, 2, 3) }) > version)
   world.release(3, 2)
   for (const id of [1, 2]) world.release(id, 3)
-  world.runUntil(() => [first, second].every((it) => it.term !== undefined))
+  world.runUntilServing([first, second])
   leader.crash()
   world.run(5_000)
   const leaders = servers.filter(({ term }) => term?.role === 'leading')

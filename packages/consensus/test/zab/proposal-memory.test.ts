@@ -1,10 +1,10 @@
 /** The memory of proposals is used again, and never under somebody who has yet to be sent them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
 import { bytesEqual } from '@quorate/protocol'
 import { ProposalWindow } from '../../src/parts/proposal-window.ts'
-import { ZabWorld } from './zab-world.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import { membershipOf } from '../world/memberships.ts'
 
 test('a steady stream of proposals lives in a few buffers, each good for a turn after it has left', () => {
   const window = new ProposalWindow(0)
@@ -22,15 +22,11 @@ test('a steady stream of proposals lives in a few buffers, each good for a turn 
 
 for (const hasObserverMasters of [false, true])
   test(`what is proposed while a learner waits for the state of its ${hasObserverMasters ? 'observer master' : 'leader'} comes unchanged`, () => {
-    const roles = ['participant', 'participant', 'participant', 'observer']
-    const membership = parseMembership(
-      roles.map((role, i) => `server.${i + 1}=host${i + 1}:2888:3888:${role}`).join('\n'),
-    )
-    const world = new ZabWorld()
+    const membership = membershipOf({ voters: [1, 2, 3], observers: [4] })
+    const world = new MemoryEnsemble()
     const options = { commitLogCount: 1, hasObserverMasters }
-    const voters = [1, 2, 3].map((id) => world.add(id, membership, options))
-    for (const voter of voters) voter.start()
-    world.runUntil(() => voters.every(({ term }) => term !== undefined))
+    const voters = world.addAll([1, 2, 3], membership, options)
+    world.serve(voters)
     const leader = world.leader!
     const write = (count: number): void => {
       for (let i = 0; i < count; i++) {

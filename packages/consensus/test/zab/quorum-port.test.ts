@@ -9,11 +9,12 @@ import {
   writeQuorumPacket,
 } from '@quorate/protocol'
 import type { Leader } from '../../src/zab/leader/leader.ts'
-import { follow, type PeerByHand, RoleFixture, txnOf } from './role-fixture.ts'
+import { follow, RoleFixture, type ScriptedPeer } from './role-fixture.ts'
+import { inEpoch1, txnOf } from '../world/transactions.ts'
 
-const disk = { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(makeZxid(1, 1))] }
+const disk = { ...inEpoch1, log: [txnOf(makeZxid(1, 1))] }
 
-function introduce(peer: PeerByHand, serverId: number, configVersion = 0): void {
+function introduce(peer: ScriptedPeer, serverId: number, configVersion = 0): void {
   const info = {
     serverId,
     protocolVersion: 0x1_0000,
@@ -24,7 +25,7 @@ function introduce(peer: PeerByHand, serverId: number, configVersion = 0): void 
 }
 
 /** The beginning of a packet whose data is announced to have this length. */
-function announce(peer: PeerByHand, type: number, lengthBytes: number): void {
+function announce(peer: ScriptedPeer, type: number, lengthBytes: number): void {
   const writer = new JuteWriter(64)
   writer.writeInt(type)
   writer.writeLong(0)
@@ -34,7 +35,7 @@ function announce(peer: PeerByHand, type: number, lengthBytes: number): void {
   peer.sendRaw(writer.copy())
 }
 
-function connectMany(fixture: RoleFixture, leader: Leader, count: number): readonly PeerByHand[] {
+function connectMany(fixture: RoleFixture, leader: Leader, count: number): readonly ScriptedPeer[] {
   return Array.from({ length: count }, () => fixture.connect(leader))
 }
 
@@ -56,7 +57,7 @@ test('a packet of more than a kilobyte is refused before the learner is in step,
 test('a learner whose membership is newer than the leader’s is sent away, and one with the same is not', () => {
   const fixture = new RoleFixture({ disk })
   const leader = fixture.lead()
-  const [newer, same] = connectMany(fixture, leader, 2) as [PeerByHand, PeerByHand]
+  const [newer, same] = connectMany(fixture, leader, 2) as [ScriptedPeer, ScriptedPeer]
   introduce(newer, 4, 1)
   introduce(same, 5, 0)
   fixture.endTurn()
@@ -96,7 +97,7 @@ test('who does not say in time who it is is cut off, whatever trickles in', () =
     assert.equal(peer.isClosed, false)
     peer.sendRaw(Uint8Array.of(0))
     follower.send(PacketType.ping, makeZxid(1, 1))
-    fixture.advance(200)
+    fixture.run(200)
   }
   assert.deepEqual([peer.isClosed, follower.isClosed], [true, false])
 })

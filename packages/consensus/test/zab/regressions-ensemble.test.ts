@@ -1,39 +1,28 @@
 /** What went wrong in whole ensembles of Apache ZooKeeper, by the number of the issue, and why it can't here. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
+import type { ZabOptions } from '@quorate/consensus'
 import { makeZxid, PeerState } from '@quorate/protocol'
-import { txnOf } from './role-fixture.ts'
-import { type ZabServer, ZabWorld } from './zab-world.ts'
-import { textOf } from './text-txn.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import { inEpoch1, textOf, txnOf } from '../world/transactions.ts'
+import { membershipOf } from '../world/memberships.ts'
+import type { MemoryServer } from '../world/memory-server.ts'
 
 const [z11, z12, z13] = [1, 2, 3].map((counter) => makeZxid(1, counter))
-const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
 
-function membershipText(ids: readonly number[], version = 0): string {
-  const lines = ids.map((id) => `server.${id}=s${id}:2888:3888:participant;2181`)
-  return [...lines, `version=${version.toString(16)}`].join('\n')
+function ensembleOf(voters: readonly number[], options?: Partial<ZabOptions>) {
+  const world = new MemoryEnsemble()
+  return { world, servers: world.addAll(voters, membershipOf({ voters }), options) }
 }
 
-function ensembleOf(
-  ids: readonly number[],
-  options: Parameters<ZabWorld['add']>[2] = {},
-): { readonly world: ZabWorld; readonly servers: readonly ZabServer[] } {
-  const world = new ZabWorld()
-  const membership = parseMembership(membershipText(ids))
-  const servers = ids.map((id) => world.add(id, membership, options))
-  return { world, servers }
-}
-
-function zxidsOf({ history }: ZabServer): readonly number[] {
+function zxidsOf({ history }: MemoryServer): readonly number[] {
   return history.applied.map(({ zxid }) => zxid)
 }
 
 test('ZOOKEEPER-2845: memory has what the log has when a server votes and is synchronised', () => {
   // A server kept its memory over an election while its log had a transaction more; the DIFF skipped that in memory only.
   const { world, servers } = ensembleOf([1, 2, 3])
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.serve(servers)
   // The proposal reaches server 1 and is never committed in this term; then everybody loses the leader.
   world.cut(2, 3)
   world.hold(1, 3)
@@ -48,8 +37,7 @@ test('ZOOKEEPER-2845: memory has what the log has when a server votes and is syn
 test('ZOOKEEPER-4541, 4712: no role begins before the disk is done with the last one', () => {
   // The writer thread of the role before went on, and its transactions came behind those of the next.
   const { world, servers } = ensembleOf([1, 2, 3])
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.serve(servers)
   const slow = world.server(1)
   slow.isDiskHeld = true
   world.server(3).submit('a')
@@ -70,8 +58,7 @@ test('ZOOKEEPER-1653, 4269: a server whose history is later than its epoch start
   const { world, servers } = ensembleOf([1, 2, 3])
   const ahead = world.server(1).history
   ahead.plant({ ...inEpoch1, acceptedEpoch: 2, log: [txnOf(z11), txnOf(makeZxid(2, 1))] })
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.serve(servers)
   for (const server of servers) assert.deepEqual(zxidsOf(server), [z11, makeZxid(2, 1)])
 })
 
@@ -129,7 +116,7 @@ test('ZOOKEEPER-1277: a counter that is used up begins another epoch, and nothin
   for (const server of servers) server.start()
   const texts: string[] = []
   while (texts.length < 10) {
-    world.runUntil(() => servers.every((it) => it.term !== undefined))
+    world.runUntilServing(servers)
     const before = world.server(1).history.applied.length
     const text = `${texts.length}`
     world.leader!.submit(text)
@@ -147,8 +134,7 @@ test('ZOOKEEPER-1277: a counter that is used up begins another epoch, and nothin
 
 test('ZOOKEEPER-1783: first memberships of equal version are told apart by the leader that uses them', () => {
   const { world, servers } = ensembleOf([1, 2, 3], { reconfigEnabled: true })
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.serve(servers)
   for (const { committed } of servers) assert.equal(committed.version, makeZxid(1, 0))
 })
 
@@ -160,11 +146,11 @@ test('a server that alone knows of a proposed membership joins those who do not'
   })
   const alone = world.server(3)
   alone.history.plant({ ...inEpoch1, log: [txnOf(z11)] })
-  alone.lastSeen = parseMembership(membershipText([3, 4, 5], z11))
+  alone.lastSeen = membershipOf({ voters: [3, 4, 5], version: z11 })
   for (const id of [1, 2]) world.server(id).start()
   world.runUntil(() => world.leader !== undefined)
   alone.start()
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.runUntilServing(servers)
   assert.equal(alone.lastSeen.text, world.leader!.committed.text)
   assert.deepEqual(zxidsOf(alone), [])
 })
@@ -174,7 +160,7 @@ test('a membership whose transaction is not in the history does not count', () =
   const { world, servers } = ensembleOf([1], { reconfigEnabled: true, standaloneEnabled: false })
   const [server] = servers
   server.history.plant({ ...inEpoch1, log: [txnOf(z11)] })
-  server.lastSeen = parseMembership(membershipText([1, 2, 3], z12))
+  server.lastSeen = membershipOf({ voters: [1, 2, 3], version: z12 })
   server.start()
   world.runUntil(() => server.term !== undefined)
   assert.deepEqual([...server.lastSeen.memberById.keys()], [1])
@@ -182,8 +168,7 @@ test('a membership whose transaction is not in the history does not count', () =
 
 test('a leader that hands over confirms nothing after its term', () => {
   const { world, servers } = ensembleOf([1, 2, 3], { reconfigEnabled: true })
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.serve(servers)
   world.run(10)
   const leader = world.server(3)
   let confirmedAfterTerm = 0
@@ -202,7 +187,7 @@ test('a server that does not know yet that it is to vote brings its round to one
   const added = world.add(2, servers[0].committed, { reconfigEnabled: true })
   const leader = servers[0]
   leader.history.plant({ ...inEpoch1, log: [txnOf(z11), txnOf(z12)] })
-  leader.lastSeen = parseMembership(membershipText([1, 2], z12))
+  leader.lastSeen = membershipOf({ voters: [1, 2], version: z12 })
   // It has looked for a leader in several rounds, in vain, when the other one begins its first.
   added.start()
   for (let round = 0; round < 3; round++)
@@ -221,8 +206,8 @@ test('a server that does not know yet that it is to vote brings its round to one
 })
 
 test('a leader hears of voters that leave it before it has an epoch', () => {
-  const world = new ZabWorld()
-  const membership = parseMembership(membershipText([1, 2, 3]))
+  const world = new MemoryEnsemble()
+  const membership = membershipOf({ voters: [1, 2, 3] })
   for (const id of [1, 2]) world.add(id, membership, { initLimit: 2 })
   const leader = world.add(3, membership, { initLimit: 100, maxTimeToWaitForEpochMs: 100 })
   for (const id of [1, 2]) world.hold(id, 3)
@@ -235,19 +220,19 @@ test('a leader hears of voters that leave it before it has an epoch', () => {
 
 test('a leader that one of just a quorum leaves before it serves does not wait for it', () => {
   // Server 3 is away, and server 1 goes before it has accepted the epoch, or acknowledged its leader, and comes back.
-  const membership = parseMembership(membershipText([1, 2, 3]))
+  const membership = membershipOf({ voters: [1, 2, 3] })
   for (const awaited of ['writes acceptedEpoch 1', 'writes currentEpoch 1']) {
     let isAwaited = false
-    const world = new ZabWorld({
+    const world = new MemoryEnsemble({
       observer: { completed: (id, operation) => (isAwaited ||= id === 1 && operation === awaited) },
     })
-    const [first, second] = [1, 2].map((id) => world.add(id, membership))
+    const [first, second] = world.addAll([1, 2], membership)
     for (const server of [first, second]) server.start()
     world.runUntil(() => isAwaited)
     first.crash()
     world.run(300)
     first.start()
     // Before initLimit is over, which is 10 ticks.
-    world.runUntil(() => [first, second].every(({ term }) => term !== undefined), 1_000)
+    world.runUntilServing([first, second], 1_000)
   }
 })

@@ -1,13 +1,11 @@
-/** One role of the engine by itself, between a disk and a peer that the test plays by hand. */
+/** One role of the engine by itself, with a disk and peers that the test controls step by step. */
 import {
-  type DialListener,
+  type Appointment,
   type Dialling,
+  type DialListener,
   type LeaderTerm,
   type LearnerTerm,
   type Membership,
-  parseMembership,
-  type PeerLink,
-  type PeerLinkListener,
   type Proposal,
   zabDefaults,
   type ZabOptions,
@@ -30,8 +28,10 @@ import { ProposalWindow } from '../../src/parts/proposal-window.ts'
 import type { RoleEnd } from '../../src/parts/role-life.ts'
 import type { RoleParts } from '../../src/zab/role-parts.ts'
 import { PacketTrace } from '../transcripts/packet-trace.ts'
-import { MemoryHistory, type MemoryDisk } from './memory-history.ts'
-import { textTxn } from './text-txn.ts'
+import { type MemoryDisk, MemoryHistory } from '../world/memory-history.ts'
+import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
+import { VirtualTime } from '../world/virtual-time.ts'
+import { FakeLink } from '../world/fake-link.ts'
 
 export interface RoleFixtureOptions {
   readonly disk?: Partial<MemoryDisk>
@@ -40,30 +40,14 @@ export interface RoleFixtureOptions {
 }
 
 /** The peer's end of a connection with the role. */
-export class PeerByHand implements PeerLink {
-  queuedBytes = 0
-  isClosed = false
-  isPaused = false
-  listener: PeerLinkListener | undefined
+export class ScriptedPeer extends FakeLink {
   /** What the role has sent. */
   readonly packets: string[] = []
   readonly #trace = new PacketTrace(() => true)
 
-  write(bytes: Uint8Array, start: number, end: number): boolean {
+  override write(bytes: Uint8Array, start: number, end: number): boolean {
     this.packets.push(...this.#trace.take(bytes.slice(start, end)))
     return true
-  }
-
-  pause(): void {
-    this.isPaused = true
-  }
-
-  resume(): void {
-    this.isPaused = false
-  }
-
-  close(): void {
-    this.isClosed = true
   }
 
   send(type: number, zxid: Zxid, data: Uint8Array | null = null): void {
@@ -77,11 +61,7 @@ export class PeerByHand implements PeerLink {
   }
 }
 
-export function txnOf(zxid: Zxid): Proposal {
-  return { zxid, bytes: textTxn(zxid, `t${zxid}`) }
-}
-
-export class RoleFixture {
+export class RoleFixture extends VirtualTime {
   readonly history: MemoryHistory
   readonly window: ProposalWindow
   readonly logSync: LogSync
@@ -93,18 +73,16 @@ export class RoleFixture {
   readonly moved: SessionId[] = []
   isServing = false
   learnerTerm: LearnerTerm | undefined
-  /** Of a role that leads. */
+  /** Set if the role leads. */
   term: LeaderTerm | undefined
   end: RoleEnd | undefined
-  nowMs = 0
-  readonly #timers = new Set<{ readonly dueMs: number; readonly run: () => void }>()
   readonly #parts: RoleParts
   #role: Leader | Learner | undefined
   #isTurnEndDue = false
 
   constructor(fixture: RoleFixtureOptions = {}) {
-    const lines = (fixture.voters ?? [1, 2, 3]).map((id) => `server.${id}=s${id}:2888:3888;2181`)
-    const membership = parseMembership(lines.join('\n'))
+    super()
+    const membership = membershipOf({ voters: fixture.voters ?? [1, 2, 3] })
     this.history = new MemoryHistory((what, run) => this.operations.push({ what, run }))
     this.history.plant(fixture.disk ?? {})
     const options: ZabOptions = { ...zabDefaults, tickTimeMs: 200, serverId: 1, ...fixture.options }
@@ -135,12 +113,12 @@ export class RoleFixture {
   }
 
   /** The leaders that a learner has connected to; the last one is the present one. */
-  readonly peers: PeerByHand[] = []
+  readonly peers: ScriptedPeer[] = []
 
-  /** Whom the learner has connected to, such as `leader 3` and `master 1`. */
+  /** The servers that the learner has dialled, such as `leader 3` and `master 1`. */
   readonly dialled: string[] = []
 
-  learn(isObserver = false): PeerByHand {
+  learn(isObserver = false): ScriptedPeer {
     const { options, ports } = this.#parts
     const masters =
       isObserver && options.hasObserverMasters
@@ -161,8 +139,8 @@ export class RoleFixture {
   }
 
   /** A learner connects to the leader. */
-  connect(leader: Leader): PeerByHand {
-    const peer = new PeerByHand()
+  connect(leader: Leader): ScriptedPeer {
+    const peer = new ScriptedPeer()
     peer.listener = leader.accept(peer, 'learners')
     return peer
   }
@@ -174,15 +152,15 @@ export class RoleFixture {
   }
 
   /** An observer connects to the follower that {@link learn} has begun. */
-  connectObserver(): PeerByHand {
-    const peer = new PeerByHand()
+  connectObserver(): ScriptedPeer {
+    const peer = new ScriptedPeer()
     if (this.#role instanceof Learner) peer.listener = this.#role.accept(peer)
     if (peer.listener === undefined) throw new Error('no follower serves observers')
     return peer
   }
 
   #dial(to: string, listener: DialListener): Dialling {
-    const peer = new PeerByHand()
+    const peer = new ScriptedPeer()
     this.dialled.push(to)
     this.peers.push(peer)
     peer.listener = listener.opened(peer)
@@ -199,7 +177,7 @@ export class RoleFixture {
   /** Completes the oldest operation of the disk. @returns what it was */
   complete(): string {
     const operation = this.operations.shift()
-    if (operation === undefined) throw new Error('no operation of the disk is under way')
+    if (operation === undefined) throw new Error('no operation of the disk is in flight')
     operation.run()
     this.endTurn()
     return operation.what
@@ -211,50 +189,19 @@ export class RoleFixture {
     return done
   }
 
-  /** Time passes in which this server does nothing: what was due is done at the end of it. */
-  stall(ms: number): void {
-    this.nowMs += ms
-    this.advance(0)
-  }
-
-  advance(ms: number): void {
-    const endMs = this.nowMs + ms
-    for (;;) {
-      const due = [...this.#timers].filter(({ dueMs }) => dueMs <= endMs)
-      const next = due.toSorted((a, b) => a.dueMs - b.dueMs)[0]
-      if (next === undefined) break
-      this.#timers.delete(next)
-      this.nowMs = Math.max(this.nowMs, next.dueMs)
-      next.run()
+  /** Each timer is an event-loop iteration of its own. */
+  override after(delayMs: number, run: () => void): Appointment {
+    return super.after(delayMs, () => {
+      run()
       this.endTurn()
-    }
-    this.nowMs = endMs
+    })
   }
 
   #ports(membership: Membership, deliver: (proposal: Proposal) => void): RoleParts['ports'] {
-    const fixtureOf = (): RoleFixture => this
     return {
-      clock: {
-        get nowMs() {
-          return fixtureOf().nowMs
-        },
-        after: (delayMs, run) => {
-          const timer = { dueMs: this.nowMs + delayMs, run }
-          this.#timers.add(timer)
-          return { cancel: () => this.#timers.delete(timer) }
-        },
-      },
+      clock: this,
       history: this.history,
-      memberships: {
-        committed: membership,
-        lastSeen: membership,
-        setCommitted: (it) => {
-          membership = it
-        },
-        setLastSeen: (it) => {
-          membership = it
-        },
-      },
+      memberships: new MemoryMemberships(membership),
       election: {
         hasDelivered: true,
         send: () => {},
@@ -298,11 +245,13 @@ export class RoleFixture {
   }
 }
 
-/** As a leader that has the learner's FOLLOWERINFO: its epoch is accepted, and what follows is the synchronisation. */
-/** @param capabilities what the leader is able to beyond Apache's; left out: an Apache server */
+/**
+ * Plays a leader that has received FOLLOWERINFO, until the learner has accepted its epoch.
+ * @param capabilities omitted for an Apache ZooKeeper leader
+ */
 export function acceptEpoch(
   fixture: RoleFixture,
-  leader: PeerByHand,
+  leader: ScriptedPeer,
   epochZxid: Zxid,
   capabilities?: number,
 ): void {
@@ -312,10 +261,10 @@ export function acceptEpoch(
   fixture.completeAll()
 }
 
-/** The leader has what the learner has, in the epoch that was just accepted: it is served from here on. */
+/** Plays a leader with the same history as the learner, from the accepted epoch until the learner serves. */
 export function serveLearner(
   fixture: RoleFixture,
-  leader: PeerByHand,
+  leader: ScriptedPeer,
   { lastZxid, epochZxid }: { readonly lastZxid: Zxid; readonly epochZxid: Zxid },
 ): void {
   leader.send(PacketType.diff, lastZxid)
@@ -326,16 +275,20 @@ export function serveLearner(
   fixture.endTurn()
 }
 
-export interface LearnerByHand {
+export interface ScriptedLearner {
   readonly id: number
   readonly lastZxid: Zxid
   readonly epoch: number
-  /** Of a server of ours. */
+  /** Set for a Quorate server. */
   readonly capabilities?: number
 }
 
 /** As a follower: FOLLOWERINFO. */
-export function introduce(fixture: RoleFixture, peer: PeerByHand, learner: LearnerByHand): void {
+export function introduce(
+  fixture: RoleFixture,
+  peer: ScriptedPeer,
+  learner: ScriptedLearner,
+): void {
   const info = encodeLearnerInfo({
     serverId: learner.id,
     protocolVersion: 0x1_0000,
@@ -347,7 +300,11 @@ export function introduce(fixture: RoleFixture, peer: PeerByHand, learner: Learn
 }
 
 /** As a follower: FOLLOWERINFO, and ACKEPOCH once the leader has its epoch. */
-export function follow(fixture: RoleFixture, leader: Leader, learner: LearnerByHand): PeerByHand {
+export function follow(
+  fixture: RoleFixture,
+  leader: Leader,
+  learner: ScriptedLearner,
+): ScriptedPeer {
   const peer = fixture.connect(leader)
   introduce(fixture, peer, learner)
   fixture.completeAll()

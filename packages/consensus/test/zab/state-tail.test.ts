@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid, PeerCapability } from '@quorate/protocol'
-import { follow, RoleFixture, txnOf } from './role-fixture.ts'
+import { follow, RoleFixture } from './role-fixture.ts'
+import { inEpoch1, txnOf } from '../world/transactions.ts'
 
 const z11 = makeZxid(1, 1)
 
 /** How often a leader of epoch 2 asks its history for the tail of the image that a learner gets. */
 function tailsFor(capabilities: number | undefined): number {
-  const disk = { currentEpoch: 1, acceptedEpoch: 1, snapshot: [txnOf(z11)], snapshotZxid: z11 }
+  const disk = { ...inEpoch1, snapshot: [txnOf(z11)], snapshotZxid: z11 }
   const fixture = new RoleFixture({ disk })
   const peer = follow(fixture, fixture.lead(), {
     id: 2,

@@ -1,43 +1,36 @@
 /** The preferred server's quorum port is unreachable while its election port works. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
 import { makeZxid } from '@quorate/protocol'
-import { txnOf } from './role-fixture.ts'
-import { type PortFailure, type ZabServer, ZabWorld } from './zab-world.ts'
+import { MemoryEnsemble, type PortFailure } from '../world/memory-ensemble.ts'
+import { membershipOf } from '../world/memberships.ts'
+import { inEpoch1, txnOf } from '../world/transactions.ts'
 
 const failures: readonly PortFailure[] = ['refuses', 'drops', 'hangs', 'closes']
 
 /** Server N's log ends at 1:`logLengths[N - 1]`. */
 function ensembleOf(logLengths: readonly number[], tickTimeMs = 200) {
-  const codes: string[] = []
-  const world = new ZabWorld({ observer: { reported: (_id, { code }) => codes.push(code) } })
-  const lines = logLengths.map((_, at) => `server.${at + 1}=s${at + 1}:2888:3888:participant;2181`)
-  const membership = parseMembership([...lines, 'version=0'].join('\n'))
+  const world = new MemoryEnsemble()
+  const membership = membershipOf({ voters: logLengths.map((_, at) => at + 1) })
   const servers = logLengths.map((length, at) => {
     const server = world.add(at + 1, membership, { tickTimeMs })
     const log = Array.from({ length }, (_, counter) => txnOf(makeZxid(1, counter + 1)))
-    server.history.plant({ currentEpoch: 1, acceptedEpoch: 1, log })
+    server.history.plant({ ...inEpoch1, log })
     return server
   })
-  return { world, servers, codes }
-}
-
-function allServe(servers: readonly ZabServer[]): () => boolean {
-  return () => servers.every(({ term }) => term !== undefined)
+  return { world, servers }
 }
 
 for (const failure of failures) {
   test(`another server leads when the preferred server's quorum port ${failure}`, () => {
     for (const tickTimeMs of [50, 200, 2_000])
       for (const ownLength of [2, 3]) {
-        const { world, servers, codes } = ensembleOf([2, 2, ownLength], tickTimeMs)
+        const { world, servers } = ensembleOf([2, 2, ownLength], tickTimeMs)
         world.brokenQuorumPorts.set(3, failure)
-        for (const server of servers) server.start()
-        world.runUntil(allServe(servers), 10 * tickTimeMs + 3_000)
+        world.serve(servers, 10 * tickTimeMs + 3_000)
         assert.equal(world.leader?.id, 2)
-        assert.ok(codes.includes('LEADER_AVOIDED'))
-        assert.ok(!codes.includes('HISTORY_FETCHED'))
+        assert.ok(world.hasReported('LEADER_AVOIDED'))
+        assert.ok(!world.hasReported('HISTORY_FETCHED'))
         const zxid = world.leader.submit('a')
         world.run(60_000)
         for (const { delivered } of servers) assert.equal(delivered.at(-1)?.zxid, zxid)
@@ -49,8 +42,7 @@ for (const failure of failures) {
     const { world, servers } = ensembleOf([1, 3, 3])
     const running = [servers[0], servers[2]]
     world.brokenQuorumPorts.set(3, failure)
-    for (const server of running) server.start()
-    world.runUntil(allServe(running), 6_000)
+    world.serve(running, 6_000)
     assert.equal(world.leader?.id, 1)
     for (const { history } of running) assert.equal(history.lastZxid, makeZxid(1, 3))
   })
@@ -58,8 +50,7 @@ for (const failure of failures) {
   test(`the only reachable server of five leads when the port of every other ${failure}`, () => {
     const { world, servers } = ensembleOf([1, 2, 3, 4, 5])
     for (const id of [2, 3, 4, 5]) world.brokenQuorumPorts.set(id, failure)
-    for (const server of servers) server.start()
-    world.runUntil(allServe(servers), 20_000)
+    world.serve(servers, 20_000)
     assert.equal(world.leader?.id, 1)
     // A majority had 1:3, so it may have been committed.
     assert.ok(world.leader.history.lastZxid >= makeZxid(1, 3))
@@ -69,8 +60,7 @@ for (const failure of failures) {
 test('the server leads again after its quorum port has been repaired', () => {
   const { world, servers } = ensembleOf([2, 2, 2])
   world.brokenQuorumPorts.set(3, 'refuses')
-  for (const server of servers) server.start()
-  world.runUntil(allServe(servers))
+  world.serve(servers)
   world.brokenQuorumPorts.clear()
   world.server(2).crash()
   world.runUntil(() => world.leader?.id === 3, 300)
@@ -83,20 +73,20 @@ test('an ensemble in which no quorum port works recovers when one is repaired', 
     for (const server of servers) server.start()
     world.run(30_000)
     world.brokenQuorumPorts.delete(repairedId)
-    world.runUntil(allServe(servers), 6_000)
+    world.runUntilServing(servers, 6_000)
     assert.equal(world.leader?.history.currentEpoch, 2)
   }
 })
 
 test('an ordinary failover avoids no server', () => {
-  const { world, servers, codes } = ensembleOf([2, 2, 2])
+  const { world, servers } = ensembleOf([2, 2, 2])
   for (const server of servers) server.start()
   for (let failover = 0; failover < 5; failover++) {
-    world.runUntil(allServe(servers))
+    world.runUntilServing(servers)
     const lost = world.leader!
     lost.crash()
     world.runUntil(() => world.leader !== undefined, 50)
     lost.start()
   }
-  assert.ok(!codes.includes('LEADER_AVOIDED'))
+  assert.ok(!world.hasReported('LEADER_AVOIDED'))
 })

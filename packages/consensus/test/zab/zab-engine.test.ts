@@ -1,24 +1,25 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { membershipOf } from './election/election-membership.ts'
-import { textOf } from './text-txn.ts'
-import { type ZabServer, ZabWorld } from './zab-world.ts'
+import { membershipOf } from '../world/memberships.ts'
+import { textOf } from '../world/transactions.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
+import type { MemoryServer } from '../world/memory-server.ts'
 
-function ensemble(world: ZabWorld, ids: readonly number[]): ZabServer[] {
+function ensemble(world: MemoryEnsemble, ids: readonly number[]): MemoryServer[] {
   const membership = membershipOf({ voters: ids })
-  const servers = ids.map((id) => world.add(id, membership))
+  const servers = world.addAll(ids, membership)
   for (const server of servers) server.start()
   return servers
 }
 
-function textsOf(server: ZabServer): string[] {
+function textsOf(server: MemoryServer): string[] {
   return server.history.applied.map(({ bytes }) => textOf(bytes))
 }
 
 test('three servers elect a leader, and all of them deliver what it proposes', () => {
-  const world = new ZabWorld()
+  const world = new MemoryEnsemble()
   const servers = ensemble(world, [1, 2, 3])
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.runUntilServing(servers)
   const { leader } = world
   assert.equal(leader?.id, 3)
   assert.equal(leader.term?.epoch, 1)
@@ -29,9 +30,9 @@ test('three servers elect a leader, and all of them deliver what it proposes', (
 })
 
 test('a leader that crashes is followed by one that has all that was delivered', () => {
-  const world = new ZabWorld()
+  const world = new MemoryEnsemble()
   const servers = ensemble(world, [1, 2, 3])
-  world.runUntil(() => servers.every((it) => it.term !== undefined))
+  world.runUntilServing(servers)
   world.leader!.submit('a')
   world.runUntil(() => servers.some((it) => it.delivered.length === 1))
   world.server(3).crash()
@@ -44,7 +45,7 @@ test('a leader that crashes is followed by one that has all that was delivered',
 })
 
 test('one voter leads itself', () => {
-  const world = new ZabWorld()
+  const world = new MemoryEnsemble()
   const [server] = ensemble(world, [1])
   world.runUntil(() => server.term !== undefined)
   server.submit('a')

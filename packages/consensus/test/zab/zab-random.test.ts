@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RandomRun, type RunFigures } from './random-run.ts'
+import { RandomRun, type RunFigures } from '../world/random-run.ts'
 
 const [first, last] = (process.env['ZAB_SEEDS'] ?? '1..100').split('..').map(Number)
 

@@ -1,9 +1,8 @@
 /** Engines that break one promise each. */
 import type { LeaderHost, LeaderTerm, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
 import type { EngineHost, EngineUnderTest } from '@quorate/testkit'
-import { MemoryHistory } from '../../../consensus/test/zab/memory-history.ts'
-import { standaloneEngine } from './standalone-subject.ts'
-import { zabEngine } from './zab-subject.ts'
+import { MemoryHistory } from '../../../consensus/test/world/memory-history.ts'
+import { memoryEngine } from './memory-engine.ts'
 
 export interface WrongEngine {
   readonly engine: EngineUnderTest
@@ -63,7 +62,9 @@ function altered<T extends object>(right: T, members: Partial<T> = {}): T {
   })
 }
 
-/** Says that a sync is done before it is. */
+type EpochFile = 'currentEpoch' | 'acceptedEpoch'
+
+/** Reports an fsync as complete before it is. */
 class HastyHistory extends MemoryHistory {
   override sync(done: () => void): void {
     super.sync(() => {})
@@ -71,24 +72,16 @@ class HastyHistory extends MemoryHistory {
   }
 }
 
-/** Has no place for a second epoch. */
+/** Never completes the write of a second epoch. */
 class FirstEpochHistory extends MemoryHistory {
-  override writeEpoch(
-    name: 'currentEpoch' | 'acceptedEpoch',
-    epoch: number,
-    done: () => void,
-  ): void {
+  override writeEpoch(name: EpochFile, epoch: number, done: () => void): void {
     if (epoch === 1) super.writeEpoch(name, epoch, done)
   }
 }
 
 /** Remembers in memory only which epoch it has accepted. */
 class EpochLosingHistory extends MemoryHistory {
-  override writeEpoch(
-    name: 'currentEpoch' | 'acceptedEpoch',
-    epoch: number,
-    done: () => void,
-  ): void {
+  override writeEpoch(name: EpochFile, epoch: number, done: () => void): void {
     if (name === 'currentEpoch') return super.writeEpoch(name, epoch, done)
     this.acceptedEpoch = epoch
     done()
@@ -113,7 +106,7 @@ const forwarding =
   'requests reach the leader in the order in which a learner forwards them, each once'
 
 function zab(name: string, wrongs: Wrongs, ...fails: string[]): WrongEngine {
-  return { engine: zabEngine({ name, host: wrongBetween(wrongs) }), fails }
+  return { engine: memoryEngine({ name, host: wrongBetween(wrongs) }), fails }
 }
 
 const wrongDeliveries: readonly WrongEngine[] = [
@@ -172,23 +165,32 @@ const wrongDeliveries: readonly WrongEngine[] = [
     inOrder,
   ),
   {
-    engine: zabEngine({
+    engine: memoryEngine({
       name: 'an engine that acknowledges before the sync',
-      history: (complete) => new HastyHistory(complete),
+      History: HastyHistory,
     }),
     fails: ['nothing is delivered while only the leader has it on its disk'],
   },
   {
-    engine: zabEngine({
+    engine: memoryEngine({
       name: 'an engine that loses its last transaction in a crash',
-      history: (complete) => new ForgetfulHistory(complete),
+      History: ForgetfulHistory,
     }),
     fails: ['what was delivered survives a power loss on all servers, in an ensemble'],
   },
   {
-    engine: standaloneEngine({
+    engine: memoryEngine({
       name: 'an engine that keeps the memory of its host',
-      isKeepingMemory: true,
+      consensus: 'standalone',
+      host: (right, { history }) =>
+        wrongBetween({
+          leaderTerm: (term) => ({
+            submit(proposal) {
+              term.submit(proposal)
+              history.log.splice(-1, 1, proposal)
+            },
+          }),
+        })(right),
     }),
     fails: ['the memory of a proposal may be used again once it was submitted'],
   },
@@ -205,8 +207,9 @@ const wrongSubmissions: readonly WrongEngine[] = [
     'a proposal with another zxid than the next is refused',
   ),
   {
-    engine: standaloneEngine({
+    engine: memoryEngine({
       name: 'an engine that drops what is submitted while it delivers',
+      consensus: 'standalone',
       host: (right) => {
         let isDelivering = false
         return wrongBetween({
@@ -229,14 +232,14 @@ const wrongSubmissions: readonly WrongEngine[] = [
 
 const wrongTerms: readonly WrongEngine[] = [
   {
-    engine: zabEngine({
+    engine: memoryEngine({
       name: 'an engine that forgets which epochs it has accepted',
-      history: (complete) => new EpochLosingHistory(complete),
+      History: EpochLosingHistory,
     }),
     fails: ['no epoch is led twice, even when all servers restart repeatedly'],
   },
   {
-    engine: zabEngine({
+    engine: memoryEngine({
       name: 'an engine to which one server is a quorum',
       membership: ({ quorums: { voterIds }, ...membership }) => ({
         ...membership,
@@ -255,16 +258,16 @@ const wrongTerms: readonly WrongEngine[] = [
     ],
   },
   {
-    engine: zabEngine({
+    engine: memoryEngine({
       name: 'an engine that waits for all servers',
       options: { finalizeWaitMs: 1_000_000 },
     }),
     fails: ['two of three serve, and the third one joins them'],
   },
   {
-    engine: zabEngine({
+    engine: memoryEngine({
       name: 'an engine that knows one epoch only',
-      history: (complete) => new FirstEpochHistory(complete),
+      History: FirstEpochHistory,
     }),
     fails: ['an ensemble outlives any number of leaders'],
   },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { membershipOf } from './election-membership.ts'
+import { membershipOf } from '../../world/memberships.ts'
 import { ElectionWorld, type ElectionWorldOptions } from './election-world.ts'
 
 /** Messages and refusals take 1 ms. */
@@ -20,13 +20,13 @@ function statesOf(world: ElectionWorld, ids: readonly number[]): readonly string
 
 function elect(world: ElectionWorld, ids: readonly number[]): void {
   for (const id of ids) world.start(id)
-  world.advance(300)
+  world.run(300)
 }
 
 test('when all voters propose the same nobody waits', () => {
   const world = worldOf([1, 2, 3])
   for (const id of [1, 2, 3]) world.start(id)
-  world.advance(5)
+  world.run(5)
   assert.deepEqual(statesOf(world, [1, 2, 3]), ['following', 'following', 'leading'])
 })
 
@@ -36,10 +36,10 @@ test('a voter whose machine refuses connections is not waited for, one that is s
     elect(world, [1, 2, 3])
     world.crash(1)
     for (const id of [2, 3]) world.start(id)
-    world.advance(199)
+    world.run(199)
     const expected = isRefusing ? ['following', 'leading'] : ['looking', 'looking']
     assert.deepEqual(statesOf(world, [2, 3]), expected)
-    world.advance(10)
+    world.run(10)
     assert.deepEqual(statesOf(world, [2, 3]), ['following', 'leading'])
   }
 })
@@ -48,10 +48,10 @@ test('servers that have just been started wait for those that refuse connections
   const world = worldOf([1, 2, 3])
   world.start(1)
   world.start(2)
-  world.advance(150)
+  world.run(150)
   assert.deepEqual(statesOf(world, [1, 2]), ['looking', 'looking'])
   world.start(3)
-  world.advance(10)
+  world.run(10)
   assert.deepEqual(statesOf(world, [1, 2, 3]), ['following', 'following', 'leading'])
 })
 
@@ -59,12 +59,12 @@ test('when the leader is killed the others have another one within a few ms, who
   for (const first of [1, 2]) {
     const world = worldOf([1, 2, 3])
     for (const id of [1, 2, 3]) world.start(id)
-    world.advance(300)
+    world.run(300)
     world.crash(3)
     world.start(first)
-    world.advance(20)
+    world.run(20)
     world.start(3 - first)
-    world.advance(10)
+    world.run(10)
     assert.deepEqual(statesOf(world, [1, 2]), ['following', 'leading'])
   }
 })
@@ -86,9 +86,9 @@ test('a refusal of an earlier round does not count, nor one of a voter that was 
       world.start(2)
     }
     world.start(2)
-    world.advance(100)
+    world.run(100)
     assert.deepEqual(statesOf(world, [1, 2]), ['looking', 'looking'])
-    world.advance(300)
+    world.run(300)
     assert.deepEqual(statesOf(world, [1, 2]), ['following', 'leading'])
   }
 })
@@ -99,7 +99,7 @@ test('who has no vote is not waited for and its refusal is of no account', () =>
   world.crash(3)
   for (const id of [1, 2]) world.start(id)
   for (const id of [1, 2]) world.server(id).machine.unreachable(9)
-  world.advance(100)
+  world.run(100)
   assert.deepEqual(statesOf(world, [1, 2]), ['looking', 'looking'])
 })
 
@@ -124,9 +124,9 @@ test('who votes by two memberships waits for the voters of both', () => {
   for (const id of [4, 5]) world.cut(id, 2)
   for (const id of [4, 5]) world.cut(id, 3)
   for (const id of [1, 2, 3]) world.start(id)
-  world.advance(100)
+  world.run(100)
   assert.deepEqual(statesOf(world, [1, 2, 3]), ['looking', 'looking', 'looking'])
-  world.advance(300)
+  world.run(300)
   assert.deepEqual(statesOf(world, [1, 2, 3]), ['following', 'following', 'leading'])
 })
 
@@ -150,7 +150,7 @@ test('of those that are up all elect the same, whoever is down, without a wait',
       elect(world, voters)
       for (const id of down) world.crash(id)
       for (const id of up) world.start(id)
-      world.advance(100)
+      world.run(100)
       for (const id of up) assert.equal(world.server(id).machine.vote.leader, up.at(-1))
       assert.deepEqual(
         statesOf(world, up),

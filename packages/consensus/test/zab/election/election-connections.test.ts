@@ -80,7 +80,7 @@ test('three servers elect one of them over byte streams', () => {
       },
       memberships: port.memberships,
       transport: port.connections,
-      clock: wire.clock,
+      clock: wire,
       host: {
         decided: (state, { leader }) => roles.push(`${serverId} ${state} ${leader}`),
         voterLeft() {},
@@ -94,13 +94,13 @@ test('three servers elect one of them over byte streams', () => {
   })
   for (const machine of machines) machine.start({ lastZxid: 0, currentEpoch: 0 })
   wire.settle()
-  wire.advance(200)
+  wire.run(200)
   assert.deepEqual(roles.toSorted(), ['1 following 3', '2 following 3', '3 leading 3'])
 })
 
 test('nothing is dialled without a notification to send', () => {
   const wire = wireOf([1, 2, 3])
-  wire.advance(100_000)
+  wire.run(100_000)
   assert.deepEqual(wire.dials, [])
   wire.port(1).connections.connectAll()
   assert.deepEqual(
@@ -226,12 +226,12 @@ test('who says nothing on a connection for long, though told again and again, is
     const { connections } = wire.port(teller)
     // As an election repeats itself.
     for (const ms of [0, 200, 400, 800, 1_600]) {
-      wire.advance(ms)
+      wire.run(ms)
       connections.send(3 - teller, vote(7))
     }
     wire.settle()
     assert.deepEqual(leadersHeard(wire, 3 - teller), [])
-    wire.advance(3_200)
+    wire.run(3_200)
     connections.send(3 - teller, vote(8))
     wire.settle()
     assert.deepEqual(leadersHeard(wire, 3 - teller), [8])
@@ -244,7 +244,7 @@ test('a peer that answers keeps its connection, however long it is told', () => 
   wire.port(1).onReceived = (from) => wire.port(1).connections.send(from, vote(1))
   for (let count = 0; count < 20; count++) {
     wire.port(2).connections.send(1, vote(2))
-    wire.advance(2_000)
+    wire.run(2_000)
   }
   assert.equal(wire.dials.length, 1)
 })
@@ -259,7 +259,7 @@ test('an attempt from before a peer was there does not keep it from being called
     [499, []],
     [1, [1]],
   ] as const) {
-    wire.advance(waitMs)
+    wire.run(waitMs)
     wire.port(1).connections.send(2, vote(1))
     wire.settle()
     assert.deepEqual(leadersHeard(wire, 2), heard)
@@ -364,14 +364,14 @@ test('who does not say in time who it is, is turned away', () => {
   const link = wire.connect(5)
   writeHex(link, helloOf(9).slice(0, 20))
   wire.settle()
-  wire.advance(4_999)
+  wire.run(4_999)
   assert.ok(link.isOpen)
-  wire.advance(1)
+  wire.run(1)
   assert.equal(link.isOpen, false)
   const known = wire.connect(5)
   writeHex(known, helloOf(9))
   wire.settle()
-  wire.advance(100_000)
+  wire.run(100_000)
   assert.ok(known.isOpen)
 })
 

@@ -9,7 +9,7 @@ import { test } from 'node:test'
 import type { Vote } from '@quorate/consensus'
 import { makeZxid, type Notification, PeerState } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { membershipOf } from './election-membership.ts'
+import { membershipOf } from '../../world/memberships.ts'
 import { ElectionWorld } from './election-world.ts'
 import { RoleKeeper } from './role-keeper.ts'
 
@@ -190,12 +190,12 @@ test('whatever is lost and whoever restarts, in the end all follow one leader th
       const trouble = new Trouble(world, watch)
       for (const { id } of world.servers) trouble.begin(id)
       for (const [afterMs, fault] of strikes) {
-        world.advance(afterMs)
+        world.run(afterMs)
         trouble.strike(fault)
       }
       world.healAll()
       for (const { id } of world.servers) trouble.begin(id)
-      world.advance(60_000)
+      world.run(60_000)
       const leaders = world.servers.filter(({ machine }) => machine.state === 'leading')
       assert.equal(leaders.length, 1, 'one server leads')
       for (const { id, machine } of world.servers) {
@@ -203,7 +203,7 @@ test('whatever is lost and whoever restarts, in the end all follow one leader th
         assert.equal(machine.vote.leader, leaders[0].id)
       }
       const decisionCount = watch.decisions.length
-      world.advance(60_000)
+      world.run(60_000)
       assert.equal(watch.decisions.length, decisionCount, 'that lasts')
     }),
     { numRuns: 300 },
@@ -223,7 +223,7 @@ test('a majority that can talk elects one of its own, whatever became of the oth
       for (const id of absent) {
         for (const other of present) world.cut(id, other.id)
       }
-      world.advance(60_000)
+      world.run(60_000)
       const best = present.filter(({ machine }) => machine.state === 'leading')
       assert.equal(best.length, 1)
       for (const { machine } of present) assert.equal(machine.vote.leader, best[0].id)
@@ -239,9 +239,9 @@ test('when nothing is lost and all begin together, all elect the best in the sam
       const watch = new Watch()
       const world = worldOf({ ...plan, observers: 0 }, watch, false)
       for (const [i, { id }] of world.servers.entries()) {
-        world.after(id, waits[i], () => world.start(id))
+        world.server(id).after(waits[i], () => world.start(id))
       }
-      world.advance(1_000)
+      world.run(1_000)
       const best = world.servers
         .map(({ id, history }) => ({
           leader: id,
@@ -295,7 +295,7 @@ test('no notification, whatever is in it and whoever it is from, throws or makes
           const { machine } = world.server(to)
           if (machine.state !== 'looking') assert.ok([1, 2, 3].includes(machine.vote.leader))
         }
-        world.advance(30)
+        world.run(30)
       }
     }),
     { numRuns: 500 },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid, type Notification, noVote, PeerState } from '@quorate/protocol'
-import { membershipOf } from './election-membership.ts'
+import { membershipOf } from '../../world/memberships.ts'
 import { ElectionWorld, type ElectionWorldOptions, type WorldObserver } from './election-world.ts'
 
 function worldOf(
@@ -20,7 +20,7 @@ function deliverAll(world: ElectionWorld): void {
 function elect(world: ElectionWorld, ids: readonly number[]): void {
   for (const id of ids) world.start(id)
   deliverAll(world)
-  world.advance(200)
+  world.run(200)
   deliverAll(world)
 }
 
@@ -169,7 +169,7 @@ test('whose role is over tells nobody of it, and hears what came meanwhile when 
   assert.equal(world.server(2).machine.state, 'looking')
   world.start(1)
   deliverAll(world)
-  world.advance(200)
+  world.run(200)
   deliverAll(world)
   assert.equal(world.server(2).machine.state, 'leading')
   assert.equal(world.server(1).machine.state, 'following')
@@ -213,7 +213,7 @@ test('ZOOKEEPER-261: a server without its data does not help to elect one that l
   world.server(1).history = { lastZxid: -1, currentEpoch: 0 }
   world.server(3).history = { lastZxid: makeZxid(1, 8), currentEpoch: 1 }
   elect(world, [1, 2])
-  world.advance(10_000)
+  world.run(10_000)
   deliverAll(world)
   assert.equal(world.server(1).machine.state, 'looking')
   assert.equal(world.server(2).machine.state, 'looking')
@@ -250,7 +250,7 @@ test('a voter without others leads at once, and one of two does not', () => {
   assert.deepEqual(decisions, ['7 leading'])
   const two = worldOf([1, 2])
   two.start(1)
-  two.advance(100_000)
+  two.run(100_000)
   assert.equal(two.server(1).machine.state, 'looking')
 })
 
@@ -262,7 +262,7 @@ test('a machine that has stopped answers nobody, and begins anew in round 1', ()
   machine.stop()
   sent.length = 0
   machine.received(2, notificationOf({ leader: 2, electionEpoch: 2 }))
-  world.advance(100_000)
+  world.run(100_000)
   assert.deepEqual(sent, [])
   world.start(1)
   assert.equal(machine.vote.round, 1)
@@ -302,7 +302,7 @@ test('a designated leader answers as one, in the midst of an election and withou
   machine.received(2, notificationOf({ leader: 1 }))
   machine.designate('leading', { leader: 1, zxid: 5, round: -1, peerEpoch: -1 })
   heard.length = 0
-  world.advance(100_000)
+  world.run(100_000)
   machine.received(2, notificationOf({ leader: 2, electionEpoch: 2 }))
   assert.equal(machine.state, 'leading')
   assert.deepEqual(heard, [`1 2 ${PeerState.leading} 1`])
@@ -347,7 +347,7 @@ test('servers that repeat their votes do not silence one that has a better propo
     world.server(4).machine.received(2, notificationOf({ leader: 3 }))
     world.server(4).machine.received(3, notificationOf({ leader: 3 }))
     world.deliver(({ from }) => from === 4)
-    world.advance(100)
+    world.run(100)
   }
   assert.ok(count >= 6, `server 4 has sent ${count} notifications`)
 })

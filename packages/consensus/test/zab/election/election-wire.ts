@@ -1,11 +1,7 @@
-/**
- * Election ports and the byte streams between them, in virtual time. Every step is asked for: bytes, connects and closes arrive when
- * {@link Wire.settle} is called.
- */
+/** Election ports and the byte streams between them. Bytes, connects and closes take no time, but arrive only when the test lets events run. */
 import {
-  type Clock,
-  type DialListener,
   type Dialling,
+  type DialListener,
   ElectionConnections,
   type HostPort,
   type MembershipStore,
@@ -13,7 +9,8 @@ import {
   type PeerLinkListener,
 } from '@quorate/consensus'
 import type { Notification } from '@quorate/protocol'
-import { type MembershipShape, membershipOf } from './election-membership.ts'
+import { membershipOf, type MembershipShape, MemoryMemberships } from '../../world/memberships.ts'
+import { VirtualTime } from '../../world/virtual-time.ts'
 
 /** One end of a byte stream. */
 export class WireLink implements PeerLink {
@@ -41,7 +38,7 @@ export class WireLink implements PeerLink {
       return false
     }
     if (this.isHalfOpen) return true
-    this.#wire.later(() => {
+    this.#wire.after(0, () => {
       if (this.other?.isOpen === true) this.other.listener?.received(chunk, 0, chunk.length)
     })
     return true
@@ -64,8 +61,8 @@ export class WireLink implements PeerLink {
   break(reason: string): void {
     if (!this.isOpen) return
     this.isOpen = false
-    this.#wire.later(() => this.listener?.closed(reason))
-    if (!this.isHalfOpen) this.#wire.later(() => this.other?.break('closed by the peer'))
+    this.#wire.after(0, () => this.listener?.closed(reason))
+    if (!this.isHalfOpen) this.#wire.after(0, () => this.other?.break('closed by the peer'))
   }
 }
 
@@ -87,36 +84,17 @@ interface Port {
   onReceived: ((from: number, notification: Notification) => void) | undefined
 }
 
-export class Wire {
+export class Wire extends VirtualTime {
   readonly portById = new Map<number, Port>()
   readonly dials: Dialled[] = []
-  /** Ids that nobody can connect to, and whose dials never end. */
+  /** The servers that refuse connections, and those to which a connection attempt hangs. */
   readonly refusing = new Set<number>()
   readonly silent = new Set<number>()
-  readonly #time = { nowMs: 0 }
   readonly #saysAllAddresses: boolean
-  #steps: (() => void)[] = []
-  #timers: { readonly dueMs: number; readonly run: () => void }[] = []
-
-  readonly clock: Clock
 
   /** @param saysAllAddresses whether initial messages hold both addresses of a server */
   constructor(ids: readonly number[], shape: MembershipShape, saysAllAddresses = false) {
-    const time = this.#time
-    this.clock = {
-      get nowMs() {
-        return time.nowMs
-      },
-      after: (delayMs, run) => {
-        const timer = { dueMs: time.nowMs + delayMs, run }
-        this.#timers.push(timer)
-        return {
-          cancel: () => {
-            this.#timers = this.#timers.filter((other) => other !== timer)
-          },
-        }
-      },
-    }
+    super()
     this.#saysAllAddresses = saysAllAddresses
     for (const id of ids) this.#open(id, shape)
   }
@@ -127,32 +105,16 @@ export class Wire {
     return port
   }
 
-  /** The server is another process, without memory; the others are told nothing. */
+  /** Restarts the server without closing its connections, as after a power loss. */
   reboot(id: number, shape: MembershipShape): void {
     this.#open(id, shape)
   }
 
-  later(step: () => void): void {
-    this.#steps.push(step)
-  }
-
   settle(): void {
-    for (let count = 0; this.#steps.length > 0; count++) {
-      if (count > 10_000) throw new Error('there is no end of steps')
-      this.#steps.shift()!()
-    }
+    this.run(0)
   }
 
-  advance(ms: number): void {
-    this.#time.nowMs += ms
-    const { nowMs } = this.#time
-    const due = this.#timers.filter(({ dueMs }) => dueMs <= nowMs)
-    this.#timers = this.#timers.filter(({ dueMs }) => dueMs > nowMs)
-    for (const { run } of due) run()
-    this.settle()
-  }
-
-  /** Somebody connects to the port. @returns its end */
+  /** A peer connects to the port. @returns its end */
   connect(id: number): WireLink {
     const [mine, theirs] = this.#pair()
     theirs.listener = this.port(id).connections.accept(theirs)
@@ -176,13 +138,7 @@ export class Wire {
   }
 
   #open(id: number, shape: MembershipShape): void {
-    const membership = membershipOf(shape)
-    const memberships: MembershipStore = {
-      committed: membership,
-      lastSeen: membership,
-      setCommitted() {},
-      setLastSeen() {},
-    }
+    const memberships = new MemoryMemberships(membershipOf(shape))
     const saysAllAddresses = this.#saysAllAddresses
     const port: Port = {
       memberships,
@@ -201,7 +157,7 @@ export class Wire {
         handshakeTimeoutMs: 5_000,
         dial: (to, listener, addresses) => this.#dial(id, to, listener, addresses),
         memberships,
-        clock: this.clock,
+        clock: this,
         received: (from, notification) => {
           port.heard.push({ from, notification })
           port.onReceived?.(from, notification)
@@ -220,26 +176,18 @@ export class Wire {
     listener: DialListener,
     addresses: readonly HostPort[],
   ): Dialling {
-    let isCancelled = false
     const [mine, theirs] = this.#pair()
     const isReachable = this.portById.has(to) && !this.refusing.has(to) && !this.silent.has(to)
     this.dials.push({ from, to, addresses, link: isReachable ? mine : undefined })
-    if (!this.silent.has(to)) {
-      this.later(() => {
-        if (isCancelled) {
-          mine.isOpen = false
-        } else if (isReachable) {
-          theirs.listener = this.port(to).connections.accept(theirs)
-          mine.listener = listener.opened(mine)
-        } else {
-          listener.failed('refused')
-        }
-      })
-    }
-    return {
-      cancel: () => {
-        isCancelled = true
-      },
-    }
+    if (this.silent.has(to)) return { cancel() {} }
+    let isCancelled = false
+    this.after(0, () => {
+      if (isCancelled) mine.isOpen = false
+      else if (isReachable) {
+        theirs.listener = this.port(to).connections.accept(theirs)
+        mine.listener = listener.opened(mine)
+      } else listener.failed('refused')
+    })
+    return { cancel: () => (isCancelled = true) }
   }
 }

@@ -1,9 +1,9 @@
 /**
- * Machines of fast leader election and a network between them, in virtual time.
+ * Instances of fast leader election, and a network that carries their notifications.
  *
- * 1. What one server sends another arrives in the order of sending, or not at all once their connection broke.
- * 2. As between real servers, one notification waits for a connection, a newer one takes its place, and a new connection begins with
- *    what waits or else with the last one sent.
+ * 1. Notifications from one server to another arrive in order, or not at all once their connection has broken.
+ * 2. As between real servers, only the newest notification waits for a connection. A new connection starts with that one, or else with
+ *    the last one sent.
  */
 import {
   type ElectionHost,
@@ -11,10 +11,10 @@ import {
   type ElectionStart,
   FastLeaderElection,
   type Membership,
-  type MembershipStore,
   type Vote,
 } from '@quorate/consensus'
 import type { Notification } from '@quorate/protocol'
+import { MemoryNetwork, MemoryNode, pairOf } from '../../world/memory-network.ts'
 
 export interface WorldObserver {
   sent?(from: number, to: number, notification: Notification): void
@@ -32,14 +32,6 @@ export interface Message {
   readonly to: number
   readonly notification: Notification
   readonly dueMs: number
-  readonly order: number
-}
-
-interface Timer {
-  readonly dueMs: number
-  readonly order: number
-  readonly serverId: number
-  readonly run: () => void
 }
 
 interface Path {
@@ -47,47 +39,24 @@ interface Path {
   last: Notification | undefined
 }
 
-export class TestServer implements MembershipStore {
-  readonly id: number
-  history: ElectionStart
-  committed: Membership
-  lastSeen: Membership
+export class TestServer extends MemoryNode {
+  history: ElectionStart = { lastZxid: 0, currentEpoch: 0 }
   machine!: FastLeaderElection
-  isUp = false
-  /** Grows with every life, so that timers of earlier ones do nothing. */
-  life = 0
   readonly pathById = new Map<number, Path>()
-
-  constructor(id: number, membership: Membership) {
-    this.id = id
-    this.history = { lastZxid: 0, currentEpoch: 0 }
-    this.committed = membership
-    this.lastSeen = membership
-  }
-
-  setCommitted(membership: Membership): void {
-    this.committed = membership
-  }
-
-  setLastSeen(membership: Membership): void {
-    this.lastSeen = membership
-  }
 }
 
 export interface ElectionWorldOptions {
   readonly membership: Membership
   readonly serverIds: readonly number[]
   readonly options?: Partial<ElectionOptions>
-  /** Ms that a message takes; without, messages wait for {@link ElectionWorld.deliver}. */
+  /** The latency of a message. Without it, messages wait for {@link ElectionWorld.deliver}. */
   readonly delayMs?: () => number
-  /** Whether a machine without a server refuses connections at once, or leaves everybody waiting. */
+  /** Whether connections to a server that is down are refused, or hang. */
   readonly isRefusing?: boolean
   readonly observer?: WorldObserver
 }
 
-export class ElectionWorld {
-  readonly #time = { nowMs: 0 }
-  readonly serverById = new Map<number, TestServer>()
+export class ElectionWorld extends MemoryNetwork<TestServer> {
   /** Membership texts that servers can read. */
   readonly membershipByText = new Map<string, Membership>()
   readonly #options: ElectionOptions
@@ -95,10 +64,7 @@ export class ElectionWorld {
   readonly #isRefusing: boolean
   readonly #observer: WorldObserver
   #inFlight: Message[] = []
-  #timers: Timer[] = []
-  #order = 0
   readonly #connected = new Set<string>()
-  readonly #cut = new Set<string>()
 
   constructor({
     membership,
@@ -108,6 +74,7 @@ export class ElectionWorld {
     isRefusing = true,
     observer,
   }: ElectionWorldOptions) {
+    super()
     this.#options = {
       minNotificationIntervalMs: 200,
       maxNotificationIntervalMs: 60_000,
@@ -118,34 +85,15 @@ export class ElectionWorld {
     this.#delayMs = delayMs
     this.#isRefusing = isRefusing
     this.#observer = observer ?? {}
-    this.membershipByText.set(membership.text, membership)
     for (const id of serverIds) this.add(id, membership)
   }
 
   add(id: number, membership: Membership): TestServer {
     this.membershipByText.set(membership.text, membership)
-    const server = new TestServer(id, membership)
+    const server = new TestServer(this, id, membership)
     this.serverById.set(id, server)
     server.machine = this.#machineOf(id)
     return server
-  }
-
-  server(id: number): TestServer {
-    const server = this.serverById.get(id)
-    if (server === undefined) throw new Error(`there is no server ${id}`)
-    return server
-  }
-
-  get nowMs(): number {
-    return this.#time.nowMs
-  }
-
-  get servers(): readonly TestServer[] {
-    return [...this.serverById.values()]
-  }
-
-  get inFlight(): readonly Message[] {
-    return this.#inFlight
   }
 
   /** Begins an election, after a crash with nothing in memory. */
@@ -157,14 +105,12 @@ export class ElectionWorld {
 
   crash(id: number): void {
     const server = this.server(id)
-    server.isUp = false
-    server.life++
+    server.crash()
     server.pathById.clear()
     for (const other of this.serverById.keys()) this.disconnect(id, other)
     server.machine = this.#machineOf(id)
   }
 
-  /** Breaks the connection; a new one may be made at once. */
   disconnect(a: number, b: number): void {
     const wasConnected = this.#connected.delete(pairOf(a, b))
     this.#inFlight = this.#inFlight.filter(({ from, to }) => pairOf(from, to) !== pairOf(a, b))
@@ -173,25 +119,7 @@ export class ElectionWorld {
       if (this.server(id).isUp) this.server(id).machine.connectionLost(other)
   }
 
-  /** Breaks the connection and lets no new one be made. */
-  cut(a: number, b: number): void {
-    this.#cut.add(pairOf(a, b))
-    this.disconnect(a, b)
-  }
-
-  heal(a: number, b: number): void {
-    this.#cut.delete(pairOf(a, b))
-  }
-
-  healAll(): void {
-    this.#cut.clear()
-  }
-
-  canTalk(a: number, b: number): boolean {
-    return !this.#cut.has(pairOf(a, b))
-  }
-
-  /** Hands over the message that has waited longest, of those that are `wanted`. @returns whether there was one */
+  /** Delivers the oldest message that is `wanted`. @returns whether there was one */
   deliver(wanted: (message: Message) => boolean = () => true): boolean {
     const index = this.#inFlight.findIndex(wanted)
     if (index === -1) return false
@@ -206,7 +134,7 @@ export class ElectionWorld {
     return before - this.#inFlight.length
   }
 
-  /** Hands a notification over, from whomever it is. */
+  /** Delivers a notification, which need not have been sent. */
   tell({ from, to, notification }: Pick<Message, 'from' | 'to' | 'notification'>): void {
     const server = this.server(to)
     if (!server.isUp) return
@@ -214,45 +142,8 @@ export class ElectionWorld {
     server.machine.received(from, notification)
   }
 
-  after(serverId: number, delayMs: number, run: () => void): { cancel(): void } {
-    const { life } = this.server(serverId)
-    const timer: Timer = {
-      dueMs: this.nowMs + delayMs,
-      order: this.#order++,
-      serverId,
-      run: () => {
-        if (this.server(serverId).life === life) run()
-      },
-    }
-    this.#timers.push(timer)
-    return {
-      cancel: () => {
-        this.#timers = this.#timers.filter((other) => other !== timer)
-      },
-    }
-  }
-
-  advance(ms: number): void {
-    const endMs = this.nowMs + ms
-    for (;;) {
-      const timer = first(this.#timers)
-      const message = first(this.#inFlight)
-      const next = first([timer, message].filter((one) => one !== undefined))
-      if (next === undefined || next.dueMs > endMs) break
-      this.#time.nowMs = Math.max(this.nowMs, next.dueMs)
-      if (next === message) {
-        this.deliver((one) => one === next)
-      } else {
-        this.#timers = this.#timers.filter((one) => one !== next)
-        timer!.run()
-      }
-    }
-    this.#time.nowMs = endMs
-  }
-
   #machineOf(id: number): FastLeaderElection {
     const server = this.server(id)
-    const time = this.#time
     const host: ElectionHost = {
       decided: (state, vote) => this.#observer.decided?.(id, state, vote),
       voterLeft: (voterId) => this.#observer.voterLeft?.(id, voterId),
@@ -271,18 +162,13 @@ export class ElectionWorld {
         },
         restart: () => this.#restart(id),
       },
-      clock: {
-        get nowMs() {
-          return time.nowMs
-        },
-        after: (delayMs, run) => this.after(id, delayMs, run),
-      },
+      clock: server,
       host,
       report: ({ code }) => this.#observer.reported?.(id, code),
     })
   }
 
-  /** As the engine does: the newer membership is put in place, and the election begins anew. */
+  /** As the engine does: the newer membership is adopted, and the election restarts. */
   #adopt(id: number, text: string): void {
     this.#observer.membershipSeen?.(id, text)
     const membership = this.membershipByText.get(text)
@@ -313,11 +199,11 @@ export class ElectionWorld {
   #connect(a: number, b: number): void {
     const pair = pairOf(a, b)
     if (!this.#connected.has(pair)) {
-      if (this.#cut.has(pair)) return
+      if (this.isCut(a, b)) return
       if (this.serverById.get(b)?.isUp !== true) {
         const delayMs = this.#delayMs?.()
         if (delayMs !== undefined && this.#isRefusing)
-          this.after(a, delayMs, () => this.server(a).machine.unreachable(b))
+          this.server(a).after(delayMs, () => this.server(a).machine.unreachable(b))
         return
       }
       this.#connected.add(pair)
@@ -338,13 +224,11 @@ export class ElectionWorld {
     path.waiting = undefined
     const earlier = this.#inFlight.findLast((one) => one.from === from && one.to === to)
     const delayMs = this.#delayMs?.() ?? Number.POSITIVE_INFINITY
-    this.#inFlight.push({
-      from,
-      to,
-      notification,
-      dueMs: Math.max(this.nowMs + delayMs, earlier?.dueMs ?? 0),
-      order: this.#order++,
-    })
+    const dueMs = Math.max(this.nowMs + delayMs, earlier?.dueMs ?? 0)
+    const message = { from, to, notification, dueMs }
+    this.#inFlight.push(message)
+    if (dueMs < Infinity)
+      this.after(dueMs - this.nowMs, () => this.deliver((one) => one === message))
   }
 
   #path(from: number, to: number): Path {
@@ -356,19 +240,4 @@ export class ElectionWorld {
     }
     return path
   }
-}
-
-function pairOf(a: number, b: number): string {
-  return a < b ? `${a}-${b}` : `${b}-${a}`
-}
-
-function first<T extends { readonly dueMs: number; readonly order: number }>(
-  all: readonly T[],
-): T | undefined {
-  let found: T | undefined
-  for (const one of all) {
-    if (found === undefined || one.dueMs < found.dueMs) found = one
-    else if (one.dueMs === found.dueMs && one.order < found.order) found = one
-  }
-  return found
 }

@@ -1,6 +1,6 @@
 /**
- * What discovery and broadcast do for elections, in short: a leader that a quorum follows becomes active with them in a new epoch, and
- * who leads without a quorum or follows nobody who leads looks again.
+ * Stands in for discovery and broadcast: a leader that a quorum follows becomes active with them in a new epoch, and
+ * a leader without a quorum, or a learner without a leader, starts a new election.
  */
 import type { ElectionWorld, TestServer } from './election-world.ts'
 
@@ -17,14 +17,14 @@ export class RoleKeeper {
     this.#world = world
   }
 
-  /** To be called when a server begins a life. */
+  /** To be called when a server starts. */
   keep(id: number): void {
     this.#missedById.set(id, 0)
     this.#again(id)
   }
 
   #again(id: number): void {
-    this.#world.after(id, checkIntervalMs, () => {
+    this.#world.server(id).after(checkIntervalMs, () => {
       this.#check(this.#world.server(id))
       this.#again(id)
     })
@@ -56,14 +56,14 @@ export class RoleKeeper {
         server.isUp &&
         server.machine.state !== 'looking' &&
         server.machine.vote.leader === leader.id &&
-        this.#world.canTalk(server.id, leader.id),
+        !this.#world.isCut(server.id, leader.id),
     )
   }
 
   #hasLeader(server: TestServer): boolean {
     const leader = this.#world.server(server.machine.vote.leader)
     return (
-      leader.isUp && leader.machine.state === 'leading' && this.#world.canTalk(server.id, leader.id)
+      leader.isUp && leader.machine.state === 'leading' && !this.#world.isCut(server.id, leader.id)
     )
   }
 }

@@ -11,7 +11,7 @@ import {
 import { LearnerFeed } from '../../../src/parts/learner-feed.ts'
 import { type HandlerOwner, LearnerHandler } from '../../../src/zab/leader/learner-handler.ts'
 import { PacketChannel } from '../../../src/parts/packet-channel.ts'
-import { zxidText } from '../memory-history.ts'
+import { zxidText } from '../../world/memory-history.ts'
 
 const nameByType: ReadonlyMap<number, string> = new Map(
   Object.entries(PacketType).map(([name, type]) => [type, name]),
@@ -49,7 +49,7 @@ class SlowLink implements PeerLink {
   close(): void {}
 }
 
-interface FeedByHand {
+interface FeedFixture {
   readonly feed: LearnerFeed
   readonly channel: PacketChannel
   /** What the feed wants to do when others had their turn. */
@@ -59,7 +59,7 @@ interface FeedByHand {
   readonly goOn: () => void
 }
 
-function feedOf(link: PeerLink, queueBytesMax = 1_000_000): FeedByHand {
+function feedOf(link: PeerLink, queueBytesMax = 1_000_000): FeedFixture {
   const channel = new PacketChannel(link, {
     packetReceived: () => {},
     rawReceived: (_bytes, _start, end) => end,

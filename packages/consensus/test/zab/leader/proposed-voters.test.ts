@@ -3,29 +3,27 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseMembership } from '@quorate/consensus'
 import { makeZxid } from '@quorate/protocol'
-import { txnOf } from '../role-fixture.ts'
-import { type ZabServer, ZabWorld } from '../zab-world.ts'
+import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
+import { membershipOf } from '../../world/memberships.ts'
+import { inEpoch1, txnOf } from '../../world/transactions.ts'
+import type { MemoryServer } from '../../world/memory-server.ts'
 
 const [z11, z12, z13] = [1, 2, 3].map((counter) => makeZxid(1, counter))
 
-function membershipOf(voters: readonly number[], version: number): ZabServer['committed'] {
-  const lines = voters.map((id) => `server.${id}=s${id}:2888:3888:participant;2181`)
-  return parseMembership([...lines, `version=${version.toString(16)}`].join('\n'))
-}
-
 /** Servers whose logs end with these transactions; who has 1:2 knows the membership that it proposes. */
 function ensembleOf(
-  memberships: { readonly inForce: readonly number[]; readonly proposed: readonly number[] },
+  memberships: { readonly active: readonly number[]; readonly proposed: readonly number[] },
   lastZxidById: Readonly<Record<number, number>>,
-): { readonly world: ZabWorld; readonly servers: readonly ZabServer[] } {
-  const world = new ZabWorld()
-  const inForce = membershipOf(memberships.inForce, 0)
+): { readonly world: MemoryEnsemble; readonly servers: readonly MemoryServer[] } {
+  const world = new MemoryEnsemble()
+  const active = membershipOf({ voters: memberships.active })
   const servers = Object.entries(lastZxidById).map(([id, lastZxid]) => {
     const options = { reconfigEnabled: true, standaloneEnabled: false }
-    const server = world.add(Number(id), inForce, options)
+    const server = world.add(Number(id), active, options)
     const log = [z11, z12, z13].filter((zxid) => zxid <= lastZxid).map(txnOf)
-    server.history.plant({ currentEpoch: 1, acceptedEpoch: 1, log })
-    if (lastZxid >= z12) server.lastSeen = membershipOf(memberships.proposed, z12)
+    server.history.plant({ ...inEpoch1, log })
+    if (lastZxid >= z12)
+      server.lastSeen = membershipOf({ voters: memberships.proposed, version: z12 })
     return server
   })
   return { world, servers }
@@ -35,36 +33,35 @@ test('one of them leads when all voters of the membership in force lack what it 
   // It had no vote and proposed nobody, and who was elected sent it away, for ever.
   for (const [memberships, lastZxidById] of [
     [
-      { inForce: [1], proposed: [2] },
+      { active: [1], proposed: [2] },
       { 1: z12, 2: z13 },
     ],
     [
-      { inForce: [1, 2, 3], proposed: [3, 4, 5] },
+      { active: [1, 2, 3], proposed: [3, 4, 5] },
       { 1: z12, 2: z12, 3: z12, 4: z13, 5: z13 },
     ],
   ] as const) {
     const { world, servers } = ensembleOf(memberships, lastZxidById)
-    for (const server of servers) server.start()
-    world.runUntil(() => servers.every(({ term }) => term !== undefined))
+    world.serve(servers)
     for (const { history } of servers) assert.equal(history.lastZxid, z13)
   }
 })
 
 test('none of them keeps those from leading who have a quorum of both without it', () => {
-  const memberships = { inForce: [1, 2], proposed: [1, 2, 4] }
+  const memberships = { active: [1, 2], proposed: [1, 2, 4] }
   const { world, servers } = ensembleOf(memberships, { 1: z12, 2: z11, 4: z13 })
   const [first, second, fourth] = servers
   for (const server of [first, fourth]) server.start()
   // Server 2 knows nothing of server 4, and can't follow it.
   world.run(5_000)
   second.start()
-  world.runUntil(() => servers.every(({ term }) => term !== undefined))
+  world.runUntilServing(servers)
   for (const { history } of servers) assert.equal(history.lastZxid, z12)
 })
 
 test('one without weight does not stand', () => {
   for (const waitMs of [100, 300, 500, 1_000, 2_000]) {
-    const memberships = { inForce: [1, 4], proposed: [1, 2, 4] }
+    const memberships = { active: [1, 4], proposed: [1, 2, 4] }
     const { world, servers } = ensembleOf(memberships, { 1: z12, 2: z13, 4: z12 })
     const [first, second, fourth] = servers
     const weighted = `${second.lastSeen.text}\ngroup.1=1:2:4\nweight.2=0`
@@ -79,31 +76,31 @@ test('one without weight does not stand', () => {
 
 test('who has been looking for long finds the leader that others elect, when that one has to begin anew', () => {
   // It asked once a minute, and each leader that needed it gave up before that.
-  const memberships = { inForce: [1, 2], proposed: [3] }
+  const memberships = { active: [1, 2], proposed: [3] }
   const { world, servers } = ensembleOf(memberships, { 1: z11, 2: z12, 3: z12 })
   const [first, second, third] = servers
   for (const server of [second, third]) server.start()
   world.run(120_000)
   first.start()
   world.runUntil(() => second.engine?.state === 'leading')
-  world.runUntil(() => servers.every(({ term }) => term !== undefined), 3_000)
+  world.runUntilServing(servers, 3_000)
 })
 
 test('who has stood in vain still hears of a leader that others elect again and again', () => {
   // Each of their rounds put its next question off, by more than that leader waited for it.
-  const memberships = { inForce: [1, 2], proposed: [3] }
+  const memberships = { active: [1, 2], proposed: [3] }
   const { world, servers } = ensembleOf(memberships, { 1: z12, 2: z11, 3: z12 })
   for (const server of servers.toReversed()) {
     world.run(5_000)
     server.start()
   }
-  world.runUntil(() => servers.every(({ term }) => term !== undefined), 10_000)
+  world.runUntilServing(servers, 10_000)
 })
 
 test('who has stood in vain for long keeps nobody else from leading for long', () => {
   // Who knew of it took over its proposal, and others did not, until it stepped back.
   for (const waitMs of [10_000, 20_000, 30_000, 40_000]) {
-    const memberships = { inForce: [2, 3], proposed: [1, 2, 3] }
+    const memberships = { active: [2, 3], proposed: [1, 2, 3] }
     const { world, servers } = ensembleOf(memberships, { 1: z13, 2: z12, 3: z11 })
     const [first, ...others] = servers
     first.start()

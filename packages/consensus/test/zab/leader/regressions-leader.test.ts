@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid, PacketType } from '@quorate/protocol'
-import { follow, RoleFixture, txnOf } from '../role-fixture.ts'
+import { follow, RoleFixture } from '../role-fixture.ts'
+import { inEpoch1, txnOf } from '../../world/transactions.ts'
 
 const [z11, z12, z13, z14, z15] = [1, 2, 3, 4, 5].map((counter) => makeZxid(1, counter))
 const z20 = makeZxid(2, 0)
-const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
 const packetsFrom = (first: string, packets: readonly string[]): readonly string[] =>
   packets.slice(packets.findIndex((packet) => packet.startsWith(first)))
 
@@ -170,11 +170,11 @@ test('an Apache follower that has more than its leader gets a snapshot that its 
   // The next leader may still begin with 2:1, if another server has it. So it waits, but not for ever: it may be needed.
   const needed = comeAhead()
   assert.deepEqual(needed.packets, ['LEADERINFO 3:0'])
-  fixture.advance(200)
+  fixture.run(200)
   assert.equal(packetsFrom('SNAP', needed.packets)[0], 'SNAP 1:1')
   const early = comeAhead()
   other.send(PacketType.ack, makeZxid(3, 0))
-  fixture.advance(200)
+  fixture.run(200)
   assert.equal(packetsFrom('SNAP', early.packets)[0], 'SNAP 3:0')
   assert.equal(packetsFrom('SNAP', comeAhead().packets)[0], 'SNAP 3:0')
 })
@@ -210,9 +210,9 @@ test('a connection that goes before it says whose it is takes no acknowledgement
 test('a leader that nobody follows gives up after initLimit', () => {
   const fixture = new RoleFixture()
   fixture.lead()
-  fixture.advance(1_999)
+  fixture.run(1_999)
   assert.ok(!fixture.isOver)
-  fixture.advance(1)
+  fixture.run(1)
   assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
 })
 
@@ -220,10 +220,10 @@ test('a leader that has no epoch yet gives up when a voter of its leaves, if it 
   for (const maxTimeToWaitForEpochMs of [-1, 500]) {
     const fixture = new RoleFixture({ disk: inEpoch1, options: { maxTimeToWaitForEpochMs } })
     const leader = fixture.lead()
-    fixture.advance(500)
+    fixture.run(500)
     leader.voterLeft(2, true)
     assert.equal(fixture.isOver, false)
-    fixture.advance(1)
+    fixture.run(1)
     leader.voterLeft(2, true)
     assert.equal(fixture.end?.code, maxTimeToWaitForEpochMs < 0 ? undefined : 'VOTER_LEFT')
   }
@@ -233,7 +233,7 @@ test('a leader that has its epoch is not given up because a voter looks for anot
   const fixture = new RoleFixture({ disk: inEpoch1, options: { maxTimeToWaitForEpochMs: 0 } })
   const leader = fixture.lead()
   follow(fixture, leader, { id: 2, lastZxid: 0, epoch: 1 })
-  fixture.advance(100)
+  fixture.run(100)
   leader.voterLeft(3, true)
   assert.equal(fixture.isOver, false)
 })

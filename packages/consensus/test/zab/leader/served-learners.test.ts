@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid, PacketType } from '@quorate/protocol'
-import { follow, RoleFixture, txnOf } from '../role-fixture.ts'
+import { follow, RoleFixture } from '../role-fixture.ts'
+import { inEpoch1, txnOf } from '../../world/transactions.ts'
 
 const lastZxid = makeZxid(1, 1)
 const epochZxid = makeZxid(2, 0)
-const disk = { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(lastZxid)] }
+const disk = { ...inEpoch1, log: [txnOf(lastZxid)] }
 /** No limit of time is reached within a tick: only the queue can be the reason. */
 const options = { learnerQueueBytesMax: 1_000, tickTimeMs: 200, syncLimit: 10 }
 
@@ -26,15 +27,15 @@ test('a leader dismisses a learner whose queue is overfull, and commits with the
   commit()
 
   slow.queuedBytes = options.learnerQueueBytesMax
-  fixture.advance(options.tickTimeMs / 2)
+  fixture.run(options.tickTimeMs / 2)
   assert.equal(slow.isClosed, false)
   slow.queuedBytes++
-  fixture.advance(options.tickTimeMs / 2)
+  fixture.run(options.tickTimeMs / 2)
   assert.deepEqual([slow.isClosed, quick.isClosed], [true, false])
   assert.ok(fixture.reports.includes('LEARNER_LEFT'))
 
   const sent = [...slow.packets]
-  fixture.advance(options.tickTimeMs)
+  fixture.run(options.tickTimeMs)
   commit()
   assert.deepEqual(fixture.delivered, [epochZxid + 1, epochZxid + 2])
   assert.equal(quick.packets.at(-1), 'COMMIT 2:2')

@@ -1,37 +1,23 @@
 /** A leader whose disk has become slow hands over to those whose disks are not. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ZabReport } from '@quorate/consensus'
-import { membershipOf } from '../election/election-membership.ts'
+import { membershipOf } from '../../world/memberships.ts'
 import { DiskLag } from '../../../src/parts/disk-lag.ts'
-import { type ZabServer, ZabWorld } from '../zab-world.ts'
+import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
 
 const limitMs = 500
 const tickTimeMs = 200
 
-interface Slow {
-  readonly world: ZabWorld
-  readonly servers: readonly ZabServer[]
-  readonly reports: ZabReport[]
-}
-
 /** Three voters, led by the third. */
-function ensemble(leaderDiskLagMs = limitMs): Slow {
-  const reports: ZabReport[] = []
-  const world = new ZabWorld({ observer: { reported: (_id, report) => reports.push(report) } })
+function ensemble(leaderDiskLagMs = limitMs) {
+  const world = new MemoryEnsemble()
   const membership = membershipOf({ voters: [1, 2, 3] })
   const servers = [1, 2, 3].map((id) =>
     world.add(id, membership, { leaderDiskLagMs, tickTimeMs, maxNotificationIntervalMs: 1_000 }),
   )
-  for (const server of servers) server.start()
-  world.runUntil(() => servers.every(({ term }) => term !== undefined))
+  world.serve(servers)
   assert.equal(world.leader!.id, 3)
-  return { world, servers, reports }
-}
-
-function releaseDisk(server: ZabServer): void {
-  server.isDiskHeld = false
-  while (server.completeNext());
+  return { world, servers, reports: world.reports }
 }
 
 test('a leader whose log lags behind what it commits hands over, and follows once its disk has caught up', () => {
@@ -47,7 +33,7 @@ test('a leader whose log lags behind what it commits hands over, and follows onc
   assert.ok(reports.some(({ code }) => code === 'LEADER_DISK_SLOW'))
   world.leader!.submit('b')
   world.runUntil(() => world.server(1).delivered.length === 2)
-  releaseDisk(slow)
+  slow.releaseDisk()
   world.runUntil(() => slow.term?.role === 'following')
   world.run(10_000)
   assert.equal(world.leader!.id, 2)
@@ -66,7 +52,7 @@ test('a disk that catches up in time is left alone, and so is one where that is 
       slow.isDiskHeld = true
       slow.submit(`a${at}`)
       world.run(heldMs)
-      releaseDisk(slow)
+      slow.releaseDisk()
       world.run(50)
     }
     assert.equal(world.leader, slow)
@@ -83,7 +69,7 @@ test('a leader hands over for many syncs that are each shorter than the limit', 
     slow.isDiskHeld = true
     slow.submit('a')
     world.run(limitMs / 2)
-    releaseDisk(slow)
+    slow.releaseDisk()
     world.run(10)
   }
   assert.ok(world.nowMs - beganAtMs > 10 * limitMs)
@@ -122,10 +108,10 @@ test('what was proposed before it hands over is committed, and what comes then i
   slow.submit('c')
   world.run(20)
   assert.equal(slow.history.lastZxid, lastZxid)
-  for (const id of [1, 2]) releaseDisk(world.server(id))
+  for (const id of [1, 2]) world.server(id).releaseDisk()
   world.runUntil(() => world.leader !== undefined && world.leader.id !== 3, 2_000)
-  releaseDisk(slow)
-  world.runUntil(() => servers.every(({ term }) => term !== undefined))
+  slow.releaseDisk()
+  world.runUntilServing(servers)
   for (const { history } of servers) assert.equal(history.lastZxid, lastZxid)
 })
 
@@ -139,7 +125,7 @@ test('when the others do not commit what is under way, the leader is elected ane
   for (const id of [1, 2]) world.server(id).isDiskHeld = true
   slow.submit('b')
   world.run(600)
-  for (const server of servers) releaseDisk(server)
+  for (const server of servers) server.releaseDisk()
   world.runUntil(() => servers.every(({ term }) => term !== undefined && term.epoch > before))
   assert.ok(servers.every(({ history }) => history.applied.length === 2))
 })
@@ -151,7 +137,7 @@ test('who gives way votes for another, and leads again when nobody else does for
   slow.submit('a')
   world.runUntil(() => slow.term === undefined, 2_000)
   for (const id of [1, 2]) world.server(id).crash()
-  releaseDisk(slow)
+  slow.releaseDisk()
   const freeAtMs = world.nowMs
   world.run(50)
   world.server(1).start()
@@ -165,7 +151,7 @@ test('who gives way votes for another, and leads again when nobody else does for
   last.submit('a')
   alone.world.runUntil(() => last.term === undefined, 2_000)
   for (const id of [1, 2]) alone.world.server(id).crash()
-  releaseDisk(last)
+  last.releaseDisk()
   alone.world.run(3 * tickTimeMs)
   alone.world.server(1).start()
   alone.world.runUntil(() => alone.world.leader !== undefined, 5_000)

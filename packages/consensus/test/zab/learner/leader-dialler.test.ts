@@ -5,21 +5,20 @@ import { makeZxid } from '@quorate/protocol'
 import { LeaderDialler } from '../../../src/zab/learner/leader-dialler.ts'
 import { MasterRotation } from '../../../src/zab/learner/master-rotation.ts'
 import { RoleLife } from '../../../src/parts/role-life.ts'
-import { membershipOf } from '../election/election-membership.ts'
+import { membershipOf, MemoryMemberships } from '../../world/memberships.ts'
 import { acceptEpoch, RoleFixture } from '../role-fixture.ts'
-import { ZabWorld } from '../zab-world.ts'
-
-const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
+import { inEpoch1 } from '../../world/transactions.ts'
+import { VirtualTime } from '../../world/virtual-time.ts'
 
 /** A learner whose leader closes each connection after so long, without a word. */
 function turnAway(keptMs: number): { fixture: RoleFixture; endedAtMs: number } {
   const fixture = new RoleFixture({ disk: inEpoch1, options: { tickTimeMs: 2_000 } })
   fixture.learn()
   for (let i = 0; !fixture.isOver && i < 100; i++) {
-    fixture.advance(keptMs)
+    fixture.run(keptMs)
     fixture.peers.at(-1)!.listener!.closed('the peer closed the connection')
     // Until it comes again, if it does.
-    if (!fixture.isOver) fixture.advance(100)
+    if (!fixture.isOver) fixture.run(100)
   }
   return { fixture, endedAtMs: fixture.nowMs }
 }
@@ -56,15 +55,8 @@ test('a learner that has an epoch is told by its connection when its leader is g
 
 test('an observer whose masters can’t be reached comes to its leader soon', () => {
   // Something drops what is sent to their port for observers, so that each attempt takes as long as it may.
-  const world = new ZabWorld()
-  const clock = {
-    get nowMs() {
-      return world.nowMs
-    },
-    after: (delayMs: number, run: () => void) => world.after(delayMs, run),
-  }
-  const committed = membershipOf({ voters: [1, 2, 3] })
-  const memberships = { committed, lastSeen: committed, setCommitted() {}, setLastSeen() {} }
+  const clock = new VirtualTime()
+  const memberships = new MemoryMemberships(membershipOf({ voters: [1, 2, 3] }))
   let isLeaderDialled = false
   const dialler = new LeaderDialler(
     {
@@ -74,7 +66,7 @@ test('an observer whose masters can’t be reached comes to its leader soon', ()
           isLeaderDialled = true
           return { cancel() {} }
         },
-        dialMaster: (_id, owner) => world.after(5_000, () => owner.failed('nobody answers')),
+        dialMaster: (_id, owner) => clock.after(5_000, () => owner.failed('nobody answers')),
       },
       life: new RoleLife(clock),
       leaderId: 3,
@@ -85,5 +77,5 @@ test('an observer whose masters can’t be reached comes to its leader soon', ()
     { opened: () => assert.fail('nobody is there'), failed: () => assert.fail('it gives up') },
   )
   dialler.dial()
-  world.runUntil(() => isLeaderDialled, 6_000)
+  clock.runUntil(() => isLeaderDialled, 6_000)
 })

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { JuteWriter, makeZxid, PacketType } from '@quorate/protocol'
-import { acceptEpoch, RoleFixture, txnOf } from '../role-fixture.ts'
+import { acceptEpoch, RoleFixture } from '../role-fixture.ts'
+import { txnOf } from '../../world/transactions.ts'
 
 const txn = txnOf(makeZxid(1, 1))
 const epochZxid = makeZxid(2, 0)

@@ -5,27 +5,30 @@ import { makeZxid, PacketType } from '@quorate/protocol'
 import {
   acceptEpoch,
   follow,
-  type PeerByHand,
   RoleFixture,
+  type ScriptedPeer,
   serveLearner,
-  txnOf,
 } from '../role-fixture.ts'
-import { textTxn } from '../text-txn.ts'
+import { inEpoch1, textTransaction, txnOf } from '../../world/transactions.ts'
 
 const lastZxid = makeZxid(1, 1)
 const epochZxid = makeZxid(2, 0)
-const disk = { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(lastZxid)] }
+const disk = { ...inEpoch1, log: [txnOf(lastZxid)] }
 const megabyte = 'x'.repeat(1_000_000)
 
-function observer(): { readonly fixture: RoleFixture; readonly leader: PeerByHand } {
+function observer(): { readonly fixture: RoleFixture; readonly leader: ScriptedPeer } {
   const fixture = new RoleFixture({ disk, options: { learnerQueueBytesMax: 12_000_000 } })
   const leader = fixture.learn(true)
   acceptEpoch(fixture, leader, epochZxid)
   return { fixture, leader }
 }
 
-function inform(fixture: RoleFixture, leader: PeerByHand, counter: number): void {
-  leader.send(PacketType.inform, epochZxid + counter, textTxn(epochZxid + counter, megabyte))
+function inform(fixture: RoleFixture, leader: ScriptedPeer, counter: number): void {
+  leader.send(
+    PacketType.inform,
+    epochZxid + counter,
+    textTransaction(epochZxid + counter, megabyte),
+  )
   fixture.endTurn()
 }
 

@@ -1,18 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type MembershipStore, parseMembership } from '@quorate/consensus'
 import { spreadMs } from '../../../src/zab/learner/fleet-spread.ts'
 import { MasterRotation } from '../../../src/zab/learner/master-rotation.ts'
+import { membershipOf, MemoryMemberships } from '../../world/memberships.ts'
 
 function rotationOf(serverId: number, voters: readonly number[] = [1, 2, 3, 4, 5]): MasterRotation {
-  const committed = parseMembership(voters.map((id) => `server.${id}=s:1:2;3`).join('\n'))
-  const memberships: MembershipStore = {
-    committed,
-    lastSeen: committed,
-    setCommitted() {},
-    setLastSeen() {},
-  }
-  return new MasterRotation(serverId, memberships)
+  return new MasterRotation(serverId, new MemoryMemberships(membershipOf({ voters })))
 }
 
 test('every voter but the leader has its turn', () => {

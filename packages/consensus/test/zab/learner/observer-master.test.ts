@@ -1,7 +1,6 @@
 /** A follower that serves observers, and an observer that looks for one. What they say to each other is in the transcripts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseMembership } from '@quorate/consensus'
 import {
   encode,
   encodeAckEpoch,
@@ -17,11 +16,12 @@ import {
   writeRequestPacket,
   type Zxid,
 } from '@quorate/protocol'
-import { acceptEpoch, type PeerByHand, RoleFixture, serveLearner, txnOf } from '../role-fixture.ts'
-import { ZabWorld } from '../zab-world.ts'
+import { acceptEpoch, RoleFixture, type ScriptedPeer, serveLearner } from '../role-fixture.ts'
+import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
+import { membershipOf } from '../../world/memberships.ts'
+import { inEpoch1, txnOf } from '../../world/transactions.ts'
 
 const options = { hasObserverMasters: true }
-const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
 const [z11, z20, z21, z30, z31] = [
   makeZxid(1, 1),
   makeZxid(2, 0),
@@ -31,7 +31,7 @@ const [z11, z20, z21, z30, z31] = [
 ]
 
 /** A follower with 1:1 that serves in epoch 2. */
-function followerInStep(): { fixture: RoleFixture; leader: PeerByHand } {
+function followerInStep(): { fixture: RoleFixture; leader: ScriptedPeer } {
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] }, options })
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, z20)
@@ -46,7 +46,7 @@ function introduce(
   lastZxid: Zxid,
   serverId = 4,
   capabilities?: number,
-): PeerByHand {
+): ScriptedPeer {
   const observer = fixture.connectObserver()
   const info = { serverId, protocolVersion: 0x10000, configVersion: 0, capabilities }
   observer.send(type, z20, encodeLearnerInfo(info))
@@ -57,7 +57,7 @@ function introduce(
   return observer
 }
 
-function observerInStep(fixture: RoleFixture, serverId = 4, capabilities?: number): PeerByHand {
+function observerInStep(fixture: RoleFixture, serverId = 4, capabilities?: number): ScriptedPeer {
   const observer = introduce(fixture, PacketType.observerInfo, z11, serverId, capabilities)
   observer.send(PacketType.ack, z20)
   fixture.endTurn()
@@ -160,7 +160,7 @@ test('an observer goes on to the next master when one turns it away, and at last
   fixture.learn(true)
   for (let count = 0; count < 16; count++) {
     fixture.peers.at(-1)!.listener?.closed('closed by the peer')
-    fixture.advance(100)
+    fixture.run(100)
   }
   assert.deepEqual(fixture.dialled.slice(0, 3), ['master 1', 'master 2', 'master 1'])
   assert.deepEqual(fixture.dialled.slice(14, 16), ['master 1', 'leader 3'])
@@ -169,20 +169,20 @@ test('an observer goes on to the next master when one turns it away, and at last
 test('a master that keeps an observer waiting until its leader is lost is followed by the leader, which may need it', () => {
   const fixture = new RoleFixture({ disk: inEpoch1, options: { ...options, serverId: 4 } })
   const master = fixture.learn(true)
-  fixture.advance(1_000)
+  fixture.run(1_000)
   master.listener?.closed('closed by the peer')
-  fixture.advance(100)
+  fixture.run(100)
   assert.deepEqual(fixture.dialled, ['master 1', 'leader 3'])
 })
 
 /** An observer with the id 4 whom its leader serves in epoch 2, as none of the masters 1 and 2 answered. */
-function observerAtLeader(): { fixture: RoleFixture; leader: PeerByHand } {
+function observerAtLeader(): { fixture: RoleFixture; leader: ScriptedPeer } {
   const disk = { ...inEpoch1, log: [txnOf(z11)] }
   const fixture = new RoleFixture({ disk, options: { ...options, serverId: 4 } })
   fixture.learn(true)
   for (let count = 0; count < 15; count++) {
     fixture.peers.at(-1)!.listener?.closed('closed by the peer')
-    fixture.advance(100)
+    fixture.run(100)
   }
   const leader = fixture.peers.at(-1)!
   acceptEpoch(fixture, leader, z20)
@@ -193,11 +193,11 @@ function observerAtLeader(): { fixture: RoleFixture; leader: PeerByHand } {
 }
 
 /** Lets time pass until the observer dials somebody. @returns how long that took, ms */
-function untilDialled(fixture: RoleFixture, leader: PeerByHand): number {
+function untilDialled(fixture: RoleFixture, leader: ScriptedPeer): number {
   const [startMs, count] = [fixture.nowMs, fixture.dialled.length]
   while (fixture.dialled.length === count && !fixture.isOver) {
     leader.send(PacketType.ping, z11)
-    fixture.advance(100)
+    fixture.run(100)
   }
   return fixture.nowMs - startMs
 }
@@ -242,7 +242,7 @@ test('it stays with its leader while nobody serves it, or behind another leader 
     else
       while (!master.isClosed) {
         leader.send(PacketType.ping, z11)
-        fixture.advance(100)
+        fixture.run(100)
       }
     assert.equal(fixture.isOver, false)
   }
@@ -254,7 +254,7 @@ test('an observer leaves a master whose epoch is behind what it has accepted', (
   const fixture = new RoleFixture({ disk, options: { ...options, serverId: 4 } })
   const master = fixture.learn(true)
   master.send(PacketType.leaderInfo, z20, Uint8Array.of(0, 1, 0, 0))
-  fixture.advance(10)
+  fixture.run(10)
   assert.ok(master.isClosed)
   assert.equal(fixture.end, undefined)
   assert.deepEqual(fixture.dialled, ['master 1', 'master 2'])
@@ -283,29 +283,22 @@ test('a silent observer is dismissed after syncLimit', () => {
   const observer = observerInStep(fixture)
   for (let count = 0; count < 11; count++) {
     leader.send(PacketType.ping, z30)
-    fixture.advance(100)
+    fixture.run(100)
   }
   assert.equal(observer.isClosed, true)
   assert.ok(fixture.reports.includes('LEARNER_LEFT'))
   assert.equal(fixture.end, undefined)
 })
 
-function lineOf(id: number, role: 'participant' | 'observer'): string {
-  return `server.${id}=s${id}:2888:3888:${role};2181`
-}
-
 test('an observer that its leader needs is not kept for long by a follower that waits for that leader', () => {
-  const voters = [lineOf(1, 'participant'), lineOf(2, 'participant')]
-  const inForce = parseMembership([...voters, lineOf(4, 'observer'), 'version=0'].join('\n'))
-  const version = `version=${z21.toString(16)}`
-  const proposed = [lineOf(2, 'participant'), lineOf(4, 'participant'), version].join('\n')
-  const world = new ZabWorld()
+  const active = membershipOf({ voters: [1, 2], observers: [4] })
+  const world = new MemoryEnsemble()
   const servers = [1, 2, 4].map((id) => {
-    const server = world.add(id, inForce, { ...options, reconfigEnabled: true })
+    const server = world.add(id, active, { ...options, reconfigEnabled: true })
     // Only server 2 knows what was proposed last.
     const log = id === 2 ? [txnOf(z11), txnOf(z21)] : [txnOf(z11)]
     server.history.plant({ currentEpoch: 2, acceptedEpoch: 2, log })
-    if (id === 2) server.lastSeen = parseMembership(proposed)
+    if (id === 2) server.lastSeen = membershipOf({ voters: [2, 4], version: z21 })
     return server
   })
   for (const server of servers) server.start()

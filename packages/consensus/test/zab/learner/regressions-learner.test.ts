@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { JuteError, JuteWriter, makeZxid, PacketType, utf8Encode } from '@quorate/protocol'
-import { acceptEpoch, RoleFixture, txnOf } from '../role-fixture.ts'
+import { acceptEpoch, RoleFixture } from '../role-fixture.ts'
+import { inEpoch1, txnOf } from '../../world/transactions.ts'
 
 const [z11, z12, z13, z14] = [1, 2, 3, 4].map((counter) => makeZxid(1, counter))
 const [z20, z21, z22] = [0, 1, 2].map((counter) => makeZxid(2, counter))
-const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
 
 /** A learner that has 1:1, and has accepted epoch 2. */
 function learnerOf(
@@ -321,7 +321,7 @@ test('ZOOKEEPER-3575, 4074: a learner goes on and then leaves a leader that take
   leader.send(PacketType.newLeader, z20)
   fixture.endTurn()
   assert.deepEqual(fixture.completeAll(), ['syncs the log to 1:2', 'writes currentEpoch 2'])
-  fixture.advance(10_000)
+  fixture.run(10_000)
   assert.equal(fixture.end?.code, 'LEADER_SILENT')
 })
 
@@ -331,10 +331,10 @@ test('a leader that is silent is left, but not while this server’s own disk wo
   propose(leader, z12)
   leader.send(PacketType.newLeader, z20)
   fixture.endTurn()
-  fixture.advance(10_000)
+  fixture.run(10_000)
   assert.ok(!fixture.isOver)
   fixture.completeAll()
-  fixture.advance(10_000)
+  fixture.run(10_000)
   assert.equal(fixture.end?.code, 'LEADER_SILENT')
 })
 

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeLeaderInfo, makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
-import { follow, RoleFixture, serveLearner, txnOf } from '../role-fixture.ts'
+import { follow, RoleFixture, serveLearner } from '../role-fixture.ts'
+import { inEpoch1, txnOf } from '../../world/transactions.ts'
 
 const z11 = makeZxid(1, 1)
 const z20 = makeZxid(2, 0)
@@ -15,7 +16,7 @@ function serving(
   silentLeaderLimit: number,
 ): { fixture: RoleFixture; leader: ReturnType<RoleFixture['learn']> } {
   const fixture = new RoleFixture({
-    disk: { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(z11)] },
+    disk: { ...inEpoch1, log: [txnOf(z11)] },
     options: { syncLimit: syncTicks, silentLeaderLimit },
   })
   const leader = fixture.learn()
@@ -30,7 +31,7 @@ function serving(
 
 function msUntilLeft(fixture: RoleFixture): number {
   const sinceMs = fixture.nowMs
-  while (!fixture.isOver && fixture.nowMs < sinceMs + 100 * tickMs) fixture.advance(1)
+  while (!fixture.isOver && fixture.nowMs < sinceMs + 100 * tickMs) fixture.run(1)
   assert.equal(fixture.end?.code, 'LEADER_SILENT')
   return fixture.nowMs - sinceMs
 }
@@ -38,10 +39,10 @@ function msUntilLeft(fixture: RoleFixture): number {
 test('a leader that pings whatever its disk does is given up when the limit is over, wherever in a tick that is', () => {
   for (const offsetMs of [0, 1, 37, tickMs / 2 - 1]) {
     const { fixture, leader } = serving(PeerCapability.steadyPings, 2)
-    fixture.advance(offsetMs)
+    fixture.run(offsetMs)
     for (let pings = 0; pings < 10; pings++) {
       leader.send(PacketType.ping, z11)
-      fixture.advance(2 * tickMs - 1)
+      fixture.run(2 * tickMs - 1)
     }
     assert.equal(fixture.isOver, false)
     leader.send(PacketType.ping, z11)
@@ -57,27 +58,27 @@ test('a leader that pings twice a tick is given a whole one at least', () => {
 
 test('a part of a packet is a sign of the leader when the limit is over', () => {
   const { fixture, leader } = serving(PeerCapability.steadyPings, 2)
-  fixture.advance(30)
+  fixture.run(30)
   leader.send(PacketType.ping, z11)
-  fixture.advance(2 * tickMs - 10)
+  fixture.run(2 * tickMs - 10)
   leader.sendRaw(new Uint8Array([0, 0]))
-  fixture.advance(2 * tickMs)
+  fixture.run(2 * tickMs)
   assert.equal(fixture.isOver, false)
-  fixture.advance(10)
+  fixture.run(10)
   assert.equal(fixture.isOver, true)
 })
 
 test('the time in which a server itself stood still is no silence of its leader', () => {
   const { fixture, leader } = serving(PeerCapability.steadyPings, 2)
   leader.send(PacketType.ping, z11)
-  fixture.advance(tickMs)
+  fixture.run(tickMs)
   // As long as that takes: a leader in the same place has pinged nobody meanwhile.
   fixture.stall(20 * tickMs)
   assert.equal(fixture.isOver, false)
   leader.send(PacketType.ping, z11)
-  fixture.advance(2 * tickMs - 1)
+  fixture.run(2 * tickMs - 1)
   assert.equal(fixture.isOver, false)
-  fixture.advance(1)
+  fixture.run(1)
   assert.equal(fixture.isOver, true)
 })
 
@@ -96,7 +97,7 @@ test('any other leader is given syncLimit, and so is this one where that is aske
 for (const offsetMs of [0, 7, tickMs / 2 + 7])
   test(`a leader that is cut off ${offsetMs} ms behind a tick stops serving when syncLimit is over`, () => {
     const fixture = new RoleFixture({
-      disk: { currentEpoch: 1, acceptedEpoch: 1, log: [txnOf(z11)] },
+      disk: { ...inEpoch1, log: [txnOf(z11)] },
       options: { syncLimit: syncTicks },
     })
     const leader = fixture.lead()
@@ -105,15 +106,15 @@ for (const offsetMs of [0, 7, tickMs / 2 + 7])
     fixture.endTurn()
     assert.ok(fixture.isServing)
     for (let halfTicks = 0; halfTicks < 4 * syncTicks; halfTicks++) {
-      fixture.advance(tickMs / 2)
+      fixture.run(tickMs / 2)
       peer.send(PacketType.ping, z11)
     }
     assert.equal(fixture.isOver, false)
-    fixture.advance(offsetMs)
+    fixture.run(offsetMs)
     peer.send(PacketType.ping, z11)
     // The connection stays open, as where a cable is pulled.
     const cutOffAtMs = fixture.nowMs
-    while (!fixture.isOver) fixture.advance(1)
+    while (!fixture.isOver) fixture.run(1)
     assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
     assert.equal(fixture.nowMs - cutOffAtMs, syncTicks * tickMs)
   })
@@ -121,6 +122,6 @@ for (const offsetMs of [0, 7, tickMs / 2 + 7])
 test('an observer that is to come late to its leader does so, however late that is', () => {
   const fixture = new RoleFixture({ options: { initLimit: 2, observerReconnectDelayMs: 10_000 } })
   fixture.learn(true)
-  fixture.advance(10_000)
+  fixture.run(10_000)
   assert.deepEqual(fixture.dialled, ['leader 3'])
 })

@@ -25,50 +25,47 @@
  *     until 2 appends 2:4           …to its log, durably or not
  *     wipe 2 | transfer 1 2         the disk is replaced by an empty one; the leader hands over
  */
-import { ErrorCode, makeZxid, OpCode, type SessionId, type Zxid } from '@quorate/protocol'
+import { ErrorCode, OpCode, type SessionId, type Zxid } from '@quorate/protocol'
 import {
   type ForwardedRequest,
-  memberHardState,
   type LearnerTerm,
+  memberHardState,
   type Membership,
-  parseMembership,
   type Proposal,
   type ZabOptions,
 } from '@quorate/consensus'
-import { zxidText } from '../zab/memory-history.ts'
-import { type ZabServer, ZabWorld } from '../zab/zab-world.ts'
+import { zxidText } from '../world/memory-history.ts'
+import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { MessageTrace } from './message-trace.ts'
 import { PacketTrace } from './packet-trace.ts'
-import type { TranscriptWorld } from './transcript.ts'
-import { textTxn } from '../zab/text-txn.ts'
+import { type Command, pairIn, TranscriptPlayer, valuesIn, zxidIn } from './transcript.ts'
+import { textTransaction } from '../world/transactions.ts'
+import { membershipOf, serverLine } from '../world/memberships.ts'
+import type { MemoryServer } from '../world/memory-server.ts'
 
-type Command = (words: readonly string[]) => void
-
-export class ZabTranscript implements TranscriptWorld {
-  #lines: string[] = []
-  /** The same packets to several servers are one line. */
-  #sending: { readonly text: string; readonly from: number; readonly to: number[] } | undefined
+export class EnsembleTranscript extends TranscriptPlayer {
   readonly #traces = new Map<string, PacketTrace | MessageTrace>()
   #areMessagesShown = true
   #favoured: number | undefined
   #arePingsShown = false
   #membership: Membership | undefined
   #options: Partial<ZabOptions> = {}
-  readonly #world: ZabWorld
-  readonly #commands: ReadonlyMap<string, Command> = new Map<string, Command>([
+  readonly #consensus: 'raft' | 'paxos' | undefined
+  readonly #world: MemoryEnsemble
+  protected readonly commands: ReadonlyMap<string, Command> = new Map<string, Command>([
     ['servers', (words) => this.#servers(words)],
-    ['server', (words) => this.#server(words)],
+    ['server', ([id]) => this.#add(Number(id))],
     ['history', (words) => this.#history(words)],
     ['start', (words) => words.forEach((id) => this.#at(id).start())],
     ['crash', (words) => words.forEach((id) => this.#at(id).crash())],
     ['run', ([ms]) => this.#world.run(Number(ms))],
     ['until', (words) => this.#until(words)],
     ['submit', ([id, ...texts]) => texts.forEach((text) => this.#at(id).submit(text))],
-    ['hold', (words) => words.forEach((path) => this.#world.hold(...pathIn(path)))],
-    ['release', (words) => words.forEach((path) => this.#world.release(...pathIn(path)))],
+    ['hold', (words) => words.forEach((path) => this.#world.hold(...pairIn(path)))],
+    ['release', (words) => words.forEach((path) => this.#world.release(...pairIn(path)))],
     ['hold-disk', (words) => words.forEach((id) => (this.#at(id).isDiskHeld = true))],
     ['complete', ([id, count]) => this.#complete(this.#at(id), Number(count ?? 1))],
-    ['release-disk', (words) => words.forEach((id) => this.#releaseDisk(this.#at(id)))],
+    ['release-disk', (words) => words.forEach((id) => this.#at(id).releaseDisk())],
     ['cut', ([pair]) => this.#world.cut(...pairIn(pair))],
     ['heal', ([pair]) => this.#world.heal(...pairIn(pair))],
     ['sync', ([id]) => this.#learnerTerm(id).sync(requestOf(OpCode.sync))],
@@ -87,47 +84,31 @@ export class ZabTranscript implements TranscriptWorld {
   ])
 
   constructor(consensus?: 'raft' | 'paxos') {
-    this.#world = new ZabWorld({
-      ...(consensus === undefined ? {} : { consensus }),
+    super()
+    this.#consensus = consensus
+    this.#world = new MemoryEnsemble({
+      consensus,
       random: (id) => (id === this.#favoured ? 0 : 0.4 + id / 20),
       observer: {
         sent: (from, to, bytes, connection) => this.#sent(from, to, bytes, connection),
-        completed: (id, operation) => this.#trace(`${id} ${operation}`),
-        termStarted: (id, term) => this.#trace(`${id} serves: ${term.role}, epoch ${term.epoch}`),
-        termEnded: (id, reason) => this.#trace(`${id} serves no more: ${reason}`),
-        delivered: (id, proposal) => this.#trace(`${id} delivers ${zxidText(proposal.zxid)}`),
-        told: (id, what) => this.#trace(`${id} is told: ${what}`),
-        membershipChanged: (id, text) => this.#trace(`${id} activates ${membersText(text)}`),
+        completed: (id, operation) => this.trace(`${id} ${operation}`),
+        termStarted: (id, term) => this.trace(`${id} serves: ${term.role}, epoch ${term.epoch}`),
+        termEnded: (id, reason) => this.trace(`${id} serves no more: ${reason}`),
+        delivered: (id, proposal) => this.trace(`${id} delivers ${zxidText(proposal.zxid)}`),
+        hostCalled: (id, what) => this.trace(`${id} is told: ${what}`),
+        membershipChanged: (id, text) => this.trace(`${id} activates ${membersText(text)}`),
         reported: (id, { code, message }) => {
-          if (shownReports.has(code)) this.#trace(`${id} reports ${code}: ${message}`)
+          if (shownReports.has(code)) this.trace(`${id} reports ${code}: ${message}`)
         },
       },
     })
-  }
-
-  run(words: readonly string[]): readonly string[] {
-    this.#lines = []
-    const command = this.#commands.get(words[0])
-    if (command === undefined) throw new Error(`there is no command ${words[0]}`)
-    try {
-      command(words.slice(1))
-    } catch (error) {
-      this.#trace(`error: ${(error as Error).message}`)
-    }
-    this.#endSending()
-    return this.#lines
-  }
-
-  #trace(line: string): void {
-    this.#endSending()
-    this.#lines.push(line)
   }
 
   #sent(from: number, to: number, bytes: Uint8Array, connection: number): void {
     const key = `${connection} ${from}`
     let trace = this.#traces.get(key)
     if (trace === undefined) {
-      const { consensus } = this.#world
+      const consensus = this.#consensus
       const arePingsShown = (): boolean => this.#arePingsShown
       trace =
         consensus === undefined
@@ -136,23 +117,10 @@ export class ZabTranscript implements TranscriptWorld {
       this.#traces.set(key, trace)
     }
     const text = trace.take(bytes).join(' · ')
-    if (text === '' || !this.#areMessagesShown) return
-    const sending = this.#sending
-    if (sending?.from === from && sending.text === text) sending.to.push(to)
-    else {
-      this.#endSending()
-      this.#sending = { text, from, to: [to] }
-    }
+    if (text !== '' && this.#areMessagesShown) this.traceMessage(from, to, text)
   }
 
-  #endSending(): void {
-    const sending = this.#sending
-    this.#sending = undefined
-    if (sending !== undefined)
-      this.#lines.push(`${sending.from} -> ${sending.to.join(' ')}: ${sending.text}`)
-  }
-
-  #at(id: string): ZabServer {
+  #at(id: string): MemoryServer {
     return this.#world.server(Number(id))
   }
 
@@ -167,12 +135,14 @@ export class ZabTranscript implements TranscriptWorld {
     const names = words.filter((word) => !word.includes('='))
     const observersAt = names.indexOf('observers')
     const ids = names.map(Number).filter((id) => id > 0)
-    const isObserver = (id: number): boolean =>
-      observersAt !== -1 && names.indexOf(`${id}`) > observersAt
-    const lines = ids.map((id) => serverLine(id, isObserver(id)))
-    const groups = values.get('groups')?.replaceAll(',', ':').split('/') ?? []
-    lines.push(...groups.map((group, at) => `group.${at + 1}=${group}`))
-    this.#membership = parseMembership([...lines, 'version=0'].join('\n'))
+    const observers =
+      observersAt === -1 ? [] : ids.filter((id) => names.indexOf(`${id}`) > observersAt)
+    const voters = ids.filter((id) => !observers.includes(id))
+    const groups = values
+      .get('groups')
+      ?.split('/')
+      .map((group) => group.split(',').map(Number))
+    this.#membership = membershipOf({ voters, observers, groups })
     this.#options = {
       commitLogCount: Number(values.get('window') ?? 500),
       snapshotSizeFactor: Number(values.get('diskPart') ?? 0.33),
@@ -183,11 +153,6 @@ export class ZabTranscript implements TranscriptWorld {
       standaloneEnabled: false,
     }
     for (const id of ids) this.#add(id)
-  }
-
-  /** A server that is no member yet. */
-  #server([id]: readonly string[]): void {
-    this.#add(Number(id))
   }
 
   #add(id: number): void {
@@ -207,8 +172,8 @@ export class ZabTranscript implements TranscriptWorld {
     const snapshot = snapshotZxid === 0 ? [] : [proposalOf(snapshotZxid)]
     history.sizes = { snapshotBytes, logBytes }
     history.plant({ log, snapshot, snapshotZxid, currentEpoch, acceptedEpoch })
-    const { consensus: engine } = this.#world
-    if (engine !== 'raft' && engine !== 'paxos') return
+    const engine = this.#consensus
+    if (engine === undefined) return
     const state = memberHardState({ engine, clusterId: '0123456789abcdef', epoch: currentEpoch })
     history.hardState = engine === 'raft' ? state : { ...state, acceptedEpoch }
   }
@@ -227,24 +192,19 @@ export class ZabTranscript implements TranscriptWorld {
     this.#world.runUntil(() => servers.every(isSo))
   }
 
-  #complete(server: ZabServer, count: number): void {
+  #complete(server: MemoryServer, count: number): void {
     for (let i = 0; i < count; i++)
       if (!server.completeNext()) throw new Error(`no operation of server ${server.id} waits`)
-  }
-
-  #releaseDisk(server: ZabServer): void {
-    server.isDiskHeld = false
-    while (server.completeNext());
   }
 
   #revalidate(id: string, session: string): void {
     this.#learnerTerm(id).revalidate(BigInt(session) as SessionId, 4_000)
   }
 
-  #confirm(server: ZabServer): void {
+  #confirm(server: MemoryServer): void {
     const { term } = server
     if (term?.role !== 'leading') throw new Error(`${server.id} does not lead`)
-    term.confirmLeadership(() => this.#trace(`${server.id} is confirmed`))
+    term.confirmLeadership(() => this.trace(`${server.id} is confirmed`))
   }
 
   #reconfigure([id, ...words]: readonly string[]): void {
@@ -256,27 +216,20 @@ export class ZabTranscript implements TranscriptWorld {
       leaving: values.get('remove'),
       newMembers: newMembers === undefined ? undefined : serverLines(newMembers),
     })
-    if (outcome < 0) this.#trace(`refused: ${nameOfError(outcome)}`)
+    if (outcome < 0) this.trace(`refused: ${nameOfError(outcome)}`)
   }
 
   #state(): void {
-    for (const {
-      id,
-      isUp,
-      term,
-      engine,
-      member,
-      waitingOperations,
-    } of this.#world.servers.values()) {
+    for (const { id, isUp, term, engine, member, waitingOperations } of this.#world.servers) {
       const role =
         term === undefined ? `${(engine ?? member)?.state}` : `${term.role}, epoch ${term.epoch}`
       const waits = waitingOperations.length === 0 ? '' : `; waits: ${waitingOperations.join(', ')}`
-      this.#trace(`${id} ${isUp ? role : 'down'}${waits}`)
+      this.trace(`${id} ${isUp ? role : 'down'}${waits}`)
     }
   }
 
   #logs(): void {
-    for (const { id, history } of this.#world.servers.values()) {
+    for (const { id, history } of this.#world.servers) {
       const applied = history.applied.map(({ zxid }) => zxidText(zxid)).join(' ')
       const log = history.log.map(({ zxid }) => zxidText(zxid)).join(' ')
       const same = log === applied || history.snapshotZxid > 0 ? '' : `; log ${log}`
@@ -289,7 +242,7 @@ export class ZabTranscript implements TranscriptWorld {
       }
       const epochs =
         engine === 'raft' ? `term ${epoch}` : `epoch ${epoch}, accepted ${acceptedEpoch}`
-      this.#trace(`${id} ${applied}${same}${behind}; ${epochs}`)
+      this.trace(`${id} ${applied}${same}${behind}; ${epochs}`)
     }
   }
 }
@@ -310,15 +263,16 @@ const shownReports: ReadonlySet<string> = new Set([
   'ZXID_ROLLOVER',
 ])
 
-function serverLine(id: number, isObserver: boolean): string {
-  return `server.${id}=s${id}:2888:3888:${isObserver ? 'observer' : 'participant'};2181`
-}
-
 /** Out of `1,2:observer`. */
 function serverLines(text: string): string {
   return text
     .split(',')
-    .map((word) => serverLine(Number.parseInt(word, 10), word.endsWith(':observer')))
+    .map((word) =>
+      serverLine(
+        Number.parseInt(word, 10),
+        word.endsWith(':observer') ? 'observer' : 'participant',
+      ),
+    )
     .join(',')
 }
 
@@ -331,7 +285,7 @@ function zxidsIn(text: string): readonly Zxid[] {
 }
 
 function proposalOf(zxid: Zxid): Proposal {
-  return { zxid, bytes: textTxn(zxid, `t${zxidText(zxid)}`) }
+  return { zxid, bytes: textTransaction(zxid, `t${zxidText(zxid)}`) }
 }
 
 function requestOf(type: number): ForwardedRequest {
@@ -354,25 +308,4 @@ function membersText(text: string): string {
 
 function nameOfError(code: number): string {
   return Object.entries(ErrorCode).find(([, value]) => value === code)?.[0] ?? `${code}`
-}
-
-function pathIn(text: string): [number, number] {
-  const [from, to] = text.split('->').map(Number)
-  return [from, to]
-}
-
-function pairIn(text: string): [number, number] {
-  const [a, b] = text.split('-').map(Number)
-  return [a, b]
-}
-
-function valuesIn(words: readonly string[]): ReadonlyMap<string, string> {
-  return new Map(
-    words.filter((word) => word.includes('=')).map((word) => word.split('=') as [string, string]),
-  )
-}
-
-function zxidIn(text: string): Zxid {
-  const [epoch, counter] = text.split(':').map(Number)
-  return makeZxid(epoch, counter)
 }

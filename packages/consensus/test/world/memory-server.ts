@@ -1,14 +1,15 @@
-/** One server of a {@link ZabWorld}: an engine over a history in memory, and a replica that does nothing but keep what it is told. */
+/** One server of a `MemoryEnsemble`: an engine, its history in memory, and a replica that only records the engine's calls. */
 import {
-  type Clock,
   type ConsensusHost,
-  type ConsensusName,
   createEngine,
+  type Dialling,
+  type DialListener,
   type Engine,
   engineDefaults,
-  type DialListener,
-  type Dialling,
+  type EngineName,
+  type LeaderHost,
   type LeaderTerm,
+  type LearnerHost,
   type LearnerTerm,
   type Membership,
   type PeerLink,
@@ -16,34 +17,27 @@ import {
   type Proposal,
   type ReconfigurationRequest,
   type Term,
-  ZabEngine,
   zabDefaults,
+  ZabEngine,
   type ZabOptions,
+  type ZabReport,
 } from '@quorate/consensus'
-import {
-  encode,
-  isWellFormedTxn,
-  type Notification,
-  OpCode,
-  type SessionId,
-  txn,
-  type Zxid,
-} from '@quorate/protocol'
-import { MemoryHistory } from './memory-history.ts'
+import { isWellFormedTxn, type Notification, type SessionId } from '@quorate/protocol'
+import type { MemoryHistory } from './memory-history.ts'
 import { MemoryLink } from './memory-link.ts'
-import type { ZabWorld } from './zab-world.ts'
-import { textTxn } from './text-txn.ts'
+import type { MemoryEnsemble } from './memory-ensemble.ts'
+import { reconfigTxn, textTransaction } from './transactions.ts'
+import { MemoryNode } from './memory-network.ts'
 
 interface Operation {
   readonly what: string
   readonly run: () => void
 }
 
-export class ZabServer implements ConsensusHost {
-  readonly id: number
+export class MemoryServer extends MemoryNode implements ConsensusHost {
   readonly history: MemoryHistory
-  committed: Membership
-  lastSeen: Membership
+  /** Takes the place of the recording replica. */
+  replica: Omit<ConsensusHost, 'requestTurnEnd'> | undefined
   term: Term | undefined
   /** What was delivered in terms since the last start. */
   delivered: Proposal[] = []
@@ -51,39 +45,38 @@ export class ZabServer implements ConsensusHost {
   /** In place of {@link engine}, in a world that names its engine. */
   member: Engine | undefined
   /** Overrides the world's engine for this server. */
-  consensus: ConsensusName | undefined
+  consensus: EngineName | undefined
   /** Changes of the options for the next start. */
   overrides: Partial<ZabOptions> = {}
-  life = 0
-  isUp = false
-  /** Then the disk's operations wait for {@link completeNext}. */
+  /** If set, disk operations wait for {@link completeNext}. */
   isDiskHeld = false
-  readonly #world: ZabWorld
+  readonly #world: MemoryEnsemble
   readonly #options: ZabOptions
   readonly #links = new Set<MemoryLink>()
   #isTurnEndDue = false
   #operations: Operation[] = []
   #touched: { readonly session: bigint; readonly timeoutMs: number }[] = []
 
-  constructor(world: ZabWorld, id: number, membership: Membership, options: Partial<ZabOptions>) {
+  constructor(
+    world: MemoryEnsemble,
+    id: number,
+    membership: Membership,
+    options: Partial<ZabOptions>,
+  ) {
+    super(world, id, membership)
     this.#world = world
-    this.id = id
-    this.committed = membership
-    this.lastSeen = membership
     this.#options = { ...zabDefaults, tickTimeMs: 200, serverId: id, ...options }
-    this.history = new MemoryHistory((what, run) => this.#later({ what, run }))
+    this.history = new world.History((what, run) => this.#later({ what, run }))
   }
 
   start(): void {
     this.isUp = true
-    const { id } = this
-    const world = this.#world
-    const consensus = this.consensus ?? world.consensus
+    const consensus = this.consensus ?? this.#world.consensus
     if (consensus !== undefined) return this.#startMember(consensus)
     this.engine = new ZabEngine(this.#options, {
-      clock: this.#clock(),
+      clock: this,
       history: this.history,
-      memberships: this.#memberships(),
+      memberships: this,
       election: {
         hasDelivered: true,
         send: (to, notification) => this.#notify(to, notification),
@@ -94,14 +87,13 @@ export class ZabServer implements ConsensusHost {
       dial: (serverId, listener) => this.#dialQuorumPort(serverId, listener),
       dialMaster: (serverId, listener) =>
         this.#dial(serverId, listener, ({ engine }, link) => engine!.acceptObserver(link)),
-      report: (report) => world.observer.reported?.(id, report),
+      report: (report) => this.#report(report),
     })
     this.engine.start()
   }
 
-  crash(): void {
-    this.life++
-    this.isUp = false
+  override crash(): void {
+    super.crash()
     this.term = undefined
     this.engine = undefined
     this.member = undefined
@@ -119,7 +111,7 @@ export class ZabServer implements ConsensusHost {
   submit(text: string): number {
     const term = this.#leaderTerm
     const zxid = term.nextZxid()
-    term.submit({ zxid, bytes: textTxn(zxid, text) })
+    term.submit({ zxid, bytes: textTransaction(zxid, text) })
     return zxid
   }
 
@@ -143,39 +135,47 @@ export class ZabServer implements ConsensusHost {
     return zxid
   }
 
-  /** A client of this learner is heard of. */
+  /** Records activity of a session on this learner. */
   touch(session: bigint, timeoutMs: number): void {
     this.#touched.push({ session, timeoutMs })
   }
 
-  leadingStarted(term: LeaderTerm): ReturnType<ConsensusHost['leadingStarted']> {
+  leadingStarted(term: LeaderTerm): LeaderHost {
     this.#termStarted(term)
+    return this.#applying(this.replica?.leadingStarted(term) ?? this.#leaderHost(term))
+  }
+
+  learningStarted(term: LearnerTerm): LearnerHost {
+    this.#termStarted(term)
+    return this.#applying(this.replica?.learningStarted(term) ?? this.#learnerHost())
+  }
+
+  #leaderHost(term: LeaderTerm): LeaderHost {
     return {
-      deliver: (proposal) => this.#deliver(proposal),
+      deliver() {},
       requestForwarded: ({ serverId }, { type, body }) =>
-        this.#told(`request of type ${type} by server ${serverId}, ${body.length} bytes`),
+        this.#trace(`request of type ${type} by server ${serverId}, ${body.length} bytes`),
       syncAsked: (learner) => {
-        this.#told(`sync asked by server ${learner.serverId}`)
+        this.#trace(`sync asked by server ${learner.serverId}`)
         term.confirmLeadership(() => term.answerSync(learner))
       },
       revalidationAsked: (learner, session, timeoutMs) => {
-        this.#told(`session ${session} (${timeoutMs} ms) came to server ${learner.serverId}`)
+        this.#trace(`session ${session} (${timeoutMs} ms) came to server ${learner.serverId}`)
         term.answerRevalidation(learner, session, true)
       },
       sessionTouched: ({ serverId }, session, timeoutMs) =>
-        this.#told(`session ${session} (${timeoutMs} ms) heard of by server ${serverId}`),
-      learnerLeft: ({ serverId }) => this.#told(`server ${serverId} left`),
+        this.#trace(`session ${session} (${timeoutMs} ms) heard of by server ${serverId}`),
+      learnerLeft: ({ serverId }) => this.#trace(`server ${serverId} left`),
     }
   }
 
-  learningStarted(term: LearnerTerm): ReturnType<ConsensusHost['learningStarted']> {
-    this.#termStarted(term)
+  #learnerHost(): LearnerHost {
     return {
-      deliver: (proposal) => this.#deliver(proposal),
-      syncAnswered: () => this.#told('sync answered'),
+      deliver() {},
+      syncAnswered: () => this.#trace('sync answered'),
       revalidated: (session, isValid) =>
-        this.#told(`session ${session} is ${isValid ? 'valid' : 'invalid'}`),
-      sessionMoved: (session) => this.#told(`session ${session} is elsewhere`),
+        this.#trace(`session ${session} is ${isValid ? 'valid' : 'invalid'}`),
+      sessionMoved: (session) => this.#trace(`session ${session} is elsewhere`),
       takeTouches: (touch) => {
         for (const { session, timeoutMs } of this.#touched) touch(session as SessionId, timeoutMs)
         this.#touched = []
@@ -185,6 +185,7 @@ export class ZabServer implements ConsensusHost {
 
   termEnded(reason: string): void {
     this.term = undefined
+    this.replica?.termEnded(reason)
     this.#world.observer.termEnded?.(this.id, reason)
   }
 
@@ -195,7 +196,7 @@ export class ZabServer implements ConsensusHost {
   requestTurnEnd(): void {
     if (this.#isTurnEndDue) return
     this.#isTurnEndDue = true
-    this.#whileAlive(0, () => {
+    this.after(0, () => {
       this.#isTurnEndDue = false
       this.engine?.turnEnded()
       this.member?.turnEnded()
@@ -232,24 +233,29 @@ export class ZabServer implements ConsensusHost {
     return operation !== undefined
   }
 
-  #startMember(consensus: ConsensusName): void {
+  releaseDisk(): void {
+    this.isDiskHeld = false
+    while (this.completeNext());
+  }
+
+  #startMember(consensus: EngineName): void {
     const { id, history } = this
     const world = this.#world
     this.member = createEngine(
       consensus,
       { ...engineDefaults, ...this.#options, ...this.overrides },
       {
-        clock: this.#clock(),
+        clock: this,
         log: history,
         snapshots: history,
         hardState: history,
-        memberships: this.#memberships(),
+        memberships: this,
         host: this,
         dial: (port, serverId, listener) =>
           port === 'quorum'
             ? this.#dialQuorumPort(serverId, listener)
             : this.#dial(serverId, listener, ({ member }, link) => member!.accept(port, link)),
-        report: (report) => world.observer.reported?.(id, report),
+        report: (report) => this.#report(report),
         random: () => world.random(id),
         isWellFormed: isWellFormedTxn,
       },
@@ -257,19 +263,13 @@ export class ZabServer implements ConsensusHost {
     this.member.start()
   }
 
-  #clock(): Clock {
-    const world = this.#world
-    return {
-      get nowMs() {
-        return world.nowMs
-      },
-      after: (delayMs, run) => this.#whileAlive(delayMs, run),
-    }
-  }
-
   #later(operation: Operation): void {
     if (this.isDiskHeld) this.#operations.push(operation)
-    else this.#whileAlive(this.#world.diskDelayMs(), () => this.#complete(operation))
+    else
+      this.after(this.#world.diskDelayMs(), () => {
+        if (this.isDiskHeld) this.#operations.push(operation)
+        else this.#complete(operation)
+      })
   }
 
   #complete({ what, run }: Operation): void {
@@ -282,8 +282,8 @@ export class ZabServer implements ConsensusHost {
     return this.term
   }
 
-  #told(what: string): void {
-    this.#world.observer.told?.(this.id, what)
+  #trace(what: string): void {
+    this.#world.observer.hostCalled?.(this.id, what)
   }
 
   #termStarted(term: Term): void {
@@ -291,40 +291,26 @@ export class ZabServer implements ConsensusHost {
     this.#world.observer.termStarted?.(this.id, term)
   }
 
-  #deliver(proposal: Proposal): void {
-    this.history.apply(proposal)
-    this.delivered.push({ zxid: proposal.zxid, bytes: proposal.bytes.slice() })
-    this.#world.observer.delivered?.(this.id, proposal)
-  }
-
-  #whileAlive(delayMs: number, run: () => void): { cancel(): void } {
-    const { life } = this
-    return this.#world.after(delayMs, () => {
-      if (life === this.life) run()
-    })
-  }
-
-  #memberships(): ConstructorParameters<typeof ZabEngine>[1]['memberships'] {
-    const get = (): ZabServer => this
-    return {
-      get committed() {
-        return get().committed
-      },
-      get lastSeen() {
-        return get().lastSeen
-      },
-      setCommitted: (membership) => {
-        this.committed = membership
-      },
-      setLastSeen: (membership) => {
-        this.lastSeen = membership
-      },
+  /** Applies each delivered transaction to the history before the host sees it. */
+  #applying<Host extends LeaderHost | LearnerHost>(host: Host): Host {
+    const deliver = ({ zxid, bytes }: Proposal): void => {
+      const proposal = { zxid, bytes: bytes.slice() }
+      this.history.apply(proposal)
+      this.delivered.push(proposal)
+      this.#world.observer.delivered?.(this.id, proposal)
+      host.deliver(proposal)
     }
+    return { ...host, deliver }
+  }
+
+  #report(report: ZabReport): void {
+    this.#world.reports.push({ ...report, serverId: this.id })
+    this.#world.observer.reported?.(this.id, report)
   }
 
   #notify(to: number, notification: Notification): void {
     this.#world.after(this.#world.delayMs(), () => {
-      const target = this.#world.servers.get(to)
+      const target = this.#world.serverById.get(to)
       if (!this.isUp || this.#world.isCut(this.id, to)) return
       if (target?.engine === undefined) this.engine?.voterUnreachable(to)
       else target.engine.notificationReceived(this.id, notification)
@@ -333,8 +319,8 @@ export class ZabServer implements ConsensusHost {
 
   #dialQuorumPort(serverId: number, listener: DialListener): Dialling {
     const failure = this.#world.brokenQuorumPorts.get(serverId)
-    if (failure === 'refuses') return this.#whileAlive(1, () => listener.failed('refused'))
-    if (failure === 'drops') return this.#whileAlive(5_000, () => listener.failed('timed out'))
+    if (failure === 'refuses') return this.after(1, () => listener.failed('refused'))
+    if (failure === 'drops') return this.after(5_000, () => listener.failed('timed out'))
     return this.#dial(serverId, listener, ({ engine, member }, link) => {
       if (failure === undefined) return engine?.accept(link) ?? member!.accept('quorum', link)
       if (failure === 'closes') link.close()
@@ -345,10 +331,10 @@ export class ZabServer implements ConsensusHost {
   #dial(
     serverId: number,
     listener: DialListener,
-    accept: (target: ZabServer, link: PeerLink) => PeerLinkListener,
+    accept: (target: MemoryServer, link: PeerLink) => PeerLinkListener,
   ): Dialling {
-    return this.#whileAlive(this.#world.delayMs(), () => {
-      const target = this.#world.servers.get(serverId)
+    return this.after(this.#world.delayMs(), () => {
+      const target = this.#world.serverById.get(serverId)
       if (target?.isUp !== true || this.#world.isCut(this.id, serverId))
         return listener.failed('the connection was refused')
       const connection = ++this.#world.connectionCount
@@ -362,13 +348,4 @@ export class ZabServer implements ConsensusHost {
       near.listener = listener.opened(near)
     })
   }
-}
-
-export function reconfigTxn(zxid: Zxid, text: string): Uint8Array {
-  const data = new TextEncoder().encode(text)
-  return encode(txn, {
-    header: { clientId: 1n as SessionId, cxid: 1, zxid, time: 0, type: OpCode.reconfig },
-    body: { type: OpCode.reconfig, path: '/zookeeper/config', data, version: -1 },
-    digest: undefined,
-  })
 }

@@ -4,37 +4,38 @@
  * 1. An epoch has one leader.
  * 2. All deliver the same transactions in the same order; what was delivered anywhere a later leader has from its start.
  * 3. What a leader delivers, and what it starts with, is on the disks of a quorum; so is the epoch that it starts with.
- * 4. Who is confirmed as leader, or has its sync answered, has everything that was delivered anywhere before it asked.
+ * 4. A leader that is confirmed, or a learner whose sync is answered, has everything that was delivered anywhere before it asked.
  */
 import assert from 'node:assert/strict'
 import type { Proposal, QuorumSystem, Term } from '@quorate/consensus'
 import { zxidText } from './memory-history.ts'
-import type { ZabServer, ZabWorld } from './zab-world.ts'
+import type { MemoryEnsemble } from './memory-ensemble.ts'
+import type { MemoryServer } from './memory-server.ts'
 
 export class Agreement {
   /** What was delivered in terms, by all servers together. */
   readonly order: Proposal[] = []
   confirmations = 0
   syncs = 0
-  readonly #world: () => ZabWorld
+  readonly #world: () => MemoryEnsemble
   readonly #leaderByEpoch = new Map<number, number>()
-  /** Of each learner's unanswered syncs: what had been delivered when it asked. */
+  /** For each unanswered sync of a learner, the number of transactions delivered when it asked. */
   readonly #askedBySync = new Map<number, number[]>()
 
   /** What each server had promised and logged when it last lost its disk. */
   readonly #lostById = new Map<number, { readonly epoch: number; readonly zxid: number }>()
 
-  constructor(world: () => ZabWorld) {
+  constructor(world: () => MemoryEnsemble) {
     this.#world = world
   }
 
   /** A leader may still count what the server had acknowledged. */
-  diskLost({ id }: ZabServer): void {
+  diskLost({ id }: MemoryServer): void {
     if (this.#world().consensus !== undefined)
       this.#lostById.set(id, { epoch: this.#epochAt(id), zxid: this.#durableAt(id) })
   }
 
-  termStarted(server: ZabServer, term: Term): void {
+  termStarted(server: MemoryServer, term: Term): void {
     const { id, history } = server
     this.#askedBySync.set(id, [])
     if (term.role === 'leading') this.#leadingStarted(server, term.epoch)
@@ -49,7 +50,7 @@ export class Agreement {
     if (term.role === 'leading') this.order.push(...history.applied.slice(this.order.length))
   }
 
-  delivered(server: ZabServer, proposal: Proposal): void {
+  delivered(server: MemoryServer, proposal: Proposal): void {
     const at = server.history.applied.length - 1
     if (at < this.order.length) this.#sameAt(server, at, proposal)
     else {
@@ -60,7 +61,7 @@ export class Agreement {
   }
 
   /** A leader asks for proof that it leads. */
-  confirm(server: ZabServer): void {
+  confirm(server: MemoryServer): void {
     const { term } = server
     if (term?.role !== 'leading') return
     const deliveredBefore = this.order.length
@@ -72,18 +73,18 @@ export class Agreement {
   }
 
   /** A learner has asked for a sync. */
-  syncAsked(server: ZabServer): void {
+  syncAsked(server: MemoryServer): void {
     this.#askedBySync.get(server.id)?.push(this.order.length)
   }
 
-  syncAnswered(server: ZabServer): void {
+  syncAnswered(server: MemoryServer): void {
     this.syncs++
     const deliveredBefore = this.#askedBySync.get(server.id)?.shift()
     assert.ok(deliveredBefore !== undefined, `server ${server.id} asked for no sync`)
     this.#isUpToDate(server, deliveredBefore, 'has its sync answered')
   }
 
-  #isUpToDate(server: ZabServer, deliveredBefore: number, what: string): void {
+  #isUpToDate(server: MemoryServer, deliveredBefore: number, what: string): void {
     const { length } = server.history.applied
     assert.ok(
       length >= deliveredBefore,
@@ -91,7 +92,7 @@ export class Agreement {
     )
   }
 
-  #leadingStarted(server: ZabServer, epoch: number): void {
+  #leadingStarted(server: MemoryServer, epoch: number): void {
     const { id, history } = server
     const before = this.#leaderByEpoch.get(epoch)
     assert.ok(before === undefined, `epoch ${epoch} has the leaders ${before} and ${id}`)
@@ -108,7 +109,7 @@ export class Agreement {
     )
   }
 
-  #onQuorum(server: ZabServer, zxid: number): void {
+  #onQuorum(server: MemoryServer, zxid: number): void {
     assert.ok(
       this.#quorumsOf(server).isQuorum((id) => this.#durableAt(id) >= zxid),
       `leader ${server.id} delivers ${zxidText(zxid)}, which is not on a quorum of disks`,
@@ -116,13 +117,13 @@ export class Agreement {
   }
 
   /** In Raft and Paxos a configuration counts as soon as it is logged. */
-  #quorumsOf({ committed, lastSeen }: ZabServer): QuorumSystem {
+  #quorumsOf({ committed, lastSeen }: MemoryServer): QuorumSystem {
     const countsLogged = this.#world().consensus !== undefined
     return (countsLogged && lastSeen.version > committed.version ? lastSeen : committed).quorums
   }
 
   #epochAt(id: number): number {
-    const history = this.#world().servers.get(id)?.history
+    const history = this.#world().serverById.get(id)?.history
     return Math.max(
       history?.hardState?.epoch ?? history?.currentEpoch ?? 0,
       this.#lostById.get(id)?.epoch ?? 0,
@@ -131,12 +132,12 @@ export class Agreement {
 
   #durableAt(id: number): number {
     return Math.max(
-      this.#world().servers.get(id)?.history.durableZxid ?? -1,
+      this.#world().serverById.get(id)?.history.durableZxid ?? -1,
       this.#lostById.get(id)?.zxid ?? -1,
     )
   }
 
-  #sameAt(server: ZabServer, at: number, proposal: Proposal): void {
+  #sameAt(server: MemoryServer, at: number, proposal: Proposal): void {
     assert.equal(
       zxidText(proposal.zxid),
       zxidText(this.order[at].zxid),

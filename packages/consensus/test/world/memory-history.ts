@@ -1,6 +1,6 @@
 /**
- * A history in memory that forgets, when its server crashes, what was not synced. The state behind it is the list of what was
- * applied; its image is that list.
+ * A history in memory that forgets, when its server crashes, what was not synced. Its state is the list of the applied
+ * transactions, and a snapshot is that list.
  */
 import type {
   Appointment,
@@ -14,7 +14,7 @@ import type {
 import { counterOf, epochOf, JuteReader, type JuteWriter, type Zxid } from '@quorate/protocol'
 import { membershipTextIn } from '../../src/parts/reconfig-txn.ts'
 
-/** Runs what the disk completes, later. */
+/** Schedules the completion of a disk operation. */
 export type Completion = (what: string, run: () => void) => void
 
 export interface MemoryDisk {
@@ -47,15 +47,15 @@ export class MemoryHistory implements ZabHistory {
     snapshotBytes: 0,
     logBytes: 0,
   }
-  /** How often what stands behind an image for servers of this kind was asked for. */
+  /** How often the tail of a snapshot, which only Quorate servers receive, was requested. */
   tailCount = 0
-  /** An image is opened at once, or by an operation of the disk. */
+  /** Whether opening a snapshot takes a disk operation. */
   isImageLate = false
-  /** Of the last state that began to arrive. */
+  /** The receiver of the last snapshot that began to arrive. */
   receiver: MemoryReceiver | undefined
   readonly #complete: Completion
-  /** The change of the log that is not complete. */
-  #underWay: string | undefined
+  /** The change of the log that has not completed yet. */
+  #inFlight: string | undefined
   #disk: MemoryDisk = { snapshot: [], snapshotZxid: 0, log: [], currentEpoch: 0, acceptedEpoch: 0 }
 
   constructor(complete: Completion) {
@@ -79,7 +79,7 @@ export class MemoryHistory implements ZabHistory {
 
   /** Everything that was not durable is gone; what is on disk is loaded. */
   crash(): void {
-    this.#underWay = undefined
+    this.#inFlight = undefined
     this.currentEpoch = this.#disk.currentEpoch
     this.acceptedEpoch = this.#disk.acceptedEpoch
     this.#load()
@@ -171,8 +171,7 @@ export class MemoryHistory implements ZabHistory {
   }
 
   /**
-   * Writes a snapshot of what was applied up to `zxid`, and purges the log behind it: nothing before it can be cut off or read
-   * any more.
+   * Writes a snapshot of what was applied up to `zxid`, and purges the log up to there, which then can be neither truncated nor read.
    */
   takeSnapshot(zxid: Zxid): void {
     const snapshot = this.applied.filter((it) => it.zxid <= zxid)
@@ -218,11 +217,11 @@ export class MemoryHistory implements ZabHistory {
 
   /** One such operation at a time. */
   #changeLog(what: string, run: () => void): void {
-    const before = this.#underWay
+    const before = this.#inFlight
     if (before !== undefined) throw new Error(`it ${what} while it ${before}`)
-    this.#underWay = what
+    this.#inFlight = what
     this.#complete(what, () => {
-      this.#underWay = undefined
+      this.#inFlight = undefined
       run()
     })
   }
@@ -263,7 +262,7 @@ export class MemoryHistory implements ZabHistory {
   }
 }
 
-/** As a person writes it: epoch and counter. */
+/** Formats a zxid as `epoch:counter`. */
 export function zxidText(zxid: Zxid): string {
   return zxid < 0 ? 'none' : `${epochOf(zxid)}:${counterOf(zxid)}`
 }

@@ -1,7 +1,7 @@
-/** One end of a connection between two servers of a {@link ZabWorld}: bytes arrive in order after a delay, or are lost when it breaks. */
+/** One end of a connection between two servers of a {@link MemoryEnsemble}: bytes arrive in order after a delay, or are lost when it breaks. */
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
-import type { ZabServer } from './zab-server.ts'
-import type { ZabWorld } from './zab-world.ts'
+import type { MemoryServer } from './memory-server.ts'
+import type { MemoryEnsemble } from './memory-ensemble.ts'
 
 export class MemoryLink implements PeerLink {
   readonly peerId: number
@@ -9,17 +9,17 @@ export class MemoryLink implements PeerLink {
   readonly connection: number
   listener: PeerLinkListener | undefined
   far: MemoryLink | undefined
-  readonly #world: ZabWorld
-  readonly #owner: ZabServer
+  readonly #world: MemoryEnsemble
+  readonly #owner: MemoryServer
   #isOver = false
   #isPaused = false
   #waiting: Uint8Array[] = []
-  /** Written while the path was held, and whether the end is among it. */
+  /** The bytes that are held back, and whether the link was closed after them. */
   #held: Uint8Array[] = []
   #isEndHeld = false
   #lastArrivalMs = 0
 
-  constructor(world: ZabWorld, owner: ZabServer, peerId: number, connection: number) {
+  constructor(world: MemoryEnsemble, owner: MemoryServer, peerId: number, connection: number) {
     this.#world = world
     this.#owner = owner
     this.peerId = peerId
@@ -54,7 +54,7 @@ export class MemoryLink implements PeerLink {
     else this.#transmitEnd()
   }
 
-  /** The path is held no more: what was written leaves. */
+  /** Sends what was held back. */
   release(): void {
     for (const bytes of this.#held) this.#transmit(bytes)
     this.#held = []
@@ -63,19 +63,19 @@ export class MemoryLink implements PeerLink {
     this.listener?.drained()
   }
 
-  /** The connection breaks: what is under way is lost. */
+  /** The connection breaks: bytes in flight are lost. */
   break(): void {
     this.end('broken')
     this.far?.end('broken')
   }
 
-  /** The owner is gone, and hears nothing of it. */
+  /** The owner has crashed, so it is not notified. */
   abandon(): void {
     this.listener = undefined
     this.break()
   }
 
-  /** Told to both ends, once each. */
+  /** Notifies this end's listener, at most once. */
   end(reason: string): void {
     if (this.#isOver) return
     this.#isOver = true

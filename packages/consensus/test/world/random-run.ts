@@ -3,15 +3,13 @@
  * chunks, random delays, snapshots that purge the log, changes of the membership. When the faults are over it must serve again.
  */
 import assert from 'node:assert/strict'
-import {
-  type ConsensusName,
-  type LearnerTerm,
-  type Membership,
-  parseMembership,
-} from '@quorate/consensus'
+import type { ConsensusName, LearnerTerm } from '@quorate/consensus'
 import { OpCode, type SessionId } from '@quorate/protocol'
 import { Agreement } from './agreement.ts'
-import { type ZabServer, ZabWorld } from './zab-world.ts'
+import { MemoryEnsemble } from './memory-ensemble.ts'
+import { membershipOf, serverLine } from './memberships.ts'
+import type { MemoryServer } from './memory-server.ts'
+import { Prng } from '../../../simulator/src/prng.ts'
 
 export interface RunFigures {
   readonly delivered: number
@@ -22,26 +20,14 @@ export interface RunFigures {
   readonly syncsByKind: ReadonlyMap<string, number>
 }
 
-/** Mulberry32. */
-export function randomOf(seed: number): () => number {
-  let state = seed
-  return () => {
-    state = (state + 0x6d2b79f5) | 0
-    let t = Math.imul(state ^ (state >>> 15), 1 | state)
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t
-    return ((t ^ (t >>> 14)) >>> 0) / 4_294_967_296
-  }
-}
-
 export class RandomRun {
-  readonly #random: () => number
+  readonly #prng: Prng
   readonly #agreement: Agreement
-  readonly #world: ZabWorld
-  readonly #servers: readonly ZabServer[]
+  readonly #world: MemoryEnsemble
+  readonly #servers: readonly MemoryServer[]
   readonly #isReconfiguring: boolean
-  /** Drawn apart, so that the runs without are what they were before there were any. */
   readonly #hasObserverMasters: boolean
-  /** How much of what happens is a fault. */
+  /** The probability that a round draws from all actions, including faults, instead of only writing. */
   readonly #faultShare: number
   readonly #syncsByKind = new Map<string, number>()
   #terms = 0
@@ -49,22 +35,23 @@ export class RandomRun {
 
   /** @param consensus by default a bare `ZabEngine` runs */
   constructor(seed: number, consensus?: ConsensusName) {
-    const random = randomOf(seed)
-    this.#random = random
+    this.#prng = new Prng(`${seed}`)
+    const random = (): number => this.#prng.next()
     const isTorn = random() < 0.3
     const agreement = new Agreement(() => world)
-    const world: ZabWorld = new ZabWorld({
-      ...(consensus === undefined ? {} : { consensus, random }),
-      delayMs: () => (random() < 0.05 ? this.#below(150) : this.#below(5)),
-      diskDelayMs: () => (random() < 0.2 ? this.#below(120) : this.#below(10)),
-      splitAt: (length) => (isTorn ? this.#below(length) : 0),
+    const world: MemoryEnsemble = new MemoryEnsemble({
+      consensus,
+      random,
+      delayMs: () => (random() < 0.05 ? this.#prng.below(150) : this.#prng.below(5)),
+      diskDelayMs: () => (random() < 0.2 ? this.#prng.below(120) : this.#prng.below(10)),
+      splitAt: (length) => (isTorn ? this.#prng.below(length) : 0),
       observer: {
         termStarted: (id, term) => {
           this.#terms++
           agreement.termStarted(world.server(id), term)
         },
         delivered: (id, proposal) => agreement.delivered(world.server(id), proposal),
-        told: (id, what) => {
+        hostCalled: (id, what) => {
           if (what === 'sync answered') agreement.syncAnswered(world.server(id))
         },
         membershipChanged: () => this.#reconfigurations++,
@@ -76,17 +63,17 @@ export class RandomRun {
     this.#world = world
     this.#agreement = agreement
     this.#isReconfiguring = random() < 0.5
-    this.#hasObserverMasters = consensus === undefined && randomOf(~seed)() < 0.5
-    this.#faultShare = this.#pick([1, 0.3])
-    this.#servers = this.#found()
+    this.#hasObserverMasters = consensus === undefined && random() < 0.5
+    this.#faultShare = this.#prng.pick([1, 0.3])
+    this.#servers = this.#addServers()
   }
 
-  /** @throws an Error when something is not as it must be */
+  /** @throws Error if an invariant is violated */
   play(): RunFigures {
     for (const server of this.#servers) server.start()
     for (let round = 0; round < 120; round++) {
       this.#act()
-      this.#world.run(this.#below(120))
+      this.#world.run(this.#prng.below(120))
     }
     this.#settle()
     return {
@@ -99,45 +86,37 @@ export class RandomRun {
     }
   }
 
-  #below(n: number): number {
-    return Math.floor(this.#random() * n)
-  }
-
-  #pick<T>(all: readonly T[]): T {
-    return all[this.#below(all.length)]
-  }
-
   #countSync(kind: string): void {
     this.#syncsByKind.set(kind, (this.#syncsByKind.get(kind) ?? 0) + 1)
   }
 
-  #found(): readonly ZabServer[] {
-    const voters = this.#pick([[1], [1, 2, 3], [1, 2, 3, 4, 5]])
-    const observers = this.#pick([[], [8], [8, 9]])
-    const strangers = this.#isReconfiguring ? this.#pick([[], [10], [10, 11]]) : []
-    const membership = membershipOf(voters, observers)
-    const commitLogCount = this.#pick([3, 500])
+  #addServers(): readonly MemoryServer[] {
+    const voters = this.#prng.pick([[1], [1, 2, 3], [1, 2, 3, 4, 5]])
+    const observers = this.#prng.pick([[], [8], [8, 9]])
+    const nonMembers = this.#isReconfiguring ? this.#prng.pick([[], [10], [10, 11]]) : []
+    const membership = membershipOf({ voters, observers })
+    const commitLogCount = this.#prng.pick([3, 500])
     const options = {
       commitLogCount,
-      zxidCounterMax: this.#pick([20, 0xffff_fffe]),
+      zxidCounterMax: this.#prng.pick([20, 0xffff_fffe]),
       reconfigEnabled: this.#isReconfiguring,
       standaloneEnabled: false,
       hasObserverMasters: this.#hasObserverMasters,
-      forceSnapshotSync: this.#random() < 0.1,
+      forceSnapshotSync: this.#prng.chance(0.1),
     }
-    const isImageLate = this.#random() < 0.5
-    return [...voters, ...observers, ...strangers].map((id) => {
+    const isImageLate = this.#prng.chance(0.5)
+    return [...voters, ...observers, ...nonMembers].map((id) => {
       const server = this.#world.add(id, membership, options)
       server.history.recentCountMax = commitLogCount
       server.history.isImageLate = isImageLate
-      server.history.sizes = { snapshotBytes: 100, logBytes: this.#pick([20, 50]) }
+      server.history.sizes = { snapshotBytes: 100, logBytes: this.#prng.pick([20, 50]) }
       return server
     })
   }
 
   #act(): void {
-    const [a, b] = [this.#pick(this.#servers), this.#pick(this.#servers)]
-    const chance = this.#random() < this.#faultShare ? this.#random() : 1
+    const [a, b] = [this.#prng.pick(this.#servers), this.#prng.pick(this.#servers)]
+    const chance = this.#prng.chance(this.#faultShare) ? this.#prng.next() : 1
     if (chance < 0.08 && a.isUp) a.crash()
     else if (chance < 0.2 && !a.isUp) a.start()
     else if (chance < 0.3 && a !== b) this.#world.cut(a.id, b.id)
@@ -156,48 +135,48 @@ export class RandomRun {
     else for (const leader of this.#servers) this.#submit(leader)
   }
 
-  #submit(leader: ZabServer): void {
-    for (let count = this.#below(4); count >= 0 && leader.term?.role === 'leading'; count--)
+  #submit(leader: MemoryServer): void {
+    for (let count = this.#prng.below(4); count >= 0 && leader.term?.role === 'leading'; count--)
       leader.submit(`${this.#world.nowMs}/${leader.id}/${count}`)
   }
 
-  /** The leader proposes to one follower at most, and both go: their logs have what nobody else knows of. */
+  /** The leader proposes to at most one follower, and both crash with transactions that no other server has. */
   #isolateLeader(): void {
     const { leader } = this.#world
     if (leader === undefined) return
-    const companion = this.#pick(this.#servers)
+    const companion = this.#prng.pick(this.#servers)
     for (const other of this.#servers) if (other !== companion) this.#world.cut(leader.id, other.id)
     this.#submit(leader)
-    this.#world.run(this.#below(60))
+    this.#world.run(this.#prng.below(60))
     for (const server of [leader, companion]) if (server.isUp) server.crash()
     for (const other of this.#servers)
-      if (this.#random() < 0.7) this.#world.heal(leader.id, other.id)
-    if (this.#random() < 0.5) return
+      if (this.#prng.chance(0.7)) this.#world.heal(leader.id, other.id)
+    if (this.#prng.chance(0.5)) return
     // The others may have elected another leader, and have had no time to propose.
-    this.#world.run(300 + this.#below(300))
+    this.#world.run(300 + this.#prng.below(300))
     for (const server of [leader, companion]) if (!server.isUp) server.start()
-    this.#world.run(300 + this.#below(300))
+    this.#world.run(300 + this.#prng.below(300))
   }
 
-  /** Nothing breaks, but nothing of the leader's comes through, and the others may elect another one; or the other way round. */
+  /** Holds back all traffic from the leader, or to it, without closing any connection. */
   #silenceLeader(): void {
     const { leader } = this.#world
     if (leader === undefined) return
-    const isDeaf = this.#random() < 0.5
+    const isDeaf = this.#prng.chance(0.5)
     for (const other of this.#servers)
       if (isDeaf) this.#world.hold(other.id, leader.id)
       else this.#world.hold(leader.id, other.id)
   }
 
-  /** A power failure: many go at once, and most come back at once. */
+  /** A power failure: many servers crash at once, and most restart at once. */
   #crashAtOnce(): void {
-    const struck = this.#servers.filter((it) => it.isUp && this.#random() < 0.8)
+    const struck = this.#servers.filter((it) => it.isUp && this.#prng.chance(0.8))
     for (const server of struck) server.crash()
-    for (const server of struck) if (this.#random() < 0.7) server.start()
+    for (const server of struck) if (this.#prng.chance(0.7)) server.start()
   }
 
   /** The disk of a server that votes nowhere is replaced by an empty one. */
-  #loseDisk(server: ZabServer): void {
+  #loseDisk(server: MemoryServer): void {
     const isVoter = this.#servers.some(
       ({ committed, lastSeen }) =>
         committed.quorums.isVoter(server.id) || lastSeen.quorums.isVoter(server.id),
@@ -209,7 +188,7 @@ export class RandomRun {
   }
 
   /** A voter of Raft or Paxos may lose its disk if the others have theirs and are a majority without it. */
-  #mayLoseVoter(server: ZabServer): boolean {
+  #mayLoseVoter(server: MemoryServer): boolean {
     if (this.#world.consensus === undefined) return false
     const isIntact = (id: number): boolean =>
       id !== server.id && this.#world.server(id).history.hardState?.standing === 'member'
@@ -222,14 +201,14 @@ export class RandomRun {
     )
   }
 
-  /** Of what is committed and durable: the log before it is purged. */
-  #snapshot({ term, history }: ZabServer): void {
+  /** Takes a snapshot of what is committed and durable, and purges the log up to there. */
+  #snapshot({ term, history }: MemoryServer): void {
     const delivered = history.applied.at(-1)?.zxid
     if (term !== undefined && delivered !== undefined)
       history.takeSnapshot(Math.min(delivered, history.durableZxid))
   }
 
-  #sync(server: ZabServer): void {
+  #sync(server: MemoryServer): void {
     const { term } = server
     if (term === undefined || term.role === 'leading') return
     this.#agreement.syncAsked(server)
@@ -239,17 +218,18 @@ export class RandomRun {
   }
 
   #reconfigure(): void {
-    const leader = this.#pick(this.#servers.filter((it) => it.term?.role === 'leading'))
-    if (leader === undefined) return
-    const { id } = this.#pick(this.#servers)
-    const chance = this.#random()
+    const leaders = this.#servers.filter((it) => it.term?.role === 'leading')
+    if (leaders.length === 0) return
+    const leader = this.#prng.pick(leaders)
+    const { id } = this.#prng.pick(this.#servers)
+    const chance = this.#prng.next()
     if (chance < 0.4) leader.reconfigure({ joining: serverLine(id, 'participant') })
     else if (chance < 0.6) leader.reconfigure({ joining: serverLine(id, 'observer') })
     else if (chance < 0.8) leader.reconfigure({ leaving: `${id}` })
     else {
-      const members = this.#servers.filter(() => this.#random() < 0.6)
+      const members = this.#servers.filter(() => this.#prng.chance(0.6))
       const lines = members.map((it) =>
-        serverLine(it.id, this.#random() < 0.8 ? 'participant' : 'observer'),
+        serverLine(it.id, this.#prng.chance(0.8) ? 'participant' : 'observer'),
       )
       leader.reconfigure({ newMembers: lines.join(',') })
     }
@@ -285,16 +265,4 @@ export class RandomRun {
     assert.ok(order.length > deliveredBefore && isConfirmed, 'what is proposed is not delivered')
     this.#world.runUntil(() => servers.every((it) => it.history.applied.length === order.length))
   }
-}
-
-function serverLine(id: number, role: 'participant' | 'observer'): string {
-  return `server.${id}=s${id}:2888:3888:${role};2181`
-}
-
-function membershipOf(voters: readonly number[], observers: readonly number[]): Membership {
-  const lines = [
-    ...voters.map((id) => serverLine(id, 'participant')),
-    ...observers.map((id) => serverLine(id, 'observer')),
-  ]
-  return parseMembership([...lines, 'version=0'].join('\n'))
 }
