@@ -29,5 +29,9 @@ export * from './connection/unread-output.ts'
 export { Latency } from './monitoring/latency.ts'
 export { RequestLatencies } from './monitoring/request-latencies.ts'
 export type { ReplicaDriver } from './compat/driver-history.ts'
-export * from './compat/ensemble-member.ts'
+export {
+  EnsembleMember,
+  type EnsembleMemberOptions,
+  type MemberDriver,
+} from './compat/ensemble-member.ts'
 export { Replica } from './compat/replica.ts'

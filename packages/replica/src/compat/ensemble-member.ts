@@ -163,7 +163,7 @@ export class EnsembleMember extends ServerReplica implements ConsensusHost {
   }
 }
 
-function peerDriverOf(driver: MemberDriver): PeerDriver {
+export function peerDriverOf(driver: MemberDriver): PeerDriver {
   return {
     memberships: driver.memberships,
     membershipWrites: driver.membershipWrites,

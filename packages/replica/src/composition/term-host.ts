@@ -30,10 +30,9 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import { TermGroupService } from '../group/term-group-service.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
-import type { Authority } from '../roles/authority.ts'
+import type { Authority, AuthorityParts } from '../roles/authority.ts'
 import { LeaderAuthority } from '../roles/leader-authority.ts'
 import { LearnerAuthority } from '../roles/learner-authority.ts'
-import type { WritelessAuthorityParts } from '../roles/writeless-authority.ts'
 import { SessionIds } from '../sessions/session-ids.ts'
 import type { Deployment } from './deployment.ts'
 import type { ServerDriver } from './server-driver.ts'
@@ -92,7 +91,7 @@ export class TermHost implements ConsensusHost, TermEntry, ServicePorts {
   }
 
   /** Starts a client service in place of the current one. */
-  serve<A extends Authority>(authority: (parts: WritelessAuthorityParts) => A): A {
+  serve<A extends Authority>(authority: (parts: AuthorityParts) => A): A {
     this.#endService()
     this.deployment.serviceStarting?.()
     const { options, tree } = this

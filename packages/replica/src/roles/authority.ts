@@ -4,12 +4,16 @@
  */
 import type { LogCode, Proposal } from '@quorate/consensus'
 import type { JuteReader, SessionId, Zxid } from '@quorate/protocol'
+import type { Tree } from '@quorate/tree'
 import type { ColdReads } from '../cold/cold-reads.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import type { SessionEnding } from '../sessions/service-observer.ts'
 import type { Session } from '../sessions/session-tracker.ts'
 import type { OrderedRequest, Write } from '../requests/write.ts'
+import type { ReplyOrder } from '../connection/reply-order.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
+import type { SessionIds } from '../sessions/session-ids.ts'
 
 export interface Authority {
   /** Whether the server serves only reads, and only to clients that accept a read-only server. */
@@ -77,6 +81,15 @@ export interface Authority {
   deliver(proposal: Proposal): void
   ticked(): void
   turnEnded(): void
+}
+
+/** What every authority is constructed from. */
+export interface AuthorityParts {
+  readonly host: AuthorityHost
+  readonly order: ReplyOrder
+  readonly tree: Tree
+  readonly options: ReplicaOptions
+  readonly sessionIds: SessionIds
 }
 
 /** What an authority needs from its client service. */

@@ -11,14 +11,15 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import type { OrderedRequest } from '../requests/write.ts'
 import { isWrite } from './write-types.ts'
-import { WritelessAuthority, type WritelessAuthorityParts } from './writeless-authority.ts'
+import { WritelessAuthority } from './writeless-authority.ts'
+import type { AuthorityParts } from './authority.ts'
 
 export class FullDiskAuthority extends WritelessAuthority {
   /** Accepts all clients, so that those that did not ask for a read-only server can read too. */
   readonly isReadOnly = false
   readonly #sessions: ReadonlyMap<SessionId, Session>
 
-  constructor(parts: WritelessAuthorityParts) {
+  constructor(parts: AuthorityParts) {
     super(parts)
     this.#sessions = new Map(
       Array.from(parts.tree.timeoutMsBySession, ([id, timeoutMs]) => [

@@ -40,7 +40,7 @@ import type { SessionIds } from '../sessions/session-ids.ts'
 import { Session, type SessionHalves, SessionTracker } from '../sessions/session-tracker.ts'
 import { type OrderedRequest, ownWrite, type Write } from '../requests/write.ts'
 import { type PipelineListener, WritePipeline } from '../requests/write-pipeline.ts'
-import type { Authority, AuthorityHost } from './authority.ts'
+import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
 import { LeaderBarriers } from './leader-barriers.ts'
 import { LeaderCleanup } from './leader-cleanup.ts'
 import { LeaderSessions } from './leader-sessions.ts'
@@ -49,12 +49,7 @@ import { isWrite, isServerWrite } from './write-types.ts'
 
 const noSession: SessionHalves = { idHigh: 0, idLow: 0 }
 
-export interface LeaderParts {
-  readonly host: AuthorityHost
-  readonly order: ReplyOrder
-  readonly tree: Tree
-  readonly options: ReplicaOptions
-  readonly sessionIds: SessionIds
+export interface LeaderParts extends AuthorityParts {
   readonly term: LeaderTerm
   /** Whether the server is standalone. No peer then has to confirm its leadership, so later writes cannot overtake a barrier. */
   readonly isAlone: boolean

@@ -44,7 +44,7 @@ import {
   takeoverFenceCxid,
   type Write,
 } from '../requests/write.ts'
-import type { Authority, AuthorityHost } from './authority.ts'
+import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
 import { Revalidations } from './revalidations.ts'
 import { isWrite, isWriteSince35 } from './write-types.ts'
 
@@ -64,15 +64,6 @@ interface Forwarded {
   readonly delivered: (zxid: Zxid, isError: boolean, txn: Uint8Array) => void
   /** Revalidations of the session that wait for this delivery; see {@link LearnerAuthority.reattach}. */
   questions?: (() => void)[]
-}
-
-export interface LearnerParts {
-  readonly host: AuthorityHost
-  readonly order: ReplyOrder
-  readonly tree: Tree
-  readonly options: ReplicaOptions
-  readonly sessionIds: SessionIds
-  readonly term: LearnerTerm
 }
 
 const noBytes = new Uint8Array(0)
@@ -102,7 +93,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   /** The sessions that were active since the last report to the leader. */
   readonly #touched = new Set<Session>()
 
-  constructor(parts: LearnerParts) {
+  constructor(parts: AuthorityParts & { readonly term: LearnerTerm }) {
     const { host, tree, options } = parts
     this.#host = host
     this.#order = parts.order

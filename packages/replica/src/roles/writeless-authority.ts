@@ -6,20 +6,11 @@ import { assertInvariant, ErrorCode, type JuteReader, type SessionId } from '@qu
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { LocalSessions } from '../sessions/local-sessions.ts'
-import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
 import type { Session } from '../sessions/session-tracker.ts'
 import type { OrderedRequest } from '../requests/write.ts'
-import type { Authority, AuthorityHost } from './authority.ts'
-
-export interface WritelessAuthorityParts {
-  readonly host: AuthorityHost
-  readonly order: ReplyOrder
-  readonly tree: Tree
-  readonly options: ReplicaOptions
-  readonly sessionIds: SessionIds
-}
+import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
 
 export abstract class WritelessAuthority implements Authority {
   abstract readonly isReadOnly: boolean
@@ -37,7 +28,7 @@ export abstract class WritelessAuthority implements Authority {
   protected readonly locals: LocalSessions
   readonly #sessionIds: SessionIds
 
-  constructor({ host, order, tree, options, sessionIds }: WritelessAuthorityParts) {
+  constructor({ host, order, tree, options, sessionIds }: AuthorityParts) {
     this.host = host
     this.order = order
     this.tree = tree
