@@ -15,6 +15,7 @@ import {
   createDefaults,
   exists,
   remove,
+  sendCreate,
   setData,
   type TestClient,
   TestReplica,
@@ -126,7 +127,7 @@ test('a container that is used again while it is being cleaned stays', () => {
   create(client, '/c/x')
   remove(client, '/c/x')
   here.isDiskImmediate = false
-  client.send(OpCode.create, createRequest, { path: '/c/y', ...createDefaults })
+  sendCreate(client, '/c/y')
   here.advance(2_000)
   here.isDiskImmediate = true
   here.completeSync()

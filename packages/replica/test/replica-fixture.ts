@@ -1,8 +1,12 @@
-/** A replica with an immediate disk and links that keep what they were sent: for tests of its behaviour, frame by frame. */
+/** A standalone replica whose disk completes immediately, and clients that record the frames they receive. */
+import assert from 'node:assert/strict'
 import {
   authPacket,
+  buffer,
   type Codec,
+  concatBytes,
   connectRequest,
+  type ConnectRequest,
   connectResponse,
   type ConnectResponse,
   createRequest,
@@ -15,7 +19,6 @@ import {
   openAcl,
   pathVersionRequest,
   pathWatchRequest,
-  purePlatform,
   replyHeader,
   type ReplyHeader,
   type SessionId,
@@ -25,7 +28,7 @@ import {
   Xid,
   type Zxid,
 } from '@quorate/protocol'
-import { type SnapshotImage, Tree } from '@quorate/tree'
+import type { SnapshotImage, Tree } from '@quorate/tree'
 import {
   type ClientConnection,
   type ClientLink,
@@ -35,6 +38,7 @@ import {
   type ReplicaOptions,
   type ReplicaReport,
 } from '@quorate/replica'
+import { freshTree } from '../../tree/test/tree-fixture.ts'
 
 export interface Reply extends ReplyHeader {
   readonly body: Uint8Array
@@ -45,6 +49,15 @@ export interface ClientWorld {
   readonly closed: TestClient[]
   receive(client: TestClient, bytes: Uint8Array): void
   drained(client: TestClient): void
+}
+
+const connectDefaults: ConnectRequest = {
+  protocolVersion: 0,
+  lastZxidSeen: 0,
+  timeOut: 10_000,
+  sessionId: 0n as SessionId,
+  passwd: new Uint8Array(16),
+  readOnly: false,
 }
 
 /** The peer of one connection. */
@@ -59,7 +72,7 @@ export class TestClient implements ClientLink {
   #received: Uint8Array = new Uint8Array(0)
   #xid = 0
 
-  /** With true nothing that is written is taken: it stays queued until {@link drain}. */
+  /** If true, the client does not read: output stays queued until {@link drain}. */
   isStuck = false
 
   constructor(world: ClientWorld, remoteAddress: string) {
@@ -74,7 +87,7 @@ export class TestClient implements ClientLink {
     return false
   }
 
-  /** The peer takes everything at last. */
+  /** The client reads everything that was queued. */
   drain(): void {
     this.isStuck = false
     this.queuedBytes = 0
@@ -99,49 +112,23 @@ export class TestClient implements ClientLink {
   }
 
   sendFrame(body: Uint8Array): void {
-    const writer = new JuteWriter()
-    writer.writeBuffer(body)
-    this.#world.receive(this, writer.copy())
+    this.sendRaw(encode(buffer, body))
   }
 
-  connect(
-    options: {
-      readonly sessionId?: SessionId
-      readonly passwd?: Uint8Array
-      readonly timeOut?: number
-      readonly lastZxidSeen?: Zxid
-      readonly readOnly?: boolean
-      readonly capabilities?: number
-    } = {},
-  ): ConnectResponse {
+  connect(options: Partial<ConnectRequest> = {}): ConnectResponse {
     this.sendConnect(options)
     const [frame] = this.takeFrames()
     return decode(connectResponse, frame)
   }
 
-  /** As {@link connect}, for who does not expect the answer at once. */
-  sendConnect(options: Parameters<TestClient['connect']>[0] = {}): void {
-    const { capabilities } = options
-    this.sendFrame(
-      encode(connectRequest, {
-        protocolVersion: 0,
-        lastZxidSeen: options.lastZxidSeen ?? 0,
-        timeOut: options.timeOut ?? 10_000,
-        sessionId: options.sessionId ?? (0n as SessionId),
-        passwd: options.passwd ?? new Uint8Array(16),
-        readOnly: options.readOnly ?? false,
-        ...(capabilities === undefined ? {} : { capabilities }),
-      }),
-    )
+  /** Like {@link connect}, but does not wait for the response. */
+  sendConnect(options: Partial<ConnectRequest> = {}): void {
+    this.sendFrame(encode(connectRequest, { ...connectDefaults, ...options }))
   }
 
   /** Sends a request and returns its xid; replies are taken with {@link takeReplies}. */
   send<T>(type: number, codec: Codec<T>, record: T): number {
-    const writer = new JuteWriter()
-    writer.writeInt(++this.#xid)
-    writer.writeInt(type)
-    codec.encode(writer, record)
-    this.sendFrame(writer.copy())
+    this.sendRaw(this.frame(type, codec, record))
     return this.#xid
   }
 
@@ -151,9 +138,7 @@ export class TestClient implements ClientLink {
     body.writeInt(++this.#xid)
     body.writeInt(type)
     codec.encode(body, record)
-    const writer = new JuteWriter()
-    writer.writeBuffer(body.written())
-    return writer.copy()
+    return encode(buffer, body.written())
   }
 
   /** Sends a request and returns all frames that came, the last of which must be its reply. */
@@ -181,10 +166,22 @@ export class TestClient implements ClientLink {
       body: frame.subarray(16),
     }))
   }
+
+  takeXids(): number[] {
+    return this.takeReplies().map(({ xid }) => xid)
+  }
+
+  takeErrors(): number[] {
+    return this.takeReplies().map(({ err }) => err)
+  }
 }
 
-function refuseMismatch(mismatch: object): never {
-  throw new Error(`digest mismatch ${JSON.stringify(mismatch)}`)
+export const testOptions: ReplicaOptions = {
+  ...replicaDefaults,
+  tickTimeMs: 2_000,
+  minSessionTimeoutMs: 4_000,
+  maxSessionTimeoutMs: 40_000,
+  random: () => 0.5,
 }
 
 export class TestReplica implements ReplicaDriver, ClientWorld {
@@ -194,7 +191,7 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
   readonly txns: Uint8Array[] = []
   readonly images: SnapshotImage[] = []
   readonly closed: TestClient[] = []
-  /** With false a sync waits for {@link completeSync}. */
+  /** If false, an fsync waits for {@link completeSync}. */
   isDiskImmediate = true
   nowMs = 1_000_000
   wallMs = 1_700_000_000_000
@@ -205,30 +202,12 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
 
   constructor(
     options: Partial<ReplicaOptions> = {},
-    tree?: Tree,
+    tree: Tree = freshTree(),
     start: { replayedCount?: number; replayedBytes?: number; isDiskless?: boolean } = {},
   ) {
-    this.tree =
-      tree ??
-      new Tree({
-        platform: purePlatform,
-        extendedTypesEnabled: true,
-        digestMismatched: refuseMismatch,
-      })
-    if (tree === undefined) this.tree.createSystemNodes()
-    const all: ReplicaOptions = {
-      ...replicaDefaults,
-      tickTimeMs: 2_000,
-      minSessionTimeoutMs: 4_000,
-      maxSessionTimeoutMs: 40_000,
-      random: () => 0.5,
-      ...options,
-    }
-    this.replica = new Replica(all, this, this.tree, {
-      monotonicMs: this.nowMs,
-      wallMs: this.wallMs,
-      ...start,
-    })
+    this.tree = tree
+    const now = { monotonicMs: this.nowMs, wallMs: this.wallMs }
+    this.replica = new Replica({ ...testOptions, ...options }, this, tree, { ...now, ...start })
   }
 
   client(remoteAddress = '127.0.0.1'): TestClient {
@@ -293,7 +272,7 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
 
   completeSync(): void {
     const upTo = this.#syncing
-    if (upTo === undefined) throw new Error('no sync is under way')
+    if (upTo === undefined) throw new Error('no fsync is in flight')
     this.#syncing = undefined
     this.replica.synced(upTo)
     this.endTurn()
@@ -312,7 +291,7 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
   }
 
   endTurn(): void {
-    // A sync that is done at once comes here from within a turn.
+    // An fsync that completes immediately calls this from within an iteration.
     if (this.#isEndingTurn) return
     this.#isEndingTurn = true
     while (this.#isTurnEndWanted || this.closed.length > 0) {
@@ -326,19 +305,24 @@ export class TestReplica implements ReplicaDriver, ClientWorld {
 
 export const noRecord: Codec<object> = { encode() {}, decode: () => ({}) }
 
-/** One after the other. */
 export function joined(...parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
+  return concatBytes(parts)
 }
 
 export function create(client: TestClient, path: string, more: Partial<CreateRequest> = {}): Reply {
   return client.ask(OpCode.create, createRequest, { path, ...createDefaults, ...more })
+}
+
+export function sendCreate(
+  client: TestClient,
+  path: string,
+  more: Partial<CreateRequest> = {},
+): number {
+  return client.send(OpCode.create, createRequest, { path, ...createDefaults, ...more })
+}
+
+export function createFrame(client: TestClient, path: string): Uint8Array {
+  return client.frame(OpCode.create, createRequest, { path, ...createDefaults })
 }
 
 export const createDefaults: Omit<CreateRequest, 'path'> = {
@@ -351,12 +335,25 @@ export function exists(client: TestClient, path: string, watch = false): Reply {
   return client.ask(OpCode.exists, pathWatchRequest, { path, watch })
 }
 
+export function sendExists(client: TestClient, path: string, watch = false): number {
+  return client.send(OpCode.exists, pathWatchRequest, { path, watch })
+}
+
 export function remove(client: TestClient, path: string, version = -1): Reply {
   return client.ask(OpCode.delete, pathVersionRequest, { path, version })
 }
 
 export function setData(client: TestClient, path: string, data: string, version = -1): Reply {
   return client.ask(OpCode.setData, setDataRequest, { path, data: utf8Encode(data), version })
+}
+
+export function sendSetData(client: TestClient, path: string, data: string): number {
+  return client.send(OpCode.setData, setDataRequest, { path, data: utf8Encode(data), version: -1 })
+}
+
+export function ping(client: TestClient): void {
+  client.send(OpCode.ping, noRecord, {})
+  assert.equal(client.takeReplies().length, 1)
 }
 
 export function authenticate(client: TestClient, userAndPassword: string): number {

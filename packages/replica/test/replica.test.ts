@@ -21,16 +21,7 @@ import {
   utf8Encode,
   watcherEvent,
 } from '@quorate/protocol'
-import { TestReplica, type TestClient } from './replica-fixture.ts'
-
-function create(client: TestClient, path: string, data = 'x', flags = 0): number {
-  return client.ask(OpCode.create, createRequest, {
-    path,
-    data: utf8Encode(data),
-    acl: openAcl,
-    flags,
-  }).err
-}
+import { create, sendSetData, TestReplica } from './replica-fixture.ts'
 
 test('a created node can be read back, with the stat of its transaction', () => {
   const world = new TestReplica()
@@ -56,11 +47,7 @@ test('a watch event comes before the reply of the write that fires it', () => {
   const client = world.connectedClient()
   create(client, '/a')
   client.ask(OpCode.getData, pathWatchRequest, { path: '/a', watch: true })
-  const xid = client.send(OpCode.setData, setDataRequest, {
-    path: '/a',
-    data: utf8Encode('y'),
-    version: -1,
-  })
+  const xid = sendSetData(client, '/a', 'y')
   const replies = client.takeReplies()
   assert.deepEqual(
     replies.map((reply) => reply.xid),
@@ -73,13 +60,9 @@ test('a watch event comes before the reply of the write that fires it', () => {
 test('reads behind a write of the same session wait for it, and answers keep their order', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
-  create(client, '/a', 'old')
+  create(client, '/a', { data: utf8Encode('old') })
   world.isDiskImmediate = false
-  const write = client.send(OpCode.setData, setDataRequest, {
-    path: '/a',
-    data: utf8Encode('new'),
-    version: -1,
-  })
+  const write = sendSetData(client, '/a', 'new')
   const read = client.send(OpCode.getData, pathWatchRequest, { path: '/a', watch: false })
   const missing = client.send(OpCode.setData, setDataRequest, {
     path: '/b',
@@ -145,16 +128,20 @@ test('a multi takes effect as a whole, its later operations seeing the earlier',
     client.ask(OpCode.exists, pathWatchRequest, { path: '/c', watch: false }).err,
     ErrorCode.NoNode,
   )
-  assert.equal(create(client, '/c'), ErrorCode.Ok, 'nothing of the failed multi is left in flight')
+  assert.equal(
+    create(client, '/c').err,
+    ErrorCode.Ok,
+    'nothing of the failed multi is left in flight',
+  )
 })
 
 test('a session that is not heard of expires with its ephemerals, in one transaction', () => {
   const world = new TestReplica()
   const owner = world.connectedClient()
   const watcher = world.connectedClient()
-  create(owner, '/e1', 'x', 1)
-  create(owner, '/e2', 'x', 1)
-  assert.equal(create(owner, '/e1/child'), ErrorCode.NoChildrenForEphemerals)
+  create(owner, '/e1', { flags: 1 })
+  create(owner, '/e2', { flags: 1 })
+  assert.equal(create(owner, '/e1/child').err, ErrorCode.NoChildrenForEphemerals)
   watcher.ask(OpCode.addWatch, addWatchRequest, { path: '/', mode: 1 })
   const before = world.txns.length
   for (let i = 0; i < 4; i++) {
@@ -175,7 +162,7 @@ test('a session comes back on another connection with its password only', () => 
   const world = new TestReplica()
   const first = world.client()
   const { sessionId, passwd } = first.connect()
-  create(first, '/e', 'x', 1)
+  create(first, '/e', { flags: 1 })
   const thief = world.client()
   assert.equal(thief.connect({ sessionId, passwd: new Uint8Array(16) }).timeOut, 0)
   assert.equal(thief.isClosed, true)
@@ -190,7 +177,7 @@ test('a session comes back on another connection with its password only', () => 
 test('closeSession is answered, deletes the ephemerals and closes the connection', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
-  create(client, '/e', 'x', 1)
+  create(client, '/e', { flags: 1 })
   const reply = client.ask(OpCode.closeSession, { encode() {}, decode: () => ({}) }, {})
   assert.equal(reply.err, ErrorCode.Ok)
   assert.equal(client.isClosed, true)

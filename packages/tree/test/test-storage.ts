@@ -3,6 +3,7 @@
  * so the same assertions cover both storage modes. `stored/tree-suite.test.ts` runs them that way.
  */
 import assert from 'node:assert/strict'
+import { purePlatform } from '@quorate/protocol'
 import { MemoryStoreDirectory, Tree, type TreeOptions } from '@quorate/tree'
 
 const storage = process.env['TREE_STORAGE'] ?? 'memory'
@@ -56,4 +57,11 @@ export function emptyCache(tree: Tree): void {
 /** Ends the turn of a stored tree of the suite. All handles become invalid. */
 export function endTurn(tree: Tree): void {
   if (tree instanceof FlushingTree) tree.storage!.endTurn()
+}
+
+/** A tree with these options fails the test if its digest differs from that of a transaction. */
+export const checkedTreeOptions: TreeOptions = {
+  platform: purePlatform,
+  extendedTypesEnabled: true,
+  digestMismatched: (mismatch) => assert.fail(`digest mismatch ${JSON.stringify(mismatch)}`),
 }

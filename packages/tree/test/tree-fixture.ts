@@ -12,7 +12,6 @@ import {
   type MultiOp,
   OpCode,
   pathVersionRequest,
-  purePlatform,
   setAclRequest,
   setDataRequest,
   sessionIdHigh,
@@ -27,7 +26,7 @@ import type { CleanableKind, DigestHalves, Tree } from '@quorate/tree'
 import type { Preparer } from '../src/prepare/preparer.ts'
 import type { PreparerOptions, RequestContext } from '../src/prepare/request-context.ts'
 import type { NaiveContext, NaiveOp } from './naive-tree.ts'
-import { createTree, emptyCache, endTurn } from './test-storage.ts'
+import { checkedTreeOptions, createTree, emptyCache, endTurn } from './test-storage.ts'
 import { people, sessions, type Step } from './tree-steps.ts'
 
 /** A transaction that was prepared but not applied. */
@@ -55,11 +54,7 @@ const requestCodecs = new Map<number, Codec<never>>([
 
 /** A tree that must never see a digest that is not its own. */
 export function emptyTree(): Tree {
-  return createTree({
-    platform: purePlatform,
-    extendedTypesEnabled: true,
-    digestMismatched: (mismatch) => assert.fail(`digest mismatch ${JSON.stringify(mismatch)}`),
-  })
+  return createTree(checkedTreeOptions)
 }
 
 export function freshTree(): Tree {

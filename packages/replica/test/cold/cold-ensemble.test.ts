@@ -1,9 +1,9 @@
 /** Three members that keep their trees in stores and cache nothing, while the reads of one store are held. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, OpCode, pathRecord, setDataRequest, utf8Encode } from '@quorate/protocol'
+import { ErrorCode, OpCode, pathRecord } from '@quorate/protocol'
 import { type MemberMachine, MemberWorld } from '../member/member-world.ts'
-import { exists, setData, type TestClient } from '../replica-fixture.ts'
+import { exists, sendSetData, setData } from '../replica-fixture.ts'
 import { createAll, HeldStore } from './held-store.ts'
 
 const session = { timeOut: 40_000 }
@@ -25,12 +25,6 @@ function coldEnsemble(): {
   const followers = world.machines.filter((it) => it !== leader)
   return { world, leader, followers, storeOf: ({ serverId }) => stores[serverId - 1] }
 }
-
-function sendSet(client: TestClient, path: string): number {
-  return client.send(OpCode.setData, setDataRequest, { path, data: utf8Encode('y'), version: -1 })
-}
-
-const xidsOf = (client: TestClient): number[] => client.takeReplies().map(({ xid }) => xid)
 
 test('a follower whose reads are held keeps following, and then applies in log order', () => {
   const { world, leader, followers, storeOf } = coldEnsemble()
@@ -75,16 +69,16 @@ test('a forwarded cold write holds back only the later requests of its follower'
   const { world, leader, followers, storeOf } = coldEnsemble()
   const [slow, other] = followers.map((it) => it.connectedClient(session))
   storeOf(leader).isHeld = true
-  const xids = [sendSet(slow, '/a'), sendSet(slow, '/')]
+  const xids = [sendSetData(slow, '/a', 'y'), sendSetData(slow, '/', 'y')]
   xids.push(slow.send(OpCode.sync, pathRecord, { path: '/' }))
   world.run(10_000)
   assert.equal(setData(other, '/', 'other').err, ErrorCode.Ok)
   assert.equal(setData(leader.connectedClient(session), '/', 'own').err, ErrorCode.Ok)
-  assert.deepEqual(xidsOf(slow), [])
+  assert.deepEqual(slow.takeXids(), [])
 
   storeOf(leader).release()
   world.run(50)
-  assert.deepEqual(xidsOf(slow), xids)
+  assert.deepEqual(slow.takeXids(), xids)
   assert.equal(storeOf(leader).blockingGetCount, 0)
 })
 
@@ -93,7 +87,7 @@ test('the waiting writes of a follower that has left are dropped', () => {
   const client = followers[0].connectedClient(session)
   const { lastZxid } = leader.member
   storeOf(leader).isHeld = true
-  sendSet(client, '/a')
+  sendSetData(client, '/a', 'y')
   followers[0].crash()
   world.run(50)
   storeOf(leader).release()

@@ -43,7 +43,6 @@ const set = (client: TestClient, path: string, text: string): Uint8Array =>
   client.frame(OpCode.setData, setDataRequest, { path, data: utf8Encode(text), version: -1 })
 const textOf = ({ body }: Reply): string =>
   String.fromCharCode(...decode(getDataResponse, body).data!)
-const errorsOf = (client: TestClient): number[] => client.takeReplies().map(({ err }) => err)
 
 /** Input whose event-loop iteration has not ended yet. */
 function arrive({ replica }: TestReplica, client: TestClient, bytes: Uint8Array): void {
@@ -95,7 +94,7 @@ test('a session does not expire while its read is held', () => {
   client.sendRaw(get(client, '/a'))
   for (let i = 0; i < 60; i++) world.advance(1_000)
   release()
-  assert.deepEqual(errorsOf(client), [ErrorCode.Ok])
+  assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
 })
 
 test('pipelined cold reads share one prefetch', () => {
@@ -128,7 +127,7 @@ test('a multi, a multiRead and setWatches load all their paths ahead', () => {
   assert.equal(store.heldCount, 3)
   const { count } = world.tree.znodes
   release()
-  assert.deepEqual([errorsOf(writer), errorsOf(reader)], [[0], [0]])
+  assert.deepEqual([writer.takeErrors(), reader.takeErrors()], [[0], [0]])
   assert.deepEqual(takeEvents(watcher), ['2 /gone'])
   assert.equal(world.tree.znodes.count, count - 300)
   assert.equal(world.tree.watches.watchCount, 300)
@@ -147,7 +146,7 @@ test('nodes stay cached until their write is applied and their read is answered,
   release()
   storage.endTurn()
   world.completeSync()
-  assert.deepEqual(errorsOf(client), [0, 0])
+  assert.deepEqual(client.takeErrors(), [0, 0])
   assert.equal(store.blockingGetCount, 0)
   world.replica.turnEnded()
   flush(world.tree)
@@ -180,7 +179,7 @@ test('a long child list is read in pages, and includes the changes made meanwhil
   ]
   assert.deepEqual(lister.takeReplies(), [])
   writer.sendRaw(joined(...frames))
-  assert.deepEqual(errorsOf(writer), [0, 0, 0, 0, 0, 0])
+  assert.deepEqual(writer.takeErrors(), [0, 0, 0, 0, 0, 0])
 
   const expected = [...paths.filter((path) => !removed.includes(path)), ...added].toSorted()
   for (const client of [lister, second]) {
@@ -203,9 +202,9 @@ test('blocking reads stop at the budget of an iteration, and cached reads contin
   arrive(world, producer, joined(...frames))
   assert.ok(store.blockingGetCount > 0 && store.blockingGetCount <= blockingReadsPerTurnMax)
   arrive(world, other, get(other, '/q'))
-  assert.deepEqual(errorsOf(other), [0])
+  assert.deepEqual(other.takeErrors(), [0])
   world.endTurn()
-  assert.equal(errorsOf(producer).filter((err) => err === 0).length, 300)
+  assert.equal(producer.takeErrors().filter((err) => err === 0).length, 300)
 })
 
 test('writes wait while the dirty set is full, and reads do not', () => {
@@ -219,7 +218,7 @@ test('writes wait while the dirty set is full, and reads do not', () => {
   flush(world.tree)
   world.requestTurnEnd()
   world.endTurn()
-  assert.deepEqual(errorsOf(writer), [0])
+  assert.deepEqual(writer.takeErrors(), [0])
 })
 
 for (const ending of ['expires', 'is closed'])
@@ -344,7 +343,7 @@ test('every truncation of a request is answered as it is in memory', () => {
   for (const frame of [get(client, '/a'), set(client, '/a', 'text'), multi])
     for (let end = 12; end < frame.length; end++) {
       client.sendFrame(frame.subarray(4, end))
-      assert.deepEqual(errorsOf(client), [ErrorCode.MarshallingError])
+      assert.deepEqual(client.takeErrors(), [ErrorCode.MarshallingError])
     }
 })
 
@@ -377,7 +376,7 @@ test('a request for many large nodes loads only a few of their values ahead', ()
   const { cachedBytes } = world.tree.storage!.counters
   assert.ok(cachedBytes > 1_000_000 && cachedBytes < 6_000_000, `${cachedBytes} bytes are cached`)
   world.endTurn()
-  assert.deepEqual(errorsOf(client), [ErrorCode.SystemError])
+  assert.deepEqual(client.takeErrors(), [ErrorCode.SystemError])
 })
 
 test('the value of a node that is cached without it is loaded without blocking', () => {
@@ -388,6 +387,6 @@ test('the value of a node that is cached without it is loaded without blocking',
   client.sendRaw(get(client, '/a/b'))
   release()
   client.sendRaw(joined(get(client, '/a/b'), get(client, '/a')))
-  assert.deepEqual(errorsOf(client), [0, 0, 0])
+  assert.deepEqual(client.takeErrors(), [0, 0, 0])
   assert.equal(store.blockingGetCount, 0)
 })

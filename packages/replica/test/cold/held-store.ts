@@ -1,9 +1,10 @@
 /** An in-memory store whose prefetches a test can hold or fail, and a standalone server that starts on it with an empty cache. */
 import assert from 'node:assert/strict'
-import { createRequest, type CreateRequest, OpCode, purePlatform } from '@quorate/protocol'
+import { createRequest, type CreateRequest, OpCode } from '@quorate/protocol'
 import type { ReplicaOptions } from '@quorate/replica'
 import { MemoryStoreDirectory, type StoreOperation, Tree } from '@quorate/tree'
 import { createDefaults, joined, type TestClient, TestReplica } from '../replica-fixture.ts'
+import { checkedTreeOptions } from '../../../tree/test/test-storage.ts'
 
 export class HeldStore {
   isHeld = false
@@ -50,9 +51,7 @@ export function coldServer(
   const opened = store.directory.create()
   const open = (bytes: number): Tree =>
     new Tree({
-      platform: purePlatform,
-      extendedTypesEnabled: true,
-      digestMismatched: (mismatch) => assert.fail(`digest mismatch ${JSON.stringify(mismatch)}`),
+      ...checkedTreeOptions,
       storage: { store: opened, cacheBytes: 0, flushBytes: bytes },
     })
   const first = open(1 << 30)
@@ -85,7 +84,7 @@ export function createAll(
   )
   client.sendRaw(joined(...frames))
   assert.deepEqual(
-    client.takeReplies().map(({ err }) => err),
+    client.takeErrors(),
     paths.map(() => 0),
   )
 }

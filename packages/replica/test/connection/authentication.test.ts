@@ -181,10 +181,7 @@ test('an identity of a packet counts for the next request in it', () => {
   auth(other, 'digest', utf8Encode('bob:secret'))
   other.send(OpCode.getData, pathWatchRequest, write)
   world.isDiskImmediate = true
-  assert.deepEqual(
-    other.takeReplies().map(({ err }) => err),
-    [ErrorCode.MarshallingError, ErrorCode.Ok, ErrorCode.Ok],
-  )
+  assert.deepEqual(other.takeErrors(), [ErrorCode.MarshallingError, ErrorCode.Ok, ErrorCode.Ok])
 })
 
 test('the super user may do everything; skipAcl lets everyone', () => {

@@ -13,6 +13,7 @@ import * as fc from 'fast-check'
 import {
   create,
   createDefaults,
+  createFrame,
   exists,
   joined,
   noRecord,
@@ -73,7 +74,7 @@ test('a ConnectRequest that is cut short ends the connection', () => {
 test('the frames of a stream are the same wherever it is cut', () => {
   const asker = new TestReplica().connectedClient()
   const bytes = joined(
-    asker.frame(OpCode.create, createRequest, { path: '/a', ...createDefaults }),
+    createFrame(asker, '/a'),
     asker.frame(OpCode.whoAmI, noRecord, {}),
     asker.frame(OpCode.create, createRequest, { path: '/a/b', ...createDefaults, flags: 1 }),
   )
@@ -81,10 +82,7 @@ test('the frames of a stream are the same wherever it is cut', () => {
     const client = new TestReplica().connectedClient()
     client.sendRaw(bytes.subarray(0, cut))
     client.sendRaw(bytes.subarray(cut))
-    assert.deepEqual(
-      client.takeReplies().map(({ err }) => err),
-      [0, 0, 0],
-    )
+    assert.deepEqual(client.takeErrors(), [0, 0, 0])
   }
 })
 

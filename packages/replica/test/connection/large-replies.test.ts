@@ -120,10 +120,7 @@ test('a burst of large multiReads is answered over several event-loop iterations
   world.replica.received(client.connection, burst, 0, burst.length)
   assert.equal(client.takeReplies().length, 0)
   for (let turn = 0; turn < 5; turn++) world.endTurn()
-  assert.deepEqual(
-    client.takeReplies().map(({ err }) => err),
-    Array(5).fill(ErrorCode.SystemError),
-  )
+  assert.deepEqual(client.takeErrors(), Array(5).fill(ErrorCode.SystemError))
 })
 
 test('a write behind long answers goes to the disk as soon as its client has taken them', () => {

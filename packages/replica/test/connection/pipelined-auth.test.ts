@@ -10,7 +10,7 @@ import {
   Perms,
   utf8Encode,
 } from '@quorate/protocol'
-import { TestReplica } from '../replica-fixture.ts'
+import { create, sendCreate, TestReplica } from '../replica-fixture.ts'
 
 const creators = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
 
@@ -18,23 +18,13 @@ test('an identity counts for a write sent behind it, while an earlier write is u
   const world = new TestReplica()
   const client = world.connectedClient()
   world.isDiskImmediate = false
-  const first = client.send(OpCode.create, createRequest, {
-    path: '/a',
-    data: null,
-    acl: openAcl,
-    flags: 0,
-  })
+  const first = sendCreate(client, '/a')
   const auth = client.send(OpCode.auth, authPacket, {
     type: 0,
     scheme: 'digest',
     auth: utf8Encode('bob:secret'),
   })
-  const second = client.send(OpCode.create, createRequest, {
-    path: '/b',
-    data: null,
-    acl: creators,
-    flags: 0,
-  })
+  const second = sendCreate(client, '/b', { acl: creators })
   assert.deepEqual(client.takeReplies(), [], 'the answers wait for their turn')
   world.completeSync()
   world.completeSync()
@@ -56,10 +46,7 @@ test('behind a refused auth packet nothing is taken', () => {
   client.send(OpCode.auth, authPacket, { type: 0, scheme: 'nonsense', auth: null })
   client.send(OpCode.create, createRequest, { path: '/b', data: null, acl: openAcl, flags: 0 })
   world.completeSync()
-  assert.deepEqual(
-    client.takeReplies().map(({ err }) => err),
-    [ErrorCode.Ok, ErrorCode.AuthFailed],
-  )
+  assert.deepEqual(client.takeErrors(), [ErrorCode.Ok, ErrorCode.AuthFailed])
   assert.equal(client.isClosed, true)
   assert.equal(world.tree.nodes.find(utf8Encode('/b'), 0, 2), -1)
 })
@@ -80,11 +67,6 @@ test('a failed multi that went through many ACLs of one node is taken back', () 
   const failing = [...ops, { type: 13 as const, path: '/missing', version: 0 }]
   assert.equal(client.ask(OpCode.multi, multiRequest, failing).err, ErrorCode.Ok)
   assert.equal(client.ask(OpCode.multi, multiRequest, ops).err, ErrorCode.Ok)
-  const created = client.ask(OpCode.create, createRequest, {
-    path: '/a',
-    data: null,
-    acl: openAcl,
-    flags: 0,
-  })
+  const created = create(client, '/a')
   assert.equal(created.err, ErrorCode.Ok)
 })

@@ -1,16 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  CreateMode,
-  createRequest,
-  ErrorCode,
-  JuteReader,
-  OpCode,
-  type SessionId,
-} from '@quorate/protocol'
+import { CreateMode, ErrorCode, JuteReader, OpCode, type SessionId } from '@quorate/protocol'
 import type { LanePort } from '@quorate/replica'
 import { TermGroupService } from '../../src/group/term-group-service.ts'
-import { create, createDefaults, exists, TestClient } from '../replica-fixture.ts'
+import { create, exists, sendCreate, TestClient } from '../replica-fixture.ts'
 import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
 import { testGroupMode } from './test-group-mode.ts'
 
@@ -60,14 +53,11 @@ test('a lane learns of a refused write before the read behind it is answered', (
     const { world } = dataGroup()
     const client = openLane(world.servers[index], 0)
     world.isCommitting = false
-    client.send(OpCode.create, createRequest, { path: '/a', ...createDefaults })
+    sendCreate(client, '/a')
     assert.throws(() => exists(client, '/'), /did not come/)
     world.isCommitting = true
     world.settle()
-    assert.deepEqual(
-      client.takeReplies().map(({ err }) => err),
-      [-601, -601],
-    )
+    assert.deepEqual(client.takeErrors(), [-601, -601])
   }
 })
 

@@ -5,12 +5,11 @@ import type { Proposal } from '@quorate/consensus'
 import { MemoryDisk } from '@quorate/log'
 import { makeZxid, type SessionId } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
+import { randomOf, range } from '../../../log/test/log-builder.ts'
 import {
   DyingDisk,
   folder,
   proposals,
-  randomOf,
-  range,
   started,
   stateOf,
   streamOf,
@@ -68,9 +67,9 @@ test('ZOOKEEPER-2872: a crash at any operation of an installation leaves the old
 })
 
 test('nothing of the old history is left once a state is installed', () => {
-  const { member, memory } = memberWithHistory()
+  const { member, disk } = memberWithHistory()
   assert.ok(member.replace(treeOf(old.slice(0, 6))))
-  assert.deepEqual(memory.list(folder).toSorted(), [
+  assert.deepEqual(disk.list(folder).toSorted(), [
     'acceptedEpoch',
     'currentEpoch',
     'snapshot.100000006',
@@ -112,12 +111,11 @@ test('a crash at any operation of an epoch’s write leaves the old epoch or the
 
 test('a crash at any operation of a first start, or of the start after it, is survived', () => {
   for (let at = 0; ; at++) {
-    const memory = new MemoryDisk({ random: randomOf(at) })
-    const disk = new DyingDisk(memory)
+    const disk = new DyingDisk({ random: randomOf(at) })
     disk.left = at
     let isStarted = false
     const dying = startedQuietly(disk, () => (isStarted = true))
-    memory.crash()
+    disk.crash()
     disk.left = Infinity
     assert.equal(stateOf(started(disk, quick).history.tree), stateOf(treeOf([])))
     if (isStarted) {
@@ -141,22 +139,22 @@ function dieEverywhere(scenario: Change): number {
   for (let at = 0; ; at++) {
     let isOver = false
     for (let seed = 0; seed < 3; seed++) {
-      const { member, memory, disk } = memberWithHistory(seed)
+      const { member, disk } = memberWithHistory(seed)
       let isChanged = false
       disk.left = at
       scenario.change(member, () => (isChanged = true))
       assert.equal(member.failures.length, isChanged ? 0 : 1)
-      memory.crash()
+      disk.crash()
       // The start may have to finish something, and the machine may die in it again.
       disk.left = seed
       startedQuietly(disk, () => {})
-      memory.crash()
+      disk.crash()
       disk.left = Infinity
       const found = started(disk, quick)
       scenario.check(found, isChanged)
       // The log can be continued, and holds what it is given.
       found.log(proposals(3, [1], 'c'))
-      memory.crash()
+      disk.crash()
       assert.equal(stateOf(started(disk, quick).history.tree), stateOf(found.history.tree))
       isOver ||= isChanged
     }
@@ -165,15 +163,10 @@ function dieEverywhere(scenario: Change): number {
 }
 
 /** Snapshots at 0, 4 and 8, logs from 1, 5 and 9 on, 12 transactions of epoch 1. */
-function memberWithHistory(seed = 0): {
-  member: TestHistory
-  memory: MemoryDisk
-  disk: DyingDisk
-} {
+function memberWithHistory(seed = 0): { member: TestHistory; disk: DyingDisk } {
   const random = randomOf(seed)
   // The first seed keeps nothing that was not synced, the second all names.
-  const memory = new MemoryDisk({ random: () => (seed === 0 ? 1 : seed === 1 ? 0 : random()) })
-  const disk = new DyingDisk(memory)
+  const disk = new DyingDisk({ random: () => (seed === 0 ? 1 : seed === 1 ? 0 : random()) })
   const member = started(disk, quick)
   for (const from of [0, 4, 8]) {
     member.log(old.slice(from, from + 4))
@@ -181,7 +174,7 @@ function memberWithHistory(seed = 0): {
   }
   member.history.writeEpoch('acceptedEpoch', 1, () => {})
   member.history.writeEpoch('currentEpoch', 1, () => {})
-  return { member, memory, disk }
+  return { member, disk }
 }
 
 function startedQuietly(disk: DyingDisk, done: () => void): TestHistory {

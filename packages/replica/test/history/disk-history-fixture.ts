@@ -6,9 +6,11 @@ import {
   DiskError,
   type DiskFile,
   type Done,
+  handOver,
   MemoryDisk,
   SnapshotWriter,
   StepQueue,
+  type WriteOptions,
   writeSnapshot,
 } from '@quorate/log'
 import {
@@ -29,6 +31,7 @@ import {
 import { DiskHistory, type DiskHistoryOptions } from '@quorate/replica'
 import { Tree, type TreeOptions } from '@quorate/tree'
 import { type GatedImage, HistoryImageGate } from '../../src/history/history-image-gate.ts'
+import type { SimulatedDisk } from '../../../simulator/src/disk/simulated-disk.ts'
 
 export const root = '/member'
 export const folder: string = `${root}/version-2`
@@ -53,10 +56,6 @@ export function proposals(epoch: number, counters: readonly number[], branch = '
   return counters.map((counter) => proposal(makeZxid(epoch, counter), branch))
 }
 
-export function range(first: number, last: number): number[] {
-  return Array.from({ length: last - first + 1 }, (_, i) => first + i)
-}
-
 export function treeOf(history: readonly Proposal[]): Tree {
   const tree = new Tree(treeOptions)
   tree.createSystemNodes()
@@ -70,7 +69,7 @@ export function stateOf(tree: Tree): string {
   return `${tree.lastZxid.toString(16)} ${high} ${low}`
 }
 
-/** What a leader with this tree sends after SNAP, signature and all; of our kind to one of our kind with `hasTail`. */
+/** What a leader with this tree sends after SNAP, including the signature. Only Quorate servers exchange the tail. */
 export function streamOf(tree: Tree, { hasTail = false } = {}): Uint8Array {
   const writer = new JuteWriter(1_024)
   const gate = new HistoryImageGate()
@@ -96,18 +95,21 @@ export function streamWithoutAcls(tree: Tree): Uint8Array {
   return Uint8Array.of(...new Uint8Array(8), ...whole.subarray(reader.position))
 }
 
-/** Evenly spread numbers in [0, 1), the same for the same seed (mulberry32). */
-export function randomOf(seed: number): () => number {
-  let state = seed
-  return () => {
-    state = (state + 0x6d2b79f5) | 0
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1)
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61)
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 0x1_0000_0000
+export function historyOptions(disk: Disk): DiskHistoryOptions {
+  return {
+    membershipWrites: new StepQueue(),
+    disk,
+    dataDirectory: root,
+    logDirectory: root,
+    treeOptions,
+    platform: purePlatform,
+    recentCountMax: 500,
+    failed: assert.ifError,
+    abortSnapshot() {},
   }
 }
 
-/** A member's history and what it told. */
+/** A member's history, and the failures that it has reported. */
 export class TestHistory {
   readonly membershipWrites = new StepQueue()
   readonly history: DiskHistory
@@ -116,13 +118,8 @@ export class TestHistory {
 
   constructor(disk: Disk, options: Partial<DiskHistoryOptions> = {}) {
     this.history = new DiskHistory({
+      ...historyOptions(disk),
       membershipWrites: this.membershipWrites,
-      disk,
-      dataDirectory: root,
-      logDirectory: root,
-      treeOptions,
-      platform: purePlatform,
-      recentCountMax: 500,
       failed: (error) => this.failures.push(error),
       abortSnapshot: () => this.abortCount++,
       ...options,
@@ -170,82 +167,62 @@ export function started(disk: Disk, options: Partial<DiskHistoryOptions> = {}): 
   return test
 }
 
-/** A disk on which the machine dies instead of a chosen operation that changes something. */
-export class DyingDisk implements Disk {
-  readonly memory: MemoryDisk
-  /** Operations until then; each one after it fails too. */
+/** A disk on which the machine dies in place of a chosen operation. Only operations that change something count. */
+export class DyingDisk extends MemoryDisk {
+  /** The number of operations that still succeed. All later ones fail. */
   left = Infinity
-
-  constructor(memory: MemoryDisk) {
-    this.memory = memory
-  }
 
   get isDead(): boolean {
     return this.left < 0
   }
 
-  openForRead(path: string): DiskFile {
-    return this.#guarded(this.memory.openForRead(path))
-  }
-
-  openForWrite(path: string, options: { readonly truncate: boolean }): DiskFile {
-    this.#count()
-    return this.#guarded(this.memory.openForWrite(path, options))
-  }
-
-  list(directory: string): readonly string[] {
-    return this.memory.list(directory)
-  }
-
-  makeDirectory(path: string): void {
-    this.memory.makeDirectory(path)
-  }
-
-  rename(from: string, to: string): void {
-    this.#count()
-    this.memory.rename(from, to)
-  }
-
-  remove(path: string): void {
-    this.#count()
-    this.memory.remove(path)
-  }
-
-  #syncDirectory(path: string): void {
-    this.#count()
-    this.memory.syncDirectory(path)
-  }
-
-  syncNames(directory: string, done: Done): void {
-    try {
-      this.#syncDirectory(directory)
-    } catch (error) {
-      return done(error as Error)
-    }
-    done()
-  }
-
-  #count(): void {
-    if (--this.left < 0) throw new DiskError('EIO', 'the machine is dead')
-  }
-
-  #guarded(file: DiskFile): DiskFile {
+  override openForWrite(path: string, options: WriteOptions): DiskFile {
+    const file = this.#attempt(() => super.openForWrite(path, options))
     return {
-      size: () => file.size(),
-      read: (target, start, end, position) => file.read(target, start, end, position),
-      write: (source, start, end, position, done) => {
-        this.#count()
-        file.write(source, start, end, position, done)
-      },
-      sync: (done) => {
-        this.#count()
-        file.sync(done)
-      },
-      truncate: (size) => {
-        this.#count()
-        file.truncate(size)
-      },
-      close: () => file.close(),
+      ...file,
+      write: (...write) => this.#attempt(() => file.write(...write)),
+      sync: (done) => this.#attempt(() => file.sync(done)),
+      truncate: (size) => this.#attempt(() => file.truncate(size)),
     }
   }
+
+  override rename(from: string, to: string): void {
+    this.#attempt(() => super.rename(from, to))
+  }
+
+  override remove(path: string): void {
+    this.#attempt(() => super.remove(path))
+  }
+
+  override syncNames(directory: string, done: Done): void {
+    handOver((synced) => this.#attempt(() => super.syncNames(directory, synced)), done)
+  }
+
+  #attempt<T>(operation: () => T): T {
+    if (--this.left < 0) throw new DiskError('EIO', 'the machine is dead')
+    return operation()
+  }
+}
+
+/** From now on, the fsync of a file waits in the returned list if `isHeld` is true for its path. */
+export function holdSyncs(disk: Disk, isHeld = (_path: string): boolean => true): (() => void)[] {
+  const syncs: (() => void)[] = []
+  const openForWrite = disk.openForWrite.bind(disk)
+  disk.openForWrite = (path, options) => {
+    const file = openForWrite(path, options)
+    const hold = (done: Done): void => void syncs.push(() => file.sync(done))
+    return { ...file, sync: (done) => (isHeld(path) ? hold(done) : file.sync(done)) }
+  }
+  return syncs
+}
+
+/** The names and contents of the files in a version-2 folder. */
+export function contentsOf(
+  disk: Pick<SimulatedDisk, 'list' | 'contents'>,
+  directory: string = folder,
+): readonly unknown[] {
+  return disk
+    .list(directory)
+    .toSorted()
+    .map((name) => [name, disk.contents(`${directory}/${name}`)])
 }

@@ -4,7 +4,8 @@ import { MemoryDisk, SnapshotWriter, TxnLog, writeSnapshot } from '@quorate/log'
 import { makeZxid, type Zxid } from '@quorate/protocol'
 import type { DiskHistory } from '@quorate/replica'
 import type { SnapshotImage } from '@quorate/tree'
-import { folder, proposal, proposals, range, started, treeOf } from './disk-history-fixture.ts'
+import { range } from '../../../log/test/log-builder.ts'
+import { folder, proposal, proposals, started, treeOf } from './disk-history-fixture.ts'
 
 test('the log is read from each of its transactions on, over all of its files', () => {
   const member = started(new MemoryDisk())

@@ -5,14 +5,8 @@ import * as fc from 'fast-check'
 import type { Proposal } from '@quorate/consensus'
 import { MemoryDisk } from '@quorate/log'
 import { epochOf, makeZxid } from '@quorate/protocol'
-import {
-  proposal,
-  randomOf,
-  stateOf,
-  streamOf,
-  TestHistory,
-  treeOf,
-} from './disk-history-fixture.ts'
+import { randomOf } from '../../../log/test/log-builder.ts'
+import { proposal, stateOf, streamOf, TestHistory, treeOf } from './disk-history-fixture.ts'
 
 interface Action {
   readonly type: 'append' | 'complete' | 'sync' | 'roll' | 'truncate' | 'install' | 'crash' | 'kill'

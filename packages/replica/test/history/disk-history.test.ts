@@ -5,11 +5,11 @@ import { MemoryDisk, TxnLogReader } from '@quorate/log'
 import { type Acl, JuteWriter, makeZxid, openAcl, utf8Encode, type Zxid } from '@quorate/protocol'
 import type { DiskHistory } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
+import { range } from '../../../log/test/log-builder.ts'
 import {
   folder,
   proposal,
   proposals,
-  range,
   started,
   stateOf,
   streamWithoutAcls,

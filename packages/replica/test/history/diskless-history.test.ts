@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DiskError, MemoryDisk, StepQueue } from '@quorate/log'
-import { makeZxid, purePlatform } from '@quorate/protocol'
+import { DiskError, MemoryDisk } from '@quorate/log'
+import { makeZxid } from '@quorate/protocol'
 import { DisklessHistory, type HistoryObserver } from '@quorate/replica'
+import { range } from '../../../log/test/log-builder.ts'
 import {
+  contentsOf,
   folder,
+  historyOptions,
   proposals,
-  range,
-  root,
   started,
   stateOf,
   streamOf,
@@ -29,12 +30,7 @@ function fixture(disk = new MemoryDisk()) {
     loaded: (_tree, cause) => causes.push(cause),
   }
   const history = new DisklessHistory({
-    membershipWrites: new StepQueue(),
-    disk,
-    dataDirectory: root,
-    logDirectory: root,
-    treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
-    platform: purePlatform,
+    ...historyOptions(disk),
     recentCountMax: 7,
     failed: (error) => failures.push(error),
     abortSnapshot: () => abortCount++,
@@ -44,13 +40,6 @@ function fixture(disk = new MemoryDisk()) {
   history.start(() => (isStarted = true))
   assert.ok(isStarted)
   return { disk, history, failures, causes, aborted: () => abortCount }
-}
-
-function contentsOf(disk: MemoryDisk): readonly (readonly [string, Uint8Array])[] {
-  return disk
-    .list(folder)
-    .toSorted()
-    .map((name) => [name, disk.contents(`${folder}/${name}`)])
 }
 
 test('it begins on a disk that does not even take again what it has', () => {

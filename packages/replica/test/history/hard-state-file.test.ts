@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type EngineError, hardStateFileName, memberHardState } from '@quorate/consensus'
-import { MemoryDisk, StepQueue, writeFileAtomically } from '@quorate/log'
-import { purePlatform, utf8Encode } from '@quorate/protocol'
+import { MemoryDisk, writeFileAtomically } from '@quorate/log'
+import { utf8Encode } from '@quorate/protocol'
 import { DisklessHistory } from '@quorate/replica'
-import { folder, root, started, TestHistory } from './disk-history-fixture.ts'
+import { folder, historyOptions, started, TestHistory } from './disk-history-fixture.ts'
 
 const state = memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 7 })
 const withoutEpochs = { keepsEpochFiles: false }
@@ -72,18 +72,7 @@ test('a damaged hard state fails the start', () => {
 test('a member with a full disk reads its hard state, and not the epoch files', () => {
   const disk = diskWithState()
   writeFileAtomically(disk, `${folder}/currentEpoch`, utf8Encode('not a number'), () => {})
-  const history = new DisklessHistory({
-    ...withoutEpochs,
-    membershipWrites: new StepQueue(),
-    disk,
-    dataDirectory: root,
-    logDirectory: root,
-    treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
-    platform: purePlatform,
-    recentCountMax: 0,
-    failed: (error) => assert.ifError(error),
-    abortSnapshot() {},
-  })
+  const history = new DisklessHistory({ ...historyOptions(disk), ...withoutEpochs })
   history.start(() => {})
   assert.deepEqual(history.hardState, state)
 })

@@ -5,34 +5,13 @@ import { makeZxid } from '@quorate/protocol'
 import { replicaDefaults } from '@quorate/replica'
 import type { SnapshotImage } from '@quorate/tree'
 import { PeriodicSnapshots } from '../../src/history/periodic-snapshots.ts'
-import { folder, proposals, range, started, type TestHistory } from './disk-history-fixture.ts'
+import { range } from '../../../log/test/log-builder.ts'
+import { folder, holdSyncs, proposals, started, type TestHistory } from './disk-history-fixture.ts'
 
-/** A disk for snapshots that is quick, and one for the log whose syncs wait. */
-class SlowLog {
-  readonly memory = new MemoryDisk()
-  readonly disk: Disk
+/** A disk on which the fsyncs of the log can be delayed. */
+class SlowLog extends MemoryDisk {
   isSlow = false
-  readonly #waiting: (() => void)[] = []
-
-  constructor() {
-    const { memory } = this
-    this.disk = {
-      openForRead: (path) => memory.openForRead(path),
-      list: (directory) => memory.list(directory),
-      makeDirectory: (path) => memory.makeDirectory(path),
-      rename: (from, to) => memory.rename(from, to),
-      remove: (path) => memory.remove(path),
-      syncNames: (path, done) => memory.syncNames(path, done),
-      openForWrite: (path, options) => {
-        const file = memory.openForWrite(path, options)
-        const sync: typeof file.sync = (done) => {
-          if (this.isSlow && path.includes('/log.')) this.#waiting.push(() => file.sync(done))
-          else file.sync(done)
-        }
-        return { ...file, sync }
-      },
-    }
-  }
+  readonly #waiting = holdSyncs(this, (path) => this.isSlow && path.includes('/log.'))
 
   catchUp(): void {
     this.isSlow = false
@@ -61,8 +40,8 @@ function lagging(historyChanges: (snapshots: PeriodicSnapshots) => void = () => 
   const abortSnapshot = (): void => {
     if (snapshots !== undefined) historyChanges(snapshots)
   }
-  const member = started(slow.disk, { abortSnapshot })
-  snapshots = snapshotsOf(member, slow.disk)
+  const member = started(slow, { abortSnapshot })
+  snapshots = snapshotsOf(member, slow)
   const all = proposals(1, range(1, 4))
   member.log(all.slice(0, 2))
   slow.isSlow = true
@@ -80,22 +59,23 @@ function lagging(historyChanges: (snapshots: PeriodicSnapshots) => void = () => 
 test('no snapshot is there before the log has all that it holds', () => {
   // After a power failure the log went on behind the snapshot, with a hole that nobody could see where another epoch began there.
   const { slow } = lagging()
-  slow.memory.crash()
-  const { history } = started(slow.memory)
+  slow.crash()
+  slow.isSlow = false
+  const { history } = started(slow)
   assert.equal(history.lastZxid, makeZxid(1, 2))
 })
 
 test('a snapshot is written as soon as the log has caught up', () => {
   const { slow } = lagging()
   slow.catchUp()
-  assert.ok(slow.memory.list(folder).includes('snapshot.100000004'))
+  assert.ok(slow.list(folder).includes('snapshot.100000004'))
 })
 
 test('a snapshot that waits for the log is given up with the history that it is of', () => {
   const { slow, member, snapshots } = lagging()
   snapshots.abort()
   slow.catchUp()
-  assert.ok(!slow.memory.list(folder).includes('snapshot.100000004'))
+  assert.ok(!slow.list(folder).includes('snapshot.100000004'))
   let isOpen = false
   member.history.openImage((image) => {
     isOpen = true
@@ -119,7 +99,7 @@ test('no snapshot brings back what is being dropped, though one is due before th
   slow.catchUp()
   assert.equal(member.history.lastZxid, makeZxid(1, 2))
   assert.deepEqual(
-    slow.memory.list(folder).filter((name) => name.startsWith('snapshot.')),
+    slow.list(folder).filter((name) => name.startsWith('snapshot.')),
     ['snapshot.0'],
   )
 })

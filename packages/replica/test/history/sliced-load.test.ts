@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryDisk, type PausedLoad } from '@quorate/log'
-import { proposals, range, started, stateOf, streamOf, treeOf } from './disk-history-fixture.ts'
+import { range } from '../../../log/test/log-builder.ts'
+import { proposals, started, stateOf, streamOf, treeOf } from './disk-history-fixture.ts'
 
 function pacedHistory() {
   const disk = new MemoryDisk()

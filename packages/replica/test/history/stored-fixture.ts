@@ -1,7 +1,7 @@
 /** A machine with a disk and a store that complete at once, and that dies instead of a chosen operation of either. */
 import assert from 'node:assert/strict'
 import type { Proposal } from '@quorate/consensus'
-import { DiskError, MemoryDisk } from '@quorate/log'
+import { DiskError } from '@quorate/log'
 import type { DiskHistoryOptions } from '@quorate/replica'
 import { MemoryStoreDirectory, type StoreOperation } from '@quorate/tree'
 import { DyingDisk, started, TestHistory } from './disk-history-fixture.ts'
@@ -9,7 +9,7 @@ import { DyingDisk, started, TestHistory } from './disk-history-fixture.ts'
 const reads: readonly StoreOperation[] = ['open', 'get', 'scan', 'prefetch', 'openCheckpoint']
 
 export class StoredMachine {
-  readonly disk: DyingDisk = new DyingDisk(new MemoryDisk())
+  readonly disk: DyingDisk = new DyingDisk()
   readonly directory: MemoryStoreDirectory = new MemoryStoreDirectory({
     fault: (operation) => {
       if (!reads.includes(operation) && --this.disk.left < 0)
@@ -54,7 +54,7 @@ export class StoredMachine {
   }
 
   crash(): void {
-    this.disk.memory.crash()
+    this.disk.crash()
     this.directory.crash()
     this.disk.left = Infinity
     this.held = undefined

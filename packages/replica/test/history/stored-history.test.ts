@@ -3,15 +3,8 @@ import { describe, it } from 'node:test'
 import { DiskError, listLogs, listSnapshots, purge, readSnapshot, snapshotName } from '@quorate/log'
 import { makeZxid, purePlatform, utf8Encode } from '@quorate/protocol'
 import { type StoreOperation, Tree } from '@quorate/tree'
-import {
-  folder,
-  proposals,
-  range,
-  started,
-  stateOf,
-  TestHistory,
-  treeOf,
-} from './disk-history-fixture.ts'
+import { range } from '../../../log/test/log-builder.ts'
+import { folder, proposals, started, stateOf, TestHistory, treeOf } from './disk-history-fixture.ts'
 import { checkpoint, codeOf, commit, StoredMachine } from './stored-fixture.ts'
 
 const all = proposals(1, range(1, 30))

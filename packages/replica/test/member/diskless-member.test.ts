@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { CreateMode, ErrorCode, sessionPassword } from '@quorate/protocol'
 import { create, exists } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
+import { contentsOf } from '../history/disk-history-fixture.ts'
 
 function startWithoutDisk(machine: MemberMachine): void {
   machine.crash()
@@ -16,11 +17,6 @@ function startAgain(machine: MemberMachine): void {
   machine.start()
 }
 
-function contentsOf({ disk }: MemberMachine): readonly unknown[] {
-  const folder = '/data/version-2'
-  return disk.list(folder).map((name) => [name, disk.contents(`${folder}/${name}`)])
-}
-
 test('a voter without a disk serves reads, passes writes on and keeps sessions, and writes nothing', () => {
   const world = new MemberWorld(3)
   const leader = world.establish()
@@ -31,7 +27,7 @@ test('a voter without a disk serves reads, passes writes on and keeps sessions, 
   world.establish()
   assert.equal(machine.member.state, 'observing')
   assert.ok(machine.reports.some(({ code }) => code === 'SERVING_WITHOUT_DISK'))
-  const before = contentsOf(machine)
+  const before = contentsOf(machine.disk, '/data/version-2')
   const { sessionId } = client.connection
   const back = machine.connectedClient({ sessionId, passwd: sessionPassword(sessionId) })
   assert.equal(back.connection.sessionId, sessionId)
@@ -40,7 +36,7 @@ test('a voter without a disk serves reads, passes writes on and keeps sessions, 
   assert.equal(exists(leader.connectedClient(), '/through').err, ErrorCode.Ok)
   world.run(30_000)
   assert.equal(exists(machine.connectedClient(), '/through').err, ErrorCode.Ok)
-  assert.deepEqual(contentsOf(machine), before)
+  assert.deepEqual(contentsOf(machine.disk, '/data/version-2'), before)
   startAgain(machine)
   world.establish()
   assert.equal(machine.member.state, 'following')

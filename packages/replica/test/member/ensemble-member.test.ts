@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type Disk, TxnLogReader } from '@quorate/log'
+import { TxnLogReader } from '@quorate/log'
 import {
   Capability,
   type Codec,
   CreateMode,
-  createRequest,
   decode,
   ErrorCode,
   getDataResponse,
@@ -19,8 +18,9 @@ import {
   utf8Encode,
 } from '@quorate/protocol'
 import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
-import { create, createDefaults, exists, noRecord } from '../replica-fixture.ts'
+import { create, createDefaults, exists, noRecord, sendCreate } from '../replica-fixture.ts'
 import { MemberWorld } from './member-world.ts'
+import { holdSyncs } from '../history/disk-history-fixture.ts'
 
 test('members elect a leader, and every one of them serves reads and writes', () => {
   const world = new MemberWorld(3)
@@ -280,7 +280,7 @@ test('a member that loses its leader while its history is cut shows nothing befo
   world.run(50)
   // It alone has logged another one when all of them lose their power.
   for (const machine of others) machine.crash()
-  client.send(OpCode.create, createRequest, { path: '/lost', ...createDefaults })
+  sendCreate(client, '/lost')
   leader.crash()
   for (const machine of others) machine.start()
   create(world.establish().connectedClient(), '/b')
@@ -301,14 +301,3 @@ test('a member that loses its leader while its history is cut shows nothing befo
   assert.equal(exists(reader, '/a').err, ErrorCode.Ok)
   assert.equal(exists(reader, '/lost').err, ErrorCode.NoNode)
 })
-
-/** From here on the disk's syncs wait until they are called. */
-function holdSyncs(disk: Disk): (() => void)[] {
-  const syncs: (() => void)[] = []
-  const openForWrite = disk.openForWrite.bind(disk)
-  disk.openForWrite = (path, options) => {
-    const file = openForWrite(path, options)
-    return { ...file, sync: (done) => void syncs.push(() => file.sync(done)) }
-  }
-  return syncs
-}

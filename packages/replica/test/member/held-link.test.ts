@@ -46,10 +46,7 @@ for (const asked of ['leader', 'follower'] as const)
       assert.deepEqual([client.takeReplies(), client.isClosed], [[], false])
       if (removed === 'third') assert.equal(exists(other, '/').err, ErrorCode.Ok)
       release()
-      assert.deepEqual(
-        client.takeReplies().map(({ err }) => err),
-        [ErrorCode.Ok],
-      )
+      assert.deepEqual(client.takeErrors(), [ErrorCode.Ok])
       assert.equal(client.isClosed, removed === 'leader')
     })
 

@@ -1,7 +1,7 @@
 /** Real members of an ensemble on the simulator's hosts, network and disks. There are no faults but those that a test injects. */
 import { type ConsensusName, parseMembership, zabDefaults } from '@quorate/consensus'
 import { rethrow } from '@quorate/log'
-import { purePlatform } from '@quorate/protocol'
+import { type ConnectRequest, purePlatform } from '@quorate/protocol'
 import {
   EnsembleMember,
   type EnsembleMemberOptions,
@@ -163,7 +163,7 @@ export class MemberMachine implements ClientWorld {
     this.stores.crash()
   }
 
-  connectedClient(options: Parameters<TestClient['connect']>[0] = {}): TestClient {
+  connectedClient(options: Partial<ConnectRequest> = {}): TestClient {
     const client = new TestClient(this, '127.0.0.1')
     const connection = this.member.clientConnected(client)
     if (connection === undefined) throw new Error('nobody serves')

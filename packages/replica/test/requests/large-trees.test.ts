@@ -6,7 +6,6 @@ import {
   childrenPageRequest,
   type ChildrenPageResponse,
   childrenPageResponse,
-  createRequest,
   decode,
   deleteSubtreeRequest,
   type DeleteSubtreeResponse,
@@ -17,7 +16,6 @@ import {
   OpCode,
   pathRecord,
   Perms,
-  purePlatform,
   txnType,
 } from '@quorate/protocol'
 import { MemoryStoreDirectory, Tree } from '@quorate/tree'
@@ -27,6 +25,7 @@ import { wholeStepReadsMax } from '../../src/requests/subtree-steps.ts'
 import {
   create,
   createDefaults,
+  createFrame,
   exists,
   joined,
   remove,
@@ -35,6 +34,7 @@ import {
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
+import { checkedTreeOptions } from '../../../tree/test/test-storage.ts'
 
 const capabilities = Capability.childPages | Capability.subtreeDeletes
 
@@ -48,9 +48,7 @@ class World {
       defer: (step) => void this.#storeSteps.push(step),
     })
     const tree = new Tree({
-      platform: purePlatform,
-      extendedTypesEnabled: true,
-      digestMismatched: () => assert.fail('digest mismatch'),
+      ...checkedTreeOptions,
       storage: isStored
         ? { store: directory.create(), cacheBytes: 2048, flushBytes: 1 << 30 }
         : undefined,
@@ -245,7 +243,7 @@ it('plans a step after the earlier writes of its connection, and fires watches',
   exists(watcher, '/t', true)
   client.sendRaw(
     joined(
-      client.frame(OpCode.create, createRequest, { path: '/t/a', ...createDefaults }),
+      createFrame(client, '/t/a'),
       client.frame(OpCode.deleteSubtree, deleteSubtreeRequest, {
         path: '/t',
         version: 0,

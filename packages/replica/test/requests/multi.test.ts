@@ -197,9 +197,6 @@ test('a single write after a failed multi goes its way', () => {
   world.completeSync()
   world.completeSync()
   world.isDiskImmediate = true
-  assert.deepEqual(
-    client.takeReplies().map(({ err }) => err),
-    [0, 0, 0],
-  )
+  assert.deepEqual(client.takeErrors(), [0, 0, 0])
   assert.equal(setData(client, '/a', 'x', 0).err, ErrorCode.Ok)
 })

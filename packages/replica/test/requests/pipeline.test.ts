@@ -22,20 +22,14 @@ import {
   joined,
   noRecord,
   type Reply,
+  sendCreate,
+  sendExists,
   setData,
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
 
 const data = Uint8Array.of(1)
-
-function sendCreate(client: TestClient, path: string, flags = 0): number {
-  return client.send(OpCode.create, createRequest, { path, ...createDefaults, flags })
-}
-
-function sendRead(client: TestClient, path: string): number {
-  return client.send(OpCode.exists, pathWatchRequest, { path, watch: false })
-}
 
 test('writes behind a closeSession in one packet leave no ephemeral without a session', () => {
   const world = new TestReplica()
@@ -55,11 +49,11 @@ test('writes behind a closeSession in one packet leave no ephemeral without a se
 test('writes of a session that is expiring fail, and its ephemerals go', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
-  sendCreate(client, '/before', 1)
+  sendCreate(client, '/before', { flags: 1 })
   client.takeFrames()
   world.isDiskImmediate = false
   world.advance(20_000)
-  const late = sendCreate(client, '/late', 1)
+  const late = sendCreate(client, '/late', { flags: 1 })
   world.completeSync()
   world.isDiskImmediate = true
   world.completeSync()
@@ -83,14 +77,14 @@ test('answers keep the order of the requests while the disk is slow', () => {
   world.isDiskImmediate = false
   const asked = [
     sendCreate(client, '/a'),
-    sendRead(client, '/a'),
+    sendExists(client, '/a'),
     sendCreate(client, '/a/b'),
     client.send(OpCode.getChildren, pathWatchRequest, { path: '/a', watch: false }),
     client.send(OpCode.sync, pathRecord, { path: '/' }),
     client.send(OpCode.setData, noRecord, {}),
     client.send(OpCode.whoAmI, noRecord, {}),
     sendCreate(client, '/a/c'),
-    sendRead(client, '/a/c'),
+    sendExists(client, '/a/c'),
   ]
   assert.deepEqual(client.takeReplies(), [])
   world.completeSync()
@@ -119,10 +113,7 @@ test('a ping behind a write is answered after it', () => {
   client.sendFrame(Uint8Array.of(255, 255, 255, 254, 0, 0, 0, OpCode.ping))
   assert.deepEqual(client.takeReplies(), [])
   world.completeSync()
-  assert.deepEqual(
-    client.takeReplies().map(({ xid }) => xid),
-    [write, Xid.ping],
-  )
+  assert.deepEqual(client.takeXids(), [write, Xid.ping])
 })
 
 test('others’ reads do not wait, and see nothing that is not on disk', () => {
@@ -186,7 +177,7 @@ test('reads that wait behind a write are bounded as well', () => {
   const client = world.connectedClient()
   world.isDiskImmediate = false
   sendCreate(client, '/a')
-  for (let i = 0; i < 6; i++) sendRead(client, '/a')
+  for (let i = 0; i < 6; i++) sendExists(client, '/a')
   assert.equal(client.isPaused, true)
   world.completeSync()
   assert.equal(client.takeReplies().length, 7)
@@ -209,7 +200,7 @@ test('a peer that does not read its replies is first not read, then cut off', ()
     {},
   )
   slow.isStuck = true
-  for (let i = 0; i < 40 && !slow.isPaused; i++) sendRead(slow, '/')
+  for (let i = 0; i < 40 && !slow.isPaused; i++) sendExists(slow, '/')
   assert.equal(slow.isPaused, true)
   assert.equal(slow.isClosed, false)
   assert.ok(slow.queuedBytes < 1_200, `${slow.queuedBytes} bytes are queued`)
@@ -318,7 +309,7 @@ test('a peer that reads again is read again', () => {
   const world = new TestReplica({ queuedReplyBytesMax: 100 })
   const client = world.connectedClient()
   client.isStuck = true
-  for (let i = 0; i < 4; i++) sendRead(client, '/')
+  for (let i = 0; i < 4; i++) sendExists(client, '/')
   assert.equal(client.isPaused, true)
   client.drain()
   assert.equal(client.isPaused, false)
@@ -330,7 +321,7 @@ test('a connection that ends with writes under way takes nobody along', () => {
   const [gone, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
   for (let i = 0; i < 5; i++) sendCreate(gone, `/n${i}`)
-  sendRead(gone, '/n4')
+  sendExists(gone, '/n4')
   gone.close()
   world.endTurn()
   world.completeSync()

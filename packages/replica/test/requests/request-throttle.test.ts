@@ -19,6 +19,7 @@ import {
   authenticate,
   create,
   createDefaults,
+  createFrame,
   exists,
   joined,
   noRecord,
@@ -26,20 +27,12 @@ import {
   TestReplica,
 } from '../replica-fixture.ts'
 
-function createFrame(client: TestClient, path: string): Uint8Array {
-  return client.frame(OpCode.create, createRequest, { path, ...createDefaults })
-}
-
 function readFrame(client: TestClient, path: string): Uint8Array {
   return client.frame(OpCode.exists, pathWatchRequest, { path, watch: false })
 }
 
 function createFrames(client: TestClient, prefix: string, count: number): Uint8Array {
   return joined(...Array.from({ length: count }, (_, i) => createFrame(client, `${prefix}${i}`)))
-}
-
-function xids(client: TestClient): number[] {
-  return client.takeReplies().map(({ xid }) => xid)
 }
 
 /** Ends syncs until nothing is under way; returns how many it took. */
@@ -60,7 +53,7 @@ test('of one packet no more requests are taken than may be under way', () => {
   assert.equal(world.replica.view().outstandingCount, 3)
   assert.equal(client.isPaused, true)
   completeSyncs(world)
-  assert.deepEqual(xids(client), [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 'all are answered, in order')
+  assert.deepEqual(client.takeXids(), [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 'all are answered, in order')
   assert.equal(client.isPaused, false)
   assert.equal(world.replica.counters()['request_throttle_wait_count'], 3)
 })
@@ -73,7 +66,7 @@ test('requests that wait behind a write count as well', () => {
   client.sendRaw(joined(createFrame(client, '/a'), ...reads))
   assert.equal(world.replica.view().outstandingCount, 3)
   completeSyncs(world)
-  assert.equal(xids(client).length, 7)
+  assert.equal(client.takeXids().length, 7)
 })
 
 test('questions about earlier writes count as well', () => {
@@ -91,7 +84,7 @@ test('questions about earlier writes count as well', () => {
     client.sendRaw(joined(...frames))
     assert.equal(world.txns.length - txnsBefore, 3)
     completeSyncs(world)
-    assert.deepEqual([xids(client).length, client.isPaused], [10, false])
+    assert.deepEqual([client.takeXids().length, client.isPaused], [10, false])
   }
 })
 
@@ -109,8 +102,8 @@ test('who has nothing under way is read, whatever the others do', () => {
   writer.sendRaw(createFrame(writer, '/w'))
   assert.equal(writer.isPaused, true, 'its first write is taken, the next one would wait')
   completeSyncs(world)
-  assert.equal(xids(busy).length, 5)
-  assert.equal(xids(writer).length, 1)
+  assert.equal(busy.takeXids().length, 5)
+  assert.equal(writer.takeXids().length, 1)
   assert.deepEqual([busy.isPaused, writer.isPaused], [false, false])
 })
 
@@ -129,7 +122,7 @@ test('connections that wait take turns', () => {
     )
   }
   assert.deepEqual(
-    clients.map((client) => xids(client)),
+    clients.map((client) => client.takeXids()),
     Array.from({ length: 3 }, () => [1, 2, 3, 4]),
   )
 })
@@ -157,7 +150,7 @@ test('globalOutstandingLimit still counts where it is the lower one', () => {
   client.sendRaw(createFrames(client, '/n', 5))
   assert.equal(world.replica.view().outstandingCount, 3)
   completeSyncs(world)
-  assert.equal(xids(client).length, 5)
+  assert.equal(client.takeXids().length, 5)
 })
 
 test('few large writes are too many as well, until they are carried out', () => {
@@ -173,7 +166,7 @@ test('few large writes are too many as well, until they are carried out', () => 
   assert.equal(client.isPaused, true)
   assert.equal(exists(other, '/').err, ErrorCode.Ok)
   completeSyncs(world)
-  assert.deepEqual([xids(client).length, client.isPaused], [2, false])
+  assert.deepEqual([client.takeXids().length, client.isPaused], [2, false])
 })
 
 test('of one packet no more is taken when its writes have become too large', () => {
@@ -190,7 +183,7 @@ test('of one packet no more is taken when its writes have become too large', () 
   client.sendRaw(joined(...frames))
   assert.deepEqual([world.txns.length - txnsBefore, client.isPaused], [3, true])
   completeSyncs(world)
-  assert.deepEqual([xids(client).length, client.isPaused], [10, false])
+  assert.deepEqual([client.takeXids().length, client.isPaused], [10, false])
 })
 
 test('what waits behind a write counts by its length, and no more when its connection ends', () => {
@@ -223,9 +216,9 @@ test('what waits only for its peer to take replies keeps nobody else waiting', (
   assert.ok(slow.connection.requests.deferred.length > 10)
   other.sendRaw(createFrame(other, '/b'))
   world.completeSync()
-  assert.deepEqual([xids(other).length, other.isPaused], [1, false])
+  assert.deepEqual([other.takeXids().length, other.isPaused], [1, false])
   while (slow.connection.requests.deferred.length > 0) slow.drain()
-  assert.deepEqual([xids(slow).length, slow.isPaused], [31, false])
+  assert.deepEqual([slow.takeXids().length, slow.isPaused], [31, false])
 })
 
 test('nor do long requests that wait only for that', () => {
@@ -348,7 +341,7 @@ test('a long burst that is let in one by one does not go deep into the stack', (
   const client = world.connectedClient()
   client.sendRaw(createFrames(client, '/n', 5_000))
   assert.deepEqual(
-    xids(client),
+    client.takeXids(),
     Array.from({ length: 5_000 }, (_, i) => i + 1),
   )
 })

@@ -134,10 +134,7 @@ test('replies keep their order, and nothing after a refused token is executed', 
       joined(creating('/1'), client.frame(OpCode.sasl, saslToken, tokenOf(name)), creating('/2')),
     )
     while (world.isSyncing) world.completeSync()
-    assert.deepEqual(
-      client.takeReplies().map(({ err }) => err),
-      errs,
-    )
+    assert.deepEqual(client.takeErrors(), errs)
     assert.equal(exists(world.connectedClient(), '/2').err, second)
   }
 })

@@ -1,39 +1,20 @@
 /** throttled_op_wait_time: what waited for too long is refused with ThrottledOp and not carried out. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  authPacket,
-  createRequest,
-  ErrorCode,
-  OpCode,
-  pathRecord,
-  pathWatchRequest,
-  utf8Encode,
-  Xid,
-} from '@quorate/protocol'
+import { authPacket, ErrorCode, OpCode, pathRecord, utf8Encode, Xid } from '@quorate/protocol'
 import {
   create,
-  createDefaults,
+  createFrame,
   exists,
   joined,
   noRecord,
+  sendCreate,
+  sendExists,
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
 
 const { Ok, ThrottledOp } = ErrorCode
-
-function sendCreate(client: TestClient, path: string): number {
-  return client.send(OpCode.create, createRequest, { path, ...createDefaults })
-}
-
-function createFrame(client: TestClient, path: string): Uint8Array {
-  return client.frame(OpCode.create, createRequest, { path, ...createDefaults })
-}
-
-function sendRead(client: TestClient, path: string): number {
-  return client.send(OpCode.exists, pathWatchRequest, { path, watch: true })
-}
 
 function answers(client: TestClient): [number, number][] {
   return client.takeReplies().map(({ xid, err }) => [xid, err])
@@ -43,9 +24,9 @@ test('a read that waited behind a write for too long is refused, and leaves no w
   const world = new TestReplica({ throttledOpWaitMs: 100 })
   const client = world.connectedClient()
   world.isDiskImmediate = false
-  const [write, early] = [sendCreate(client, '/a'), sendRead(client, '/a')]
+  const [write, early] = [sendCreate(client, '/a'), sendExists(client, '/a', true)]
   world.advance(1)
-  const late = sendRead(client, '/a')
+  const late = sendExists(client, '/a', true)
   world.advance(100)
   world.completeSync()
   assert.deepEqual(answers(client), [
@@ -133,7 +114,7 @@ test('without a limit nothing is refused for having waited', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   world.isDiskImmediate = false
-  const [write, read] = [sendCreate(client, '/a'), sendRead(client, '/a')]
+  const [write, read] = [sendCreate(client, '/a'), sendExists(client, '/a', true)]
   world.advance(3_000)
   world.completeSync()
   assert.deepEqual(answers(client), [

@@ -1,6 +1,6 @@
 /**
- * A leader and its learners, each a service over its own tree, joined by terms that keep what was submitted in memory: for tests
- * of roles without an engine. Messages between two servers keep their order; commits and confirmations can be held back.
+ * A leader and its learners without a consensus engine, for tests of the roles. Messages between two servers keep their order, and a
+ * test can hold back messages, commits and leadership confirmations.
  */
 import type {
   ForwardedRequest,
@@ -10,20 +10,22 @@ import type {
   Proposal,
   ReconfigurationRequest,
 } from '@quorate/consensus'
-import { makeZxid, purePlatform, type SessionId, type Zxid } from '@quorate/protocol'
-import { type ReplicaOptions, type ReplicaReport, replicaDefaults } from '@quorate/replica'
-import { Tree } from '@quorate/tree'
+import { type ConnectRequest, makeZxid, type SessionId, type Zxid } from '@quorate/protocol'
+import type { ReplicaOptions, ReplicaReport } from '@quorate/replica'
+import type { Tree } from '@quorate/tree'
 import { ClientService, serviceMemory, type ServicePorts } from '../../src/client-service.ts'
 import { LeaderAuthority } from '../../src/roles/leader-authority.ts'
 import { LearnerAuthority } from '../../src/roles/learner-authority.ts'
 import { ReadOnlyAuthority } from '../../src/roles/read-only-authority.ts'
 import { SessionIds } from '../../src/sessions/session-ids.ts'
-import { type ClientWorld, TestClient } from '../replica-fixture.ts'
+import { type ClientWorld, TestClient, testOptions } from '../replica-fixture.ts'
+import { freshTree } from '../../../tree/test/tree-fixture.ts'
+import type { Authority, AuthorityParts } from '../../src/roles/authority.ts'
 
 /** One server: its tree outlives its terms. */
 export class TestServer implements ClientWorld, ServicePorts, Learner {
   readonly serverId: number
-  readonly tree: Tree
+  readonly tree: Tree = freshTree()
   readonly closed: TestClient[] = []
   readonly reports: ReplicaReport[] = []
   readonly sessionIds: SessionIds
@@ -32,25 +34,17 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   service!: ClientService
   leader: LeaderAuthority | undefined
   learner: LearnerAuthority | undefined
-  /** What the leader has sent to this server and what it has sent to the leader, not yet taken. */
+  /** Messages in flight from and to the leader. */
   fromLeader: (() => void)[] = []
   toLeader: (() => void)[] = []
   isTurnEndWanted = false
-  /** With false nothing arrives of what this server sends to the leader. */
+  /** If false, messages to the leader are held. */
   isHeard = true
 
   constructor(world: TestEnsemble, serverId: number) {
     this.world = world
     this.serverId = serverId
     this.sessionIds = new SessionIds({ serverId, wallMs: world.wallMs })
-    this.tree = new Tree({
-      platform: purePlatform,
-      extendedTypesEnabled: true,
-      digestMismatched: (mismatch) => {
-        throw new Error(`digest mismatch ${JSON.stringify(mismatch)}`)
-      },
-    })
-    this.tree.createSystemNodes()
   }
 
   client(): TestClient {
@@ -60,7 +54,7 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
   }
 
   /** A client with a session. */
-  connectedClient(options: Parameters<TestClient['connect']>[0] = {}): TestClient {
+  connectedClient(options: Partial<ConnectRequest> = {}): TestClient {
     const client = this.client()
     const { timeOut } = client.connect(options)
     if (timeOut === 0) throw new Error('the session was refused')
@@ -89,6 +83,15 @@ export class TestServer implements ClientWorld, ServicePorts, Learner {
 
   report(report: ReplicaReport): void {
     this.reports.push(report)
+  }
+
+  /** Ends the server's role, and drops its messages in flight. */
+  stop(): void {
+    this.service?.stop()
+    this.leader = this.learner = undefined
+    this.fromLeader = []
+    this.toLeader = []
+    this.closed.length = 0
   }
 
   /** @returns whether there was anything to do */
@@ -149,127 +152,83 @@ class TestLeaderTerm implements LeaderTerm {
   }
 }
 
-class TestLearnerTerm implements LearnerTerm {
-  readonly role = 'following'
-  readonly epoch: number
-  readonly leaderId = 1
-  readonly hasConfirmedSync: boolean
-  readonly fencesMoves: boolean
-  readonly isLeaderBefore35: boolean
-  readonly #server: TestServer
-  readonly #leader: () => LeaderAuthority
+/** Which extensions the leader, or the observer master, lacks. */
+interface ApachePeers {
+  readonly isLeaderApache?: boolean
+  readonly isMasterApache?: boolean
+  readonly isLeaderBefore35?: boolean
+}
 
-  constructor(
-    server: TestServer,
-    parts: {
-      readonly epoch: number
-      readonly hasConfirmedSync: boolean
-      readonly fencesMoves: boolean
-      readonly isLeaderBefore35: boolean
-      readonly leader: () => LeaderAuthority
+function learnerTerm(server: TestServer, epoch: number, peers: ApachePeers): LearnerTerm {
+  const { world } = server
+  const send = (message: (leader: LeaderAuthority) => void): void =>
+    void server.toLeader.push(() => message(world.leading.leader!))
+  return {
+    role: 'following',
+    epoch,
+    leaderId: 1,
+    hasConfirmedSync: peers.isLeaderApache !== true,
+    fencesMoves: peers.isMasterApache !== true,
+    isLeaderBefore35: peers.isLeaderBefore35 === true,
+    turnEnded() {},
+    forward(request) {
+      const copy = { ...request, body: request.body.slice() }
+      world.forwarded.push(copy)
+      send((leader) => leader.requestForwarded(server, copy))
     },
-  ) {
-    this.#server = server
-    this.epoch = parts.epoch
-    this.hasConfirmedSync = parts.hasConfirmedSync
-    this.fencesMoves = parts.fencesMoves
-    this.isLeaderBefore35 = parts.isLeaderBefore35
-    this.#leader = parts.leader
-  }
-
-  turnEnded(): void {}
-
-  forward(request: ForwardedRequest): void {
-    const copy = { ...request, body: request.body.slice() }
-    this.#server.world.forwarded.push(copy)
-    this.#server.toLeader.push(() => this.#leader().requestForwarded(this.#server, copy))
-  }
-
-  sync(request: ForwardedRequest): void {
-    const copy = { ...request, body: request.body.slice() }
-    this.#server.toLeader.push(() => this.#leader().syncAsked(this.#server))
-    this.#server.world.synced.push(copy)
-  }
-
-  revalidate(session: SessionId, timeoutMs: number): void {
-    this.#server.toLeader.push(() =>
-      this.#leader().revalidationAsked(this.#server, session, timeoutMs),
-    )
+    sync: () => send((leader) => leader.syncAsked(server)),
+    revalidate: (session, timeoutMs) =>
+      send((leader) => leader.revalidationAsked(server, session, timeoutMs)),
   }
 }
 
 export class TestEnsemble {
   nowMs = 1_000_000
   wallMs = 1_700_000_000_000
-  /** With false what was submitted is not delivered. */
+  /** If false, submitted transactions are not committed. */
   isCommitting = true
-  /** With false nothing arrives of what the leader sends. */
+  /** If false, messages from the leader are held. */
   isLeaderHeard = true
-  /** With false nobody confirms that the leader leads. */
+  /** If false, leadership confirmations are held. */
   isConfirming = true
   plan: (request: ReconfigurationRequest) => string | number = () => -13
   readonly memberships: string[] = []
   readonly forwarded: ForwardedRequest[] = []
-  readonly synced: ForwardedRequest[] = []
   readonly servers: readonly TestServer[]
-  readonly #options: Partial<ReplicaOptions>
-  readonly #hasConfirmedSync: boolean
-  readonly #fencesMoves: boolean
-  readonly #isLeaderBefore35: boolean
+  leading!: TestServer
+  readonly #options: Partial<ReplicaOptions> & ApachePeers
   #term!: TestLeaderTerm
-  #leading!: TestServer
   #epoch = 0
   #isSettling = false
 
-  constructor(
-    options: Partial<ReplicaOptions> & {
-      readonly isLeaderApache?: boolean
-      readonly isMasterApache?: boolean
-      readonly isLeaderBefore35?: boolean
-    } = {},
-    count = 3,
-  ) {
-    const {
-      isLeaderApache = false,
-      isMasterApache = false,
-      isLeaderBefore35 = false,
-      ...replica
-    } = options
-    this.#options = replica
-    this.#hasConfirmedSync = !isLeaderApache
-    this.#fencesMoves = !isMasterApache
-    this.#isLeaderBefore35 = isLeaderBefore35
+  constructor(options: Partial<ReplicaOptions> & ApachePeers = {}, count = 3) {
+    this.#options = options
     this.servers = Array.from({ length: count }, (_, i) => new TestServer(this, i + 1))
     this.elect(this.servers[0])
   }
 
-  get leading(): TestServer {
-    return this.#leading
-  }
-
-  /** A new term, of this leader; all servers have all that was delivered. */
+  /** Starts a term with this leader. All servers must have applied everything that was committed. */
   elect(leader: TestServer): void {
-    for (const server of this.servers) this.#cutOff(server)
-    this.#leading = leader
+    for (const server of this.servers) server.stop()
+    this.leading = leader
     this.#term = new TestLeaderTerm(this, ++this.#epoch)
     for (const server of this.servers) {
-      if (server === leader) this.#lead(server)
-      else this.#learn(server)
+      if (server === leader) {
+        const role = { term: this.#term, isAlone: false }
+        server.leader = this.#serve(server, (parts) => new LeaderAuthority({ ...parts, ...role }))
+      } else {
+        const term = learnerTerm(server, this.#epoch, this.#options)
+        server.learner = this.#serve(server, (parts) => new LearnerAuthority({ ...parts, term }))
+      }
     }
     leader.leader!.expireOrphans()
     this.settle()
   }
 
-  /** The server has lost everybody else. */
+  /** Partitions the server from all others, which makes it read-only. */
   isolate(server: TestServer): void {
-    this.#cutOff(server)
-    server.learner = server.leader = undefined
-    const { tree, sessionIds } = server
-    const options = this.#optionsOf(server)
-    this.#serve(
-      server,
-      (host, order) => new ReadOnlyAuthority({ host, order, tree, options, sessionIds }),
-    )
+    server.stop()
+    this.#serve(server, (parts) => new ReadOnlyAuthority(parts))
   }
 
   advance(ms: number, ticks = 1): void {
@@ -290,7 +249,7 @@ export class TestEnsemble {
     for (const server of this.servers)
       server.learner?.takeTouches((id, timeoutMs) => {
         touches.set(id, timeoutMs)
-        this.#leading.leader!.sessionTouched(server, id)
+        this.leading.leader!.sessionTouched(server, id)
       })
     return touches
   }
@@ -329,8 +288,8 @@ export class TestEnsemble {
   #commit(): boolean {
     const delivered = this.#term.outstanding.splice(0)
     for (const proposal of delivered) {
-      this.#leading.service.authority.deliver(proposal)
-      this.#leading.isTurnEndWanted = true
+      this.leading.service.authority.deliver(proposal)
+      this.leading.isTurnEndWanted = true
       for (const server of this.servers)
         if (server.learner !== undefined)
           server.fromLeader.push(() => server.learner!.deliver(proposal))
@@ -341,91 +300,28 @@ export class TestEnsemble {
   #confirm(): boolean {
     const { confirmations } = this.#term
     const due = confirmations.filter(
-      ({ after }) => after <= this.#leading.tree.lastZxid || this.#isEmpty(after),
+      ({ after }) => after <= this.leading.tree.lastZxid || after === makeZxid(this.#epoch, 0),
     )
     for (const one of due) {
       confirmations.splice(confirmations.indexOf(one), 1)
-      this.#leading.isTurnEndWanted = true
+      this.leading.isTurnEndWanted = true
       one.confirmed()
     }
     return due.length > 0
   }
 
-  /** Whether nothing was submitted in the term up to here. */
-  #isEmpty(after: Zxid): boolean {
-    return after === makeZxid(this.#epoch, 0)
-  }
-
-  #cutOff(server: TestServer): void {
-    server.service?.stop()
-    server.fromLeader = []
-    server.toLeader = []
-    server.closed.length = 0
-  }
-
-  #lead(server: TestServer): void {
-    const { tree, sessionIds } = server
-    const options = this.#optionsOf(server)
-    const service = this.#serve(
-      server,
-      (host, order) =>
-        new LeaderAuthority({
-          host,
-          order,
-          tree,
-          options,
-          sessionIds,
-          term: this.#term,
-          isAlone: false,
-        }),
-    )
-    server.leader = service.authority
-    server.learner = undefined
-  }
-
-  #learn(server: TestServer): void {
-    const { tree, sessionIds } = server
-    const options = this.#optionsOf(server)
-    const term = new TestLearnerTerm(server, {
-      epoch: this.#epoch,
-      hasConfirmedSync: this.#hasConfirmedSync,
-      fencesMoves: this.#fencesMoves,
-      isLeaderBefore35: this.#isLeaderBefore35,
-      leader: () => this.#leading.leader!,
-    })
-    const service = this.#serve(
-      server,
-      (host, order) => new LearnerAuthority({ host, order, tree, options, sessionIds, term }),
-    )
-    server.learner = service.authority
-    server.leader = undefined
-  }
-
-  #serve<A extends ClientService['authority']>(
-    server: TestServer,
-    authority: ConstructorParameters<typeof ClientService<A>>[0]['authority'],
-  ): ClientService<A> {
+  #serve<A extends Authority>(server: TestServer, create: (parts: AuthorityParts) => A): A {
+    const { serverId, tree, sessionIds, memory } = server
+    const options = { ...testOptions, serverId, ...this.#options }
     const service = new ClientService<A>({
-      options: this.#optionsOf(server),
-      tree: server.tree,
+      options,
+      tree,
       ports: server,
-      memory: server.memory,
+      memory,
       now: { monotonicMs: this.nowMs, wallMs: this.wallMs },
-      authority,
+      authority: (host, order) => create({ host, order, tree, options, sessionIds }),
     })
     server.service = service
-    return service
-  }
-
-  #optionsOf(server: TestServer): ReplicaOptions {
-    return {
-      ...replicaDefaults,
-      serverId: server.serverId,
-      tickTimeMs: 2_000,
-      minSessionTimeoutMs: 4_000,
-      maxSessionTimeoutMs: 40_000,
-      random: () => 0.5,
-      ...this.#options,
-    }
+    return service.authority
   }
 }

@@ -20,6 +20,7 @@ import {
   joined,
   noRecord,
   type Reply,
+  sendCreate,
   type TestClient,
 } from '../replica-fixture.ts'
 import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
@@ -60,7 +61,7 @@ for (const { name, at, isLeaderApache } of ways) {
     const writer = world.servers[2].connectedClient()
     const client = readerOf(world.servers[at])
     world.isCommitting = false
-    writer.send(OpCode.create, createRequest, { path: '/a', ...createDefaults })
+    sendCreate(writer, '/a')
     const xid = send(client, '/a')
     assert.deepEqual(client.takeReplies(), [])
     world.isCommitting = true
@@ -151,7 +152,7 @@ test('a client that did not announce it is told that the operation is unknown, a
   const world = new TestEnsemble()
   const plain = world.servers[1].connectedClient()
   send(plain, '/a')
-  assert.deepEqual([errs(plain.takeReplies()), plain.isClosed], [[ErrorCode.Unimplemented], true])
+  assert.deepEqual([plain.takeErrors(), plain.isClosed], [[ErrorCode.Unimplemented], true])
   const capable = world.servers[1].client()
   capable.sendConnect({ capabilities: 0xff })
   const [frame] = capable.takeFrames()

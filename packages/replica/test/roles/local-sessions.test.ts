@@ -2,14 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   CreateMode,
-  createRequest,
   ErrorCode,
   multiRequest,
   OpCode,
   openAcl,
   sessionPassword,
 } from '@quorate/protocol'
-import { create, createDefaults, exists, noRecord, type TestClient } from '../replica-fixture.ts'
+import { create, exists, noRecord, ping, sendCreate } from '../replica-fixture.ts'
 import { TestEnsemble } from './ensemble-fixture.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
@@ -51,7 +50,7 @@ test('a local session that its client has ended does not come back with what it 
     const server = world.servers[at]
     const client = server.connectedClient()
     world.isCommitting = false
-    client.send(OpCode.create, createRequest, { path: '/a', ...createDefaults })
+    sendCreate(client, '/a')
     client.send(OpCode.closeSession, noRecord, {})
     world.advance(2_000)
     client.send(OpCode.ping, noRecord, {})
@@ -76,8 +75,8 @@ test('a refusal behind a write shows no older state than the answer to that', ()
     const world = new TestEnsemble(local)
     const client = world.servers[at].connectedClient()
     world.isCommitting = false
-    client.send(OpCode.create, createRequest, { path: '/a', ...createDefaults })
-    client.send(OpCode.create, createRequest, { path: '/mine', ...createDefaults, ...ephemeral })
+    sendCreate(client, '/a')
+    sendCreate(client, '/mine', { ...ephemeral })
     world.isCommitting = true
     world.settle()
     const [created, refused] = client.takeReplies()
@@ -108,11 +107,6 @@ test('a local session that creates an ephemeral, alone or in a multi, is made kn
     assert.equal(exists(other, '/mine').err, ErrorCode.NoNode)
   }
 })
-
-function ping(client: TestClient): void {
-  client.send(OpCode.ping, noRecord, {})
-  assert.equal(client.takeReplies().length, 1)
-}
 
 test('an upgraded session is kept alive by its server’s touches', () => {
   const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
@@ -176,7 +170,7 @@ test('who moves on with a longer timeout while its session becomes everybody’s
   const { sessionId } = client.connection
   const session = { sessionId, passwd: sessionPassword(sessionId), timeOut: 30_000 }
   world.isCommitting = false
-  client.send(OpCode.create, createRequest, { path: '/mine', ...createDefaults, ...ephemeral })
+  sendCreate(client, '/mine', { ...ephemeral })
   away.connectedClient(session)
   world.isCommitting = true
   world.settle()
@@ -198,6 +192,6 @@ test('a session that has expired writes nothing more, also where servers have se
     world.advance(1_000)
   }
   assert.equal(exists(other, '/lock').err, ErrorCode.NoNode)
-  client.send(OpCode.create, createRequest, { path: '/late', ...createDefaults })
+  sendCreate(client, '/late')
   assert.equal(exists(other, '/late').err, ErrorCode.NoNode)
 })

@@ -26,7 +26,13 @@ import {
 } from '@quorate/protocol'
 import { outcomeBytesMax, outcomesPerSession } from '@quorate/tree'
 import { entriesOf } from '../../../tree/test/outcomes/outcome-entries.ts'
-import { create, createDefaults, noRecord, type TestClient } from '../replica-fixture.ts'
+import {
+  create,
+  createDefaults,
+  noRecord,
+  sendCreate,
+  type TestClient,
+} from '../replica-fixture.ts'
 import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
 
 const capabilities = Capability.outcomes
@@ -92,10 +98,6 @@ function askFor(client: TestClient, xids: readonly number[]): readonly OutcomeAn
   const answer = takeAnswer(client)
   if (typeof answer === 'number') assert.fail(`the question failed with ${answer}`)
   return answer
-}
-
-function sendCreate(client: TestClient, path: string): number {
-  return client.send(OpCode.create, createRequest, { path, ...createDefaults })
 }
 
 /** Lets the session expire while the asker's goes on. */
@@ -401,10 +403,7 @@ test('a client is told what it has to keep to only if it announced the questions
   plain.sendConnect()
   assert.equal(plain.takeFrames()[0].length, 37)
   sendQuestion(plain, [])
-  assert.deepEqual(
-    plain.takeReplies().map(({ err }) => err),
-    [ErrorCode.Unimplemented],
-  )
+  assert.deepEqual(plain.takeErrors(), [ErrorCode.Unimplemented])
 })
 
 test('a question that can not be read is refused', () => {

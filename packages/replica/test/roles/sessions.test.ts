@@ -11,7 +11,15 @@ import {
   type SessionId,
   sessionPassword,
 } from '@quorate/protocol'
-import { create, createDefaults, exists, noRecord, type TestClient } from '../replica-fixture.ts'
+import {
+  create,
+  createDefaults,
+  exists,
+  noRecord,
+  ping,
+  sendCreate,
+  type TestClient,
+} from '../replica-fixture.ts'
 import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
@@ -21,11 +29,6 @@ function comeBack(server: TestServer, sessionId: SessionId, timeOut = 10_000): T
   const answer = client.connect({ sessionId, passwd: sessionPassword(sessionId), timeOut })
   assert.equal(answer.sessionId, sessionId)
   return client
-}
-
-function ping(client: TestClient): void {
-  client.send(OpCode.ping, noRecord, {})
-  assert.equal(client.takeReplies().length, 1)
 }
 
 test('every server makes ids of its own', () => {
@@ -47,7 +50,7 @@ test('a session that moves leaves its old server: a write there closes the conne
     create(old, '/before')
     const now = comeBack(world.servers[to], old.connection.sessionId)
     assert.equal(exists(old, '/before').err, ErrorCode.Ok, 'reads there are still answered')
-    old.send(OpCode.create, createRequest, { path: '/late', ...createDefaults })
+    sendCreate(old, '/late')
     assert.deepEqual(old.takeReplies(), [])
     assert.ok(old.isClosed)
     assert.equal(exists(now, '/late').err, ErrorCode.NoNode)
@@ -90,7 +93,7 @@ test('who comes back to a learner does not look at the requests of all others th
   world.isLeaderHeard = false
   let looks = 0
   for (const [i, client] of busy.entries()) {
-    client.send(OpCode.create, createRequest, { path: `/${i}`, ...createDefaults })
+    sendCreate(client, `/${i}`)
     const { id } = client.connection.session!
     Object.defineProperty(client.connection.session, 'id', { get: () => (looks++, id) })
   }
@@ -156,11 +159,11 @@ test('a write on the old connection is not forwarded while the leader is asked f
   world.forwarded.length = 0
   world.isLeaderHeard = false
   const first = askForIt()
-  old.send(OpCode.create, createRequest, { path: '/late', ...createDefaults })
+  sendCreate(old, '/late')
   const second = askForIt()
   // The answer to the first comes some turns earlier.
   follower.fromLeader.shift()!()
-  first.send(OpCode.create, createRequest, { path: '/late', ...createDefaults })
+  sendCreate(first, '/late')
   world.isLeaderHeard = true
   world.settle()
   assert.deepEqual(world.forwarded, [])
@@ -267,7 +270,7 @@ test('requests of a session that has expired meanwhile fail', () => {
   const client = world.servers[1].connectedClient({ timeOut: 4_000 })
   world.isCommitting = false
   world.advance(1_000, 8)
-  client.send(OpCode.create, createRequest, { path: '/late', ...createDefaults })
+  sendCreate(client, '/late')
   world.isCommitting = true
   world.settle()
   assert.ok(client.isClosed)
@@ -304,7 +307,7 @@ test('a leader is asked for a session behind what was forwarded of it before', (
   const old = follower.connectedClient()
   const { sessionId } = old.connection
   follower.isHeard = false
-  old.send(OpCode.create, createRequest, { path: '/late', ...createDefaults })
+  sendCreate(old, '/late')
   const client = follower.client()
   client.sendConnect({ sessionId, passwd: sessionPassword(sessionId) })
   assert.equal(follower.toLeader.length, 1, 'the write alone')
@@ -330,7 +333,7 @@ test('a session that comes back with a longer time keeps that while its last con
   // Its server reads no more of it for a while, and says that it was heard of.
   world.isConfirming = false
   now.send(OpCode.sync, pathRecord, { path: '/' })
-  now.send(OpCode.create, createRequest, { path: '/a', ...createDefaults })
+  sendCreate(now, '/a')
   world.ping()
   world.isConfirming = true
   world.settle()
@@ -348,7 +351,7 @@ test('a session does not live on by a connection that was closed while a request
     vanish(client)
     world.isConfirming = false
     client.send(OpCode.sync, pathRecord, { path: '/' })
-    client.send(OpCode.create, createRequest, { path: '/a', ...createDefaults })
+    sendCreate(client, '/a')
     // It goes elsewhere, and its machine fails.
     const gone = comeBack(world.servers[2], client.connection.sessionId, 4_000)
     if (at === 0) client.connection.close()
@@ -368,7 +371,7 @@ test('a client that has gone on to another server while its last one had to wait
   const old = left.connectedClient()
   const { sessionId } = old.connection
   left.isHeard = false
-  old.send(OpCode.create, createRequest, { path: '/late', ...createDefaults })
+  sendCreate(old, '/late')
   const given = left.client()
   given.sendConnect({ sessionId, passwd: sessionPassword(sessionId) })
   assert.ok(!given.isPaused, 'the end of a socket that is not read is not told')

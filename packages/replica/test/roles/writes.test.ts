@@ -11,7 +11,6 @@ import {
   openAcl,
   pathRecord,
   pathVersionRequest,
-  pathWatchRequest,
   reconfigRequest,
   setDataRequest,
   stat,
@@ -24,6 +23,8 @@ import {
   exists,
   joined,
   noRecord,
+  sendCreate,
+  sendExists,
   setData,
   takeEvents,
 } from '../replica-fixture.ts'
@@ -46,12 +47,12 @@ test('pipelined requests of one session are answered in order, reads behind the 
   const client = world.servers[1].connectedClient()
   world.isCommitting = false
   const xids = [
-    client.send(OpCode.create, createRequest, { path: '/a', ...createDefaults }),
-    client.send(OpCode.exists, pathWatchRequest, { path: '/a', watch: false }),
+    sendCreate(client, '/a'),
+    sendExists(client, '/a'),
     client.send(OpCode.setData, setDataRequest, { path: '/a', data: null, version: 7 }),
     client.send(OpCode.sync, pathRecord, { path: '/a' }),
     client.send(OpCode.delete, pathVersionRequest, { path: '/a', version: -1 }),
-    client.send(OpCode.exists, pathWatchRequest, { path: '/a', watch: false }),
+    sendExists(client, '/a'),
   ]
   assert.deepEqual(client.takeReplies(), [])
   world.isCommitting = true
@@ -106,8 +107,8 @@ test('a write waits for the sync before it, which a leader that is not confirmed
     const client = world.servers[at].connectedClient()
     world.isConfirming = false
     const synced = client.send(OpCode.sync, pathRecord, { path: '/here' })
-    const created = client.send(OpCode.create, createRequest, { path: '/a', ...createDefaults })
-    const found = client.send(OpCode.exists, pathWatchRequest, { path: '/a', watch: false })
+    const created = sendCreate(client, '/a')
+    const found = sendExists(client, '/a')
     assert.deepEqual(client.takeReplies(), [], 'a leader that is not confirmed answers no sync')
     assert.equal(exists(world.servers[2].connectedClient(), '/a').err, ErrorCode.NoNode)
     world.isConfirming = true
@@ -126,16 +127,13 @@ test('a sync through a learner is answered behind everything that was submitted 
   const writer = world.leading.connectedClient()
   const client = world.servers[1].connectedClient()
   world.isCommitting = false
-  writer.send(OpCode.create, createRequest, { path: '/a', ...createDefaults })
+  sendCreate(writer, '/a')
   client.send(OpCode.sync, pathRecord, { path: '/' })
-  client.send(OpCode.exists, pathWatchRequest, { path: '/a', watch: false })
+  sendExists(client, '/a')
   assert.deepEqual(client.takeReplies(), [])
   world.isCommitting = true
   world.settle()
-  assert.deepEqual(
-    client.takeReplies().map(({ err }) => err),
-    [ErrorCode.Ok, ErrorCode.Ok],
-  )
+  assert.deepEqual(client.takeErrors(), [ErrorCode.Ok, ErrorCode.Ok])
 })
 
 test('a write that a learner cannot read is answered there and forwarded nowhere', () => {
@@ -212,7 +210,7 @@ test('writes that a leader of before 3.5 drops are refused in their turn, and th
   const client = world.servers[1].connectedClient()
   const request = { path: '/b', ...createDefaults }
   const xids = [
-    client.send(OpCode.create, createRequest, { path: '/a', ...createDefaults }),
+    sendCreate(client, '/a'),
     client.send(OpCode.create2, createRequest, request),
     client.send(OpCode.createContainer, createRequest, { ...request, flags: CreateMode.container }),
     client.send(OpCode.create, createRequest, request),

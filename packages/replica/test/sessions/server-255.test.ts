@@ -10,7 +10,6 @@ import {
   createTtlRequest,
   ErrorCode,
   OpCode,
-  purePlatform,
   readSessionId,
   type SessionId,
   sessionPassword,
@@ -26,6 +25,7 @@ import {
   TestReplica,
 } from '../replica-fixture.ts'
 import { TestEnsemble } from '../roles/ensemble-fixture.ts'
+import { emptyTree } from '../../../tree/test/tree-fixture.ts'
 
 const fixture = new URL('../fixtures/server-255/', import.meta.url)
 const liveSession = 0xff00_0009_2818_0001n as SessionId
@@ -36,11 +36,7 @@ function recovered(skipped?: string): Tree {
   for (const name of readdirSync(fixture))
     if (name !== skipped)
       disk.install(`/data/version-2/${name}`, new Uint8Array(readFileSync(new URL(name, fixture))))
-  const tree = new Tree({
-    platform: purePlatform,
-    extendedTypesEnabled: true,
-    digestMismatched: (mismatch) => assert.fail(`digest mismatch ${JSON.stringify(mismatch)}`),
-  })
+  const tree = emptyTree()
   const target = {
     newLoader: () => tree.loader(),
     replay: (_zxid: number, bytes: Uint8Array, start: number, end: number) =>

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  createRequest,
   pathRecord,
   decode,
   ErrorCode,
@@ -10,16 +9,12 @@ import {
   reconfigRequest,
   sessionPassword,
 } from '@quorate/protocol'
-import { create, createDefaults, noRecord, type TestClient } from '../replica-fixture.ts'
+import { create, noRecord, sendCreate, type TestClient } from '../replica-fixture.ts'
 import { TestEnsemble, type TestServer } from '../roles/ensemble-fixture.ts'
 
 function takeOver(server: TestServer, previous: TestClient): TestClient {
   const { sessionId } = previous.connection
   return server.connectedClient({ sessionId, passwd: sessionPassword(sessionId) })
-}
-
-function sendCreate(client: TestClient, path: string): void {
-  client.send(OpCode.create, createRequest, { path, ...createDefaults })
 }
 
 function createdPaths(client: TestClient): (string | number)[] {
@@ -73,10 +68,7 @@ test("the previous owner's write is not the answer to a closeSession", () => {
   const next = takeOver(world.servers[1], previous)
   next.send(OpCode.closeSession, noRecord, {})
   commit(world)
-  assert.deepEqual(
-    next.takeReplies().map(({ err }) => err),
-    [ErrorCode.Ok],
-  )
+  assert.deepEqual(next.takeErrors(), [ErrorCode.Ok])
 })
 
 test("the new owner is never told the error of the previous owner's late write", () => {

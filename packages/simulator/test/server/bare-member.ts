@@ -1,18 +1,23 @@
 /** A member without a replica: engine, election and history only. A leader submits something at every tick. */
 import {
   type ConsensusHost,
-  ElectionConnections,
+  createEngine,
+  type Engine,
+  type EngineState,
+  type LeaderHost,
   type LeaderTerm,
+  type LearnerHost,
+  type LearnerTerm,
   type PeerLink,
   type PeerLinkListener,
   type Proposal,
-  ZabEngine,
   zabDefaults,
 } from '@quorate/consensus'
 import { encode, OpCode, purePlatform, type SessionId, txn, type Zxid } from '@quorate/protocol'
 import { DiskHistory, type MemberDriver } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
 import type { Member } from '../../src/server/simulated-member-driver.ts'
+import { peerDriverOf } from '../../../replica/src/compat/ensemble-member.ts'
 
 const submittedPerTick = 5
 
@@ -20,8 +25,7 @@ export class BareMember implements Member, ConsensusHost {
   readonly #driver: MemberDriver
   readonly #serverId: number
   readonly #history: DiskHistory
-  #engine: ZabEngine | undefined
-  #elections: ElectionConnections | undefined
+  #engine: Engine | undefined
   #leading: LeaderTerm | undefined
   #submitted = 0
 
@@ -43,7 +47,7 @@ export class BareMember implements Member, ConsensusHost {
     })
   }
 
-  get state(): ZabEngine['state'] {
+  get state(): EngineState {
     return this.#engine?.state ?? 'looking'
   }
 
@@ -67,15 +71,15 @@ export class BareMember implements Member, ConsensusHost {
   }
 
   observerConnected(link: PeerLink): PeerLinkListener {
-    return this.#engine!.acceptObserver(link)
+    return this.#engine!.accept('observer-master', link)
   }
 
   learnerConnected(link: PeerLink): PeerLinkListener {
-    return this.#engine!.accept(link)
+    return this.#engine!.accept('quorum', link)
   }
 
   electionConnected(link: PeerLink): PeerLinkListener {
-    return this.#elections!.accept(link)
+    return this.#engine!.accept('election', link)
   }
 
   clientConnected(): undefined {
@@ -99,7 +103,7 @@ export class BareMember implements Member, ConsensusHost {
     this.requestTurnEnd()
   }
 
-  leadingStarted(term: LeaderTerm): ReturnType<ConsensusHost['leadingStarted']> {
+  leadingStarted(term: LeaderTerm): LeaderHost {
     this.#leading = term
     this.#driver.termObserver?.termStarted('leading', term.epoch, this.#serverId)
     return {
@@ -112,9 +116,7 @@ export class BareMember implements Member, ConsensusHost {
     }
   }
 
-  learningStarted(
-    term: Parameters<ConsensusHost['learningStarted']>[0],
-  ): ReturnType<ConsensusHost['learningStarted']> {
+  learningStarted(term: LearnerTerm): LearnerHost {
     this.#driver.termObserver?.termStarted(term.role, term.epoch, term.leaderId)
     return {
       deliver: (proposal) => this.#history.apply(proposal),
@@ -138,48 +140,31 @@ export class BareMember implements Member, ConsensusHost {
 
   #begin(): void {
     const driver = this.#driver
-    const clock = {
-      get nowMs() {
-        return driver.monotonicMs
-      },
-      after: (delayMs: number, run: () => void) => driver.after(delayMs, run),
-    }
-    const { memberships } = driver
-    const [electionAddress] =
-      memberships.committed.memberById.get(this.#serverId)?.electionAddresses ?? []
-    if (electionAddress === undefined) throw new Error('the membership lacks this server')
-    this.#elections = new ElectionConnections({
+    const history = this.#history
+    const options = {
+      ...zabDefaults,
       serverId: this.#serverId,
-      electionAddresses: () => [electionAddress],
+      tickTimeMs: 200,
+      commitLogCount: 50,
+      standaloneEnabled: false,
       saysAllAddresses: false,
-      dial: (serverId, listener, addresses) => driver.dialElection(serverId, listener, addresses),
-      memberships,
-      clock,
-      handshakeTimeoutMs: 500,
-      received: (from, notification) => this.#engine!.notificationReceived(from, notification),
-      unreachable: (id) => this.#engine!.voterUnreachable(id),
-      lost: (id) => this.#engine!.voterDisconnected(id),
+      electionHandshakeTimeoutMs: 500,
+    }
+    this.#engine = createEngine('zab', options, {
+      ...peerDriverOf(driver),
+      clock: {
+        get nowMs() {
+          return driver.monotonicMs
+        },
+        after: (delayMs, run) => driver.after(delayMs, run),
+      },
+      log: history,
+      snapshots: history,
+      hardState: history,
+      host: this,
       report: (report) => driver.report(report),
+      random: () => 0.5,
     })
-    this.#engine = new ZabEngine(
-      {
-        ...zabDefaults,
-        serverId: this.#serverId,
-        tickTimeMs: 200,
-        commitLogCount: 50,
-        standaloneEnabled: false,
-      },
-      {
-        clock,
-        history: this.#history,
-        memberships,
-        election: this.#elections,
-        host: this,
-        dial: (serverId, listener) => driver.dialQuorum(serverId, listener),
-        dialMaster: (serverId, listener) => driver.dialObserverMaster(serverId, listener),
-        report: (report) => driver.report(report),
-      },
-    )
     this.#engine.start()
   }
 

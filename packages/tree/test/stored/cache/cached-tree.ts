@@ -1,10 +1,11 @@
 /** A stored tree on the in-memory store, whose asynchronous steps the test runs by hand. */
 import assert from 'node:assert/strict'
-import { JuteReader, JuteWriter, purePlatform, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { JuteReader, JuteWriter, utf8Decode, utf8Encode } from '@quorate/protocol'
 import { absent, Tree, type TreeStorage } from '@quorate/tree'
 import type { KeyValueStore } from '../../../src/stored/ports/key-value-store.ts'
 import { MemoryStoreDirectory } from '../../../src/stored/ports/memory-store-directory.ts'
 import type { StoreOperation } from '../../../src/stored/ports/memory-store.ts'
+import { checkedTreeOptions } from '../../test-storage.ts'
 
 export class CachedTree {
   tree: Tree
@@ -32,9 +33,7 @@ export class CachedTree {
   /** Opens another tree on what the store holds. */
   open(): Tree {
     return new Tree({
-      platform: purePlatform,
-      extendedTypesEnabled: true,
-      digestMismatched: (mismatch) => assert.fail(`digest mismatch ${JSON.stringify(mismatch)}`),
+      ...checkedTreeOptions,
       storage: { store: this.store, cacheBytes: this.#cacheBytes },
     })
   }
