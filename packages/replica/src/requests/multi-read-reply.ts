@@ -13,7 +13,6 @@ import {
   writeMultiHeader,
 } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
-import { requiredPath } from './required-path.ts'
 
 export interface MultiReadAccess {
   readonly tree: Tree
@@ -105,4 +104,11 @@ function writeResult(tree: Tree, { type, node, err }: Read, out: JuteWriter): vo
     const at = out.reserve(statLength)
     tree.writeStat(node, out.bytes, at)
   }
+}
+
+/** Skips the path and returns its start offset. The path ends at the reader's new position. */
+export function requiredPath(reader: JuteReader): number {
+  const length = reader.skipBuffer()
+  if (length < 0) throw new JuteError('JUTE_NULL', 'the path of a request is null')
+  return reader.position - length
 }

@@ -5,10 +5,13 @@
 import {
   aclList,
   AddWatchMode,
+  Capability,
   ErrorCode,
+  getNodeTypeResponse,
   JuteError,
   type JuteReader,
   type JuteWriter,
+  nodeTypeNames,
   OpCode,
   Perms,
   readInt32,
@@ -16,15 +19,13 @@ import {
   WatcherType,
   Xid,
 } from '@quorate/protocol'
-import { absent, isAllowed, maskDigests, type Tree } from '@quorate/tree'
+import { absent, isAllowed, maskDigests, type Tree, ttlOf } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientOutput } from '../connection/client-output.ts'
 import { catchUpWatches } from '../watches/watch-catch-up.ts'
 import type { WatchBudget } from '../watches/watch-budget.ts'
 import { asksChildrenPage, childrenPageBytesMax, writeChildrenPage } from './children-page-reply.ts'
-import { type MultiReadAccess, writeMultiRead } from './multi-read-reply.ts'
-import { asksNodeType, writeNodeType } from './node-type-reply.ts'
-import { requiredPath } from './required-path.ts'
+import { type MultiReadAccess, requiredPath, writeMultiRead } from './multi-read-reply.ts'
 import { type SubtreeOptions, SubtreeSteps } from './subtree-steps.ts'
 
 /** The server settings that reads depend on. */
@@ -394,4 +395,23 @@ export function isDataRead(type: number): boolean {
 
 function isWatcherType(type: number): type is WatcherType {
   return type >= WatcherType.children && type <= WatcherType.persistentRecursive
+}
+
+const nameByOwnerKind = {
+  none: 'persistent',
+  session: 'ephemeral',
+  container: 'container',
+  ttl: 'ttl',
+} as const
+
+/** For a client that has not announced the extension, the operation is unknown, as it is to Apache ZooKeeper. */
+function asksNodeType({ capabilities = 0 }: ClientConnection, type: number): boolean {
+  return type === OpCode.getNodeType && (capabilities & Capability.nodeTypes) !== 0
+}
+
+function writeNodeType(tree: Tree, node: number, out: JuteWriter): void {
+  const { znodes } = tree
+  const name = nameByOwnerKind[tree.ownerKind(node)]
+  const ttl = name === 'ttl' ? ttlOf(znodes.ownerHigh(node), znodes.ownerLow(node)) : 0
+  getNodeTypeResponse.encode(out, { type: nodeTypeNames.indexOf(name), ttl })
 }

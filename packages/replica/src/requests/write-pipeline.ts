@@ -26,8 +26,7 @@ import { Queue } from '../collections/queue.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { SessionHalves } from '../sessions/session-tracker.ts'
-import { replyWithResult } from './txn-reply.ts'
-import { isOrdered, type OrderedRequest, type Write } from './write.ts'
+import { isOrdered, type OrderedRequest, replyWithResult, type Write } from './write.ts'
 
 /** A write whose transaction has been proposed. */
 interface InFlight {

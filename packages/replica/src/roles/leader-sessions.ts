@@ -12,10 +12,10 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import { ownWrite } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { SessionExpiry, type SessionExpiryHost } from '../sessions/session-expiry.ts'
-import { holderOf } from '../sessions/session-holder.ts'
 import type { Session, SessionTracker } from '../sessions/session-tracker.ts'
 import type { AuthorityHost } from './authority.ts'
 import { SessionRefusals } from './session-refusals.ts'
+import type { SessionHolder } from '../sessions/service-observer.ts'
 
 export interface LeaderSessionsParts {
   readonly host: AuthorityHost
@@ -147,4 +147,11 @@ export class LeaderSessions implements SessionExpiryHost {
         this.#sessions.touch(session, nowMs)
     }
   }
+}
+
+/** Where a session is, according to the leader's record of its owner. */
+function holderOf({ owner, reportedAtMs }: Session): SessionHolder {
+  if (owner === undefined) return { kind: 'nobody' }
+  if (owner instanceof ClientConnection) return { kind: 'here' }
+  return { kind: 'learner', serverId: (owner as Learner).serverId, reportedAtMs }
 }

@@ -36,11 +36,11 @@ import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
 import { Session } from '../sessions/session-tracker.ts'
 import { TransientMap } from '../collections/transient-map.ts'
-import { replyWithResult } from '../requests/txn-reply.ts'
 import {
   endedFenceCxid,
   fenceCxid,
   type OrderedRequest,
+  replyWithResult,
   takeoverFenceCxid,
   type Write,
 } from '../requests/write.ts'

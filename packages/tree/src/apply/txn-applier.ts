@@ -20,8 +20,7 @@ import { containerOwnerHigh, ttlOwnerHigh, ttlOwnerLow } from '../store/node-own
 import { absent, IntField, LongField, rootNode } from '../store/node-store.ts'
 import { UnitImporter } from '../partition/unit-importer.ts'
 import type { QuotaKeeper } from '../quota/quota-keeper.ts'
-import type { NodeBirth } from '../store/node-birth.ts'
-import type { TreeState } from '../store/tree-state.ts'
+import type { NodeBirth, TreeState } from '../store/tree-state.ts'
 import { TxnOp } from './txn-op.ts'
 import type { WatchTable } from '../watches/watch-table.ts'
 

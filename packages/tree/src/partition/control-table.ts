@@ -11,9 +11,9 @@ import type { AclTable } from '../acl/acl-table.ts'
 import { controlPath } from '../prepare/reserved-paths.ts'
 import { childPath, descendantsOf, nameOffset } from '../store/child-lists.ts'
 import { absent, LongField } from '../store/node-store.ts'
-import type { NodeBirth } from '../store/node-birth.ts'
 import type { NodeParts } from '../store/node-reader.ts'
 import { TreeError } from '../tree-error.ts'
+import type { NodeBirth } from '../store/tree-state.ts'
 
 /** The applied table. Values are shared and must not be changed. */
 export interface ControlView {

@@ -2,7 +2,9 @@
  * The ids that look like a TTL but are known to have been issued to sessions. A server numbers its sessions from 0 in the last 16 bits
  * of the id, so each session that a snapshot mentions proves that the lower numbers were issued too.
  */
+import { sessionIdHigh, sessionIdLow } from '@quorate/protocol'
 import { ttlOf } from '../store/node-owner.ts'
+import type { TreeState } from '../store/tree-state.ts'
 
 const idsPerStart = 65_536
 /** No server starts within a second of its machine's boot. Lower values are the short TTLs that applications really use. */
@@ -31,4 +33,31 @@ export class IssuedSessions {
 function partsOf(high: number, low: number): { readonly startMs: number; readonly number: number } {
   const bits = ttlOf(high, low)
   return { startMs: Math.floor(bits / idsPerStart), number: bits % idsPerStart }
+}
+
+/** Recognises the ephemerals in a snapshot whose owner looks like a TTL and whose session has ended. */
+export class TtlLikeSessions {
+  readonly #state: TreeState
+  readonly #issued = new IssuedSessions()
+
+  constructor(state: TreeState) {
+    this.#state = state
+  }
+
+  /** The snapshot mentions this session, in its session table or in its outcomes. */
+  add(high: number, low: number): void {
+    if (this.#state.looksLikeTtl(high, low)) this.#issued.add(high, low)
+  }
+
+  /** Call it after all nodes are loaded. The leader then deletes these ephemerals like any others without a session. */
+  markEphemerals(): void {
+    if (this.#issued.isEmpty) return
+    const state = this.#state
+    for (const node of state.owners.allCleanable('ttl')) {
+      const owner = state.ownerSession(node)
+      if (!this.#issued.has(sessionIdHigh(owner), sessionIdLow(owner))) continue
+      state.markEphemeral(node)
+      state.closedOwners.add(owner)
+    }
+  }
 }

@@ -14,10 +14,10 @@ import { absent, IntField, LongField } from '../store/node-store.ts'
 import type { KeptOutcome, OutcomeTable } from '../outcomes/outcome-table.ts'
 import type { OutcomeBounds } from '../outcomes/outcome-walk.ts'
 import type { QuotaKeeper } from '../quota/quota-keeper.ts'
-import { TtlLikeSessions } from '../sessions/ttl-like-sessions.ts'
 import type { TreeLoader } from './snapshot-image.ts'
 import { TreeError } from '../tree-error.ts'
 import type { TreeState } from '../store/tree-state.ts'
+import { TtlLikeSessions } from '../sessions/issued-sessions.ts'
 
 const rootPath = Uint8Array.of(0x2f)
 

@@ -2,9 +2,9 @@
 import type { JuteWriter } from '@quorate/protocol'
 import { KeyKind, kindRange } from './format/keys.ts'
 import { decodeNode, type NodeRecord, persistedStatLength, readData } from './format/node-record.ts'
-import { storeCorruption } from './format/store-corruption.ts'
 import { scanAll } from './ports/key-order.ts'
 import type { KeyValueReader } from './ports/key-value-store.ts'
+import { storeCorruption } from '../tree-error.ts'
 
 export interface ScannedNode {
   readonly node: NodeRecord

@@ -10,12 +10,12 @@ import {
 import { absent, IntField } from '../../store/node-store.ts'
 import { childRange } from '../format/keys.ts'
 import { pathOfNode } from '../format/node-record.ts'
-import { storeCorruption } from '../format/store-corruption.ts'
 import { keyAfter } from '../ports/key-order.ts'
 import type { GuardedStore } from './guarded-store.ts'
 import type { NodeCache } from './node-cache.ts'
 import { pathView } from './slot-records.ts'
 import { SlotField } from './slot-states.ts'
+import { storeCorruption } from '../../tree-error.ts'
 
 const scanEntriesMax = 512
 /** Keys are ordered by this many bytes of a name. Longer names with the same beginning follow in the order of their hashes. */

@@ -20,12 +20,12 @@ import {
   putNode,
   readNode,
 } from '../format/node-record.ts'
-import { storeCorruption } from '../format/store-corruption.ts'
 import type { StoredCounts } from '../format/stored-head.ts'
 import type { WriteBatch } from '../ports/key-value-store.ts'
 import type { GuardedStore } from './guarded-store.ts'
 import { clearFields, pathView, recordOf, setFields } from './slot-records.ts'
 import { SlotField, SlotFlag, SlotStates } from './slot-states.ts'
+import { storeCorruption } from '../../tree-error.ts'
 
 /** The memory of a record without its path and data: its fields, its state and its share of the path index. */
 export const slotBytes = 172

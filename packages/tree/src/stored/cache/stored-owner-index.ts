@@ -15,7 +15,6 @@ import {
   putOwned,
   ttlRange,
 } from '../format/owner-index.ts'
-import { storeCorruption } from '../format/store-corruption.ts'
 import { addCount, type StoredCounts } from '../format/stored-head.ts'
 import { keyAfter, scanAll } from '../ports/key-order.ts'
 import type { WriteBatch } from '../ports/key-value-store.ts'
@@ -23,6 +22,7 @@ import type { GuardedStore } from './guarded-store.ts'
 import type { NodeCache } from './node-cache.ts'
 import { pathView } from './slot-records.ts'
 import { SlotField, SlotFlag } from './slot-states.ts'
+import { storeCorruption } from '../../tree-error.ts'
 
 type Group = SessionId | CleanableKind
 

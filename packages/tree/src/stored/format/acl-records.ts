@@ -8,7 +8,7 @@ import type { AclTable } from '../../acl/acl-table.ts'
 import { scanAll } from '../ports/key-order.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'
 import { idKey, KeyKind, kindRange } from './keys.ts'
-import { storeCorruption } from './store-corruption.ts'
+import { storeCorruption } from '../../tree-error.ts'
 
 const headLength = 9
 

@@ -10,7 +10,7 @@ import { readInt32, readLong, utf8Decode, writeInt32, writeLong } from '@quorate
 import type { DigestedStat } from '../../store/node-digest.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'
 import { dataKey, isAbbreviated, nodeKey, pathInKey } from './keys.ts'
-import { storeCorruption } from './store-corruption.ts'
+import { storeCorruption } from '../../tree-error.ts'
 
 export const inlineDataMax = 512
 export const persistedStatLength = 60

@@ -15,7 +15,7 @@ import { outcomeHeadBytes } from '../../outcomes/outcome-walk.ts'
 import { scanAll } from '../ports/key-order.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'
 import { idKey, KeyKind, kindRange } from './keys.ts'
-import { storeCorruption } from './store-corruption.ts'
+import { storeCorruption } from '../../tree-error.ts'
 
 export function putOutcomes(
   batch: WriteBatch,

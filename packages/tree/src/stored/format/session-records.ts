@@ -18,7 +18,7 @@ import type { SessionEnds } from '../../sessions/session-ends.ts'
 import { scanAll } from '../ports/key-order.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'
 import { idKey, KeyKind, kindRange } from './keys.ts'
-import { storeCorruption } from './store-corruption.ts'
+import { storeCorruption } from '../../tree-error.ts'
 
 const openFlag = 1
 const closedOwnerFlag = 2

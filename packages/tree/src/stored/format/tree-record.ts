@@ -8,10 +8,9 @@
 import { readInt32, readLong, writeInt32, writeLong, type Zxid } from '@quorate/protocol'
 import type { OutcomeHead } from '../../outcomes/outcome-walk.ts'
 import type { DigestHalves } from '../../snapshot/snapshot-image.ts'
-import { TreeError } from '../../tree-error.ts'
+import { storeCorruption, TreeError } from '../../tree-error.ts'
 import type { KeyValueReader, WriteBatch } from '../ports/key-value-store.ts'
 import { KeyKind } from './keys.ts'
-import { storeCorruption } from './store-corruption.ts'
 
 export const storedFormatVersion = 1
 
