@@ -323,7 +323,7 @@ export class ClientService<A extends Authority = Authority>
     return this.#connectionsBySession.get(id)
   }
 
-  isKeptFromReading(session: Session): boolean {
+  isInputPaused(session: Session): boolean {
     const connection = this.#connectionsBySession.get(session.id)
     if (connection === undefined || connection.isClosed) return false
     const { isBacklogged, isThrottled, phase } = connection.flow

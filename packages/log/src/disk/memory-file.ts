@@ -111,16 +111,16 @@ class UnreadContents {
 
   /** What is in `[start, end)`: a view, valid until the next change. */
   view(start: number, end: number): Uint8Array {
-    return this.#ofOneChange(start, end) ?? this.read().bytes.subarray(start, end)
+    return this.#viewInOneChange(start, end) ?? this.read().bytes.subarray(start, end)
   }
 
   /** Like `view`, but later changes do not affect the result. */
   slice(start: number, end: number): Uint8Array {
-    return this.#ofOneChange(start, end) ?? arena.copy(this.read().bytes, start, end)
+    return this.#viewInOneChange(start, end) ?? arena.copy(this.read().bytes, start, end)
   }
 
   /** Fast path: usually one unapplied change contains the whole range, so nothing needs to be applied. */
-  #ofOneChange(start: number, end: number): Uint8Array | undefined {
+  #viewInOneChange(start: number, end: number): Uint8Array | undefined {
     if (start >= end) return nothing
     for (let at = this.#unapplied.length - 1; at >= 0; at--) {
       const { bytes, position } = this.#unapplied[at]!
@@ -140,11 +140,11 @@ class UnreadContents {
     this.#unapplied.push(change)
     this.#unappliedBytes += bytes?.length ?? 0
     // Bound the pending changes to a small multiple of the file size.
-    if (this.#unappliedBytes > 2 * size + unappliedBytesLeast) this.read()
+    if (this.#unappliedBytes > 2 * size + unappliedBytesMin) this.read()
   }
 }
 
-const unappliedBytesLeast = 65_536
+const unappliedBytesMin = 65_536
 
 export class MemoryFile {
   #cached: UnreadContents

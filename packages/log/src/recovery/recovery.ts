@@ -303,7 +303,7 @@ class RecoveryRun {
     } finally {
       reader.close()
     }
-    this.#refuseHole(reader.zxid, Infinity)
+    this.#refuseGap(reader.zxid, Infinity)
     return reader
   }
 
@@ -313,7 +313,7 @@ class RecoveryRun {
     for (const sliceEnd = this.#replayedBytes + sliceBytes; this.#replayedBytes < sliceEnd;) {
       const before = reader.zxid
       if (!reader.next()) return false
-      this.#refuseHole(before, reader.zxid)
+      this.#refuseGap(before, reader.zxid)
       target.replay(reader.zxid, reader.bytes, reader.start, reader.end)
       this.#replayedCount++
       this.#replayedBytes += reader.end - reader.start
@@ -325,7 +325,7 @@ class RecoveryRun {
    * Throws if the log skips the zxid of a snapshot that failed to load. The log does not show where an epoch ends, so only a snapshot can
    * reveal that the end of one is missing. (A zxid with counter 0 belongs to no transaction.)
    */
-  #refuseHole(before: Zxid, next: Zxid): void {
+  #refuseGap(before: Zxid, next: Zxid): void {
     const lost = this.#failed.find(
       ({ zxid }) => before < zxid && zxid < next && (counterOf(zxid) !== 0 || next === Infinity),
     )

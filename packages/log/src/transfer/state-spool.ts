@@ -55,7 +55,7 @@ export class StateSpool {
   #isWriting = false
   #adler = 1
   /** True during a push. Suppresses `onDrained`: the caller sees from {@link queuedBytes} whether all was written synchronously. */
-  #isTaking = false
+  #isPushing = false
   #isOver = false
   #isAborted = false
   #hasFailed = false
@@ -92,11 +92,11 @@ export class StateSpool {
     }
     const { imageBytes, takenBytes } = this.#scanner
     const streamEnd = this.#scanner.scan(bytes, start, end)
-    this.#isTaking = true
+    this.#isPushing = true
     this.#enqueue(bytes, start, start + this.#scanner.imageBytes - imageBytes)
     if (this.#options.keepsTail ?? true)
       this.#takeTail(bytes, { start, end, origin: start - takenBytes })
-    this.#isTaking = false
+    this.#isPushing = false
     return streamEnd
   }
 
@@ -195,7 +195,7 @@ export class StateSpool {
     const after = this.#afterWrites
     this.#afterWrites = undefined
     if (after !== undefined) after()
-    else if (!this.#isTaking) this.onDrained?.()
+    else if (!this.#isPushing) this.onDrained?.()
   }
 
   #whenWritten(run: () => void): void {
@@ -218,7 +218,7 @@ export class StateSpool {
   }
 
   /** Closes the file after a failure. The next start removes it, but a running process would hold its disk space while it is open. */
-  #leaveFile(): void {
+  #closeAfterFailure(): void {
     try {
       this.#closeFile()
     } catch {
@@ -254,7 +254,7 @@ export class StateSpool {
     this.#hasFailed = true
     this.#isOver = true
     this.#queue = []
-    this.#leaveFile()
+    this.#closeAfterFailure()
     this.#options.failed(error)
   }
 }

@@ -25,9 +25,9 @@ type Part =
   | 'path'
   | 'shortPath'
   | 'data'
-  | 'behindImage'
+  | 'afterImage'
   | 'tail'
-  | 'behindTail'
+  | 'afterTail'
   | 'signature'
   | 'end'
 
@@ -41,9 +41,9 @@ const fieldLength: Readonly<Record<Part, number>> = {
   path: 4,
   shortPath: 1,
   data: 4,
-  behindImage: 4,
+  afterImage: 4,
   tail: 8 + outcomeHeadLength,
-  behindTail: 4,
+  afterTail: 4,
   signature: 10,
   end: 0,
 }
@@ -154,11 +154,11 @@ export class StateStreamScanner {
       case 'data':
         this.#skip = this.#length(0, 'data') + aclIdLength + statPersistedLength
         return 'path'
-      case 'behindImage':
+      case 'afterImage':
         return readInt32(this.#field, 0) === stateTailMagic ? 'tail' : this.#takeSignatureLength()
       case 'tail':
         return this.#takeTail()
-      case 'behindTail':
+      case 'afterTail':
         return this.#takeSignatureLength()
       case 'signature':
         return this.#takeSignature()
@@ -185,7 +185,7 @@ export class StateStreamScanner {
 
   #endImage(): Part {
     this.#imageBytes = this.#takenBytes
-    return 'behindImage'
+    return 'afterImage'
   }
 
   #takeTail(): Part {
@@ -198,7 +198,7 @@ export class StateStreamScanner {
     const head = this.#field.slice(8, 8 + outcomeHeadLength)
     const digest = { high: readInt32(this.#field, 0), low: readInt32(this.#field, 4) }
     this.#tail = { digest, head, start: this.#takenBytes, end: this.#takenBytes + length }
-    return 'behindTail'
+    return 'afterTail'
   }
 
   #takeSignatureLength(): Part {

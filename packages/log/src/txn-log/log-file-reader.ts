@@ -22,7 +22,7 @@ import {
 } from './log-format.ts'
 import type { LogPlace } from './log-places.ts'
 import { isUnreadableWrite, RepeatedRecords } from './repeated-records.ts'
-import { judgeTail, type LogTail } from './torn-tail.ts'
+import { classifyTail, type LogTail } from './torn-tail.ts'
 
 export class LogFileReader {
   readonly path: string
@@ -86,7 +86,7 @@ export class LogFileReader {
     const before = this.zxid
     while (this.#step()) {
       if (this.zxid > before) return true
-      this.#passRepetition(before)
+      this.#skipRepeatedRecords(before)
     }
     return false
   }
@@ -117,7 +117,7 @@ export class LogFileReader {
   }
 
   /** @throws LogError LOG_ORDER if the record is not a duplicate of an earlier one */
-  #passRepetition(before: Zxid): void {
+  #skipRepeatedRecords(before: Zxid): void {
     if (this.zxid === before && isUnreadableWrite(this)) return
     this.#repeated ??= new RepeatedRecords(
       () => new LogFileReader(this.#disk, this.path, this.#platform),
@@ -187,7 +187,7 @@ export class LogFileReader {
   }
 
   #judge(reason: string): LogTail {
-    return judgeTail({
+    return classifyTail({
       file: this.#file,
       path: this.path,
       platform: this.#platform,

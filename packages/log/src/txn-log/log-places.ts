@@ -11,7 +11,7 @@ export interface LogPlace {
 }
 
 const distanceBytes = 1_048_576
-const filesMost = 16
+const fileCountMax = 16
 
 export class LogPlaces {
   readonly #placesByPath = new Map<string, LogPlace[]>()
@@ -38,7 +38,7 @@ export class LogPlaces {
 
   #begin(path: string): LogPlace[] {
     const [first] = this.#placesByPath.keys()
-    if (first !== undefined && this.#placesByPath.size === filesMost)
+    if (first !== undefined && this.#placesByPath.size === fileCountMax)
       this.#placesByPath.delete(first)
     const places: LogPlace[] = []
     this.#placesByPath.set(path, places)

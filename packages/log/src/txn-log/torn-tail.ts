@@ -49,7 +49,7 @@ export interface LogTail {
   readonly isUnexplained?: boolean
 }
 
-export interface TailPlace {
+export interface BrokenRecord {
   readonly file: DiskFile
   readonly path: string
   readonly platform: Platform
@@ -60,23 +60,23 @@ export interface TailPlace {
   readonly lastZxid: number
 }
 
-/** Classifies the bytes from `place.offset` to the end of the file. */
-export function judgeTail(place: TailPlace): LogTail {
-  const { path, offset, reason } = place
-  const size = place.file.size()
-  const dataEnd = findDataEnd(place.file, offset, size)
+/** Classifies the bytes from `broken.offset` to the end of the file. */
+export function classifyTail(broken: BrokenRecord): LogTail {
+  const { path, offset, reason } = broken
+  const size = broken.file.size()
+  const dataEnd = findDataEnd(broken.file, offset, size)
   const tail = { file: path, offset, discardedBytes: dataEnd - offset }
   if (dataEnd === offset) {
     return offset === size
       ? { ...tail, kind: 'clean', reason: 'the file ends after a complete record' }
       : { ...tail, kind: 'padding', reason: 'only zeros follow' }
   }
-  const next = findRecord(place, { from: behindBroken(place, dataEnd), dataEnd })
+  const next = findRecord(broken, { from: offsetAfterBroken(broken, dataEnd), dataEnd })
   const isUnexplained =
-    dataEnd - offset > unsyncedBytesMax || isBitFlipped(place, next < 0 ? dataEnd : next)
+    dataEnd - offset > unsyncedBytesMax || isBitFlipped(broken, next < 0 ? dataEnd : next)
   if (next < 0) return { ...tail, kind: 'torn', reason, isUnexplained }
   const follows = `${reason}, and a complete record follows at byte ${next}`
-  return !isUnexplained && hasLostSector(place, next)
+  return !isUnexplained && hasLostSector(broken, next)
     ? { ...tail, kind: 'torn', reason: `${follows}; sectors of the last write are missing` }
     : { ...tail, kind: 'damaged', reason: follows }
 }
@@ -137,18 +137,18 @@ export function findDataEnd(file: DiskFile, from: number, size: number): number 
  * The offset at which to start searching for another record. The broken record's payload is skipped, because client data may look like
  * records, unless the length field itself is what is broken.
  */
-function behindBroken(place: TailPlace, dataEnd: number): number {
-  const { file, offset, lastZxid } = place
+function offsetAfterBroken(broken: BrokenRecord, dataEnd: number): number {
+  const { file, offset, lastZxid } = broken
   const start = new Uint8Array(headLength)
   const isThere = file.read(start, 0, headLength, offset) === headLength
   if (!isThere || !looksLikeRecord(start, 0, lastZxid)) return offset + 1
   const end = Math.min(offset + frameLength + readInt32(start, 8), dataEnd)
-  return isWholeBefore(place, { end, checksum: readUint32(start, 4) }) ? offset + 1 : end
+  return isIntactIfShorter(broken, { end, checksum: readUint32(start, 4) }) ? offset + 1 : end
 }
 
 /** Whether the broken record would be intact with a shorter length, one that ends it before `end`. */
-function isWholeBefore(
-  { file, offset, platform }: TailPlace,
+function isIntactIfShorter(
+  { file, offset, platform }: BrokenRecord,
   { end, checksum }: { readonly end: number; readonly checksum: number },
 ): boolean {
   const chunk = new Uint8Array(Math.min(chunkBytesDefault, end - offset))
@@ -174,19 +174,19 @@ function isWholeBefore(
 
 /** The offset of the first intact record at or after `from`, trying every byte offset. −1 if there is none. */
 function findRecord(
-  place: TailPlace,
+  broken: BrokenRecord,
   { from, dataEnd }: { readonly from: number; readonly dataEnd: number },
 ): number {
   const chunk = new Uint8Array(Math.min(chunkBytesDefault, dataEnd - from) + headLength)
   for (let at = from; at < dataEnd; at += chunk.length - headLength) {
-    const count = place.file.read(chunk, 0, Math.min(chunk.length, dataEnd - at), at)
+    const count = broken.file.read(chunk, 0, Math.min(chunk.length, dataEnd - at), at)
     for (let i = 0; i + headLength <= count; i++) {
-      if (chunk[i] !== 0 || !looksLikeRecord(chunk, i, place.lastZxid)) continue
+      if (chunk[i] !== 0 || !looksLikeRecord(chunk, i, broken.lastZxid)) continue
       const length = readInt32(chunk, i + 8)
       if (at + i + frameLength + length > dataEnd) continue
       const record = new Uint8Array(frameLength + length)
-      const whole = place.file.read(record, 0, record.length, at + i) === record.length
-      if (whole && isFrameValid(record, 0, length, place.platform)) return at + i
+      const whole = broken.file.read(record, 0, record.length, at + i) === record.length
+      if (whole && isFrameValid(record, 0, length, broken.platform)) return at + i
     }
   }
   return -1
@@ -205,11 +205,11 @@ function looksLikeRecord(bytes: Uint8Array, at: number, lastZxid: number): boole
  * starts, only the record's own bytes count. A record always begins with 4 zeros, so at least one byte of the checksum that follows them
  * must be in that sector.
  */
-function hasLostSector(place: TailPlace, nextRecord: number): boolean {
+function hasLostSector(broken: BrokenRecord, nextRecord: number): boolean {
   const sector = new Uint8Array(sectorBytes)
-  for (let at = place.offset; at < nextRecord;) {
+  for (let at = broken.offset; at < nextRecord;) {
     const sectorEnd = (Math.floor(at / sectorBytes) + 1) * sectorBytes
-    const count = place.file.read(sector, 0, sectorEnd - at, at)
+    const count = broken.file.read(sector, 0, sectorEnd - at, at)
     if (count > 4 && sector.subarray(0, count).every((byte) => byte === 0)) return true
     at = sectorEnd
   }
@@ -217,18 +217,18 @@ function hasLostSector(place: TailPlace, nextRecord: number): boolean {
 }
 
 /** Whether the broken record, taken to extend to the next one, is intact except for one bit in its payload, checksum or framing. */
-function isBitFlipped({ file, offset, platform }: TailPlace, nextRecord: number): boolean {
+function isBitFlipped({ file, offset, platform }: BrokenRecord, nextRecord: number): boolean {
   const record = new Uint8Array(nextRecord - offset)
   file.read(record, 0, record.length, offset)
   const end = record.length - 1
   if (end <= frameStartLength) return false
-  const told = readUint32(record, 4)
+  const stored = readUint32(record, 4)
   const found = platform.adler32(1, record, frameStartLength, end)
-  const flipped = (told ^ found) >>> 0
+  const flipped = (stored ^ found) >>> 0
   if ((flipped & (flipped - 1)) === 0) return true
   // Adler-32 consists of two sums: that of the bytes, and that of each byte times its distance from the end.
-  const sum = differenceOf(found & 0xffff, told & 0xffff)
-  const weighted = differenceOf(found >>> 16, told >>> 16)
+  const sum = differenceOf(found & 0xffff, stored & 0xffff)
+  const weighted = differenceOf(found >>> 16, stored >>> 16)
   for (let at = frameStartLength; at < end; at++) {
     if ((sum * (end - at)) % adlerModulus !== weighted) continue
     const byte = record[at]!

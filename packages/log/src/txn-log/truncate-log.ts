@@ -51,11 +51,11 @@ function dropSnapshots({ disk, dataDirectory, zxid }: TruncateLogOptions): Step 
 
 function dropRecords({ disk, logDirectory }: TruncateLogOptions, cut: Cut): readonly Step[] {
   const logs = listLogs(disk, logDirectory)
-  const keepsSome = cut.offset > logHeaderLength
-  const first = logs.findIndex((log) => log.path === cut.file) + (keepsSome ? 1 : 0)
+  const keepsRecords = cut.offset > logHeaderLength
+  const first = logs.findIndex((log) => log.path === cut.file) + (keepsRecords ? 1 : 0)
   const remove: Step = (done) =>
     removeFiles(disk, logDirectory, logs.slice(first).toReversed(), done)
-  return keepsSome ? [remove, (done) => cutFile(disk, cut, done)] : [remove]
+  return keepsRecords ? [remove, (done) => cutFile(disk, cut, done)] : [remove]
 }
 
 /** Where the first record after the zxid starts; undefined when there is none. */

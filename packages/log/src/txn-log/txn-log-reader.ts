@@ -79,7 +79,7 @@ export class TxnLogReader {
       const file = this.#current ?? this.#open()
       if (file === undefined) return false
       if (!file.next()) this.#closeFile(file)
-      else if (this.#isBehindItsZxid(file)) this.#openEarlier(file)
+      else if (this.#mayBeInPreviousFile(file)) this.#openEarlier(file)
       else if (file.zxid <= this.#after) this.#places?.add(file.path, file)
       else if (!this.#isRepeated(file)) return this.#take(file)
     }
@@ -102,10 +102,10 @@ export class TxnLogReader {
   }
 
   /** Whether the very first record read is a no-op error that may reuse a zxid. The real transaction is then in the previous file. */
-  #isBehindItsZxid(file: LogFileReader): boolean {
-    const isVeryFirst = this.#isFirst && this.tails.length === 0 && this.#fileIndex > 0
+  #mayBeInPreviousFile(file: LogFileReader): boolean {
+    const isFirstRecord = this.#isFirst && this.tails.length === 0 && this.#fileIndex > 0
     const isNamedFor = this.#files[this.#fileIndex]?.zxid === file.zxid
-    return isVeryFirst && isNamedFor && file.zxid === this.#after + 1 && isUnreadableWrite(file)
+    return isFirstRecord && isNamedFor && file.zxid === this.#after + 1 && isUnreadableWrite(file)
   }
 
   #openEarlier(file: LogFileReader): void {
@@ -130,7 +130,7 @@ export class TxnLogReader {
       )
     }
     const next = this.#files[this.#fileIndex]
-    if (tail.kind === 'torn' && next !== undefined && !goesOn(file.zxid, tail, next.zxid)) {
+    if (tail.kind === 'torn' && next !== undefined && !isContiguous(file.zxid, tail, next.zxid)) {
       throw new LogError(
         'LOG_CUT',
         `${tail.reason}, and the next file starts at ${hex(next.zxid)}, so records may be missing; only the last log file may end in an incomplete record`,
@@ -174,7 +174,7 @@ export class TxnLogReader {
 }
 
 /** Whether nothing is missing between the last intact record and the next file. */
-function goesOn(last: Zxid, { isUnexplained }: LogTail, next: Zxid): boolean {
+function isContiguous(last: Zxid, { isUnexplained }: LogTail, next: Zxid): boolean {
   return next === last + 1 || (isUnexplained !== true && isSuccessor(last, next))
 }
 

@@ -16,7 +16,7 @@ export class ByteArena {
   /** A copy of `bytes[start, end)`. */
   copy(bytes: Uint8Array, start = 0, end: number = bytes.length): Uint8Array {
     const length = end - start
-    if (length <= onHeapMost || length > this.#chunkBytes / 8) return bytes.slice(start, end)
+    if (length <= onHeapBytesMax || length > this.#chunkBytes / 8) return bytes.slice(start, end)
     if (this.#end + length > this.#chunk.length) {
       this.#chunk = new Uint8Array(this.#chunkBytes)
       this.#end = 0
@@ -29,4 +29,4 @@ export class ByteArena {
 }
 
 /** Arrays up to this size need no off-heap allocation. */
-const onHeapMost = 64
+const onHeapBytesMax = 64

@@ -5,7 +5,7 @@ import { utf8Length, utf8Write } from '../platform/utf8.ts'
 import { type SessionId, sessionIdHigh, sessionIdLow } from '../txn/zxid.ts'
 
 /** Strings of up to this many code units are encoded in place. For longer ones, the platform's encoder plus a copy is faster. */
-const directTextMost = 64
+const directTextLengthMax = 64
 
 /** Supplies larger buffers to a writer, and takes back the ones that it has outgrown. */
 export interface BufferPool {
@@ -94,7 +94,8 @@ export class JuteWriter {
 
   writeString(value: string | null): void {
     if (value === null) return this.writeInt(-1)
-    if (value.length > directTextMost) return this.writeBuffer(this.#platform.utf8Encode(value))
+    if (value.length > directTextLengthMax)
+      return this.writeBuffer(this.#platform.utf8Encode(value))
     const length = utf8Length(value)
     this.writeInt(length)
     const at = this.#grow(length)

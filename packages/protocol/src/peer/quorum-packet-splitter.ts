@@ -90,7 +90,7 @@ export class QuorumPacketSplitter {
       const whole = gathered.bytes
       const length = gathered.length
       gathered.clear()
-      if (!this.#handOut(whole, 0, length, take)) return at
+      if (!this.#emit(whole, 0, length, take)) return at
     }
     while (at < end) {
       const length = this.#lengthNeeded(bytes, at, end - at)
@@ -100,7 +100,7 @@ export class QuorumPacketSplitter {
       }
       const packetAt = at
       at += length
-      if (!this.#handOut(bytes, packetAt, at, take)) return at
+      if (!this.#emit(bytes, packetAt, at, take)) return at
     }
     return end
   }
@@ -145,7 +145,7 @@ export class QuorumPacketSplitter {
     return needed
   }
 
-  #handOut(bytes: Uint8Array, start: number, end: number, take: TakeQuorumPacket): boolean {
+  #emit(bytes: Uint8Array, start: number, end: number, take: TakeQuorumPacket): boolean {
     const reader = this.#reader.reset(bytes, start, end)
     const type = reader.readInt()
     const zxid = reader.readLong()

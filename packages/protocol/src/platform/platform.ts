@@ -19,7 +19,7 @@ export interface Platform {
 }
 
 /** Shorter copies are faster byte by byte, because a native copy needs a subarray view. */
-const nativeCopyLeast = 64
+const nativeCopyBytesMin = 64
 
 export const purePlatform: Platform = {
   crc32,
@@ -27,7 +27,7 @@ export const purePlatform: Platform = {
   sha1,
   copy(source, start, end, target, at) {
     if (start === 0 && end === source.length) target.set(source, at)
-    else if (end - start >= nativeCopyLeast) target.set(source.subarray(start, end), at)
+    else if (end - start >= nativeCopyBytesMin) target.set(source.subarray(start, end), at)
     else if (source !== target) for (let i = start; i < end; i++) target[at++] = source[i]!
     else target.copyWithin(at, start, end)
   },

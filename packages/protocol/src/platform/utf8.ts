@@ -52,10 +52,10 @@ export function utf8Write(text: string, bytes: Uint8Array, at: number): number {
 
 /** A cache of recently decoded short ASCII strings, indexed by hash. Names and paths recur often, and a hit allocates no string. */
 const knownTexts: string[] = Array.from({ length: 2_048 }, () => '')
-const knownLengthMost = 64
+const knownLengthMax = 64
 
 export function utf8Decode(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
-  if (end - start > knownLengthMost) return decodeAny(bytes, start, end)
+  if (end - start > knownLengthMax) return decodeAny(bytes, start, end)
   let hash = end - start
   for (let at = start; at < end; at++) {
     const byte = bytes[at]!

@@ -36,7 +36,7 @@ import { LearnerAuthority } from '../roles/learner-authority.ts'
 import { SessionIds } from '../sessions/session-ids.ts'
 import type { Deployment } from './deployment.ts'
 import type { ServerDriver } from './server-driver.ts'
-import { LeaderEntrance, LearnerEntrance, type TermEntry } from './term-entrances.ts'
+import { HookedLeaderHost, HookedLearnerHost, type TermHooks } from './term-hooks.ts'
 
 export interface TermHostParts {
   readonly options: ReplicaOptions
@@ -46,7 +46,7 @@ export interface TermHostParts {
   readonly isLooking: () => boolean
 }
 
-export class TermHost implements ConsensusHost, TermEntry, ServicePorts {
+export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly options: ReplicaOptions
   readonly driver: ServerDriver<LogCode>
   readonly deployment: Deployment
@@ -160,11 +160,11 @@ export class TermHost implements ConsensusHost, TermEntry, ServicePorts {
   // Calls from the engine.
 
   leadingStarted(term: LeaderTerm): LeaderHost {
-    const isAlone = this.deployment.isStandalone
-    const authority = this.serve((parts) => new LeaderAuthority({ ...parts, term, isAlone }))
+    const isStandalone = this.deployment.isStandalone
+    const authority = this.serve((parts) => new LeaderAuthority({ ...parts, term, isStandalone }))
     this.#newLeader = authority
     this.#termStarted(term, this.options.serverId)
-    const entrance = new LeaderEntrance(authority, this)
+    const entrance = new HookedLeaderHost(authority, this)
     const cold = this.#service?.cold
     return cold === undefined ? entrance : (this.#coldHost = new ColdLeaderHost(entrance, cold))
   }
@@ -172,7 +172,7 @@ export class TermHost implements ConsensusHost, TermEntry, ServicePorts {
   learningStarted(term: LearnerTerm): LearnerHost {
     const authority = this.serve((parts) => new LearnerAuthority({ ...parts, term }))
     this.#termStarted(term, term.leaderId)
-    const entrance = new LearnerEntrance(authority, this)
+    const entrance = new HookedLearnerHost(authority, this)
     const cold = this.#service?.cold
     return cold === undefined ? entrance : (this.#coldHost = new ColdLearnerHost(entrance, cold))
   }

@@ -51,7 +51,7 @@ export class ClientInput {
     this.#output = parts.output
     this.#stats = parts.stats
     this.#cold = parts.cold
-    this.throttle = new RequestThrottle(parts.options, parts, (it) => this.#readOn(it))
+    this.throttle = new RequestThrottle(parts.options, parts, (it) => this.#continueReading(it))
   }
 
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
@@ -146,7 +146,7 @@ export class ClientInput {
     if (splitter.keptLength > earlyBytesMax) link.pause()
   }
 
-  #readOn(connection: ClientConnection): void {
+  #continueReading(connection: ClientConnection): void {
     // Do not touch the session of a closed connection: it may have reconnected since, with a longer timeout.
     if (connection.isClosed) return
     // The session's heartbeats were not read while the connection was throttled.

@@ -65,16 +65,16 @@ export class ClientOutput {
     else if (!connection.isClosed) {
       this.#unread.grew(connection)
       if (link.queuedBytes > queuedBytesMax + flow.largeReplyBytes)
-        this.#cutOff(connection, `the limit is ${queuedBytesMax}`)
+        this.#disconnect(connection, `the limit is ${queuedBytesMax}`)
       for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
-        this.#cutOff(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)
+        this.#disconnect(it, `all clients together exceed the limit of ${queuedBytesTotalMax}`)
       if (flow.isClosed || flow.isBacklogged) return
       flow.beginBacklog()
       link.pause()
     }
   }
 
-  #cutOff(connection: ClientConnection, reason: string): void {
+  #disconnect(connection: ClientConnection, reason: string): void {
     const message = `The client has not read ${connection.link.queuedBytes} bytes of output; ${reason}`
     this.#unread.forget(connection)
     this.#host.drop(connection, 'PEER_DOES_NOT_READ', message)

@@ -30,7 +30,7 @@ export class FrameSplitter {
   take(bytes: Uint8Array, start: number, end: number, handle: FrameHandler): string | undefined {
     if (this.#keptLength === 0) return this.#split(bytes, start, end, handle)
     const kept = this.#append(bytes, start, end)
-    if (this.#isFirstCutOff(kept) && start < end) return undefined
+    if (this.#isFirstIncomplete(kept) && start < end) return undefined
     const length = this.#keptLength
     // Release the buffer now, so that one large frame does not hold its memory for the life of the connection.
     this.#kept = noBytes
@@ -70,7 +70,7 @@ export class FrameSplitter {
   }
 
   /** A frame with an invalid length counts as complete, so that it is rejected at once. */
-  #isFirstCutOff(kept: Uint8Array): boolean {
+  #isFirstIncomplete(kept: Uint8Array): boolean {
     if (this.#keptLength < 4) return true
     const length = readInt32(kept, 0)
     return length <= this.#lengthMax && this.#keptLength - 4 < length

@@ -1,7 +1,7 @@
 /** Connects a leader's write pipeline with the rules of its group. Each check returns an ErrorCode. */
 import { ErrorCode, type JuteReader, OpCode, type SessionId, sessionIdOf } from '@quorate/protocol'
 import type { Preparer, Tree } from '@quorate/tree'
-import { endedFenceCxid, ownWrite, type Write } from '../requests/write.ts'
+import { endedFenceCxid, serverWrite, type Write } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
 import { Session, type SessionTracker } from '../sessions/session-tracker.ts'
@@ -45,13 +45,13 @@ export class LeaderGate implements GroupLeader {
 
   propose(prepare: PrepareTxn): void {
     const { pipeline, host } = this.#parts
-    pipeline.submitPrepared(ownWrite(OpCode.partition, noSession, host.wallMs), prepare)
+    pipeline.submitPrepared(serverWrite(OpCode.partition, noSession, host.wallMs), prepare)
   }
 
   closeSession(id: SessionId): void {
     const { pipeline, sessions, host } = this.#parts
     const session = sessions.get(id) ?? new Session(id, 0)
-    const write = ownWrite(OpCode.closeSession, session, host.wallMs)
+    const write = serverWrite(OpCode.closeSession, session, host.wallMs)
     this.#postponed.delete(id)
     sessions.setClosing(session)
     // Learners report a close with the cxid 0 as an expiry.

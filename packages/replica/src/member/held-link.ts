@@ -17,7 +17,7 @@ export class HeldLink implements ClientLink {
   readonly #link: ClientLink
   readonly #driver: Driver
   #heldBytes = 0
-  #isCutOff = false
+  #isDisconnected = false
 
   constructor(link: ClientLink, driver: Driver) {
     this.remoteAddress = link.remoteAddress
@@ -31,9 +31,9 @@ export class HeldLink implements ClientLink {
   }
 
   write(bytes: Uint8Array, start: number, end: number): boolean {
-    if (this.#isCutOff) return true
+    if (this.#isDisconnected) return true
     if (this.#heldBytes > heldBytesMax) {
-      this.#cutOff()
+      this.#disconnect()
       return true
     }
     // Copy the bytes, because the caller's buffer may be many times larger.
@@ -58,8 +58,8 @@ export class HeldLink implements ClientLink {
     this.#whenWritten(() => this.#link.close(ending))
   }
 
-  #cutOff(): void {
-    this.#isCutOff = true
+  #disconnect(): void {
+    this.#isDisconnected = true
     this.#driver.report({
       level: 'warn',
       code: 'RECONFIG_REPLIES_EXCEEDED',
@@ -70,7 +70,7 @@ export class HeldLink implements ClientLink {
 
   #whenWritten(run: () => void): void {
     this.#driver.membershipWrites.whenIdle(() => {
-      if (!this.#isCutOff) run()
+      if (!this.#isDisconnected) run()
     })
   }
 }

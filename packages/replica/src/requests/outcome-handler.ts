@@ -55,7 +55,7 @@ export class OutcomeHandler {
     }
     const { ended } = asked
     if (ended !== undefined) {
-      this.#askOfEnded(request, ended, asked)
+      this.#queryEndedSession(request, ended, asked)
       return
     }
     this.#authority.fence(request, (err) => {
@@ -67,7 +67,11 @@ export class OutcomeHandler {
     })
   }
 
-  #askOfEnded(request: OrderedRequest, { id, passwd }: EndedSession, asked: OutcomesRequest): void {
+  #queryEndedSession(
+    request: OrderedRequest,
+    { id, passwd }: EndedSession,
+    asked: OutcomesRequest,
+  ): void {
     if (passwd === null || !this.#passwords.accepts(id, passwd)) {
       this.#refuse(request, ErrorCode.NoAuth)
       return

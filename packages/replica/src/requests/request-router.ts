@@ -180,11 +180,11 @@ export class RequestRouter {
 
   /** Whether a write has to wait, because earlier reads that are still waiting must not see it. */
   #mustWait(connection: ClientConnection, type: number): boolean {
-    const isBehindBarrier =
+    const followsBarrier =
       connection.requests.barrierCount > 0 &&
       type !== OpCode.sync &&
       this.#authority.canWritesPassBarriers
-    return isBehindBarrier || this.#hasLongAnswers(connection)
+    return followsBarrier || this.#hasLongAnswers(connection)
   }
 
   /** Once a later request is in flight, the deferred reads are answered all at once, however slowly the client reads. */

@@ -9,7 +9,7 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 
 /** The sources of the in-flight counts: writes, requests deferred after them, and replies that wait for earlier ones. */
-interface RequestsUnderWay {
+interface InFlightSources {
   readonly authority: { readonly inFlightCount: number; readonly inFlightBytes: number }
   readonly router: { readonly deferredCount: number; readonly deferredBytes: number }
   readonly order: { readonly heldCount: number; readonly heldBytes: number }
@@ -18,27 +18,27 @@ interface RequestsUnderWay {
 export class RequestThrottle {
   /** How often a connection was paused. */
   waitCount = 0
-  readonly #underWayMax: number
+  readonly #inFlightMax: number
   readonly #bytesMax: number
   readonly #isStrict: boolean
-  readonly #underWay: RequestsUnderWay
+  readonly #sources: InFlightSources
   readonly #resume: (connection: ClientConnection) => void
   readonly #stopped = new Set<ClientConnection>()
 
   /** @param resume resumes reading, which may pause the connection again */
   constructor(
     options: ReplicaOptions,
-    underWay: RequestsUnderWay,
+    sources: InFlightSources,
     resume: (connection: ClientConnection) => void,
   ) {
     const { globalOutstandingLimit, requestThrottleMaxRequests, outstandingBytesMax } = options
     this.#bytesMax = outstandingBytesMax
     this.#isStrict = requestThrottleMaxRequests > 0
     // Apache ZooKeeper's request throttler waits when its limit is reached, but its connection layer only when its limit is exceeded.
-    this.#underWayMax = this.#isStrict
+    this.#inFlightMax = this.#isStrict
       ? Math.min(globalOutstandingLimit, requestThrottleMaxRequests - 1)
       : globalOutstandingLimit
-    this.#underWay = underWay
+    this.#sources = sources
     this.#resume = resume
   }
 
@@ -51,12 +51,12 @@ export class RequestThrottle {
    */
   stopsInput(connection: ClientConnection): boolean {
     if (connection.outstandingCount === 0) return false
-    return this.#isStrict ? this.#isCrowded() : this.#bytes > this.#bytesMax
+    return this.#isStrict ? this.#isOverLimit() : this.#bytes > this.#bytesMax
   }
 
   /** Runs after a connection's input: pauses the connection if too many requests are in flight and some of them are its own. */
   inputEnded(connection: ClientConnection): void {
-    if (!this.#isCrowded() || connection.outstandingCount === 0) return
+    if (!this.#isOverLimit() || connection.outstandingCount === 0) return
     if (connection.flow.isThrottled || connection.isClosed) return
     connection.flow.throttle()
     this.#stopped.add(connection)
@@ -67,7 +67,7 @@ export class RequestThrottle {
   /** Requests have been answered. Resumes paused connections until a limit is exceeded again. */
   release(): void {
     for (const connection of this.#stopped) {
-      if (this.#isCrowded()) return
+      if (this.#isOverLimit()) return
       // A connection that is paused again immediately goes to the end of the queue.
       this.#stopped.delete(connection)
       connection.flow.unthrottle()
@@ -79,14 +79,14 @@ export class RequestThrottle {
     this.#stopped.delete(connection)
   }
 
-  #isCrowded(): boolean {
-    const { authority, router, order } = this.#underWay
+  #isOverLimit(): boolean {
+    const { authority, router, order } = this.#sources
     const count = authority.inFlightCount + router.deferredCount + order.heldCount
-    return count > this.#underWayMax || this.#bytes > this.#bytesMax
+    return count > this.#inFlightMax || this.#bytes > this.#bytesMax
   }
 
   get #bytes(): number {
-    const { authority, router, order } = this.#underWay
+    const { authority, router, order } = this.#sources
     return authority.inFlightBytes + router.deferredBytes + order.heldBytes
   }
 }

@@ -121,7 +121,7 @@ export class SubtreeSteps {
     const nodes: number[] = []
     let bytes = operationBytes + znodes.pathLength(top)
     const count = 1 + znodes.descendantCount(top)
-    const mayBeWhole = count <= limit && count * bytes <= bytesMax
+    const mayFitInOneStep = count <= limit && count * bytes <= bytesMax
     for (const node of walk) {
       const refusal = this.#refusal(connection, node)
       if (refusal !== undefined) return refusal
@@ -130,7 +130,7 @@ export class SubtreeSteps {
       if (nodes.push(node) === limit || node === top) break
       const reads = (storage?.blockingReads ?? 0) - readsAtStart
       if (reads < blockingReadsPerTurnMax) continue
-      if (!mayBeWhole) break
+      if (!mayFitInOneStep) break
       if (reads >= wholeStepReadsMax) return { err: ErrorCode.Unimplemented }
     }
     this.#lastPaths.set(connection, znodes.pathCopy(nodes.at(-1)!))

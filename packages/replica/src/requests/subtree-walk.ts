@@ -24,7 +24,7 @@ export function childrenByName(znodes: NodeReader, resumeAt: Uint8Array | undefi
     let left = znodes.childCount(node)
     if (left === 0) return
     const path = znodes.pathCopy(node)
-    const first = resumeAt && nameTowards(path, resumeAt)
+    const first = resumeAt && childNameOnPath(path, resumeAt)
     for (const name of namesFrom(znodes, node, first)) {
       const child = findChild(znodes, path, name)
       if (child === absent) continue
@@ -36,7 +36,7 @@ export function childrenByName(znodes: NodeReader, resumeAt: Uint8Array | undefi
 }
 
 const slash = 0x2f
-const groupNamesLeast = 8
+const groupNamesMin = 8
 const groupNamesMax = 256
 
 /** `first`, which need not exist, the names after it, and then all names from the start. */
@@ -47,7 +47,7 @@ function* namesFrom(
 ): Generator<Uint8Array> {
   if (first !== undefined) yield first
   let after = first
-  let limit = groupNamesLeast
+  let limit = groupNamesMin
   do {
     const names = znodes.childNames(node, after, limit)
     yield* names
@@ -58,7 +58,7 @@ function* namesFrom(
 }
 
 /** The name that follows `parent` in `path`, if that is one of its descendants. `parent` is not the root. */
-function nameTowards(parent: Uint8Array, path: Uint8Array): Uint8Array | undefined {
+function childNameOnPath(parent: Uint8Array, path: Uint8Array): Uint8Array | undefined {
   if (path[parent.length] !== slash || parent.some((byte, i) => byte !== path[i])) return undefined
   const end = path.indexOf(slash, parent.length + 1)
   return path.subarray(parent.length + 1, end === -1 ? path.length : end)

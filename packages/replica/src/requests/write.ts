@@ -43,7 +43,7 @@ export interface Write {
 const noIdentities: readonly Identity[] = []
 
 /** A write that a leader proposes by itself. */
-export function ownWrite(type: number, session: SessionHalves, timeMs: number): Write {
+export function serverWrite(type: number, session: SessionHalves, timeMs: number): Write {
   return { type, session, xid: 0, timeMs, identities: noIdentities }
 }
 

@@ -107,7 +107,7 @@ export interface AuthorityHost {
   connectionOf(id: SessionId): ClientConnection | undefined
   connections(): Iterable<ClientConnection>
   /** Whether this server has stopped reading the session's input for its own reasons, not because the client leaves replies unread. */
-  isKeptFromReading(session: Session): boolean
+  isInputPaused(session: Session): boolean
   /** Requests a call of {@link Authority.turnEnded} after all available input has been handled. */
   requestTurnEnd(): void
   /** Calls `run` after `delayMs`, unless the term ends first. If the driver has no timers, `run` is never called and only ticks occur. */

@@ -38,7 +38,7 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { SessionIds } from '../sessions/session-ids.ts'
 import { Session, type SessionHalves, SessionTracker } from '../sessions/session-tracker.ts'
-import { type OrderedRequest, ownWrite, type Write } from '../requests/write.ts'
+import { type OrderedRequest, serverWrite, type Write } from '../requests/write.ts'
 import { type PipelineListener, WritePipeline } from '../requests/write-pipeline.ts'
 import type { Authority, AuthorityHost, AuthorityParts } from './authority.ts'
 import { LeaderBarriers } from './leader-barriers.ts'
@@ -52,7 +52,7 @@ const noSession: SessionHalves = { idHigh: 0, idLow: 0 }
 export interface LeaderParts extends AuthorityParts {
   readonly term: LeaderTerm
   /** Whether the server is standalone. No peer then has to confirm its leadership, so later writes cannot overtake a barrier. */
-  readonly isAlone: boolean
+  readonly isStandalone: boolean
 }
 
 export class LeaderAuthority implements Authority, LeaderHost, PipelineListener {
@@ -85,7 +85,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     this.#options = options
     this.#sessionIds = parts.sessionIds
     this.#term = parts.term
-    this.canWritesPassBarriers = !parts.isAlone
+    this.canWritesPassBarriers = !parts.isStandalone
     this.#sessions = new SessionTracker(options.tickTimeMs)
     this.#locals = new LocalSessions(host, options.tickTimeMs)
     this.#checks = new SessionChecks({ ...parts, sessions: this.#sessions, locals: this.#locals })
@@ -94,10 +94,10 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
       tree,
       options,
       closeSession: (id) =>
-        this.#pipeline.closeSession(this.#ownWrite(OpCode.closeSession, new Session(id, 0))),
+        this.#pipeline.closeSession(this.#serverWrite(OpCode.closeSession, new Session(id, 0))),
       mayClean: (path) => this.#gate?.rules.mayClean(path) ?? true,
       deleteContainer: (path) =>
-        this.#pipeline.deleteContainer(this.#ownWrite(OpCode.deleteContainer, noSession), path),
+        this.#pipeline.deleteContainer(this.#serverWrite(OpCode.deleteContainer, noSession), path),
     })
     this.#pipeline = new WritePipeline({
       tree,
@@ -172,7 +172,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     const id = this.#sessionIds.next((it) => this.#isKnown(it))
     if (this.#options.localSessionsEnabled) this.#locals.create(connection, id, timeoutMs)
     else {
-      const write = this.#ownWrite(OpCode.createSession, new Session(id, 0))
+      const write = this.#serverWrite(OpCode.createSession, new Session(id, 0))
       this.#pipeline.createSession(Object.assign(write, { connecting: connection }), timeoutMs)
     }
   }
@@ -445,7 +445,10 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     session.isLocal = false
     session.owner = request.connection
     this.#sessions.adopt(session, this.#host.nowMs)
-    this.#pipeline.createSession(this.#ownWrite(OpCode.createSession, session), session.timeoutMs)
+    this.#pipeline.createSession(
+      this.#serverWrite(OpCode.createSession, session),
+      session.timeoutMs,
+    )
     return ErrorCode.Ok
   }
 
@@ -453,8 +456,8 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     return this.#sessions.get(id) !== undefined || this.#locals.has(id)
   }
 
-  #ownWrite(type: number, session: SessionHalves): Write {
-    return ownWrite(type, session, this.#host.wallMs)
+  #serverWrite(type: number, session: SessionHalves): Write {
+    return serverWrite(type, session, this.#host.wallMs)
   }
 }
 

@@ -9,7 +9,7 @@ import { formatSessionId, OpCode, type SessionId } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
-import { ownWrite } from '../requests/write.ts'
+import { serverWrite } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
 import { SessionExpiry, type SessionExpiryHost } from '../sessions/session-expiry.ts'
 import type { Session, SessionTracker } from '../sessions/session-tracker.ts'
@@ -87,7 +87,7 @@ export class LeaderSessions implements SessionExpiryHost {
   }
 
   ticked(): void {
-    this.#giveTimeAfterPause(this.#host.nowMs)
+    this.#extendSessionsAfterPause(this.#host.nowMs)
     this.expiry.run(this.#host.nowMs)
   }
 
@@ -100,8 +100,8 @@ export class LeaderSessions implements SessionExpiryHost {
     this.#host.sessionEnding({ id, timeoutMs, isLocal: false, isExpired, holder })
   }
 
-  isKeptFromReading(session: Session): boolean {
-    return this.#host.isKeptFromReading(session)
+  isInputPaused(session: Session): boolean {
+    return this.#host.isInputPaused(session)
   }
 
   expire(session: Session): void {
@@ -116,7 +116,8 @@ export class LeaderSessions implements SessionExpiryHost {
     const { mayExpire, pipeline } = this.#parts
     const isClosable = mayExpire(session.id)
     this.#sessions.setClosing(session)
-    if (isClosable) pipeline.closeSession(ownWrite(OpCode.closeSession, session, this.#host.wallMs))
+    if (isClosable)
+      pipeline.closeSession(serverWrite(OpCode.closeSession, session, this.#host.wallMs))
   }
 
   /**
@@ -133,11 +134,11 @@ export class LeaderSessions implements SessionExpiryHost {
     // The first createSession of an upgraded session may still be in flight, with a shorter timeout.
     const proposedMs = tree.timeoutMsBySession.get(session.id) ?? 0
     if (timeoutMs > proposedMs)
-      pipeline.createSession(ownWrite(OpCode.createSession, session, wallMs), timeoutMs)
+      pipeline.createSession(serverWrite(OpCode.createSession, session, wallMs), timeoutMs)
   }
 
   /** While this server was paused, it did not ask the learners for their heartbeats. */
-  #giveTimeAfterPause(nowMs: number): void {
+  #extendSessionsAfterPause(nowMs: number): void {
     const pausedMs = nowMs - this.#tickedAtMs
     this.#tickedAtMs = nowMs
     if (pausedMs <= this.#parts.options.tickTimeMs) return

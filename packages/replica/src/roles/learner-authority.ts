@@ -317,7 +317,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
     // skipped, because their session may have reconnected with another timeout.
     for (const { session, isClosed } of this.#host.connections()) {
       if (session === undefined || session.isLocal || isClosed) continue
-      if (this.#host.isKeptFromReading(session)) this.#touched.add(session)
+      if (this.#host.isInputPaused(session)) this.#touched.add(session)
     }
     for (const { id, timeoutMs } of this.#touched) touch(id, timeoutMs)
     this.#touched.clear()

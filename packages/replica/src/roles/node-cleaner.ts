@@ -89,10 +89,10 @@ export class NodeCleaner {
   #isDue(node: number, wallMs: number): boolean {
     const kind = this.#tree.ownerKind(node)
     if (kind === 'container') return this.#isUnused(node, wallMs)
-    return kind === 'ttl' && this.#isOutlived(node, wallMs)
+    return kind === 'ttl' && this.#isTtlExpired(node, wallMs)
   }
 
-  #isOutlived(node: number, wallMs: number): boolean {
+  #isTtlExpired(node: number, wallMs: number): boolean {
     const { znodes } = this.#tree
     const ttlMs = ttlOf(znodes.ownerHigh(node), znodes.ownerLow(node))
     const isDue = wallMs - znodes.mtime(node) > ttlMs

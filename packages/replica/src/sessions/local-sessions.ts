@@ -62,8 +62,8 @@ export class LocalSessions implements SessionExpiryHost {
     this.#sessions.remove(session.id)
   }
 
-  isKeptFromReading(session: Session): boolean {
-    return this.#host.isKeptFromReading(session)
+  isInputPaused(session: Session): boolean {
+    return this.#host.isInputPaused(session)
   }
 
   expire(session: Session): void {

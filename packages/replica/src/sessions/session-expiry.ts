@@ -12,7 +12,7 @@ export const expiredPerTurnMax = 500
 
 export interface SessionExpiryHost {
   /** Whether this server has stopped reading the session's input for its own reasons, not because the client leaves replies unread. */
-  isKeptFromReading(session: Session): boolean
+  isInputPaused(session: Session): boolean
   expire(session: Session): void
 }
 
@@ -37,7 +37,7 @@ export class SessionExpiry {
     this.isUnfinished = false
     for (const session of due) {
       if (count === expiredPerTurnMax) break
-      if (this.#host.isKeptFromReading(session)) this.#sessions.touch(session, nowMs)
+      if (this.#host.isInputPaused(session)) this.#sessions.touch(session, nowMs)
       else if (this.#isLoaded(session)) this.#host.expire(session)
       else continue
       count++

@@ -214,7 +214,7 @@ export class TestEnsemble {
     this.#term = new TestLeaderTerm(this, ++this.#epoch)
     for (const server of this.servers) {
       if (server === leader) {
-        const role = { term: this.#term, isAlone: false }
+        const role = { term: this.#term, isStandalone: false }
         server.leader = this.#serve(server, (parts) => new LeaderAuthority({ ...parts, ...role }))
       } else {
         const term = learnerTerm(server, this.#epoch, this.#options)

@@ -20,7 +20,7 @@ import { containerOwnerHigh, ttlOwnerHigh, ttlOwnerLow } from '../store/node-own
 import { absent, IntField, LongField, rootNode } from '../store/node-store.ts'
 import { UnitImporter } from '../partition/unit-importer.ts'
 import type { QuotaKeeper } from '../quota/quota-keeper.ts'
-import type { NodeBirth, TreeState } from '../store/tree-state.ts'
+import type { InitialStat, TreeState } from '../store/tree-state.ts'
 import { TxnOp } from './txn-op.ts'
 import type { WatchTable } from '../watches/watch-table.ts'
 
@@ -206,7 +206,7 @@ export class TxnApplier {
         state.markEphemeral(known)
       return known
     }
-    const node = state.createNode(parent, bytes, pathStart, pathEnd, this.#birth(op, moment))
+    const node = state.createNode(parent, bytes, pathStart, pathEnd, this.#initial(op, moment))
     state.setData(node, bytes, op.dataStart, op.dataEnd, contentCrc)
     state.refreshDigest(node)
     this.#quotas.nodeCreated(node, bytes, pathStart, pathEnd)
@@ -217,12 +217,12 @@ export class TxnApplier {
       moment.zxid,
       nodes.int(node, IntField.aclId),
     )
-    this.#tellParent(parent, bytes, pathStart, pathEnd, moment.zxid)
+    this.#notifyParent(parent, bytes, pathStart, pathEnd, moment.zxid)
     return node
   }
 
-  #birth(op: TxnOp, moment: TxnMoment): NodeBirth {
-    const birth = {
+  #initial(op: TxnOp, moment: TxnMoment): InitialStat {
+    const initial = {
       zxid: moment.zxid,
       timeMs: moment.timeMs,
       ownerHigh: 0,
@@ -231,17 +231,17 @@ export class TxnApplier {
       isEphemeral: op.isEphemeral,
     }
     if (op.isEphemeral) {
-      birth.ownerHigh = moment.sessionHigh
-      birth.ownerLow = moment.sessionLow
+      initial.ownerHigh = moment.sessionHigh
+      initial.ownerLow = moment.sessionLow
     } else if (op.type === OpCode.createContainer) {
-      birth.ownerHigh = containerOwnerHigh
+      initial.ownerHigh = containerOwnerHigh
     } else if (op.type === OpCode.createTTL && op.ttl > 0) {
       // Apache ZooKeeper logs a TTL of −1 for a malformed request and then crashes on it at every restart. Quorate creates an ordinary
       // node.
-      birth.ownerHigh = ttlOwnerHigh(op.ttl)
-      birth.ownerLow = ttlOwnerLow(op.ttl)
+      initial.ownerHigh = ttlOwnerHigh(op.ttl)
+      initial.ownerLow = ttlOwnerLow(op.ttl)
     }
-    return birth
+    return initial
   }
 
   /** Updates the parent's cversion and pzxid. Replay over a later state of the parent never decreases them. */
@@ -274,7 +274,7 @@ export class TxnApplier {
     state.deleteNode(node)
     state.refreshDigest(parent)
     this.#watches.nodeDeleted(bytes, start, end, zxid, aclId)
-    this.#tellParent(parent, bytes, start, end, zxid)
+    this.#notifyParent(parent, bytes, start, end, zxid)
     state.acls.release(aclId)
     for (const observe of this.pathObservers) observe(bytes, start, end)
   }
@@ -355,7 +355,7 @@ export class TxnApplier {
     }
   }
 
-  #tellParent(parent: number, bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
+  #notifyParent(parent: number, bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
     const cut = lastSlash(bytes, start, end)
     const parentEnd = cut === start ? start + 1 : cut
     this.#watches.childrenChanged(

@@ -11,12 +11,12 @@ import {
   writeMultiHeader,
 } from '@quorate/protocol'
 import { absent, IntField } from '../store/node-store.ts'
-import { bodyBytesMost } from '../outcomes/outcome-notes.ts'
+import { bodyBytesMax } from '../outcomes/outcome-buffer.ts'
 import type { TreeState } from '../store/tree-state.ts'
 import type { ApplyObserver } from './txn-applier.ts'
 
 /** The writer is reused unless its buffer has grown beyond this size. */
-const bodyBytesKept = 2 * bodyBytesMost
+const bodyBytesKept = 2 * bodyBytesMax
 
 export class TxnResult implements ApplyObserver {
   /** The body of the reply: bytes from {@link start} up to the position. Empty when the request failed. */

@@ -74,9 +74,9 @@ export class OutcomeRings {
 
   /**
    * Adds an entry. If the session has the maximum number, its oldest entry is dropped.
-   * @param notes holds the entry at `from`, including the offset of its body in `bytes`
+   * @param source holds the entry at `from`, including the offset of its body in `bytes`
    */
-  add(session: number, notes: Int32Array, from: number, bytes: Uint8Array): void {
+  add(session: number, source: Int32Array, from: number, bytes: Uint8Array): void {
     const sessions = this.#sessions
     if (sessions.get(session, SessionField.count) === outcomesPerSession) this.dropOldest(session)
     const index = sessions.get(session, SessionField.count)
@@ -85,11 +85,11 @@ export class OutcomeRings {
     this.#count++
     const words = this.#wordsOf(session)
     const at = this.#wordOf(session, index)
-    for (let i = 0; i <= EntryField.bodyLength; i++) words[at + i] = notes[from + i]!
-    const length = notes[from + EntryField.bodyLength]!
+    for (let i = 0; i <= EntryField.bodyLength; i++) words[at + i] = source[from + i]!
+    const length = source[from + EntryField.bodyLength]!
     if (length <= 0) return
     this.#bodyBytes += length
-    const start = notes[from + EntryField.body]!
+    const start = source[from + EntryField.body]!
     if (length > inlineBytes) words[at + EntryField.body] = this.#store(bytes, start, length)
     else this.#copyIn(session, at + EntryField.body, bytes, start, length)
   }

@@ -8,7 +8,7 @@ export const noSession = -1
 
 /** The number of 32-bit fields per session. */
 const sessionWords = 12
-const sessionsLeast = 8
+const sessionCountMin = 8
 
 export const SessionField = {
   idHigh: 0,
@@ -33,8 +33,8 @@ export const SessionField = {
 type SessionFieldIndex = (typeof SessionField)[keyof typeof SessionField]
 
 export class OutcomeSessions {
-  #words = new Int32Array(sessionsLeast * sessionWords)
-  #buckets = new Int32Array(sessionsLeast).fill(noSession)
+  #words = new Int32Array(sessionCountMin * sessionWords)
+  #buckets = new Int32Array(sessionCountMin).fill(noSession)
   /** The count of record numbers used so far. */
   #end = 0
   #free = noSession

@@ -4,11 +4,11 @@
  * 1. The table depends only on the transactions, so all servers have the same table at the same zxid. A server that started from a snapshot
  *    without a table (from Apache ZooKeeper) has fewer entries, and its floor records that.
  * 2. It keeps the last {@link outcomesPerSession} outcomes of each session, open or closed, until {@link outcomeAgeSeconds} after the
- *    session's last write. Above {@link outcomeBytesMax} in total, a writing session is trimmed down to {@link outcomesLeast} entries. If
+ *    session's last write. Above {@link outcomeBytesMax} in total, a writing session is trimmed down to {@link outcomeCountMin} entries. If
  *    that is not enough, the sessions that wrote least recently are dropped.
  * 3. It knows the zxid after which it is complete, so a write that is missing from that range was never applied.
  *
- * New outcomes are buffered as notes. They move to their sessions when the buffer is full, a second has passed, or the table is read, so
+ * New outcomes are buffered. They move to their sessions when the buffer is full, a second has passed, or the table is read, so
  * the buffering is not observable.
  *
  * Time comes from transaction timestamps, which come from the leaders' wall clocks. One step counts as at most a second, and the first step
@@ -28,7 +28,7 @@ import {
   sessionIdOf,
   type Zxid,
 } from '@quorate/protocol'
-import { type OutcomeMoment, OutcomeNotes, type OutcomeResult } from './outcome-notes.ts'
+import { type OutcomeMoment, OutcomeBuffer, type OutcomeResult } from './outcome-buffer.ts'
 import { type ByteSpan, entryBytes, type OutcomeEntry, OutcomeRings } from './outcome-rings.ts'
 import { noSession, OutcomeSessions, SessionField } from './outcome-sessions.ts'
 import {
@@ -44,7 +44,7 @@ import {
 export const outcomeAgeSeconds = 600
 export const outcomeBytesMax: number = 32 * 1_024 * 1_024
 /** The entries that a writing session keeps even when the table is full. */
-const outcomesLeast = 16
+const outcomeCountMin = 16
 const stepMsMax = 1_000
 
 const noBytes = new Uint8Array(0)
@@ -74,7 +74,7 @@ export interface KeptOutcome extends OutcomeEntry {
 export class OutcomeTable {
   readonly #sessions = new OutcomeSessions()
   readonly #rings = new OutcomeRings(this.#sessions)
-  readonly #notes = new OutcomeNotes()
+  readonly #buffer = new OutcomeBuffer()
   #walk: OutcomeWalk | undefined
   #walkNumber = 0
   /** The sessions that changed since {@link takeChanges}; undefined unless the tree is stored. */
@@ -100,9 +100,9 @@ export class OutcomeTable {
     return this.#rings.count
   }
 
-  /** While there are notes, the recorded reply bodies must stay in place. */
+  /** Whether outcomes are buffered. If so, the recorded reply bodies must stay in place. */
   get hasNotes(): boolean {
-    return this.#notes.count > 0
+    return this.#buffer.count > 0
   }
 
   /** The memory used by the entries, excluding the session records. */
@@ -133,7 +133,7 @@ export class OutcomeTable {
     const session = this.#sessionFor(sessionHigh, sessionLow, previousZxid)
     const { cxid, zxid, err, seconds } = entry
     const { bytes, start, end } = body ?? { bytes: noBytes, start: 0, end: -1 }
-    const note = Int32Array.of(
+    const words = Int32Array.of(
       cxid,
       highHalf(zxid),
       lowHalf(zxid),
@@ -142,7 +142,7 @@ export class OutcomeTable {
       end - start,
       start,
     )
-    this.#rings.add(session, note, 0, bytes)
+    this.#rings.add(session, words, 0, bytes)
   }
 
   /** Called when the last transaction's digest matches the tree's, which proves that results match the leader's from now on. */
@@ -160,8 +160,8 @@ export class OutcomeTable {
     const { cxid, zxid } = moment
     this.#advance(highHalf(zxid), moment.timeMs)
     if (!this.#isExact) this.#floor = zxid
-    else if (cxid > 0 && !isTooLate(result.err)) this.#note(moment, result)
-    if (this.#notes.isFull) this.#settle()
+    else if (cxid > 0 && !isTooLate(result.err)) this.#append(moment, result)
+    if (this.#buffer.isFull) this.#settle()
     if (this.#seconds === this.#sweptSeconds) return
     this.#settle()
     this.#dropOld()
@@ -230,10 +230,10 @@ export class OutcomeTable {
 
   #beforeChange(session: number): void {
     this.#walk?.writeAhead(session)
-    this.#noteChange(session)
+    this.#markChanged(session)
   }
 
-  #noteChange(session: number): void {
+  #markChanged(session: number): void {
     const sessions = this.#sessions
     this.#changed?.add(
       sessionIdOf(
@@ -257,32 +257,32 @@ export class OutcomeTable {
     this.#stampMs = timeMs
   }
 
-  #note(moment: OutcomeMoment, result: OutcomeResult): void {
-    const notes = this.#notes
-    if (result.body !== notes.bodies) {
+  #append(moment: OutcomeMoment, result: OutcomeResult): void {
+    const buffer = this.#buffer
+    if (result.body !== buffer.bodies) {
       this.#settle()
-      notes.bodies = result.body
+      buffer.bodies = result.body
     }
-    notes.add(moment, result, this.#seconds)
+    buffer.add(moment, result, this.#seconds)
   }
 
-  /** Moves the buffered notes to their sessions' rings. */
+  /** Moves the buffered outcomes to their sessions' rings. */
   #settle(): void {
-    const notes = this.#notes
-    const { count, words } = notes
-    const { bytes, position } = notes.bodies
+    const buffer = this.#buffer
+    const { count, words } = buffer
+    const { bytes, position } = buffer.bodies
     const rings = this.#rings
     const bytesAfter = (rings.count + count) * entryBytes + rings.bodyBytes + position
-    // If the size limit may be reached, every note affects what is evicted, so none can be skipped.
-    if (bytesAfter <= outcomeBytesMax) notes.strikeReplaced(this.#sessions, this.#forgetAll)
+    // If the size limit may be reached, every outcome affects what is evicted, so none can be skipped.
+    if (bytesAfter <= outcomeBytesMax) buffer.discardSuperseded(this.#sessions, this.#forgetAll)
     for (let number = 0; number < count; number++) {
-      const at = notes.placeOf(number)
+      const at = buffer.offsetOf(number)
       if (at === -1) continue
-      const session = this.#sessionFor(notes.sessionHigh(at), notes.sessionLow(at), 0)
+      const session = this.#sessionFor(buffer.sessionHigh(at), buffer.sessionLow(at), 0)
       rings.add(session, words, at, bytes)
       this.#makeRoom(session)
     }
-    notes.count = 0
+    buffer.count = 0
   }
 
   /** @param zxid the newest of the dropped writes */
@@ -307,7 +307,7 @@ export class OutcomeTable {
     const session = sessions.add(idHigh, idLow)
     sessions.set(session, SessionField.writtenTo, this.#walkNumber)
     this.#rings.forget(session, previousZxid)
-    this.#noteChange(session)
+    this.#markChanged(session)
     return session
   }
 
@@ -315,7 +315,8 @@ export class OutcomeTable {
   #makeRoom(writing: number): void {
     const rings = this.#rings
     while (rings.count * entryBytes + rings.bodyBytes > outcomeBytesMax) {
-      if (this.#sessions.get(writing, SessionField.count) > outcomesLeast) rings.dropOldest(writing)
+      if (this.#sessions.get(writing, SessionField.count) > outcomeCountMin)
+        rings.dropOldest(writing)
       else this.#remove(this.#sessions.oldest)
     }
   }

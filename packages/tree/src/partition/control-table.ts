@@ -13,7 +13,7 @@ import { childPath, descendantsOf, nameOffset } from '../store/child-lists.ts'
 import { absent, LongField } from '../store/node-store.ts'
 import type { NodeParts } from '../store/node-reader.ts'
 import { TreeError } from '../tree-error.ts'
-import type { NodeBirth } from '../store/tree-state.ts'
+import type { InitialStat } from '../store/tree-state.ts'
 
 /** The applied table. Values are shared and must not be changed. */
 export interface ControlView {
@@ -45,7 +45,7 @@ interface ControlNodes extends NodeParts {
     bytes: Uint8Array,
     start: number,
     end: number,
-    birth: NodeBirth,
+    initial: InitialStat,
   ): number
   setData(node: number, bytes: Uint8Array, start: number, end: number, contentCrc: number): void
   deleteNode(node: number): void
@@ -163,9 +163,9 @@ export class ControlTable implements ControlView {
     }
     if (node === absent) {
       const aclId = state.acls.intern(closedAcl)
-      const birth = { zxid: 0, timeMs: 0, ownerHigh: 0, ownerLow: 0, aclId }
+      const initial = { zxid: 0, timeMs: 0, ownerHigh: 0, ownerLow: 0, aclId }
       const parent = state.nodes.findParent(path, 0, path.length)
-      node = state.createNode(parent, path, 0, path.length, birth)
+      node = state.createNode(parent, path, 0, path.length, initial)
     }
     const data = this.#platform.utf8Encode(json)
     state.setData(node, data, 0, data.length, -1)

@@ -70,10 +70,10 @@ export class UnitImporter {
     readPersistedStat(page, entry.statAt, stat)
     const aclId = state.acls.internVector(page, entry.aclStart, entry.statAt)
     const { czxid, ctime, ownerHigh, ownerLow } = stat
-    const birth = { zxid: czxid, timeMs: ctime, ownerHigh, ownerLow, aclId, isEphemeral }
+    const initial = { zxid: czxid, timeMs: ctime, ownerHigh, ownerLow, aclId, isEphemeral }
     let node = nodes.find(page, pathStart, pathEnd)
-    if (node === absent) node = state.createNode(parent, page, pathStart, pathEnd, birth)
-    else state.replaceBirth(node, birth)
+    if (node === absent) node = state.createNode(parent, page, pathStart, pathEnd, initial)
+    else state.replaceInitialStat(node, initial)
     nodes.setLong(node, LongField.mzxid, stat.mzxid)
     nodes.setLong(node, LongField.mtime, stat.mtime)
     nodes.setLong(node, LongField.pzxid, stat.pzxid)

@@ -156,7 +156,10 @@ export class OpPreparer {
     node.dataLength = request.dataLength
     setOwner(node, request, context)
     if (request.isEphemeral)
-      this.#changes.births.add(sessionIdOf(context.sessionHigh, context.sessionLow), context.zxid)
+      this.#changes.ephemerals.add(
+        sessionIdOf(context.sessionHigh, context.sessionLow),
+        context.zxid,
+      )
     const pathCrc = digester.pathCrc(path.bytes, path.start, path.end)
     node.contentCrc = this.contentCrc = contentCrcOf(digester, pathCrc, request.data)
     this.#changes.commit(node)
@@ -305,7 +308,9 @@ export class OpPreparer {
     const applied = state.nodes.find(node.bytes, 0, node.pathLength)
     if (applied !== absent && state.nodes.long(applied, LongField.czxid) === node.czxid)
       return state.ownerKind(applied)
-    return this.#changes.births.has(sessionIdOf(node.ownerHigh, node.ownerLow)) ? 'session' : 'ttl'
+    return this.#changes.ephemerals.has(sessionIdOf(node.ownerHigh, node.ownerLow))
+      ? 'session'
+      : 'ttl'
   }
 
   #isAllowed(node: PendingNode, perms: number, context: RequestContext): boolean {

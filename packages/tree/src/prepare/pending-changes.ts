@@ -27,7 +27,7 @@ const sparePathBytesMax = 1_024
 
 export class PendingChanges {
   readonly digest: DigestSum = new DigestSum()
-  readonly births: EphemeralBirths = new EphemeralBirths()
+  readonly ephemerals: PendingEphemerals = new PendingEphemerals()
   /** The zxid offset, and whether there is a control table, after the last proposal. */
   zxidOffset: number
   hasControlTable: boolean
@@ -172,7 +172,7 @@ export class PendingChanges {
 
   /** The proposal has been applied to the tree. */
   applied(zxid: Zxid): void {
-    this.births.applied(zxid)
+    this.ephemerals.applied(zxid)
     while (
       this.#editsApplied < this.#editedBy.length &&
       this.#editedBy[this.#editsApplied]! <= zxid
@@ -235,28 +235,28 @@ export class PendingChanges {
 
 const rootPath = Uint8Array.of(0x2f)
 
-interface Birth {
+interface EphemeralCreate {
   readonly session: SessionId
   readonly zxid: Zxid
-  next: Birth | undefined
+  next: EphemeralCreate | undefined
 }
 
 /**
  * Tracks the sessions for which proposals in flight create ephemerals. Closing any other session need not scan the pending changes, which
  * may include the closes of thousands of sessions.
  */
-class EphemeralBirths {
+class PendingEphemerals {
   readonly #lastBySession = new Map<SessionId, Zxid>()
   /** In the order of the proposals. */
-  #oldest: Birth | undefined
-  #latest: Birth | undefined
+  #oldest: EphemeralCreate | undefined
+  #latest: EphemeralCreate | undefined
 
   /** If proposal `zxid` is rolled back, the entry is a false positive until the proposal that replaces it is applied. */
   add(session: SessionId, zxid: Zxid): void {
-    const birth = { session, zxid, next: undefined }
-    if (this.#latest === undefined) this.#oldest = birth
-    else this.#latest.next = birth
-    this.#latest = birth
+    const create = { session, zxid, next: undefined }
+    if (this.#latest === undefined) this.#oldest = create
+    else this.#latest.next = create
+    this.#latest = create
     this.#lastBySession.set(session, zxid)
   }
 

@@ -351,7 +351,7 @@ export class Preparer {
       // Recycle the views, because one per ephemeral could add up to megabytes.
       this.#changes.beginRequest()
     }
-    if (!this.#changes.births.has(session)) return paths
+    if (!this.#changes.ephemerals.has(session)) return paths
     const born: PendingNode[] = []
     const position = this.#state.lastZxid + this.#state.control.zxidOffset
     for (const pending of this.#changes.edited()) {

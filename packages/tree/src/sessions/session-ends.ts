@@ -9,7 +9,7 @@ import { type SessionId, sessionIdHigh, sessionIdLow, sessionIdOf } from '@quora
 export type SessionEnd = 'closed' | 'expired'
 
 /** A client usually reconnects within a few session timeouts. */
-const endsMost = 4_096
+const endCountMax = 4_096
 const bucketCount = 2_048
 
 interface Entry {
@@ -30,10 +30,10 @@ export class SessionEnds {
   of(id: SessionId): SessionEnd | undefined {
     const idHigh = sessionIdHigh(id)
     const idLow = sessionIdLow(id)
-    const forgottenCount = Math.max(0, this.#count - endsMost)
+    const forgottenCount = Math.max(0, this.#count - endCountMax)
     let number = this.#lastNumberByBucket[bucketOf(idHigh, idLow)]!
     while (number > forgottenCount) {
-      const entry = this.#ring[(number - 1) % endsMost]!
+      const entry = this.#ring[(number - 1) % endCountMax]!
       if (entry.idLow === idLow && entry.idHigh === idHigh) return entry.end
       number = entry.numberBefore
     }
@@ -47,8 +47,8 @@ export class SessionEnds {
 
   /** The ends that are still known, oldest first. */
   *[Symbol.iterator](): IterableIterator<readonly [SessionId, SessionEnd]> {
-    for (let index = Math.max(0, this.#count - endsMost); index < this.#count; index++) {
-      const { idHigh, idLow, end } = this.#ring[index % endsMost]!
+    for (let index = Math.max(0, this.#count - endCountMax); index < this.#count; index++) {
+      const { idHigh, idLow, end } = this.#ring[index % endCountMax]!
       yield [sessionIdOf(idHigh, idLow), end]
     }
   }
@@ -58,7 +58,7 @@ export class SessionEnds {
     // A client may close a session that has already expired.
     if (this.of(id) !== undefined) return
     // Reuse the entry: a new object would live just long enough for the garbage collector to promote it.
-    const entry = (this.#ring[this.#count % endsMost] ??= blankEntry())
+    const entry = (this.#ring[this.#count % endCountMax] ??= blankEntry())
     entry.idHigh = sessionIdHigh(id)
     entry.idLow = sessionIdLow(id)
     entry.end = cxid === 0 ? 'expired' : 'closed'

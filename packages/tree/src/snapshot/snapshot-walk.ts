@@ -17,7 +17,7 @@ import type { DigestHalves, SnapshotImage } from './snapshot-image.ts'
 import type { ChangeListener, TreeState } from '../store/tree-state.ts'
 
 /** The initial size of the write-ahead buffer. It is enough for a tree that is small or rarely changes, and grows as needed. */
-const aheadBytesLeast = 4_096
+const aheadBytesMin = 4_096
 
 export class SnapshotWalk implements SnapshotImage, ChangeListener {
   readonly zxid: Zxid
@@ -38,7 +38,7 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
     this.#state = state
     this.#unwrittenCount = state.nodes.count
     this.#number = ++state.walkNumber
-    this.#ahead = new JuteWriter(aheadBytesLeast, platform)
+    this.#ahead = new JuteWriter(aheadBytesMin, platform)
     this.zxid = state.lastZxid
     this.digest = { high: state.digest.high, low: state.digest.low }
     this.outcomes = outcomes.openImage()

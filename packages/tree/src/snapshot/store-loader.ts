@@ -66,7 +66,7 @@ export class StoreLoader implements TreeLoader {
     }
     const ownerHigh = readInt32(bytes, statAt + 44)
     const ownerLow = readInt32(bytes, statAt + 48)
-    const birth = {
+    const initial = {
       zxid: readLong(bytes, statAt),
       timeMs: readLong(bytes, statAt + 16),
       ownerHigh,
@@ -79,8 +79,8 @@ export class StoreLoader implements TreeLoader {
     }
     const node =
       parent === absent
-        ? state.createNode(absent, rootPath, 0, 1, birth)
-        : state.createNode(parent, bytes, pathStart, pathEnd, birth)
+        ? state.createNode(absent, rootPath, 0, 1, initial)
+        : state.createNode(parent, bytes, pathStart, pathEnd, initial)
     const { nodes } = state
     nodes.setLong(node, LongField.mzxid, readLong(bytes, statAt + 8))
     nodes.setLong(node, LongField.mtime, readLong(bytes, statAt + 24))

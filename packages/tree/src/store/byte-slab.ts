@@ -19,7 +19,7 @@ const unitsPerPage = 1 << unitsPerPageShift
 const pagesPerChunk = 64
 const pagesOfFirstChunk = 4
 /** The number of doublings from the first chunk to a full-size one. */
-const doublingsMost = 4
+const doublingsMax = 4
 const unitsPerChunkShift = 18
 /** A ref has 32 bits, which address 64 GiB. */
 const addressableChunks = 2 ** (32 - unitsPerChunkShift)
@@ -196,10 +196,10 @@ export class ByteSlab {
     return this.#findRun(pageCount)
   }
 
-  /** @param pagesLeast the minimum number of pages in the new chunk */
-  #addChunk(pagesLeast = 1): void {
-    const doubled = pagesOfFirstChunk * 2 ** Math.min(this.#chunks.length, doublingsMost)
-    const pageCount = Math.max(pagesLeast, doubled)
+  /** @param pageCountMin the minimum number of pages in the new chunk */
+  #addChunk(pageCountMin = 1): void {
+    const doubled = pagesOfFirstChunk * 2 ** Math.min(this.#chunks.length, doublingsMax)
+    const pageCount = Math.max(pageCountMin, doubled)
     const first = this.#chunkNumber(new Uint8Array(pageCount * pageBytes)) * pagesPerChunk
     for (let page = first + pageCount - 1; page >= first; page--) this.#putFreePage(page)
   }

@@ -58,7 +58,7 @@ const longCount = 6
 const pageShift = 12
 const pageNodes = 1 << pageShift
 const pageMask = pageNodes - 1
-const nodesLeast = 128
+const nodeCountMin = 128
 
 /** No node. */
 export const absent = -1
@@ -350,7 +350,7 @@ export class NodeStore {
   /** Adds a page. The first page instead doubles until it is full-size, because a process with many trees has mostly small ones. */
   #grow(): void {
     const isFirst = this.#capacity < pageNodes
-    const nodes = isFirst ? Math.max(nodesLeast, 2 * this.#capacity) : pageNodes
+    const nodes = isFirst ? Math.max(nodeCountMin, 2 * this.#capacity) : pageNodes
     const ints = new Int32Array(nodes * intCount)
     const longs = new Float64Array(nodes * longCount)
     if (isFirst && this.#capacity > 0) {

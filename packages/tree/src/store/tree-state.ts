@@ -98,38 +98,38 @@ export class TreeState {
     bytes: Uint8Array,
     start: number,
     end: number,
-    birth: NodeBirth,
+    initial: InitialStat,
   ): number {
     const { nodes } = this
     if (parent !== absent) this.beforeChange(parent)
     const node = nodes.add(parent, bytes, start, end)
-    nodes.setLong(node, LongField.czxid, birth.zxid)
-    nodes.setLong(node, LongField.mzxid, birth.zxid)
-    nodes.setLong(node, LongField.pzxid, birth.zxid)
-    nodes.setLong(node, LongField.ctime, birth.timeMs)
-    nodes.setLong(node, LongField.mtime, birth.timeMs)
-    nodes.setInt(node, IntField.ownerHigh, birth.ownerHigh)
-    nodes.setInt(node, IntField.ownerLow, birth.ownerLow)
-    nodes.setInt(node, IntField.aclId, birth.aclId)
-    this.acls.addReference(birth.aclId)
-    this.aclUseChanged?.(birth.aclId, 1)
+    nodes.setLong(node, LongField.czxid, initial.zxid)
+    nodes.setLong(node, LongField.mzxid, initial.zxid)
+    nodes.setLong(node, LongField.pzxid, initial.zxid)
+    nodes.setLong(node, LongField.ctime, initial.timeMs)
+    nodes.setLong(node, LongField.mtime, initial.timeMs)
+    nodes.setInt(node, IntField.ownerHigh, initial.ownerHigh)
+    nodes.setInt(node, IntField.ownerLow, initial.ownerLow)
+    nodes.setInt(node, IntField.aclId, initial.aclId)
+    this.acls.addReference(initial.aclId)
+    this.aclUseChanged?.(initial.aclId, 1)
     // A snapshot in progress predates this node and must skip it.
     nodes.setInt(node, IntField.writtenTo, this.walkNumber)
-    this.#register(node, birth.isEphemeral === true)
+    this.#register(node, initial.isEphemeral === true)
     if (this.trackers !== undefined) for (const tracker of this.trackers) tracker.created(node)
     return node
   }
 
   /** Gives an existing node the creation stamp, owner and ACL of another one. */
-  replaceBirth(node: number, birth: NodeBirth): void {
+  replaceInitialStat(node: number, initial: InitialStat): void {
     const { nodes } = this
-    this.setAclId(node, birth.aclId)
+    this.setAclId(node, initial.aclId)
     this.#unregister(node)
-    nodes.setLong(node, LongField.czxid, birth.zxid)
-    nodes.setLong(node, LongField.ctime, birth.timeMs)
-    nodes.setInt(node, IntField.ownerHigh, birth.ownerHigh)
-    nodes.setInt(node, IntField.ownerLow, birth.ownerLow)
-    this.#register(node, birth.isEphemeral === true)
+    nodes.setLong(node, LongField.czxid, initial.zxid)
+    nodes.setLong(node, LongField.ctime, initial.timeMs)
+    nodes.setInt(node, IntField.ownerHigh, initial.ownerHigh)
+    nodes.setInt(node, IntField.ownerLow, initial.ownerLow)
+    this.#register(node, initial.isEphemeral === true)
   }
 
   /** Removes a node without children. */
@@ -264,7 +264,7 @@ function memoryParts(platform: Platform): NodeParts {
 }
 
 /** The initial stat and ACL of a node. */
-export interface NodeBirth {
+export interface InitialStat {
   readonly zxid: Zxid
   readonly timeMs: number
   readonly ownerHigh: number

@@ -96,14 +96,14 @@ export class WatchTable {
   /** Reports that the node was created. Like all triggers, it returns the number of watchers notified. */
   nodeCreated(bytes: Uint8Array, start: number, end: number, zxid: Zxid, aclId: number): number {
     const fired = this.#data.fire(bytes, start, end, undefined)
-    return this.#tell(fired, EventType.nodeCreated, bytes, start, end, zxid, aclId)
+    return this.#notify(fired, EventType.nodeCreated, bytes, start, end, zxid, aclId)
   }
 
   /** @param aclId the deleted node's last ACL */
   nodeDeleted(bytes: Uint8Array, start: number, end: number, zxid: Zxid, aclId: number): number {
     const inData = this.#data.fire(bytes, start, end, undefined)
     const fired = this.#children.fire(bytes, start, end, inData)
-    return this.#tell(fired, EventType.nodeDeleted, bytes, start, end, zxid, aclId)
+    return this.#notify(fired, EventType.nodeDeleted, bytes, start, end, zxid, aclId)
   }
 
   nodeDataChanged(
@@ -114,7 +114,7 @@ export class WatchTable {
     aclId: number,
   ): number {
     const fired = this.#data.fire(bytes, start, end, undefined)
-    return this.#tell(fired, EventType.nodeDataChanged, bytes, start, end, zxid, aclId)
+    return this.#notify(fired, EventType.nodeDataChanged, bytes, start, end, zxid, aclId)
   }
 
   /** A child of the node at this path was created or deleted. */
@@ -126,7 +126,7 @@ export class WatchTable {
     aclId: number,
   ): number {
     const fired = this.#children.fire(bytes, start, end, undefined)
-    return this.#tell(fired, EventType.nodeChildrenChanged, bytes, start, end, zxid, aclId)
+    return this.#notify(fired, EventType.nodeChildrenChanged, bytes, start, end, zxid, aclId)
   }
 
   /** `watch_count` of mntr: pairs of a connection and a path, in both tables. */
@@ -185,7 +185,7 @@ export class WatchTable {
     return this.#data.pathsByWatcher()
   }
 
-  #tell(
+  #notify(
     fired: ReadonlySet<Watcher> | undefined,
     type: EventType,
     bytes: Uint8Array,

@@ -194,7 +194,8 @@ class StoredRecoveryRun {
     const replay: Step = (next) => loadInSlices(this.#replay(log), this.#pacing, next)
     inSteps([...open, replay], (error) => {
       if (error === undefined) return this.#finish(log)
-      if (!mayBeDamage(error) || isLogBehind(error)) return this.#fail(storeFailed('open', error))
+      if (!mayBeDamage(error) || isStoreAheadOfLog(error))
+        return this.#fail(storeFailed('open', error))
       this.#close()
       const reason = error.message
       this.#reports.push({ type: 'storeFailed', file: name, offset: undefined, reason })
@@ -223,7 +224,7 @@ class StoredRecoveryRun {
     if (tree.znodes.count === 0) throw new Error('it contains no nodes')
     const after = tree.lastZxid
     const directory = versionDirectory(logDirectory)
-    if (after > log.lastZxid) throw logBehind(directory, log.lastZxid, after)
+    if (after > log.lastZxid) throw storeAheadOfLog(directory, log.lastZxid, after)
     const saved = listSnapshots(disk, versionDirectory(dataDirectory)).map(({ zxid }) => zxid)
     if (after < (saved.at(-1) ?? 0))
       throw new Error(`it is at zxid 0x${formatZxid(after)}, before the oldest marker`)
@@ -311,7 +312,7 @@ class StoredRecoveryRun {
 }
 
 /** Falling back to a checkpoint would hide this loss: the store holds only transactions that were durable in the log. */
-function logBehind(file: string, lastZxid: Zxid, storedZxid: Zxid): LogError {
+function storeAheadOfLog(file: string, lastZxid: Zxid, storedZxid: Zxid): LogError {
   return new LogError(
     'STORE_AHEAD_OF_LOG',
     `the log ends at zxid 0x${formatZxid(lastZxid)}, but the store is at 0x${formatZxid(storedZxid)}, so log files are missing or damaged. Check dataLogDir, restore the files or, in an ensemble, empty this server's data directories so that it resynchronises`,
@@ -328,6 +329,6 @@ function markersMissing(dataDirectory: string): LogError {
   )
 }
 
-function isLogBehind(error: Error): boolean {
+function isStoreAheadOfLog(error: Error): boolean {
   return error instanceof LogError && error.code === 'STORE_AHEAD_OF_LOG'
 }

@@ -12,7 +12,7 @@ import type {
 import type { SessionId } from '@quorate/protocol'
 import type { Auditor } from '../audit/auditor.ts'
 
-export interface TermEntry {
+export interface TermHooks {
   readonly auditor?: Auditor | undefined
   /** Called before each event. */
   entered(): void
@@ -22,84 +22,84 @@ export interface TermEntry {
   revalidationAsked(): void
 }
 
-export class LeaderEntrance implements LeaderHost {
+export class HookedLeaderHost implements LeaderHost {
   readonly #host: LeaderHost
-  readonly #entry: TermEntry
+  readonly #hooks: TermHooks
 
-  constructor(host: LeaderHost, entry: TermEntry) {
+  constructor(host: LeaderHost, hooks: TermHooks) {
     this.#host = host
-    this.#entry = entry
+    this.#hooks = hooks
   }
 
   deliver(proposal: Proposal): void {
-    this.#entry.entered()
-    const { auditor } = this.#entry
+    this.#hooks.entered()
+    const { auditor } = this.#hooks
     if (auditor === undefined) this.#host.deliver(proposal)
     else auditor.deliver(proposal, this.#host)
-    this.#entry.applied(proposal)
+    this.#hooks.applied(proposal)
   }
 
   requestForwarded(learner: Learner, request: ForwardedRequest): void {
-    this.#entry.entered()
+    this.#hooks.entered()
     this.#host.requestForwarded(learner, request)
   }
 
   syncAsked(learner: Learner, request: ForwardedRequest): void {
-    this.#entry.entered()
+    this.#hooks.entered()
     this.#host.syncAsked(learner, request)
   }
 
   revalidationAsked(learner: Learner, session: SessionId, timeoutMs: number): void {
-    this.#entry.entered()
-    this.#entry.revalidationAsked()
+    this.#hooks.entered()
+    this.#hooks.revalidationAsked()
     this.#host.revalidationAsked(learner, session, timeoutMs)
   }
 
   sessionTouched(learner: Learner, session: SessionId, timeoutMs: number): void {
-    this.#entry.entered()
+    this.#hooks.entered()
     this.#host.sessionTouched(learner, session, timeoutMs)
   }
 
   learnerLeft(learner: Learner): void {
-    this.#entry.entered()
+    this.#hooks.entered()
     this.#host.learnerLeft(learner)
   }
 }
 
-export class LearnerEntrance implements LearnerHost {
+export class HookedLearnerHost implements LearnerHost {
   readonly #host: LearnerHost
-  readonly #entry: TermEntry
+  readonly #hooks: TermHooks
 
-  constructor(host: LearnerHost, entry: TermEntry) {
+  constructor(host: LearnerHost, hooks: TermHooks) {
     this.#host = host
-    this.#entry = entry
+    this.#hooks = hooks
   }
 
   deliver(proposal: Proposal): void {
-    this.#entry.entered()
-    const { auditor } = this.#entry
+    this.#hooks.entered()
+    const { auditor } = this.#hooks
     if (auditor === undefined) this.#host.deliver(proposal)
     else auditor.deliver(proposal, this.#host)
-    this.#entry.applied(proposal)
+    this.#hooks.applied(proposal)
   }
 
   syncAnswered(): void {
-    this.#entry.entered()
+    this.#hooks.entered()
     this.#host.syncAnswered()
   }
 
   revalidated(session: SessionId, isValid: boolean): void {
-    this.#entry.entered()
+    this.#hooks.entered()
     this.#host.revalidated(session, isValid)
   }
 
   sessionMoved(session: SessionId): void {
-    this.#entry.entered()
+    this.#hooks.entered()
     this.#host.sessionMoved(session)
   }
 
   takeTouches(touch: (session: SessionId, timeoutMs: number) => void): void {
-    this.#entry.entered()
+    this.#hooks.entered()
     this.#host.takeTouches(touch)
   }
 }
