@@ -148,11 +148,7 @@ export class PartitionNode {
     const root = rootHealthOf({ serverId, status, memberships, nowMs: clock.nowMs, tickTimeMs })
     if (root === undefined) return undefined
     const connectedAtMs = new Map(status?.learners.map((it) => [it.serverId, it.connectedAtMs]))
-    // A new group can receive a unit before the root group has recorded that it was founded.
-    const founded = this.placement.groups.filter(
-      ({ id, founders }) =>
-        founders.length === 0 || [...this.placement.units.values()].some((it) => it.group === id),
-    )
+    const founded = this.placement.groups.filter(({ founders }) => founders.length === 0)
     const groups = founded.map((record) => {
       const sample = this.#census.sampleOf(record.id)
       const isPresent = (id: number): boolean =>
