@@ -6,18 +6,16 @@ import type { SessionId } from '@quorate/protocol'
 import { type ClientLink, ReplyBuffers, SilentConnections, UnreadOutput } from '@quorate/replica'
 import type { PlacementChange } from '../ports/placement.ts'
 import { type ConnectionHost, GatewayConnection } from './connection/gateway-connection.ts'
-import type { SharedState } from './connection/shared-state.ts'
 import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
-import { GatewayTraffic } from './gateway-traffic.ts'
 import { emptiedGroups } from './routing/owners.ts'
-import { checkSession, touch } from './session/root-lane.ts'
+import { GatewayTraffic, type SharedResources } from './shared-resources.ts'
 
 export type { GatewayConnection }
 
 const longWatchPathBytesDefault = 256 * 1_048_576
 
 export class Gateway {
-  readonly #shared: SharedState
+  readonly #shared: SharedResources
   readonly #host: ConnectionHost
   readonly #connections = new Set<GatewayConnection>()
   readonly #connectionsBySession = new Map<SessionId, GatewayConnection>()
@@ -42,9 +40,9 @@ export class Gateway {
     this.#unread = new UnreadOutput(options.queuedBytesTotalMax)
     this.#silent = new SilentConnections(options.tickTimeMs, environment.clock.nowMs)
     this.#host = {
-      outputAppeared: (connection) => this.#flushLater(connection),
+      scheduleFlush: (connection) => this.#flushLater(connection),
       backlogGrew: (connection) => this.#boundUnreadOutput(connection),
-      welcomed: (connection) => this.#connectionsBySession.set(connection.sessionId, connection),
+      established: (connection) => this.#connectionsBySession.set(connection.sessionId, connection),
       closed: (connection) => this.#forget(connection),
     }
     this.#stopListening = placement.listen((kind) => this.#placementChanged(kind))
@@ -93,7 +91,7 @@ export class Gateway {
   ticked(): void {
     const { nowMs } = this.#shared.environment.clock
     // A client that takes its replies is alive, although its pings are not read before it has them all.
-    for (const connection of this.#unread.takers()) touch(connection)
+    for (const connection of this.#unread.takers()) connection.touch()
     for (const connection of this.#connections) connection.ticked(nowMs)
     for (const connection of this.#silent.find(this.#connectionsBySession.values(), nowMs))
       connection.drop(
@@ -120,7 +118,7 @@ export class Gateway {
     this.#shared.environment.defer(() => {
       const dirty = this.#dirty
       this.#dirty = []
-      for (const { output } of dirty) output.flush()
+      for (const each of dirty) each.flush()
     })
   }
 
@@ -128,7 +126,7 @@ export class Gateway {
     const limit = `all clients together exceed the limit of ${this.#shared.options.queuedBytesTotalMax}`
     this.#unread.grew(connection)
     for (let it = this.#unread.victim(); it !== undefined; it = this.#unread.victim())
-      it.flow.cutOff(limit)
+      it.dropSlowClient(limit)
   }
 
   /** The groups bound their own watches, but the gateway also keeps those that have fired without an event. */
@@ -169,10 +167,8 @@ export class Gateway {
   /** Disconnects the clients whose sessions are expiring, and leaves the groups that are about to be removed. */
   #review(): void {
     const { placement } = this.#shared
-    for (const id of placement.closingSessions) {
-      const connection = this.#connectionsBySession.get(id)
-      if (connection !== undefined) checkSession(connection)
-    }
+    for (const id of placement.closingSessions)
+      this.#connectionsBySession.get(id)?.closeIfSessionEnded()
     for (const group of emptiedGroups(placement))
       for (const connection of this.#connections) connection.leave(group)
   }

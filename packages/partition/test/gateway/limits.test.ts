@@ -11,7 +11,7 @@ import {
   setDataRequest,
 } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { inFlightCountMax } from '../../src/gateway/ordering/requests-in-flight.ts'
+import { inFlightCountMax } from '../../src/gateway/connection/request-queue.ts'
 import { LaneError } from '../../src/model/commands.ts'
 import { framed } from './fake-client.ts'
 import { GatewayBed, timeoutMs } from './gateway-bed.ts'

@@ -1,34 +1,96 @@
-/** Gathers the frames for one client, so that they leave in one write per event-loop iteration. */
-import { JuteWriter } from '@quorate/protocol'
-import type { ClientLink } from '@quorate/replica'
-import type { SharedState } from './shared-state.ts'
-
-export interface OutputListener {
-  /** The output has to be flushed at the end of this event-loop iteration. */
-  outputAppeared(): void
-  /** Output has been written to the link. */
-  flushed(): void
-}
+/**
+ * Writes replies and events to the client, in one write per event-loop iteration, and applies backpressure in both directions.
+ *
+ * 1. The zxid in reply headers only rises. The client passes it back in `setWatches` after a reconnect, so it names a checkpoint up to
+ *    which the client has been sent all events of all groups.
+ * 2. While the client does not read, its socket is not read and its groups stop answering.
+ * 3. Nothing is added to the output after the decision to close the connection.
+ */
+import {
+  assertInvariant,
+  JuteWriter,
+  OpCode,
+  readLong,
+  writeInt32,
+  writeLong,
+  Xid,
+  type Zxid,
+} from '@quorate/protocol'
+import { type ClientLink, Latency } from '@quorate/replica'
+import type { Checkpoint } from '../../model/records.ts'
+import { zxidAt } from '../routing/frames.ts'
+import type { Request } from '../routing/request.ts'
+import type { SharedResources } from '../shared-resources.ts'
+import type { ClientSession, Handshake } from './client-session.ts'
 
 const noBytes = new Uint8Array(0)
 /** A burst of large replies must not become one buffer of gigabytes. */
 const gatheredBytesMax = 1_048_576
+/** The socket is not read while more input than this waits, beyond one incomplete frame. */
+const blockedBytesMax = 128 * 1_024
+
+/** What `cons` shows of a connection's output since its statistics were last reset. */
+class OutputStats {
+  readonly latency: Latency = new Latency()
+  /** With the handshake. */
+  answeredCount = 0
+  sentCount = 0
+  lastRequest: Request | undefined
+  lastCxid = -1
+  lastZxid: Zxid = -1
+  lastResponseAtMs = 0
+}
 
 export class ClientOutput {
-  frameCount = 0
   readonly #link: ClientLink
-  readonly #shared: SharedState
-  readonly #listener: OutputListener
+  readonly #session: ClientSession
+  readonly #shared: SharedResources
+  readonly #scheduleFlush: () => void
   readonly #out: JuteWriter
+  #stats = new OutputStats()
+  #answeredCount = 0
   #lastFlushBytes = 0
   #flushedBytes = 0
-  #isDiscarding = false
+  #isLinkGone = false
+  #headerZxid: Zxid = 0
+  /** The client may have watches from an earlier connection that it has not restored yet. */
+  #isRestoring = false
+  #isReading = true
+  #isBacklogged = false
+  #hasBacklogGrown = false
+  #largeReplyCount = 0
+  #largeReplyBytes = 0
 
-  constructor(link: ClientLink, shared: SharedState, listener: OutputListener) {
+  /** @param scheduleFlush has {@link flush} called at the end of this event-loop iteration */
+  constructor(link: ClientLink, session: ClientSession, scheduleFlush: () => void) {
     this.#link = link
-    this.#shared = shared
-    this.#listener = listener
-    this.#out = new JuteWriter(0, shared.environment.platform, shared.buffers)
+    this.#session = session
+    this.#shared = session.shared
+    this.#scheduleFlush = scheduleFlush
+    this.#out = new JuteWriter(0, this.#shared.environment.platform, this.#shared.buffers)
+  }
+
+  get stats(): Readonly<OutputStats> {
+    return this.#stats
+  }
+
+  /** With the handshake. Unlike the statistics, it is never reset. */
+  get answeredCount(): number {
+    return this.#answeredCount
+  }
+
+  get isReading(): boolean {
+    return this.#isReading
+  }
+
+  /** The client has left more than `queuedReplyBytesMax` unread, and has not caught up since. */
+  get isBacklogged(): boolean {
+    return this.#isBacklogged
+  }
+
+  /** The replies above `queuedReplyBytesMax` in the current backlog. They do not count against `queuedBytesMax`. */
+  get largeReplyCount(): number {
+    return this.#largeReplyCount
   }
 
   /** All output that the client has read, or that the operating system has accepted for it. */
@@ -36,17 +98,68 @@ export class ClientOutput {
     return this.#flushedBytes - this.#link.queuedBytes
   }
 
-  /** Adds one frame, which is given without its length. */
-  write(bytes: Uint8Array, start: number, end: number): void {
-    if (this.#isDiscarding) return
-    const out = this.#out
-    if (out.position === 0) {
-      out.bytes = this.#shared.buffers.takeFirst(this.#lastFlushBytes)
-      this.#listener.outputAppeared()
+  resetStats(): void {
+    this.#stats = new OutputStats()
+  }
+
+  answerHandshake({ request, reply }: Handshake): void {
+    assertInvariant(this.#answeredCount === 0, 'the handshake is answered first')
+    this.#headerZxid = Math.max(0, request.lastZxidSeen)
+    this.#isRestoring = request.sessionId !== 0n
+    this.#write(reply, 0, reply.length)
+    this.#answeredCount++
+    this.#stats.answeredCount++
+  }
+
+  /** A client sends all its setWatches packets before any other request, apart from authentication. */
+  requestTaken(request: Request): void {
+    if (request.kind === 'composite' && request.restoresWatches) this.#isRestoring = true
+    else if (this.#isRestoring && !request.isAboutSession)
+      this.#isRestoring = request.restoresWatches
+  }
+
+  /** A group's reply of this length is about to be written. */
+  countLargeReply(lengthBytes: number): void {
+    if (lengthBytes <= this.#shared.options.queuedReplyBytesMax) return
+    this.#largeReplyCount++
+    this.#largeReplyBytes += lengthBytes
+  }
+
+  /** @param isUpToDate whether no event is held and no handover is pending */
+  reply(
+    request: Request,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    isUpToDate: boolean,
+  ): void {
+    assertInvariant(this.#answeredCount > 0, 'the handshake is answered first')
+    const { environment, traffic } = this.#shared
+    writeInt32(bytes, start, request.type === OpCode.ping ? Xid.ping : request.xid)
+    // 0 and -1 stand for no zxid, as in the reply to an auth packet.
+    if (readLong(bytes, start + zxidAt) > 0) {
+      if (isUpToDate) this.#advanceHeaderZxid()
+      writeLong(bytes, start + zxidAt, this.#headerZxid)
     }
-    out.writeSpan(bytes, start, end)
-    this.frameCount++
-    if (out.position > gatheredBytesMax) this.flush()
+    this.#write(bytes, start, end)
+    this.#answeredCount++
+    const stats = this.#stats
+    stats.answeredCount++
+    stats.lastRequest = request
+    if (request.xid >= 0) stats.lastCxid = request.xid
+    stats.lastZxid = this.#headerZxid
+    stats.lastResponseAtMs = environment.clock.nowMs
+    const latencyMs = stats.lastResponseAtMs - request.receivedAtMs
+    stats.latency.record(latencyMs)
+    traffic.answered(request.type, latencyMs)
+    traffic.replyBytes += end - start
+  }
+
+  event(bytes: Uint8Array, start: number, end: number): void {
+    this.#shared.traffic.eventCount++
+    // Compatibility: as before ZooKeeper 3.9, an event has no zxid. Clients would compare it with Stats, or pass it back in setWatches.
+    writeLong(bytes, start + zxidAt, -1)
+    this.#write(bytes, start, end)
   }
 
   flush(): void {
@@ -56,12 +169,91 @@ export class ClientOutput {
     this.#lastFlushBytes = position
     this.#flushedBytes += position
     if (this.#link.write(bytes, 0, position)) this.#shared.buffers.give(bytes)
-    this.#listener.flushed()
+    if (!this.#session.isClosed) this.#checkBacklog()
   }
 
-  /** Nothing more is written to the link. */
-  discard(): void {
-    this.#isDiscarding = true
+  /** Whether a flush has added to a backlog since the last call. */
+  takeBacklogGrowth(): boolean {
+    const hasGrown = this.#hasBacklogGrown
+    this.#hasBacklogGrown = false
+    return hasGrown
+  }
+
+  drained(): void {
+    this.#isBacklogged = false
+    this.#forgetLargeReplies()
+  }
+
+  /**
+   * @param blockedBytes the input from the first complete request that cannot be sent yet
+   * @param heldBytes the output that waits for barriers
+   */
+  applyBackpressure(blockedBytes: number, heldBytes: number): void {
+    const isHoldingMuch = heldBytes > this.#shared.options.queuedReplyBytesMax
+    this.#session.lanes.setPaused(this.#isBacklogged || isHoldingMuch)
+    const isReading = !this.#isBacklogged && blockedBytes <= blockedBytesMax
+    if (isReading === this.#isReading) return
+    this.#isReading = isReading
+    if (isReading) this.#link.resume()
+    else this.#link.pause()
+  }
+
+  dropSlowClient(limit: string): void {
+    const reason = `The client has not read ${this.#link.queuedBytes} bytes of output; ${limit}`
+    this.#session.drop('PEER_DOES_NOT_READ', reason)
+  }
+
+  /** The client has disconnected, so all output is discarded. */
+  linkClosed(): void {
+    this.#isLinkGone = true
     this.#out.clear().bytes = noBytes
+  }
+
+  closeLink(): void {
+    if (!this.#isLinkGone) this.#link.close(this.#session.ending)
+  }
+
+  /** Adds one frame, which is given without its length. */
+  #write(bytes: Uint8Array, start: number, end: number): void {
+    if (this.#isLinkGone || this.#session.isClosed) return
+    const out = this.#out
+    if (out.position === 0) {
+      out.bytes = this.#shared.buffers.takeFirst(this.#lastFlushBytes)
+      this.#scheduleFlush()
+    }
+    out.writeSpan(bytes, start, end)
+    this.#stats.sentCount++
+    if (out.position > gatheredBytesMax) this.flush()
+  }
+
+  #checkBacklog(): void {
+    const { queuedReplyBytesMax, queuedBytesMax } = this.#shared.options
+    const { queuedBytes } = this.#link
+    if (queuedBytes <= queuedReplyBytesMax) this.#forgetLargeReplies()
+    else {
+      this.#isBacklogged = true
+      this.#session.lanes.setPaused(true)
+      if (queuedBytes > queuedBytesMax + this.#largeReplyBytes)
+        this.dropSlowClient(`the limit is ${queuedBytesMax}`)
+    }
+    this.#hasBacklogGrown = this.#isBacklogged
+  }
+
+  #forgetLargeReplies(): void {
+    this.#largeReplyCount = 0
+    this.#largeReplyBytes = 0
+  }
+
+  #advanceHeaderZxid(): void {
+    if (this.#isRestoring) return
+    const { checkpoints } = this.#shared.placement
+    for (let at = checkpoints.length - 1; at >= 0 && checkpoints[at]!.zxid > this.#headerZxid; at--)
+      if (this.#isReached(checkpoints[at]!)) this.#headerZxid = checkpoints[at]!.zxid
+  }
+
+  #isReached({ positions }: Checkpoint): boolean {
+    return this.#session.lanes.all.every(
+      ({ group }) => this.#shared.groups.position(group) >= (positions[group] ?? Infinity),
+    )
   }
 }

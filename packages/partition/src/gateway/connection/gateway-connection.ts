@@ -1,67 +1,86 @@
-/** One client connection of a gateway: its lifetime, its timers and its statistics. */
+/**
+ * One client connection of a gateway. It receives every event of the connection (input, lane output, a resumed task, a tick), records
+ * it in the part that owns the state, and then lets the parts do whatever no longer has to wait.
+ *
+ * 1. Calls go in one direction. A part calls only the parts after it in this list, and never the connection:
+ *    `Dispatcher`, `WatchRouter`, `ReleaseOrder`, `RequestQueue`, `ClientOutput`, `ClientSession`.
+ * 2. One event is handled at a time: `#advance` is never re-entered.
+ * 3. Any part may decide to close the connection, but only `#endEvent` tears it down. So no part's state is cleared while it runs.
+ */
 import type { LogCode } from '@quorate/consensus'
-import { OpCode, type SessionId, type Zxid } from '@quorate/protocol'
+import { assertInvariant, OpCode, type SessionId, type Zxid } from '@quorate/protocol'
 import type { ClientLink, ConnectionView, LatencyView } from '@quorate/replica'
-import type { GroupId } from '../../model/records.ts'
-import { ClientSession } from '../session/client-session.ts'
-import { checkSession, touch } from '../session/root-lane.ts'
-import { ClientOutput, type OutputListener } from './client-output.ts'
-import type { ConnectionContext } from './connection-context.ts'
-import { FlowControl } from './flow-control.ts'
-import type { GroupLane } from './group-lane.ts'
-import { Lanes } from './lanes.ts'
-import { RequestFlow } from './request-flow.ts'
-import type { SharedState } from './shared-state.ts'
-import { StallTimer } from './stall-timer.ts'
+import type { Identity } from '@quorate/tree'
+import { type GroupId, rootGroup } from '../../model/records.ts'
+import type { Arrival, Handover } from '../../ports/groups.ts'
+import type { SharedResources } from '../shared-resources.ts'
+import { ClientOutput } from './client-output.ts'
+import { ClientSession, type Handshake } from './client-session.ts'
+import { Dispatcher } from './dispatcher.ts'
+import type { GroupLane, LaneEvents } from './lanes.ts'
+import { ReleaseOrder } from './release-order.ts'
+import { RequestQueue } from './request-queue.ts'
 import { type Task, Tasks } from './tasks.ts'
+import { WatchRouter } from './watch-router.ts'
 
 export interface ConnectionHost {
   /** Flush the connection at the end of this event-loop iteration. */
-  outputAppeared(connection: GatewayConnection): void
+  scheduleFlush(connection: GatewayConnection): void
+  established(connection: GatewayConnection): void
+  /** The host may drop any connection, including this one. */
   backlogGrew(connection: GatewayConnection): void
-  welcomed(connection: GatewayConnection): void
   closed(connection: GatewayConnection): void
 }
 
 /** The time for a handshake, before the session's timeout is known. */
 const handshakeTicks = 20
 
-export class GatewayConnection implements ConnectionContext, ConnectionView, OutputListener {
+export class GatewayConnection implements ConnectionView, LaneEvents {
   readonly link: ClientLink
-  readonly shared: SharedState
-  readonly session: ClientSession
-  readonly tasks: Tasks
-  readonly lanes: Lanes
-  readonly flow: FlowControl
-  readonly output: ClientOutput
   readonly establishedAtMs: number
-  isClosed = false
   readonly #host: ConnectionHost
-  readonly #requests: RequestFlow
+  readonly #dispatcher: Dispatcher
+  readonly #watches: WatchRouter
+  readonly #order: ReleaseOrder
+  readonly #requests: RequestQueue
+  readonly #output: ClientOutput
+  readonly #session: ClientSession
   readonly #requestStall = new StallTimer()
   readonly #eventStall = new StallTimer()
-  #isWelcomed = false
-  #isLinkGone = false
   #hasInputSinceTick = false
-  #countsAtReset = { answered: 0, sent: 0 }
+  #isAdvancing = false
+  #isTornDown = false
 
-  constructor(link: ClientLink, shared: SharedState, host: ConnectionHost) {
+  constructor(link: ClientLink, shared: SharedResources, host: ConnectionHost) {
     const { clock } = shared.environment
-    this.link = link
-    this.shared = shared
+    const session = new ClientSession(link, shared, new Tasks(clock, () => this.#advance()), this)
+    const output = new ClientOutput(link, session, () => host.scheduleFlush(this))
+    const requests = new RequestQueue(session)
+    const order = new ReleaseOrder(requests, session)
+    const watches = new WatchRouter(order, session)
+    this.#dispatcher = new Dispatcher(watches, order, requests, output, session)
+    this.#watches = watches
+    this.#order = order
+    this.#requests = requests
+    this.#output = output
+    this.#session = session
     this.#host = host
+    this.link = link
     this.establishedAtMs = clock.nowMs
-    this.session = new ClientSession(link.remoteAddress, shared.options.enforceAuthSchemes)
-    this.tasks = new Tasks(clock, () => this.#requests.advance())
-    this.flow = new FlowControl(this, link)
-    this.output = new ClientOutput(link, shared, this)
-    const { session, tasks, flow, output } = this
-    const welcomed = (): void => {
-      this.#isWelcomed = true
-      host.welcomed(this)
-    }
-    this.#requests = new RequestFlow({ context: this, output, flow, welcomed })
-    this.lanes = new Lanes({ shared, link, session, tasks, host: this.#requests })
+  }
+
+  // What the gateway and the monitoring commands read.
+
+  get isClosed(): boolean {
+    return this.#session.isClosed
+  }
+
+  get session(): Pick<ClientSession, 'id' | 'timeoutMs' | 'isLocal'> {
+    return this.#session
+  }
+
+  get flow(): Pick<ClientOutput, 'isBacklogged' | 'largeReplyCount'> {
+    return this.#output
   }
 
   get remoteAddress(): string {
@@ -73,11 +92,11 @@ export class GatewayConnection implements ConnectionContext, ConnectionView, Out
   }
 
   get sessionId(): SessionId {
-    return this.session.id
+    return this.#session.id
   }
 
   get sessionTimeoutMs(): number {
-    return this.session.timeoutMs
+    return this.#session.timeoutMs
   }
 
   get receivedAtMs(): number {
@@ -85,173 +104,287 @@ export class GatewayConnection implements ConnectionContext, ConnectionView, Out
   }
 
   get outstandingCount(): number {
-    return this.#requests.inFlight.count
+    return this.#requests.inFlightCount
   }
 
   /** The handshake, and the requests that have been sent to a group or answered. */
   get receivedCount(): number {
-    const { answeredCount } = this.#requests.delivery
-    return (
-      Number(this.#isWelcomed) +
-      answeredCount +
-      this.outstandingCount -
-      this.#countsAtReset.answered
-    )
+    return this.#output.stats.answeredCount + this.outstandingCount
   }
 
   get sentCount(): number {
-    return this.output.frameCount - this.#countsAtReset.sent
+    return this.#output.stats.sentCount
   }
 
   get lastOperation(): number | undefined {
-    return this.#requests.delivery.lastRequest?.type
+    return this.#output.stats.lastRequest?.type
   }
 
   get lastCxid(): number {
-    return this.#requests.delivery.lastCxid
+    return this.#output.stats.lastCxid
   }
 
   get lastZxid(): Zxid {
-    return this.#requests.delivery.lastZxid
+    return this.#output.stats.lastZxid
   }
 
   get lastResponseAtMs(): number {
-    return this.#requests.delivery.lastResponseAtMs
+    return this.#output.stats.lastResponseAtMs
   }
 
   get lastLatencyMs(): number {
-    const { lastRequest, lastResponseAtMs } = this.#requests.delivery
+    const { lastRequest, lastResponseAtMs } = this.#output.stats
     return lastRequest === undefined ? 0 : lastResponseAtMs - lastRequest.receivedAtMs
   }
 
   get latency(): LatencyView {
-    return this.#requests.delivery.latency
+    return this.#output.stats.latency
   }
 
   get isReading(): boolean {
-    return this.flow.isReading
+    return this.#output.isReading
   }
 
   get takenBytes(): number {
-    return this.output.takenBytes
+    return this.#output.takenBytes
   }
 
   get longWatchPathLength(): number {
-    return this.lanes.all.reduce((sum, { watches }) => sum + watches.longPathLength, 0)
+    return this.#session.lanes.all.reduce((sum, { watches }) => sum + watches.longPathLength, 0)
   }
 
   resetStats(): void {
-    const { delivery } = this.#requests
-    this.#countsAtReset = {
-      answered: Number(this.#isWelcomed) + delivery.answeredCount,
-      sent: this.output.frameCount,
-    }
-    delivery.resetStats()
+    this.#output.resetStats()
   }
 
+  // Events from the gateway.
+
   received(bytes: Uint8Array, start: number, end: number): void {
+    const session = this.#session
     this.#hasInputSinceTick = true
-    this.#requests.received(bytes, start, end)
+    this.#dispatcher.received(bytes, start, end)
+    const frame = session.isNew ? this.#requests.takeConnectFrame() : undefined
+    if (frame !== undefined) this.#establish(frame)
+    this.#advance()
   }
 
   drained(): void {
-    this.flow.drained()
-    this.#requests.advance()
+    this.#output.drained()
+    this.#advance()
   }
 
   /** A client need not wait for the reply when it closes its session, so the connection carries on until then. */
   disconnected(): void {
-    this.#isLinkGone = true
-    this.output.discard()
-    if (this.#isWelcomed && this.#requests.input.hasRequest(OpCode.closeSession)) this.drained()
+    this.#output.linkClosed()
+    if (this.#isEstablished && this.#requests.has(OpCode.closeSession)) this.drained()
     else this.close()
   }
 
   ticked(nowMs: number): void {
+    const { isReading, isBacklogged } = this.#output
     // A client that waits for its handshake, or whose input the gateway does not read, cannot show that it is alive.
-    const isWaiting = !this.#isWelcomed || (!this.flow.isReading && !this.flow.isBacklogged)
-    if (this.#hasInputSinceTick || isWaiting) touch(this)
+    const isWaiting = !this.#isEstablished || (!isReading && !isBacklogged)
+    if (this.#hasInputSinceTick || isWaiting) this.touch()
     this.#hasInputSinceTick = false
-    if (this.#isWelcomed && !checkSession(this)) return
+    if (this.#isEstablished) this.#session.closeIfEnded()
     this.#checkProgress(nowMs)
+    this.#endEvent()
+  }
+
+  touch(): void {
+    this.#session.touch()
+  }
+
+  flush(): void {
+    this.#output.flush()
+    this.#endEvent()
   }
 
   /** Closes the lane to a group without units before the group is removed, which would otherwise disconnect a client with watches there. */
   leave(group: GroupId): void {
-    const lane = this.lanes.find(group)
-    if (lane !== undefined && lane.barrierCount === 0) this.tasks.run(this.#leave(lane))
+    const lane = this.#session.lanes.find(group)
+    if (lane !== undefined && !lane.hasBarrier) this.#session.tasks.run(this.#leave(lane))
   }
 
-  outputAppeared(): void {
-    this.#host.outputAppeared(this)
+  closeIfSessionEnded(): void {
+    this.#session.closeIfEnded()
+    this.#endEvent()
   }
 
-  flushed(): void {
-    if (this.isClosed) return
-    this.flow.flushed()
-    if (this.flow.isBacklogged && !this.isClosed) this.#host.backlogGrew(this)
+  dropSlowClient(limit: string): void {
+    this.#output.dropSlowClient(limit)
+    this.#endEvent()
   }
 
   drop(code: LogCode, reason: string): void {
-    if (this.isClosed) return
-    const remote = `${this.remoteAddress}:${this.remotePort}`
-    const fields = this.session.id === 0n ? { remote } : { remote, sessionId: this.session.key }
-    this.shared.environment.report({
-      level: 'warn',
-      code,
-      message: `${reason}. Closing the connection.`,
-      fields,
-    })
-    this.close()
+    this.#session.drop(code, reason)
+    this.#endEvent()
   }
 
   close(ending?: 'asked'): void {
-    if (this.isClosed) return
-    this.isClosed = true
-    this.session.isServed = false
-    this.tasks.stop()
-    for (const lane of this.lanes.all) {
-      lane.close()
-      this.#requests.order.discard(lane)
+    this.#session.close(ending)
+    this.#endEvent()
+  }
+
+  // Events from the lanes.
+
+  replied(lane: GroupLane, bytes: Uint8Array, start: number, end: number): void {
+    if (this.#order.mustHoldReply(lane)) this.#order.holdReply(lane, bytes, start, end)
+    else this.#dispatcher.passReply(lane, bytes, start, end)
+    this.#advance()
+  }
+
+  notified(lane: GroupLane, bytes: Uint8Array, start: number, end: number): void {
+    if (this.#order.holdsOutputOf(lane)) this.#order.holdEvent(lane, bytes, start, end)
+    else this.#dispatcher.passEvent(lane, bytes, start, end)
+    this.#advance()
+  }
+
+  unitReleased(lane: GroupLane, handover: Handover): void {
+    this.#order.hold(lane, { kind: 'released', handover })
+    this.#advance()
+  }
+
+  unitArrived(lane: GroupLane, arrival: Arrival): void {
+    this.#order.hold(lane, { kind: 'arrived', arrival, receivedAt: this.#session.lanes.now() })
+    this.#advance()
+  }
+
+  identified(identities: readonly Identity[]): void {
+    this.#session.identified(identities)
+  }
+
+  laneClosed(lane: GroupLane, cause: 'unavailable' | 'dropped'): void {
+    const session = this.#session
+    const hasRequests = this.#requests.lane === lane
+    if (session.isCloseRequested && !hasRequests) this.#removeLane(lane)
+    else if (!this.#isEstablished) session.close()
+    else if (cause === 'dropped') this.#order.hold(lane, { kind: 'dropped' })
+    else if (this.#hasLostState(lane)) {
+      const reason = `Group ${lane.group} became unavailable while the client had watches or an unanswered write there`
+      session.drop('GROUP_UNAVAILABLE', reason)
+    } else {
+      this.#removeLane(lane)
+      if (hasRequests) this.#dispatcher.resend()
+      if (lane.group === rootGroup && session.isServed) session.reopenRootLane()
     }
-    this.#requests.inFlight.clear()
-    this.output.flush()
-    this.output.discard()
+    this.#advance()
+  }
+
+  /** Does everything that no longer has to wait. */
+  #advance(): void {
+    assertInvariant(!this.#isAdvancing, 'a connection handles one event at a time')
+    this.#isAdvancing = true
+    do {
+      this.#releaseHeldOutput()
+      this.#dispatcher.advance()
+    } while (this.#session.tasks.resumeWaiter())
+    this.#isAdvancing = false
+    // A handover needs its lane to answer.
+    const heldBytes = this.#order.handoverCount === 0 ? this.#order.heldBytes : 0
+    if (!this.isClosed) this.#output.applyBackpressure(this.#requests.blockedBytes, heldBytes)
+    this.#endEvent()
+  }
+
+  #releaseHeldOutput(): void {
+    while (!this.isClosed) {
+      const lane = this.#order.nextLane()
+      if (lane === undefined) return
+      const held = this.#order.take(lane)
+      if (held.kind === 'reply') this.#dispatcher.passReply(lane, held.frame, 0, held.frame.length)
+      else if (held.kind === 'event')
+        this.#dispatcher.passEvent(lane, held.frame, 0, held.frame.length)
+      else if (held.kind === 'released') {
+        this.#requests.unitLeft(lane, held.handover)
+        this.#watches.beginHandover(lane, held.handover)
+      } else if (held.kind === 'dropped') this.#session.close()
+    }
+  }
+
+  /** Acts on what the parts have decided about the connection as a whole. */
+  #endEvent(): void {
+    if (this.isClosed) this.#tearDown()
+    else if (this.#output.takeBacklogGrowth()) this.#host.backlogGrew(this)
+  }
+
+  #tearDown(): void {
+    assertInvariant(!this.#isAdvancing, 'a connection is torn down between events')
+    if (this.#isTornDown) return
+    this.#isTornDown = true
+    for (const lane of this.#session.lanes.all) this.#removeLane(lane)
+    this.#requests.abandon()
+    assertInvariant(this.#order.heldBytes === 0, 'a closed connection holds no output')
+    this.#output.flush()
     this.#host.closed(this)
-    if (!this.#isLinkGone) this.link.close(ending)
+    this.#output.closeLink()
+  }
+
+  get #isEstablished(): boolean {
+    return this.#output.answeredCount > 0
+  }
+
+  #establish(frame: Uint8Array): void {
+    const session = this.#session
+    session.tasks.run(session.establish(frame), (handshake: Handshake | undefined) => {
+      if (handshake !== undefined) this.#output.answerHandshake(handshake)
+      if (session.isServed) this.#host.established(this)
+      else session.close()
+    })
+  }
+
+  /** Whether a new lane could not take the place of this one. */
+  #hasLostState(lane: GroupLane): boolean {
+    if (!lane.watches.isEmpty) return true
+    if (lane.group === rootGroup && this.lastOperation === OpCode.sasl) return true
+    return this.#requests.lane === lane && [...this.#requests.inFlight].some((it) => it.hasEffect)
+  }
+
+  #removeLane(lane: GroupLane): void {
+    this.#order.discard(lane)
+    this.#session.lanes.remove(lane)
   }
 
   *#leave(lane: GroupLane): Task {
-    const { inFlight, handovers } = this.#requests
-    if (!(yield* this.lanes.barrier(lane.group))) return
-    yield* this.tasks.until(
+    const { lanes, tasks } = this.#session
+    if (!(yield* lanes.barrier(lane.group))) return
+    yield* tasks.until(
       () =>
-        lane.held.length === 0 &&
-        inFlight.lane !== lane &&
+        !this.#order.holdsOutputOf(lane) &&
+        this.#requests.lane !== lane &&
         !lane.isAsking &&
-        handovers.pendingCount === 0,
+        this.#order.handoverCount === 0,
     )
-    this.lanes.remove(lane)
+    lanes.remove(lane)
   }
 
   #checkProgress(nowMs: number): void {
-    const { dispatcher, delivery, order, handovers } = this.#requests
-    const limitMs = this.session.timeoutMs || handshakeTicks * this.shared.options.tickTimeMs
-    const isRequestWaiting = !this.#isWelcomed || (dispatcher.isBusy && !this.flow.isBacklogged)
-    const answeredCount = Number(this.#isWelcomed) + delivery.answeredCount
-    const requestMs = this.#requestStall.stalledMs(
-      isRequestWaiting ? answeredCount : undefined,
-      nowMs,
-    )
-    const passedCount = order.passedCount + handovers.endedCount
-    const eventMs = this.#eventStall.stalledMs(order.isIdle ? undefined : passedCount, nowMs)
+    const session = this.#session
+    const { answeredCount, isBacklogged } = this.#output
+    const { isIdle, passedCount } = this.#order
+    const limitMs = session.timeoutMs || handshakeTicks * session.shared.options.tickTimeMs
+    const isWaiting = !this.#isEstablished || (this.#dispatcher.isBusy && !isBacklogged)
+    const requestMs = this.#requestStall.stalledMs(isWaiting ? answeredCount : undefined, nowMs)
+    const eventMs = this.#eventStall.stalledMs(isIdle ? undefined : passedCount, nowMs)
     if (Math.max(requestMs, eventMs) <= limitMs) return
-    if (this.lanes.all.length === 0 && this.session.id === 0n)
-      this.drop('CLIENT_SILENT', `The client sent no ConnectRequest within ${limitMs} ms`)
+    if (session.isNew)
+      session.drop('CLIENT_SILENT', `The client sent no ConnectRequest within ${limitMs} ms`)
     else
-      this.drop(
+      session.drop(
         'GROUP_UNAVAILABLE',
         `A request or an event has waited for a group for more than ${limitMs} ms`,
       )
+  }
+}
+
+/** Measures, at the resolution of ticks, for how long work has been waiting without progress. */
+class StallTimer {
+  #progress = -1
+  #sinceMs = 0
+
+  /** @param progress a count that rises with each step of the work; undefined while there is none */
+  stalledMs(progress: number | undefined, nowMs: number): number {
+    if (progress !== this.#progress) this.#sinceMs = nowMs
+    this.#progress = progress ?? -1
+    return nowMs - this.#sinceMs
   }
 }

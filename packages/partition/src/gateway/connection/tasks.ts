@@ -1,16 +1,15 @@
 /**
  * Coroutines for the steps of a connection that have to wait. Unlike promises, they resume within the callback that they waited for,
  * so no frame can arrive in between, and they all end when their connection closes.
+ *
+ * 1. Only a callback from outside the connection is reported as progress. A task that the connection starts or resumes itself does
+ *    not call back into it.
+ * 2. No task takes a step after `stop`.
  */
 import type { Appointment, Clock } from '@quorate/consensus'
 
 type Start = (resume: (value: unknown) => void) => void
 export type Task<Result = void> = Generator<Start, Result, unknown>
-
-/** Waits until `start` has called `done`, which it may do at once. */
-export function* wait<Result>(start: (done: (result: Result) => void) => void): Task<Result> {
-  return (yield start) as Result
-}
 
 const backoffMsMax = 50
 
@@ -21,7 +20,7 @@ export class Tasks {
   #waiters: { readonly isMet: () => boolean; readonly resume: () => void }[] = []
   #isStopped = false
 
-  /** @param progressed is called whenever a task has been resumed */
+  /** @param progressed is called after a callback from outside the connection has resumed a task */
   constructor(clock: Clock, progressed: () => void) {
     this.#clock = clock
     this.#progressed = progressed
@@ -29,23 +28,32 @@ export class Tasks {
 
   run<Result>(task: Task<Result>, done?: (result: Result) => void): void {
     const step = (value: unknown): void => {
+      if (this.#isStopped) return
       const next = task.next(value)
       if (this.#isStopped) return
       if (next.done === true) done?.(next.value)
-      else next.value(resume)
+      else next.value(step)
     }
-    const resume = (value: unknown): void => {
-      if (this.#isStopped) return
-      step(value)
-      this.#progressed()
-    }
-    if (!this.#isStopped) step(undefined)
+    step(undefined)
+  }
+
+  /** Waits for something outside the connection, until `start` has called `done`. It may do so at once. */
+  wait<Result>(start: (done: (result: Result) => void) => void): Task<Result> {
+    return suspend<Result>((resume) => {
+      let hasReturned = false
+      start((result) => {
+        if (this.#isStopped) return
+        resume(result)
+        if (hasReturned) this.#progressed()
+      })
+      hasReturned = true
+    })
   }
 
   /** Runs the tasks concurrently. */
   *all<Result>(tasks: readonly Task<Result>[]): Task<Result[]> {
     if (tasks.length === 0) return []
-    return yield* wait<Result[]>((done) => {
+    return yield* suspend<Result[]>((done) => {
       const results: Result[] = []
       let leftCount = tasks.length
       for (const [index, task] of tasks.entries())
@@ -58,7 +66,7 @@ export class Tasks {
 
   /** The condition may depend only on the state of the connection, because only its progress causes a check. */
   *until(isMet: () => boolean): Task {
-    if (!isMet()) yield* wait<void>((resume) => this.#waiters.push({ isMet, resume }))
+    if (!isMet()) yield* suspend<void>((resume) => this.#waiters.push({ isMet, resume }))
   }
 
   /** Resumes one task whose condition is met. @returns whether there was one */
@@ -72,7 +80,7 @@ export class Tasks {
   }
 
   *sleep(delayMs: number): Task {
-    yield* wait<void>((done) => {
+    yield* this.wait<void>((done) => {
       const timer = this.#clock.after(delayMs, () => {
         this.#pending.delete(timer)
         done()
@@ -96,4 +104,8 @@ export class Tasks {
     for (const timer of this.#pending) timer.cancel()
     this.#pending.clear()
   }
+}
+
+function* suspend<Result>(start: (resume: (result: Result) => void) => void): Task<Result> {
+  return (yield start) as Result
 }

@@ -1,6 +1,6 @@
 /** Sends the parts of a composite request. Each part follows a barrier, so it sees everything that was committed before. */
 import { type GroupId, rootGroup } from '../../model/records.ts'
-import type { ConnectionContext } from '../connection/connection-context.ts'
+import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { errorOf, isLaneError } from '../routing/frames.ts'
 import { ownerOf } from '../routing/owners.ts'
@@ -11,11 +11,12 @@ import type { Watch } from '../watches/lane-watches.ts'
  * @returns undefined if the group has refused the request or is unavailable
  */
 export function* tryAsk(
-  { lanes, tasks, session, shared }: ConnectionContext,
+  session: ClientSession,
   group: GroupId,
   request: Uint8Array,
   watches: readonly Watch[] = [],
 ): Task<Uint8Array | undefined> {
+  const { lanes, tasks, shared } = session
   yield* tasks.until(() => session.isServed)
   const lane = lanes.open(group)
   if (!(yield* lanes.barrier(group))) return undefined
@@ -31,14 +32,14 @@ export function* tryAsk(
 
 /** Repeats the request until the unit's owner answers it. @param unit undefined for the root group */
 export function* askOwner(
-  context: ConnectionContext,
+  session: ClientSession,
   unit: string | undefined,
   request: Uint8Array,
 ): Task<Uint8Array> {
   for (let failureCount = 0; ; failureCount++) {
-    const reply = yield* tryAsk(context, ownerOf(context.shared.placement, unit), request)
+    const reply = yield* tryAsk(session, ownerOf(session.shared.placement, unit), request)
     if (reply !== undefined) return reply
-    yield* context.tasks.backOff(failureCount)
-    yield* context.lanes.catchUp(rootGroup)
+    yield* session.tasks.backOff(failureCount)
+    yield* session.lanes.catchUp(rootGroup)
   }
 }

@@ -6,7 +6,7 @@ import {
   replyHeaderLength,
   writeMultiHeader,
 } from '@quorate/protocol'
-import type { ConnectionContext } from '../connection/connection-context.ts'
+import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { beginReply, emptyReply, errorOf } from '../routing/frames.ts'
 import type { MultiOperation } from '../routing/multi-operations.ts'
@@ -18,15 +18,15 @@ const replyBytesMax = 16 * 1_048_576
 
 /** @param bytes those that the operations refer to. They are read before the task first waits. */
 export function* readAcrossUnits(
-  context: ConnectionContext,
+  session: ClientSession,
   bytes: Uint8Array,
   operations: readonly MultiOperation[],
 ): Task<Uint8Array> {
-  const bytesMax = Math.max(replyBytesMax, context.shared.options.juteMaxBuffer)
+  const bytesMax = Math.max(replyBytesMax, session.shared.options.juteMaxBuffer)
   const out = beginReply()
   for (const { unit, request } of runsOf(bytes, operations)) {
     if (out.position > bytesMax) return emptyReply(ErrorCode.SystemError)
-    const reply = yield* askOwner(context, unit, request)
+    const reply = yield* askOwner(session, unit, request)
     if (errorOf(reply) !== ErrorCode.Ok) return reply
     out.writeBytes(reply, replyHeaderLength, reply.length - terminatorBytes)
   }

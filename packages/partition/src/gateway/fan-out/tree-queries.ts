@@ -9,8 +9,7 @@ import {
 } from '@quorate/protocol'
 import type { CallName, Calls } from '../../model/commands.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
-import { call } from '../connection/calls.ts'
-import type { ConnectionContext } from '../connection/connection-context.ts'
+import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { errorOf, replyBody, replyFrame, requestFrame } from '../routing/frames.ts'
 import { isAtOrBelow, isGroupKnown, ownerOf } from '../routing/owners.ts'
@@ -21,18 +20,18 @@ const exactCountRoundsMax = 16
 
 /** @param request the client's own, which the root group checks and answers for its part of the tree */
 export function* countAllChildren(
-  context: ConnectionContext,
+  session: ClientSession,
   path: string,
   request: Uint8Array,
 ): Task<Uint8Array> {
   return yield* repeatAfterMoves(
-    context,
+    session,
     (unit) => isAtOrBelow(unit, path),
     function* () {
-      const reply = yield* askOwner(context, undefined, request)
+      const reply = yield* askOwner(session, undefined, request)
       if (errorOf(reply) !== ErrorCode.Ok) return reply
-      const groups = context.shared.placement.groups.map(({ id }) => id)
-      const counts = yield* queryAll(context, groups, 'countBelow', { path })
+      const groups = session.shared.placement.groups.map(({ id }) => id)
+      const counts = yield* queryAll(session, groups, 'countBelow', { path })
       const inRoot = replyBody(getAllChildrenNumberResponse, reply).totalNumber
       const totalNumber = counts.reduce((sum, { count }) => sum + count, inRoot)
       return replyFrame(getAllChildrenNumberResponse, { totalNumber })
@@ -43,11 +42,11 @@ export function* countAllChildren(
 
 /** @param request the client's own, which the root group answers for its part of the tree */
 export function* listEphemerals(
-  context: ConnectionContext,
+  session: ClientSession,
   prefix: string,
   request: Uint8Array,
 ): Task<Uint8Array> {
-  const { session, shared } = context
+  const { shared } = session
   const start = prefix.trim() === '' ? '' : prefix
   // A node that one round has found stays in the answer, in case its unit moves during the next.
   const found = new Set<string>()
@@ -57,12 +56,12 @@ export function* listEphemerals(
     const mayOwnNodes = owner === rootGroup || sessionGroups().includes(owner)
     return mayOwnNodes && (unit.startsWith(start) || start.startsWith(unit))
   }
-  return yield* repeatAfterMoves(context, isConcerned, function* () {
-    const reply = yield* askOwner(context, undefined, request)
+  return yield* repeatAfterMoves(session, isConcerned, function* () {
+    const reply = yield* askOwner(session, undefined, request)
     if (errorOf(reply) !== ErrorCode.Ok) return reply
     for (const path of replyBody(getEphemeralsResponse, reply).ephemerals) found.add(path)
     const groups = sessionGroups()
-    for (const { paths } of yield* queryAll(context, groups, 'ephemeralsOf', {
+    for (const { paths } of yield* queryAll(session, groups, 'ephemeralsOf', {
       session: session.key,
     }))
       for (const path of paths) if (path.startsWith(start)) found.add(path)
@@ -76,12 +75,12 @@ export function* listEphemerals(
  * @param strictRoundCount so many rounds are repeated unless all units have stayed during that same round
  */
 function* repeatAfterMoves(
-  context: ConnectionContext,
+  session: ClientSession,
   isConcerned: (unit: string) => boolean,
   round: () => Task<Uint8Array>,
   strictRoundCount = 0,
 ): Task<Uint8Array> {
-  const { lanes, tasks, shared } = context
+  const { lanes, tasks, shared } = session
   // The committed moves whose target is known to serve the unit. They may take long to delete the old copy.
   const activatedAt = new Map<string, Zxid>()
   let suspects: readonly string[] | undefined
@@ -99,7 +98,7 @@ function* repeatAfterMoves(
     for (const unit of suspects) {
       const record = shared.placement.units.get(unit)
       if (record?.move?.phase !== 'committed') continue
-      yield* askOwner(context, unit, requestFrame(OpCode.getACL, pathRecord, { path: unit }))
+      yield* askOwner(session, unit, requestFrame(OpCode.getACL, pathRecord, { path: unit }))
       activatedAt.set(unit, record.changedAt)
     }
     yield* tasks.backOff(roundCount)
@@ -108,16 +107,16 @@ function* repeatAfterMoves(
 
 /** Leaves out the groups that have been removed. */
 function* queryAll<Name extends CallName>(
-  context: ConnectionContext,
+  session: ClientSession,
   groups: readonly GroupId[],
   name: Name,
   args: Calls[Name]['args'],
 ): Task<Calls[Name]['result'][]> {
-  const { lanes, tasks, shared } = context
+  const { lanes, tasks, shared } = session
   function* query(group: GroupId): Task<Calls[Name]['result'][]> {
     for (let failureCount = 0; isGroupKnown(shared.placement, group); failureCount++) {
       const outcome = (yield* lanes.barrier(group))
-        ? yield* call(context, group, name, args)
+        ? yield* session.call(group, name, args)
         : undefined
       if (outcome?.ok === true) return [outcome.value]
       yield* tasks.backOff(failureCount)

@@ -18,6 +18,11 @@ import { LaneError } from '../../model/commands.ts'
 export const zxidAt = 4
 export const errAt = 12
 
+/** `slice` does not copy a Node.js Buffer. */
+export function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  return new Uint8Array(bytes.subarray(start, end))
+}
+
 export function errorOf(reply: Uint8Array): number {
   return readInt32(reply, errAt)
 }

@@ -12,42 +12,41 @@ import {
 } from '@quorate/protocol'
 import { isCreate } from '@quorate/tree'
 import { limitedPath } from '../../rules/unit-pins.ts'
-import type { RequestInput } from '../connection/request-input.ts'
-import type { SharedState } from '../connection/shared-state.ts'
-import type { ClientSession } from '../session/client-session.ts'
+import type { ClientSession } from '../connection/client-session.ts'
+import type { SharedResources } from '../shared-resources.ts'
 import { kindsOfWatcherType, watchBit, type WatchKinds } from '../watches/lane-watches.ts'
 import { firstCrossing, type MultiOperation, multiOperations } from './multi-operations.ts'
 import { Request } from './request.ts'
 import { UnitFinder } from './unit-finder.ts'
 
 export class RequestClassifier {
-  readonly #shared: SharedState
+  readonly #shared: SharedResources
   readonly #session: ClientSession
-  readonly #input: RequestInput
   readonly #finder: UnitFinder
   readonly #reader: JuteReader
   #pathStart = 0
   #pathEnd = 0
 
-  constructor(shared: SharedState, session: ClientSession, input: RequestInput) {
+  constructor(session: ClientSession) {
+    const { shared } = session
     const { platform } = shared.environment
     this.#shared = shared
     this.#session = session
-    this.#input = input
     this.#finder = new UnitFinder(shared.patterns, platform)
-    this.#reader = new JuteReader(input.bytes, 0, 0, { platform })
+    this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform })
   }
 
-  /** The request at the input's cursor, whose frame is complete and has at least a header. */
-  next(length: number): Request {
-    const { bytes, cursor } = this.#input
-    const at = this.#input.indexOf(cursor + 4)
-    const type = readInt32(bytes, at + 4)
-    const request = new Request(cursor + 4, cursor + 4 + length, readInt32(bytes, at), type)
+  /**
+   * Reads the frame `bytes[start, end)`, which is given without its length and has at least a header.
+   * @param offset where the frame starts in the connection's input
+   */
+  classify(bytes: Uint8Array, start: number, end: number, offset: number): Request {
+    const type = readInt32(bytes, start + 4)
+    const request = new Request(offset, offset + end - start, readInt32(bytes, start), type)
     if (type === OpCode.ping || type === OpCode.partition) request.kind = 'composite'
     else if (this.#session.isAuthenticated) {
       try {
-        this.#classify(request, this.#reader.reset(bytes, at + 8, at + length))
+        this.#classify(request, this.#reader.reset(bytes, start + 8, end))
       } catch (error) {
         if (!(error instanceof JuteError)) throw error
         // A group would refuse a malformed read that names a unit which it does not serve, instead of reporting the error.
@@ -59,18 +58,8 @@ export class RequestClassifier {
     return request
   }
 
-  /** A reader of the request's record. It is valid until the connection next receives input or classifies a request. */
-  bodyOf(request: Request): JuteReader {
-    const input = this.#input
-    return this.#reader.reset(
-      input.bytes,
-      input.indexOf(request.bodyStart),
-      input.indexOf(request.end),
-    )
-  }
-
-  operationsOf(request: Request): MultiOperation[] {
-    return multiOperations(this.bodyOf(request), request.operation, this.#finder)
+  operations(body: JuteReader, { operation }: Request): MultiOperation[] {
+    return multiOperations(body, operation, this.#finder)
   }
 
   #classify(request: Request, reader: JuteReader): void {
@@ -159,7 +148,7 @@ export class RequestClassifier {
 
   #classifyMulti(request: Request, kind: 'read' | 'write'): void {
     request.kind = kind
-    const operations = this.operationsOf(request)
+    const operations = this.operations(this.#reader, request)
     if (firstCrossing(operations) >= 0) request.kind = 'composite'
     else request.unit = operations[0]?.unit
     if (request.kind === 'write' && request.unit === undefined)
@@ -175,7 +164,7 @@ export class RequestClassifier {
     const units = operations.map(({ type, pathStart, pathEnd }) => {
       if (!isCreate(type)) return undefined
       const limited = limitedPath(
-        environment.platform.utf8Decode(this.#input.bytes, pathStart, pathEnd),
+        environment.platform.utf8Decode(this.#reader.bytes, pathStart, pathEnd),
       )
       return limited && patterns.unitOf(limited)
     })
@@ -221,7 +210,7 @@ export class RequestClassifier {
 
   #path(): string {
     const { platform } = this.#shared.environment
-    return platform.utf8Decode(this.#input.bytes, this.#pathStart, this.#pathEnd)
+    return platform.utf8Decode(this.#reader.bytes, this.#pathStart, this.#pathEnd)
   }
 }
 

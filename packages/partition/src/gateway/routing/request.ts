@@ -1,7 +1,9 @@
 /** A client's request, as far as the gateway has to understand it. */
 import { OpCode } from '@quorate/protocol'
-import type { Moment } from '../connection/group-lane.ts'
 import type { Watch } from '../watches/lane-watches.ts'
+
+/** A value of a connection's logical clock. It orders barriers, replies and events within the gateway. */
+export type Moment = number
 
 export type RequestKind =
   // These three may be pipelined with each other.
@@ -47,6 +49,10 @@ export class Request {
   /** The offset of the operation's record. */
   get bodyStart(): number {
     return this.start + (this.type === OpCode.linearizableRead ? 12 : 8)
+  }
+
+  get isPipelined(): boolean {
+    return this.kind !== 'exclusive' && this.kind !== 'composite'
   }
 
   /** Whether its reply shows nothing of the tree. */

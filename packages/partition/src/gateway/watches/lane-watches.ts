@@ -2,7 +2,7 @@
  * The watches that a connection has in one group. The table follows the replies and events that the client is sent, so it contains
  * every watch that the client relies on. It may contain more: a watch that fires on a node that the client may not read leaves no event.
  */
-import { EventType, WatcherType } from '@quorate/protocol'
+import { ErrorCode, EventType, OpCode, WatcherType } from '@quorate/protocol'
 import type { WatchKind } from '@quorate/tree'
 
 /** A set of kinds of watches, as bits. */
@@ -54,9 +54,13 @@ function excessLength(path: string): number {
 }
 
 export class LaneWatches {
-  /** The characters of the paths beyond the first 1,024 of each. */
-  longPathLength = 0
   readonly #pathsByUnit = new Map<string | undefined, Map<string, WatchKinds>>()
+  #longPathLength = 0
+
+  /** The characters of the paths beyond the first 1,024 of each. */
+  get longPathLength(): number {
+    return this.#longPathLength
+  }
 
   get isEmpty(): boolean {
     return this.#pathsByUnit.size === 0
@@ -73,7 +77,7 @@ export class LaneWatches {
   add({ unit, path, kinds }: Watch): void {
     let kindsByPath = this.#pathsByUnit.get(unit)
     if (kindsByPath === undefined) this.#pathsByUnit.set(unit, (kindsByPath = new Map()))
-    if (!kindsByPath.has(path)) this.longPathLength += excessLength(path)
+    if (!kindsByPath.has(path)) this.#longPathLength += excessLength(path)
     kindsByPath.set(path, (kindsByPath.get(path) ?? 0) | kinds)
   }
 
@@ -82,13 +86,22 @@ export class LaneWatches {
     if (kindsByPath === undefined) return
     const left = (kindsByPath.get(path) ?? 0) & ~kinds
     if (left !== 0) kindsByPath.set(path, left)
-    else if (kindsByPath.delete(path)) this.longPathLength -= excessLength(path)
+    else if (kindsByPath.delete(path)) this.#longPathLength -= excessLength(path)
     if (kindsByPath.size === 0) this.#pathsByUnit.delete(unit)
+  }
+
+  /** The client is sent this reply to a request that sets, checks or removes the watch. */
+  recordReply(operation: number, watch: Watch, err: number): void {
+    if (operation === OpCode.checkWatches) return
+    if (operation === OpCode.removeWatches) {
+      if (err === ErrorCode.Ok || err === ErrorCode.NoWatcher) this.remove(watch)
+    } else if (err === ErrorCode.Ok || (err === ErrorCode.NoNode && operation === OpCode.exists))
+      this.add(watch)
   }
 
   removeUnit(unit: string): void {
     for (const path of this.#pathsByUnit.get(unit)?.keys() ?? [])
-      this.longPathLength -= excessLength(path)
+      this.#longPathLength -= excessLength(path)
     this.#pathsByUnit.delete(unit)
   }
 }

@@ -2,59 +2,73 @@
  * Restores the watches of a client that has reconnected. Its relative zxid names a checkpoint, which gives each group the position to
  * compare nodes with. Without a usable position the watches fire: an extra event is possible, a lost one is not.
  */
-import { ErrorCode, type Zxid } from '@quorate/protocol'
+import {
+  ErrorCode,
+  JuteError,
+  type JuteReader,
+  JuteWriter,
+  OpCode,
+  string,
+  vector,
+  type Zxid,
+} from '@quorate/protocol'
 import { type Checkpoint, type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
+import type { UnitPatterns } from '../../model/unit-patterns.ts'
 import type { Placement } from '../../ports/placement.ts'
-import type { ConnectionContext } from '../connection/connection-context.ts'
+import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { tryAsk } from '../fan-out/group-requests.ts'
-import { emptyReply, errorOf } from '../routing/frames.ts'
+import { errorOf } from '../routing/frames.ts'
 import { ownerOf } from '../routing/owners.ts'
-import type { Handovers } from './handovers.ts'
-import { watchBit } from './lane-watches.ts'
-import type { RecursiveWatches } from './recursive-watches.ts'
-import {
-  encodeRestoredWatches,
-  type RestoredWatch,
-  type RestoredWatches,
-} from './restored-watches.ts'
+import { type Watch, watchBit } from './lane-watches.ts'
 
-export interface RestorationParts {
-  readonly context: ConnectionContext
-  readonly handovers: Handovers
-  readonly recursive: RecursiveWatches
+interface RestoredWatch extends Watch {
+  /** The index of its list in the request. */
+  readonly list: number
 }
+
+/**
+ * The record of setWatches and setWatches2, as one list of watches.
+ *
+ *     long relativeZxid · vector<string> data · exist · child [· persistent · recursive]
+ */
+export interface RestoredWatches {
+  readonly relativeZxid: Zxid
+  readonly watches: readonly RestoredWatch[]
+}
+
+const kindsByList = [
+  watchBit.data,
+  watchBit.data,
+  watchBit.child,
+  watchBit.persistent,
+  watchBit.recursive,
+]
+const paths = vector(string)
 
 /** The watches for one group, by their relative zxid. */
 type Share = Map<StatZxid, RestoredWatch[]>
 
 export function* restoreWatches(
-  { context, handovers, recursive }: RestorationParts,
+  session: ClientSession,
   type: number,
   { relativeZxid, watches }: RestoredWatches,
-): Task<Uint8Array> {
-  const { lanes, tasks, shared } = context
-  handovers.isSuspended = true
+): Task {
+  const { lanes, tasks, shared } = session
   let left = watches
   for (let round = 0; left.length > 0; round++) {
     if (round > 0) yield* tasks.backOff(round)
     yield* lanes.catchUp(rootGroup)
     const shares = [...split(shared.placement, relativeZxid, left)]
     left = (yield* tasks.all(
-      shares.map(([group, share]) => restoreIn(context, type, group, share)),
+      shares.map(([group, share]) => restoreIn(session, type, group, share)),
     )).flat()
   }
-  const aboveUnits = watches.filter(
-    ({ kinds, path }) => kinds === watchBit.recursive && shared.patterns.isAboveUnits(path || '/'),
-  )
-  yield* recursive.spread(aboveUnits.map(({ path }) => path))
-  handovers.isSuspended = false
-  return emptyReply()
 }
 
 /** @returns the watches that the group has not taken */
 function* restoreIn(
-  context: ConnectionContext,
+  session: ClientSession,
   type: number,
   group: GroupId,
   share: Share,
@@ -62,7 +76,7 @@ function* restoreIn(
   const refused: RestoredWatch[][] = []
   for (const [relativeZxid, watches] of share) {
     const request = encodeRestoredWatches(type, { relativeZxid, watches })
-    const reply = yield* tryAsk(context, group, request, watches)
+    const reply = yield* tryAsk(session, group, request, watches)
     if (reply === undefined || errorOf(reply) !== ErrorCode.Ok) refused.push(watches)
   }
   return refused.flat()
@@ -97,4 +111,49 @@ function positionSeen(
   const mayHaveMoved =
     record !== undefined && (record.move !== undefined || record.changedAt > checkpoint.mapZxid)
   return mayHaveMoved ? 0 : (checkpoint.positions[ownerOf(placement, unit)] ?? 0)
+}
+
+/** Undefined if the record is malformed. */
+export function decodeRestoredWatches(
+  reader: JuteReader,
+  type: number,
+  patterns: UnitPatterns,
+): RestoredWatches | undefined {
+  try {
+    const relativeZxid = reader.readLong()
+    const watches: RestoredWatch[] = []
+    for (let list = 0; list < listCount(type); list++) {
+      const count = reader.readCount()
+      if (count < 0) return undefined
+      for (let i = 0; i < count; i++) {
+        const path = string.decode(reader)
+        watches.push({ list, path, unit: patterns.unitOf(path), kinds: kindsByList[list]! })
+      }
+    }
+    return { relativeZxid, watches }
+  } catch (error) {
+    if (error instanceof JuteError) return undefined
+    throw error
+  }
+}
+
+/** A whole request. */
+function encodeRestoredWatches(
+  type: number,
+  { relativeZxid, watches }: RestoredWatches,
+): Uint8Array {
+  const writer = new JuteWriter()
+  writer.writeInt(0)
+  writer.writeInt(type)
+  writer.writeLong(relativeZxid)
+  for (let list = 0; list < listCount(type); list++)
+    paths.encode(
+      writer,
+      watches.filter((watch) => watch.list === list).map(({ path }) => path),
+    )
+  return writer.written()
+}
+
+function listCount(type: number): number {
+  return type === OpCode.setWatches2 ? 5 : 3
 }

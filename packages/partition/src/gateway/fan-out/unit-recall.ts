@@ -2,29 +2,28 @@
 import { ErrorCode, OpCode, Perms } from '@quorate/protocol'
 import { isAllowed } from '@quorate/tree'
 import { rootGroup } from '../../model/records.ts'
-import { call } from '../connection/calls.ts'
-import type { ConnectionContext } from '../connection/connection-context.ts'
+import type { ClientSession } from '../connection/client-session.ts'
+import type { RequestQueue } from '../connection/request-queue.ts'
 import type { Task } from '../connection/tasks.ts'
-import { emptyReply, failedMultiReply } from './frames.ts'
-import type { RequestClassifier } from './request-classifier.ts'
-import type { Request } from './request.ts'
+import { emptyReply, failedMultiReply } from '../routing/frames.ts'
+import type { Request } from '../routing/request.ts'
 
 /** How long the unit stays in the root group if the delete fails there after all. */
 const restMs = 5_000
 
 /** @returns the reply if the client may not delete the top node; otherwise the request is to be sent again */
 export function* recallUnit(
-  context: ConnectionContext,
-  classifier: RequestClassifier,
+  requests: RequestQueue,
+  session: ClientSession,
   request: Request,
 ): Task<Uint8Array | undefined> {
-  const { shared, lanes, tasks } = context
+  const { shared, lanes, tasks } = session
   const { unit } = request
   if (unit === undefined) return undefined
   yield* lanes.catchUp(rootGroup)
-  if (!mayDelete(context, unit)) return refusal(classifier, request)
+  if (!mayDelete(session, unit)) return refusal(requests, request)
   const reason = 'A client is deleting its top node.'
-  yield* call(context, rootGroup, 'beginMove', { unit, to: rootGroup, reason, restMs })
+  yield* session.call(rootGroup, 'beginMove', { unit, to: rootGroup, reason, restMs })
   const isReturning = (): boolean => {
     const move = shared.placement.units.get(unit)?.move
     return move?.to === rootGroup && move.phase === 'copying'
@@ -34,17 +33,15 @@ export function* recallUnit(
 }
 
 /** In a data group, the parent is only a placeholder without an ACL. */
-function mayDelete({ shared, session }: ConnectionContext, unit: string): boolean {
+function mayDelete({ shared, identities }: ClientSession, unit: string): boolean {
   const { skipAcl, anySaslUserId } = shared.options
   const acl = shared.placement.aclOf(unit.slice(0, unit.lastIndexOf('/')) || '/')
-  return (
-    skipAcl || acl === undefined || isAllowed(acl, Perms.delete, session.identities, anySaslUserId)
-  )
+  return skipAcl || acl === undefined || isAllowed(acl, Perms.delete, identities, anySaslUserId)
 }
 
-function refusal(classifier: RequestClassifier, request: Request): Uint8Array {
+function refusal(requests: RequestQueue, request: Request): Uint8Array {
   if (request.type !== OpCode.multi) return emptyReply(ErrorCode.NoAuth)
-  const operations = classifier.operationsOf(request)
+  const operations = requests.operationsOf(request)
   const index = operations.findIndex(({ type, isTopNode }) => type === OpCode.delete && isTopNode)
   return failedMultiReply({ count: operations.length, index: Math.max(0, index) }, ErrorCode.NoAuth)
 }

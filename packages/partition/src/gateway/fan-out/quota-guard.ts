@@ -5,23 +5,29 @@
  */
 import { aclList, ErrorCode, OpCode, pathRecord, Perms } from '@quorate/protocol'
 import { isAllowed, isSuper } from '@quorate/tree'
-import type { ConnectionContext } from '../connection/connection-context.ts'
+import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
-import { askOwner } from '../fan-out/group-requests.ts'
-import { emptyReply, errorOf, failedMultiReply, replyBody, requestFrame } from './frames.ts'
-import type { Request } from './request.ts'
+import {
+  emptyReply,
+  errorOf,
+  failedMultiReply,
+  replyBody,
+  requestFrame,
+} from '../routing/frames.ts'
+import type { Request } from '../routing/request.ts'
+import { askOwner } from './group-requests.ts'
 
 /**
  * @param limitedUnits for each operation of the request, the unit in which it sets a quota
  * @returns the reply if the client may not
  */
 export function* refuseQuota(
-  context: ConnectionContext,
+  session: ClientSession,
   { type }: Request,
   limitedUnits: readonly (string | undefined)[],
 ): Task<Uint8Array | undefined> {
   for (const unit of new Set(limitedUnits)) {
-    if (unit === undefined || (yield* mayPin(context, unit))) continue
+    if (unit === undefined || (yield* mayPin(session, unit))) continue
     if (type !== OpCode.multi) return emptyReply(ErrorCode.NoAuth)
     const failed = { count: limitedUnits.length, index: limitedUnits.indexOf(unit) }
     return failedMultiReply(failed, ErrorCode.NoAuth)
@@ -29,15 +35,15 @@ export function* refuseQuota(
   return undefined
 }
 
-function* mayPin(context: ConnectionContext, unit: string): Task<boolean> {
-  const { identities } = context.session
-  const { requiresAdministrator = false, options } = context.shared
+function* mayPin(session: ClientSession, unit: string): Task<boolean> {
+  const { identities } = session
+  const { requiresAdministrator = false, options } = session.shared
   if (isSuper(identities)) return true
   if (requiresAdministrator) return false
   if (options.skipAcl) return true
   // Only the unit's group has the current ACL of the top node.
   const request = requestFrame(OpCode.getACL, pathRecord, { path: unit })
-  const reply = yield* askOwner(context, unit, request)
+  const reply = yield* askOwner(session, unit, request)
   if (errorOf(reply) !== ErrorCode.Ok) return errorOf(reply) === ErrorCode.NoNode
   return isAllowed(replyBody(aclList, reply), Perms.admin, identities, options.anySaslUserId)
 }

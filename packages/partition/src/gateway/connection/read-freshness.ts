@@ -7,41 +7,40 @@
  */
 import { OpCode } from '@quorate/protocol'
 import { type GroupId, rootGroup } from '../../model/records.ts'
-import type { ConnectionContext } from '../connection/connection-context.ts'
-import type { GroupLane, Moment } from '../connection/group-lane.ts'
-import type { Request } from '../routing/request.ts'
+import type { Moment, Request } from '../routing/request.ts'
+import type { ClientSession } from './client-session.ts'
+import type { GroupLane } from './lanes.ts'
 
 export class ReadFreshness {
-  /** The last event from another group than the current one. */
-  foreignEventAt: Moment = 0
-  readonly #context: ConnectionContext
+  readonly #session: ClientSession
   #group: GroupId = rootGroup
   #changedAt: Moment = 0
+  #foreignEventAt: Moment = 0
 
-  constructor(context: ConnectionContext) {
-    this.#context = context
+  constructor(session: ClientSession) {
+    this.#session = session
+  }
+
+  /** The last event from another group than the current one. */
+  get foreignEventAt(): Moment {
+    return this.#foreignEventAt
   }
 
   /** The next request goes to this group. If that is a change, all earlier replies have been released. */
   use(group: GroupId): void {
     if (group === this.#group) return
     this.#group = group
-    this.#context.shared.counters.switches++
+    this.#session.shared.counters.switches++
     this.invalidate()
   }
 
   /** The client may have seen newer state than the current group's replica has. */
   invalidate(): void {
-    this.#changedAt = this.#context.lanes.now()
+    this.#changedAt = this.#session.lanes.now()
   }
 
   eventReleased(lane: GroupLane): void {
-    if (lane.group !== this.#group) this.foreignEventAt = this.#context.lanes.now()
-  }
-
-  /** The replica has applied a write or answered a sync, so it has all that was committed before the request was sent. */
-  committed(lane: GroupLane, request: Request): void {
-    if (request.sentAt > lane.syncedAt) lane.syncedAt = request.sentAt
+    if (lane.group !== this.#group) this.#foreignEventAt = this.#session.lanes.now()
   }
 
   needsBarrier(lane: GroupLane, request: Request): boolean {

@@ -1,0 +1,36 @@
+/** What all connections of a gateway use: its dependencies, its buffer pool and its totals. It has no state of any one connection. */
+import { Latency, type ReplyBuffers, RequestLatencies } from '@quorate/replica'
+import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
+
+export interface SharedResources extends GatewayParts {
+  readonly counters: GatewayCounters
+  readonly traffic: GatewayTraffic
+  readonly buffers: ReplyBuffers
+  /** The requests in flight of all connections. Only `RequestQueue` changes it. */
+  readonly inFlight: { count: number; bytes: number }
+  /** The held replies and events of all connections. Only `ReleaseOrder` changes it. */
+  readonly held: { bytes: number }
+}
+
+/** The requests of all of a gateway's clients. The root replica sees only a part of them, so the server reports these figures. */
+export class GatewayTraffic {
+  readonly latency: Latency = new Latency()
+  /** {@link reset} leaves these as they are. */
+  readonly requestLatencies: RequestLatencies = new RequestLatencies()
+  answeredCount = 0
+  eventCount = 0
+  /** Without the lengths of the frames. {@link reset} leaves it as it is. */
+  replyBytes = 0
+
+  answered(type: number, latencyMs: number): void {
+    this.answeredCount++
+    this.latency.record(latencyMs)
+    this.requestLatencies.record(type, latencyMs)
+  }
+
+  reset(): void {
+    this.latency.reset()
+    this.answeredCount = 0
+    this.eventCount = 0
+  }
+}
