@@ -1,4 +1,5 @@
 /** The options with which a tool reaches a command of an admin server. */
+import { wholeNumber } from '../arguments/command-line.ts'
 import { invalidOptions } from '../connection/connection-error.ts'
 import { connectionHelp, hasFlag } from '../connection/connection-flags.ts'
 import {
@@ -7,7 +8,7 @@ import {
   digestHelp,
   loadCredentials,
 } from './credentials.ts'
-import { type Messages, positiveInteger } from './data-tool.ts'
+import type { Messages } from './data-tool.ts'
 import type { Download } from './snapshot-download.ts'
 
 export const adminFlags: typeof credentialFlags &
@@ -39,7 +40,7 @@ export function adminTargetOf(
   if (hasFlag(flags, 'sasl') || hasFlag(flags, 'kerberos'))
     throw new Error('SASL is not available over HTTP. Use --digest-user or --tls-cert')
   const url = commandUrl(flags.server, hasFlag(flags, 'tls'), command)
-  return { url, timeoutMs: positiveInteger('--timeout', flags.timeout), flags }
+  return { url, timeoutMs: wholeNumber('--timeout', flags.timeout), flags }
 }
 
 /** Reads the credentials. */

@@ -2,6 +2,7 @@
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { wholeNumber } from '../arguments/command-line.ts'
 
 export interface CertificateArguments {
   /** The host names and addresses of each server. The first one names its files. */
@@ -27,9 +28,7 @@ export function parseCertificateArguments(args: readonly string[]): CertificateA
   })
   if (positionals.length === 0 && values.client === undefined)
     throw new Error('No host was given. Name each server as its server.N line does.')
-  const port = Number(values.port)
-  if (!/^\d+$/.test(values.port) || port < 1 || port > 65_535)
-    throw new Error(`Invalid --port "${values.port}": expected a whole number from 1 to 65535.`)
+  const port = wholeNumber('--port', values.port, { max: 65_535 })
   const servers = positionals.map((names) => names.split(',').map(checkedHost))
   const repeated = servers.find(([name], i) => servers.findIndex(([other]) => other === name) < i)
   if (repeated !== undefined) throw new Error(`The host ${repeated[0]} was given twice.`)

@@ -1,3 +1,5 @@
+import { CodedError } from '../terminal/coded-error.ts'
+
 /** Why `quorate certificates` or `quorate ensemble --tls` cannot write certificates. */
 export type CertificateErrorCode =
   /** The certificate directory, or a file in it, cannot be read or written. */
@@ -7,12 +9,6 @@ export type CertificateErrorCode =
   /** A file in the certificate directory was not issued by its CA, so it is not overwritten. */
   | 'CERTIFICATE_FOREIGN'
 
-export class CertificateError extends Error {
+export class CertificateError extends CodedError<CertificateErrorCode> {
   override readonly name = 'CertificateError'
-  readonly code: CertificateErrorCode
-
-  constructor(code: CertificateErrorCode, message: string, options: ErrorOptions = {}) {
-    super(message, options)
-    this.code = code
-  }
 }

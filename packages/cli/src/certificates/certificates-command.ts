@@ -1,6 +1,7 @@
 /** `quorate certificates`: writes a CA, key stores for servers and clients, and the zoo.cfg lines that use them. */
 import { isIPv6 } from 'node:net'
 import { printableText } from '@quorate/log'
+import { readCommandLine } from '../arguments/command-line.ts'
 import { type CertificateArguments, parseCertificateArguments } from './certificate-arguments.ts'
 import {
   authorityKeyName,
@@ -34,19 +35,11 @@ Exit codes: 0 success, 1 could not write the files, 2 invalid arguments.
 
 /** @returns the exit code */
 export async function run(args: readonly string[]): Promise<number> {
-  if (args.includes('--help') || args.includes('-h')) {
-    process.stdout.write(usage)
-    return 0
-  }
-  let options: CertificateArguments
-  try {
-    options = parseCertificateArguments(args)
-  } catch (error) {
-    process.stderr.write(
-      `quorate certificates: ${printableText((error as Error).message)}\nRun "quorate certificates --help" for the options.\n`,
-    )
-    return 2
-  }
+  const options = readCommandLine(
+    { name: 'certificates', usage, parse: parseCertificateArguments },
+    args,
+  )
+  if (typeof options === 'number') return options
   ignoreClosedOutput()
   try {
     await writeFiles(options)

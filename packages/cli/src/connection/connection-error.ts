@@ -1,3 +1,5 @@
+import { CodedError } from '../terminal/coded-error.ts'
+
 /** Why a command cannot use its TLS or SASL options. */
 export type ConnectionOptionErrorCode =
   /** The connection options contradict each other, lack a value, or ask for something that is not supported. */
@@ -5,14 +7,8 @@ export type ConnectionOptionErrorCode =
   /** A key store, trust store, password file, JAAS file or client configuration cannot be used. */
   | 'CONNECTION_FILE_UNUSABLE'
 
-export class ConnectionOptionError extends Error {
+export class ConnectionOptionError extends CodedError<ConnectionOptionErrorCode> {
   override readonly name = 'ConnectionOptionError'
-  readonly code: ConnectionOptionErrorCode
-
-  constructor(code: ConnectionOptionErrorCode, message: string, options: ErrorOptions = {}) {
-    super(message, options)
-    this.code = code
-  }
 }
 
 export function invalidOptions(message: string): ConnectionOptionError {

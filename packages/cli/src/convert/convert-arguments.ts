@@ -5,7 +5,6 @@ import type { ConsensusName } from '@quorate/server'
 import { parseConsensusOption } from '../arguments/consensus-option.ts'
 
 export type ConvertArguments =
-  | { readonly action: 'help' }
   | { readonly action: 'abort'; readonly paths: readonly string[] }
   | ({ readonly action: 'convert' | 'dry-run'; readonly paths: readonly string[] } & Request)
   | ({ readonly action: 'storage' } & StorageRequest)
@@ -41,10 +40,8 @@ export function parseConvertArguments(args: readonly string[]): ConvertArguments
       exchange: { type: 'string' },
       without: { type: 'string', multiple: true, default: [] },
       abort: { type: 'boolean', default: false },
-      help: { type: 'boolean', short: 'h', default: false },
     },
   })
-  if (values.help) return { action: 'help' }
   if (positionals.length === 0)
     throw new Error('No server was given. List the zoo.cfg of each one, or an ensemble directory')
   if (positionals.includes('') || values.exchange === '') throw new Error('A path is empty')

@@ -1,13 +1,14 @@
 /** `quorate convert`: changes the consensus engine of a stopped ensemble, or the storage mode of stopped servers. */
 import { printableText } from '@quorate/log'
+import { readCommandLine } from '../arguments/command-line.ts'
+import { printLines, StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 import { abortConversion, Conversion } from './conversion.ts'
 import { serversText } from './conversion-plan.ts'
-import { type ConvertArguments, parseConvertArguments, type Request } from './convert-arguments.ts'
+import { parseConvertArguments, type Request } from './convert-arguments.ts'
 import { ConvertError } from './convert-error.ts'
 import { dryRunLines, outcomeLines, planLines } from './convert-text.ts'
 import { ServerSelection } from './server-selection.ts'
 import { convertStorage } from './storage-conversion.ts'
-import { StandardOutput, type TextOutput, isOutputClosed } from '../terminal/text-output.ts'
 import { toolDisk } from '../offline/tool-disk.ts'
 
 const usage = `usage: quorate convert --to ENGINE --yes ZOO.CFG... [options]
@@ -54,19 +55,13 @@ export async function run(
   args: readonly string[],
   output: TextOutput = new StandardOutput(),
 ): Promise<number> {
-  let options: ConvertArguments
-  try {
-    options = parseConvertArguments(args)
-  } catch (error) {
-    const problem = printableText((error as Error).message).replace(/(?<![.?])$/, '.')
-    output.notice(`quorate convert: ${problem} Run "quorate convert --help" for the options.`)
-    return ExitCode.arguments
-  }
-  if (options.action === 'help') {
-    process.stdout.write(usage)
-    return ExitCode.done
-  }
-  const say = (lines: readonly string[]): void => print(output, lines)
+  const options = readCommandLine(
+    { name: 'convert', usage, parse: parseConvertArguments },
+    args,
+    output,
+  )
+  if (typeof options === 'number') return options
+  const say = (lines: readonly string[]): void => printLines(output, lines.map(printableText))
   let selection: ServerSelection | undefined
   try {
     if (options.action === 'storage') {
@@ -119,16 +114,6 @@ function abort(selection: ServerSelection, say: Say): number {
       : `Aborted: ${serversText(ids)} can start with the old engine. Abort on the other machines too, and delete every copy of the exchange directory.`,
   ])
   return ExitCode.done
-}
-
-/** A closed pipe neither interrupts the conversion nor hides its exit code. */
-function print(output: TextOutput, lines: readonly string[]): void {
-  try {
-    for (const line of lines) output.line(printableText(line))
-    output.flush()
-  } catch (error) {
-    if (!isOutputClosed(error)) throw error
-  }
 }
 
 function asConvertError(cause: unknown): ConvertError {

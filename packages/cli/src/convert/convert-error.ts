@@ -1,3 +1,5 @@
+import { CodedError } from '../terminal/coded-error.ts'
+
 /** Why a conversion cannot be planned or finished. The message says what to do. */
 export type ConvertErrorCode =
   /** A server's configuration or data cannot be read, or its data is damaged. */
@@ -15,12 +17,6 @@ export type ConvertErrorCode =
   /** A file could not be written. Fix the disk error and run the same command again. */
   | 'CONVERT_WRITE_FAILED'
 
-export class ConvertError extends Error {
+export class ConvertError extends CodedError<ConvertErrorCode> {
   override readonly name = 'ConvertError'
-  readonly code: ConvertErrorCode
-
-  constructor(code: ConvertErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message, options)
-    this.code = code
-  }
 }

@@ -1,5 +1,6 @@
 /** `quorate ensemble`: runs several servers on this machine, each its own process, as one ensemble. */
 import { printableText } from '@quorate/log'
+import { readCommandLine } from '../arguments/command-line.ts'
 import { CertificateError } from '../certificates/certificate-error.ts'
 import { observerCertificateName, ObserverSlots } from './autoscale/observer-slots.ts'
 import { EnsembleAdmin } from './ensemble-admin.ts'
@@ -49,19 +50,8 @@ Exit codes: 0 stopped, 1 could not start, 2 invalid arguments.
 
 /** @returns the exit code, when the ensemble has stopped */
 export async function run(args: readonly string[]): Promise<number> {
-  if (args.includes('--help') || args.includes('-h')) {
-    process.stdout.write(usage)
-    return 0
-  }
-  let options: EnsembleOptions
-  try {
-    options = parseEnsembleArguments(args)
-  } catch (error) {
-    process.stderr.write(
-      `quorate ensemble: ${printableText((error as Error).message)}\nRun "quorate ensemble --help" for the options.\n`,
-    )
-    return 2
-  }
+  const options = readCommandLine({ name: 'ensemble', usage, parse: parseEnsembleArguments }, args)
+  if (typeof options === 'number') return options
   // The ensemble keeps running when the disk that holds this output is full.
   ignoreClosedOutput('ENOSPC', 'EDQUOT')
   const asked = stopSignal()

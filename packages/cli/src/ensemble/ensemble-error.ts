@@ -1,3 +1,5 @@
+import { CodedError } from '../terminal/coded-error.ts'
+
 /** Why `quorate ensemble` cannot start. */
 export type EnsembleErrorCode =
   /** The options conflict with each other or with the ensemble that the data directory already holds. */
@@ -11,16 +13,6 @@ export type EnsembleErrorCode =
   /** One of the servers rejected its configuration. */
   | 'ENSEMBLE_MEMBER_REFUSED'
 
-export class EnsembleError extends Error {
+export class EnsembleError extends CodedError<EnsembleErrorCode> {
   override readonly name = 'EnsembleError'
-  readonly code: EnsembleErrorCode
-
-  constructor(
-    code: EnsembleErrorCode,
-    message: string,
-    options: { readonly cause?: unknown } = {},
-  ) {
-    super(message, options)
-    this.code = code
-  }
 }

@@ -8,6 +8,7 @@ import {
   type StorageMode,
   storageModes,
 } from '@quorate/server'
+import { wholeNumber } from '../arguments/command-line.ts'
 import { parseConsensusOption } from '../arguments/consensus-option.ts'
 
 export interface EnsembleOptions {
@@ -47,11 +48,13 @@ export function parseEnsembleArguments(args: readonly string[]): EnsembleOptions
       tls: { type: 'boolean' },
     },
   })
+  const number = (name: 'size' | 'observers' | 'client-port', min: number, max: number) =>
+    values[name] === undefined ? undefined : wholeNumber(`--${name}`, values[name], { min, max })
   return {
     folder: values['data-dir'],
-    size: whole('--size', values.size, { min: 1, max: membersMax }),
-    observers: whole('--observers', values.observers, { min: 0, max: membersMax }),
-    clientPort: whole('--client-port', values['client-port'], { min: 0, max: 65_000 }),
+    size: number('size', 1, membersMax),
+    observers: number('observers', 0, membersMax),
+    clientPort: number('client-port', 0, 65_000),
     ...(values.autoscale !== undefined && { autoscale: observerRange(values.autoscale) }),
     ...(values.storage !== undefined && { storage: storageMode(values.storage) }),
     ...(values.partitions !== undefined && { partitions: patternList(values.partitions) }),
@@ -87,15 +90,4 @@ function observerRange(text: string): ObserverRange {
   throw new Error(
     `Invalid --autoscale "${text}": expected MIN..MAX observers, such as 0..4, where MIN is at most MAX and MAX is at most ${membersMax}.`,
   )
-}
-
-function whole(
-  name: string,
-  text: string | undefined,
-  { min, max }: { readonly min: number; readonly max: number },
-): number | undefined {
-  if (text === undefined) return undefined
-  const value = Number(text)
-  if (/^\d+$/.test(text) && value >= min && value <= max) return value
-  throw new Error(`Invalid ${name} "${text}": expected a whole number from ${min} to ${max}.`)
 }

@@ -1,5 +1,6 @@
 /** The client session of `quorate export` and `import`. */
 import { parseConnectString, ZooKeeper } from '@quorate/client'
+import { wholeNumber } from '../arguments/command-line.ts'
 import {
   type CredentialFlags,
   credentialFlags,
@@ -7,7 +8,7 @@ import {
   digestHelp,
   loadCredentials,
 } from '../backup/credentials.ts'
-import { type Messages, positiveInteger } from '../backup/data-tool.ts'
+import type { Messages } from '../backup/data-tool.ts'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
 import { diagnoseTls } from '../connection/tls-diagnosis.ts'
 
@@ -40,7 +41,7 @@ export function sessionArgumentsOf(
   return {
     servers,
     chroot: parseConnectString(servers).chroot,
-    timeoutMs: positiveInteger('--timeout', timeout),
+    timeoutMs: wholeNumber('--timeout', timeout),
     flags,
   }
 }

@@ -1,6 +1,6 @@
 /** The arguments of `quorate import`. */
 import { parseArgs } from 'node:util'
-import { positiveInteger } from '../backup/data-tool.ts'
+import { wholeNumber } from '../arguments/command-line.ts'
 import { checkedPath } from '../export/export-format.ts'
 import { type SessionArguments, sessionArgumentsOf, sessionFlags } from '../export/tool-session.ts'
 import { type Existing, existingChoices } from './subtree-writer.ts'
@@ -43,7 +43,7 @@ export function parseImportArguments(args: string[]): ImportArguments {
     to: values.to === undefined ? undefined : checkedPath('path', values.to),
     existing,
     writesAcls: !values['without-acls'],
-    requestBytesMax: positiveInteger('--jute-maxbuffer', values['jute-maxbuffer']),
+    requestBytesMax: wholeNumber('--jute-maxbuffer', values['jute-maxbuffer']),
     isDryRun: values['dry-run'],
   }
 }

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util'
 import type { Zxid } from '@quorate/protocol'
 
 export interface LogArguments {
-  readonly action: 'help' | 'list' | 'verify' | 'recover' | 'chop'
+  readonly action: 'list' | 'verify' | 'recover' | 'chop'
   readonly files: readonly string[]
   readonly wantsJson: boolean
   /** The path of the copy. If undefined, the copy is written next to the input file. */
@@ -23,17 +23,15 @@ export function parseLogArguments(args: readonly string[]): LogArguments {
       recover: { type: 'boolean', default: false },
       chop: { type: 'string' },
       output: { type: 'string' },
-      help: { type: 'boolean', short: 'h', default: false },
     },
   })
-  const { verify, recover, chop, output, help } = values
+  const { verify, recover, chop, output } = values
   const parsed = {
     files: positionals,
     wantsJson: values.json,
     output,
     zxid: chop === undefined ? 0 : parseZxid('--chop', chop),
   }
-  if (help) return { ...parsed, action: 'help' }
   if (positionals.length === 0) throw new Error('No log file was given')
   if ([verify, recover, chop !== undefined].filter(Boolean).length > 1) {
     throw new Error('Use only one of --verify, --recover and --chop')

@@ -2,17 +2,13 @@
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { partitionGuardName, printableJson, printableText } from '@quorate/log'
+import { readCommandLine } from '../arguments/command-line.ts'
+import { inspectFiles } from '../offline/tool-disk.ts'
 import { copyLines, copyLog, copyToJson } from './log-copying.ts'
 import { type LogArguments, parseLogArguments } from './log-arguments.ts'
 import { listLog, listLogAsJson, verifyLog } from './log-listing.ts'
 import type { LogScan } from './log-scan.ts'
-import {
-  isOutputClosed,
-  printing,
-  StandardOutput,
-  type TextOutput,
-} from '../terminal/text-output.ts'
-import { problemText } from '../offline/tool-disk.ts'
+import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 
 const usage = `usage: quorate log FILE... [options]
 
@@ -43,30 +39,11 @@ export async function run(
   args: readonly string[],
   output: TextOutput = new StandardOutput(),
 ): Promise<number> {
-  let options: LogArguments
-  try {
-    options = parseLogArguments(args)
-  } catch (error) {
-    const hint = 'Run "quorate log --help" for the options.'
-    output.notice(
-      `quorate log: ${printableText((error as Error).message).replace(/\.$/, '')}. ${hint}`,
-    )
-    return 2
-  }
-  if (options.action === 'help') {
-    process.stdout.write(usage)
-    return 0
-  }
-  return printing(output, async () => {
-    let exitCode = 0
-    for (const file of options.files) {
-      const problem = await problemOf(file, options, output)
-      if (problem === undefined) continue
-      exitCode = 1
-      output.notice(`quorate log: ${printableText(problem)}`)
-    }
-    return exitCode
-  })
+  const options = readCommandLine({ name: 'log', usage, parse: parseLogArguments }, args, output)
+  if (typeof options === 'number') return options
+  return await inspectFiles('log', options.files, output, (file) =>
+    problemOf(file, options, output),
+  )
 }
 
 /** Runs the requested action on one file. @returns a description of its problem, if any */
@@ -75,21 +52,16 @@ async function problemOf(
   options: LogArguments,
   output: TextOutput,
 ): Promise<string | undefined> {
-  try {
-    if (options.action === 'recover' || options.action === 'chop') {
-      return await copy(file, options, output)
-    }
-    if (isPartitionGuard(file)) {
-      output.notice(
-        `quorate log: skipped ${printableText(file)}, which only marks its directory as partitioned`,
-      )
-      return undefined
-    }
-    return scan(file, options, output).problem?.message
-  } catch (error) {
-    if (isOutputClosed(error)) throw error
-    return problemText(file, error)
+  if (options.action === 'recover' || options.action === 'chop') {
+    return await copy(file, options, output)
   }
+  if (isPartitionGuard(file)) {
+    output.notice(
+      `quorate log: skipped ${printableText(file)}, which only marks its directory as partitioned`,
+    )
+    return undefined
+  }
+  return scan(file, options, output).problem?.message
 }
 
 /** The guard has the name of a log, so `log.*` matches it. */

@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import type { UnitPlace } from '@quorate/partition'
-import { type Messages, positiveInteger, runDataTool } from '../backup/data-tool.ts'
+import { wholeNumber } from '../arguments/command-line.ts'
+import { type Messages, runDataTool } from '../backup/data-tool.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { connectionHelp } from '../connection/connection-flags.ts'
 import { checkedPath } from '../export/export-format.ts'
@@ -67,7 +68,7 @@ function parse(args: string[]): MoveArguments {
     ...sessionArgumentsOf(values),
     unit: checkedPath('unit', positionals[0]),
     to: groupNumber('group', positionals[1]!),
-    waitMs: positiveInteger('--wait', values.wait),
+    waitMs: wholeNumber('--wait', values.wait),
     isJson: values.json,
   }
 }

@@ -12,7 +12,7 @@ export interface SurvivorName {
 }
 
 export interface RecoverArguments {
-  readonly action: 'help' | 'plan' | 'commit'
+  readonly action: 'plan' | 'commit'
   readonly survivors: readonly SurvivorName[]
   readonly wantsJson: boolean
   /** How many transactions of a survivor are listed. */
@@ -32,7 +32,6 @@ export function parseRecoverArguments(args: readonly string[]): RecoverArguments
       'data-dir': { type: 'string', multiple: true, default: [] },
       list: { type: 'string', default: '20' },
       json: { type: 'boolean', default: false },
-      help: { type: 'boolean', short: 'h', default: false },
     },
   })
   const { plan, commit, yes } = values
@@ -41,7 +40,6 @@ export function parseRecoverArguments(args: readonly string[]): RecoverArguments
     ...values['data-dir'].map((text) => dataName(text)),
   ]
   const parsed = { survivors, wantsJson: values.json, listedMax: countOf(values.list) }
-  if (values.help) return { ...parsed, action: 'help' }
   if (plan === commit) throw new Error('Use exactly one of --plan and --commit')
   if (survivors.length === 0)
     throw new Error('No survivor was given. List the zoo.cfg or the data directory of each one')

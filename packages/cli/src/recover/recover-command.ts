@@ -1,5 +1,6 @@
 /** `quorate recover`: plans and performs the recovery of an ensemble that has lost a majority of its voters. */
 import { printableJson } from '@quorate/log'
+import { readCommandLine } from '../arguments/command-line.ts'
 import { checkLost } from './lost-servers.ts'
 import { commitRecovery, lockSurvivors } from './commit.ts'
 import { commitLines, commitToJson } from './commit-text.ts'
@@ -49,18 +50,12 @@ export async function run(
   args: readonly string[],
   output: TextOutput = new StandardOutput(),
 ): Promise<number> {
-  let options: RecoverArguments
-  try {
-    options = parseRecoverArguments(args)
-  } catch (error) {
-    const hint = 'Run "quorate recover --help" for the options.'
-    output.notice(`quorate recover: ${(error as Error).message.replace(/\.$/, '')}. ${hint}`)
-    return ExitCode.arguments
-  }
-  if (options.action === 'help') {
-    process.stdout.write(usage)
-    return ExitCode.done
-  }
+  const options = readCommandLine(
+    { name: 'recover', usage, parse: parseRecoverArguments },
+    args,
+    output,
+  )
+  if (typeof options === 'number') return options
   return await printing(output, async () => {
     try {
       return await recover(options, output)

@@ -1,3 +1,5 @@
+import { CodedError } from '../terminal/coded-error.ts'
+
 /** Why a recovery cannot be planned or carried out. The message says what to do. */
 export type RecoverErrorCode =
   /** A survivor's files cannot be read, or its configuration is invalid. */
@@ -19,12 +21,6 @@ export type RecoverErrorCode =
   /** A file could not be written. Fix the disk error and run the same command again. */
   | 'RECOVER_WRITE_FAILED'
 
-export class RecoverError extends Error {
+export class RecoverError extends CodedError<RecoverErrorCode> {
   override readonly name = 'RecoverError'
-  readonly code: RecoverErrorCode
-
-  constructor(code: RecoverErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message, options)
-    this.code = code
-  }
 }

@@ -1,7 +1,7 @@
 /** The arguments of `quorate restore`. */
 import { parseArgs } from 'node:util'
 import type { Zxid } from '@quorate/protocol'
-import { positiveInteger } from '../backup/data-tool.ts'
+import { wholeNumber } from '../arguments/command-line.ts'
 import { parseZxid } from '../log/log-arguments.ts'
 
 export interface RestoreArguments {
@@ -49,7 +49,7 @@ export function parseRestoreArguments(args: string[]): RestoreArguments {
     logs,
     toZxid: zxid === undefined ? undefined : parseZxid('--to-zxid', zxid),
     toTimeMs: time === undefined ? undefined : parseTime(time),
-    epoch: epoch === undefined ? undefined : positiveInteger('--epoch', epoch),
+    epoch: epoch === undefined ? undefined : wholeNumber('--epoch', epoch),
     replaces: values.replace,
     isDryRun: values['dry-run'],
   }

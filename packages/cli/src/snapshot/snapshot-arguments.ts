@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 
 export interface SnapshotArguments {
-  readonly action: 'help' | 'list' | 'verify' | 'summarise'
+  readonly action: 'list' | 'verify' | 'summarise'
   readonly files: readonly string[]
   readonly wantsJson: boolean
   readonly wantsData: boolean
@@ -29,7 +29,6 @@ export function parseSnapshotArguments(args: readonly string[]): SnapshotArgumen
       verify: { type: 'boolean', default: false },
       summary: { type: 'string' },
       depth: { type: 'string' },
-      help: { type: 'boolean', short: 'h', default: false },
     },
   })
   const { verify, summary, depth, data } = values
@@ -39,7 +38,6 @@ export function parseSnapshotArguments(args: readonly string[]): SnapshotArgumen
     wantsData: data,
     summary: { path: parsePath(summary), depthMax: parseDepth(depth) },
   }
-  if (values.help) return { ...parsed, action: 'help' }
   if (positionals.length === 0) throw new Error('no snapshot file was given')
   if (verify && summary !== undefined) {
     throw new Error('--verify and --summary cannot be combined')

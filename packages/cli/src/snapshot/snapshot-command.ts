@@ -1,17 +1,13 @@
 /** `quorate snapshot`: prints, verifies and summarises snapshot files. */
 import { printableText } from '@quorate/log'
+import { readCommandLine } from '../arguments/command-line.ts'
+import { inspectFiles } from '../offline/tool-disk.ts'
 import { SupersededCheckpoint } from './checkpoint-source.ts'
 import { type SnapshotArguments, parseSnapshotArguments } from './snapshot-arguments.ts'
 import { listSnapshot, listSnapshotAsJson } from './snapshot-listing.ts'
 import { verificationText, verificationToJson, verifySnapshot } from './snapshot-verification.ts'
 import { summariseSnapshot } from './summary-listing.ts'
-import {
-  isOutputClosed,
-  printing,
-  StandardOutput,
-  type TextOutput,
-} from '../terminal/text-output.ts'
-import { problemText } from '../offline/tool-disk.ts'
+import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 
 const usage = `usage: quorate snapshot FILE... [options]
 
@@ -39,28 +35,15 @@ export async function run(
   args: readonly string[],
   output: TextOutput = new StandardOutput(),
 ): Promise<number> {
-  let options: SnapshotArguments
-  try {
-    options = parseSnapshotArguments(args)
-  } catch (error) {
-    const hint = '"quorate snapshot --help" lists the options'
-    output.notice(`quorate snapshot: ${(error as Error).message}; ${hint}`)
-    return 2
-  }
-  if (options.action === 'help') {
-    process.stdout.write(usage)
-    return 0
-  }
-  return printing(output, async () => {
-    let exitCode = 0
-    for (const file of options.files) {
-      const problem = problemOf(file, options, output)
-      if (problem === undefined) continue
-      exitCode = 1
-      output.notice(`quorate snapshot: ${printableText(problem)}`)
-    }
-    return exitCode
-  })
+  const options = readCommandLine(
+    { name: 'snapshot', usage, parse: parseSnapshotArguments },
+    args,
+    output,
+  )
+  if (typeof options === 'number') return options
+  return await inspectFiles('snapshot', options.files, output, (file) =>
+    problemOf(file, options, output),
+  )
 }
 
 /** Runs the requested action on one file. @returns a description of its problem, if any */
@@ -78,9 +61,7 @@ function problemOf(
     else listSnapshot(file, output, options)
     return undefined
   } catch (error) {
-    if (isOutputClosed(error)) throw error
-    if (options.action !== 'verify' || !(error instanceof SupersededCheckpoint))
-      return problemText(file, error)
+    if (options.action !== 'verify' || !(error instanceof SupersededCheckpoint)) throw error
     output.notice(
       `quorate snapshot: skipped ${printableText(file)}, whose checkpoint newer ones have replaced`,
     )

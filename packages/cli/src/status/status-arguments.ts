@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util'
 import { parseConnectString } from '@quorate/client'
 import type { HostPort } from '@quorate/protocol'
+import { wholeNumber } from '../arguments/command-line.ts'
 import {
   type ConnectionFlags,
   connectionFlags,
@@ -60,15 +61,9 @@ export function parseStatusArguments(args: readonly string[]): StatusArguments {
   return {
     addresses,
     isJson: json,
-    timeoutMs: integer('--timeout', timeout, 1, 600_000),
-    lagMax: integer('--max-lag', lagMax, 0, 4_294_967_295),
+    timeoutMs: wholeNumber('--timeout', timeout, { max: 600_000 }),
+    lagMax: wholeNumber('--max-lag', lagMax, { min: 0, max: 4_294_967_295 }),
     discovers: !isListOnly,
     connection,
   }
-}
-
-function integer(option: string, text: string, min: number, max: number): number {
-  const value = /^\d+$/.test(text) ? Number(text) : Number.NaN
-  if (value >= min && value <= max) return value
-  throw new Error(`${option} must be an integer from ${min} to ${max}, but is "${text}".`)
 }

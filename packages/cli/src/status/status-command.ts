@@ -1,14 +1,15 @@
 /** `quorate status`: the state of every member of an ensemble, with an exit code for scripts. */
 import { printableText } from '@quorate/log'
+import { readCommandLine } from '../arguments/command-line.ts'
 import { ConnectionOptionError } from '../connection/connection-error.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { diagnoseTls } from '../connection/tls-diagnosis.ts'
+import { printLines, StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 import { assess, type Health } from './assessment.ts'
 import { surveyAutopilot } from './autopilot-survey.ts'
 import { parseStatusArguments, type StatusArguments, usage } from './status-arguments.ts'
 import { statusJson, statusLines } from './status-report.ts'
 import { surveyEnsemble } from './survey.ts'
-import { isOutputClosed, StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 
 const exitCodes: Readonly<Record<Health, number>> = {
   healthy: 0,
@@ -22,18 +23,13 @@ export async function run(
   args: readonly string[],
   output: TextOutput = new StandardOutput(),
 ): Promise<number> {
-  if (args.includes('--help') || args.includes('-h')) {
-    process.stdout.write(usage)
-    return 0
-  }
   const notice = (text: string): void => output.notice(`quorate status: ${printableText(text)}`)
-  let options: StatusArguments
-  try {
-    options = parseStatusArguments(args)
-  } catch (error) {
-    notice(`${(error as Error).message} See "quorate status --help".`)
-    return 2
-  }
+  const options = readCommandLine(
+    { name: 'status', usage, parse: parseStatusArguments },
+    args,
+    output,
+  )
+  if (typeof options === 'number') return options
   try {
     return await report(options, output, notice)
   } catch (error) {
@@ -63,12 +59,6 @@ async function report(
   }
   const autopilot = await surveyAutopilot(survey.members, security, options.timeoutMs)
   const shown = { ...status, notes, autopilot }
-  try {
-    for (const line of options.isJson ? [statusJson(shown)] : statusLines(shown)) output.line(line)
-    output.flush()
-  } catch (error) {
-    // The exit code reports the health even if nobody reads the output.
-    if (!isOutputClosed(error)) throw error
-  }
+  printLines(output, options.isJson ? [statusJson(shown)] : statusLines(shown))
   return exitCodes[status.health]
 }

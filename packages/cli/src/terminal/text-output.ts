@@ -29,6 +29,22 @@ export async function printing(output: TextOutput, work: () => Promise<number>):
   }
 }
 
+/** Prints and flushes. A closed pipe neither interrupts the command nor hides its exit code. */
+export function printLines(output: TextOutput, lines: Iterable<string>): void {
+  unlessClosed(() => {
+    for (const line of lines) output.line(line)
+    output.flush()
+  })
+}
+
+export function unlessClosed(print: () => void): void {
+  try {
+    print()
+  } catch (error) {
+    if (!isOutputClosed(error)) throw error
+  }
+}
+
 /** Also checks the error's chain of causes. */
 export function isOutputClosed(error: unknown): boolean {
   if (error instanceof OutputClosedError) return true
