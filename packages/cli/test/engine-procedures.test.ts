@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { run } from '../src/convert/convert-command.ts'
-import { scratchFolder } from './ensemble/scratch-folder.ts'
+import { scratchFolder } from './scratch-folder.ts'
 import { LostMajority } from './recover/lost-majority.ts'
 import { runTool } from './tool-run.ts'
 

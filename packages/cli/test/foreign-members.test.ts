@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, describe, it } from 'node:test'
 import { consensusNames, readConfigFile, resolveConfig } from '@quorate/server'
 import { checkReport } from '../src/server/check-report.ts'
-import { scratchFolder } from './ensemble/scratch-folder.ts'
+import { scratchFolder } from './scratch-folder.ts'
 import { LostMajority } from './recover/lost-majority.ts'
 
 const scratch = scratchFolder()

@@ -1,7 +1,6 @@
 /** The offline tools that would change only the root group of a partitioned directory. */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import { rethrow, writePartitionMarker } from '@quorate/log'
@@ -9,11 +8,11 @@ import { run as convert } from '../src/convert/convert-command.ts'
 import { run as recover } from '../src/recover/recover-command.ts'
 import { toolDisk } from '../src/offline/tool-disk.ts'
 import { freePorts } from '../../../harness/ports.ts'
+import { scratchFolder } from './scratch-folder.ts'
 import { runTool } from './tool-run.ts'
 
 it('convert and recover refuse a partitioned directory', async (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-partitioned-'))
-  t.after(() => rmSync(root, { recursive: true }))
+  const root = scratchFolder()
   const [dataDir, zooCfg] = [join(root, 'data'), join(root, 'zoo.cfg')]
   const [clientPort, ...ports] = await freePorts(5)
   const servers = [1, 2].map((id) => `server.${id}=127.0.0.1:${ports[id - 1]}:${ports[id + 1]}\n`)

@@ -35,9 +35,14 @@ export function readCommandLine<A>(
 export function wholeNumber(
   option: string,
   text: string,
-  { min = 1, max = 2 ** 31 - 1 } = {},
+  { min = 1, max = 2 ** 31 - 1 }: { readonly min?: number; readonly max?: number } = {},
 ): number {
   const value = Number(text)
   if (/^\d+$/.test(text) && value >= min && value <= max) return value
   throw new Error(`Invalid ${option} "${text}": expected a whole number from ${min} to ${max}.`)
+}
+
+/** Quotes a word for a command line that the user is to paste into a shell. */
+export function shellWord(word: string): string {
+  return /^[\w%+,./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -19,9 +19,8 @@ import type { RecordableHistogram } from 'node:perf_hooks'
 import { withTimedProgress } from '../terminal/polled-progress.ts'
 import { ensureKeys, KeySpace } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
-import { type Address, encodeRequest, RawSession } from './raw-session.ts'
+import { type Address, encodeRequest, RawSession, within } from './raw-session.ts'
 import { sampleUsage, type Usage, usageBetween } from './usage.ts'
-import { within } from './within.ts'
 
 export interface OutageOptions {
   readonly servers: readonly Address[]
@@ -49,7 +48,7 @@ export interface OutageResult {
 }
 
 /** How long a writer waits for an answer before it tries another server. */
-const patienceMs = 500
+const waitMs = 500
 const pauseMs = 5
 
 /** @throws Error when a server has lost an acknowledged write */
@@ -134,7 +133,7 @@ class Writer {
     const { servers } = this.#options
     try {
       const server = servers[this.#server % servers.length]!
-      return await RawSession.open(server, { connectTimeoutMs: patienceMs })
+      return await RawSession.open(server, { connectTimeoutMs: waitMs })
     } catch {
       this.refusedCount++
       return undefined
@@ -146,11 +145,11 @@ class Writer {
     try {
       while (performance.now() < endMs) {
         const sentAtMs = performance.now()
-        const reply = await within(patienceMs, session.call(this.#nextWrite()))
+        const reply = await within(waitMs, session.call(this.#nextWrite()))
         this.#acknowledge(sentAtMs, performance.now())
         this.version = statResponse.decode(reply!).stat.version
       }
-      await within(patienceMs, session.close())
+      await within(waitMs, session.close())
     } catch {
       // A write that the server refused also counts as ambiguous, because the client cannot tell the difference.
       if (this.written > this.acknowledged) this.ambiguousCount++
@@ -176,7 +175,7 @@ class Writer {
 async function verify(server: Address, writers: readonly Writer[]): Promise<boolean> {
   let session: RawSession
   try {
-    session = await RawSession.open(server, { connectTimeoutMs: 2 * patienceMs })
+    session = await RawSession.open(server, { connectTimeoutMs: 2 * waitMs })
   } catch {
     return false
   }

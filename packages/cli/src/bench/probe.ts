@@ -1,7 +1,6 @@
 /** Waits until a server accepts a session and answers a read. */
 import { getDataResponse, OpCode, pathWatchRequest } from '@quorate/protocol'
-import { type Address, encodeRequest, RawSession } from './raw-session.ts'
-import { within } from './within.ts'
+import { type Address, encodeRequest, RawSession, within } from './raw-session.ts'
 
 export interface ProbeOptions {
   readonly servers: readonly Address[]

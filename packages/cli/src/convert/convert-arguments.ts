@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { ConsensusName } from '@quorate/server'
+import { shellWord } from '../arguments/command-line.ts'
 import { parseConsensusOption } from '../arguments/consensus-option.ts'
 
 export type ConvertArguments =
@@ -76,7 +77,7 @@ export function parseConvertArguments(args: readonly string[]): ConvertArguments
     ...paths,
   ]
   const action = values['dry-run'] ? 'dry-run' : 'convert'
-  return { action, paths, to, without, exchange, command: command.map(quoted).join(' ') }
+  return { action, paths, to, without, exchange, command: command.map(shellWord).join(' ') }
 }
 
 function requireConfirmation(isConfirmed: boolean): void {
@@ -90,8 +91,4 @@ function serverIdsOf(lists: readonly string[]): readonly number[] {
   if (wrong !== undefined)
     throw new Error(`Invalid --without "${wrong}": expected server ids, such as 3 or 4,5`)
   return [...new Set(texts.map(Number))].toSorted((a, b) => a - b)
-}
-
-function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 }

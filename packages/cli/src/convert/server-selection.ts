@@ -19,7 +19,7 @@ import { editConfigFile, withClusterId } from '../offline/config-edit.ts'
 import { EnsembleError } from '../ensemble/ensemble-error.ts'
 import { EnsembleFolder, planName } from '../ensemble/ensemble-folder.ts'
 import { editOwnZooCfg, planOf } from '../ensemble/ensemble-plan.ts'
-import { isAnswered } from '../recover/lost-servers.ts'
+import { acceptsConnection } from '../recover/lost-servers.ts'
 import { readOnlyDisk } from '../recover/survivor.ts'
 import type { EngineSettings } from './conversion.ts'
 import { contradiction } from './conversion-plan.ts'
@@ -66,7 +66,7 @@ export class ServerSelection {
   async checkPortsClosed(): Promise<void> {
     for (const { serverId, committed } of this.#servers) {
       for (const { host, port } of committed.memberById.get(serverId)!.electionAddresses) {
-        if (!(await isAnswered(host === '0.0.0.0' ? '127.0.0.1' : host, port))) continue
+        if (!(await acceptsConnection(host === '0.0.0.0' ? '127.0.0.1' : host, port))) continue
         throw new ConvertError(
           'CONVERT_SERVER_RUNS',
           `Server ${serverId} seems to be running: its election port ${host}:${port} accepts connections. Stop the whole ensemble first.`,

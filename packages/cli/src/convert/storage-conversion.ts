@@ -32,7 +32,7 @@ import {
 import { editConfigFile } from '../offline/config-edit.ts'
 import type { EnsembleFolder } from '../ensemble/ensemble-folder.ts'
 import { editOwnZooCfg, planOf } from '../ensemble/ensemble-plan.ts'
-import { isAnswered } from '../recover/lost-servers.ts'
+import { acceptsConnection } from '../recover/lost-servers.ts'
 import { startProgress } from '../terminal/progress.ts'
 import { toolDisk } from '../offline/tool-disk.ts'
 import type { StorageRequest } from './convert-arguments.ts'
@@ -113,7 +113,7 @@ async function checkStopped({ config }: Server): Promise<void> {
     locking(config.ensemble?.serverId, () => DataLock.checkFree(directory))
   const { clientAddress = '0.0.0.0', clientPort: port } = config
   const host = clientAddress === '0.0.0.0' ? '127.0.0.1' : clientAddress
-  if (port === 0 || !(await isAnswered(host, port))) return
+  if (port === 0 || !(await acceptsConnection(host, port))) return
   throw new ConvertError(
     'CONVERT_SERVER_RUNS',
     `The server in ${config.dataDir} seems to be running: its client port ${host}:${port} accepts connections. Stop it first.`,

@@ -28,23 +28,23 @@ const peerPorts = { min: 10_000, max: 32_000 } as const
 const defaultSize = 3
 
 /** Members whose supervisor was killed may still be shutting down. */
-const portPatienceMs = 5_000
+const portWaitMs = 5_000
 const pollMs = 100
 
 /**
- * @param patienceMs how long to wait for client ports that are taken
+ * @param waitMs how long to wait for client ports that are taken
  * @throws EnsembleError ENSEMBLE_CONTRADICTION, ENSEMBLE_PORT_TAKEN
  */
 export async function choosePlan(
   options: EnsembleOptions,
   kept: EnsemblePlan | undefined,
-  patienceMs: number = portPatienceMs,
+  waitMs: number = portWaitMs,
 ): Promise<EnsemblePlan> {
-  if (kept !== undefined) checkWishes(options, kept)
+  if (kept !== undefined) checkRequestedOptions(options, kept)
   const ports = new PortChoice()
   try {
     const plan =
-      kept === undefined ? await newPlan(options, ports) : await samePlan(kept, ports, patienceMs)
+      kept === undefined ? await newPlan(options, ports) : await samePlan(kept, ports, waitMs)
     if (options.autoscale !== undefined) checkScalable(plan)
     const { tls = plan.tls, storage = plan.storage } = options
     return planOf(plan.members, plan.consensus ?? 'zab', tls, storage, partitionsOf(options, kept))
@@ -64,7 +64,7 @@ function partitionsOf(options: EnsembleOptions, kept?: EnsemblePlan): EnsemblePl
   )
 }
 
-function checkWishes(options: EnsembleOptions, kept: EnsemblePlan): void {
+function checkRequestedOptions(options: EnsembleOptions, kept: EnsemblePlan): void {
   checkConsensus(options, kept)
   const size = voterCount(kept)
   const observers = kept.members.length - size
@@ -150,9 +150,9 @@ async function clientPortOf(
 async function samePlan(
   kept: EnsemblePlan,
   ports: PortChoice,
-  patienceMs: number,
+  waitMs: number,
 ): Promise<EnsemblePlan> {
-  const deadline = performance.now() + patienceMs
+  const deadline = performance.now() + waitMs
   for (const { clientPort } of kept.members) {
     while (!(await ports.take(clientPort))) {
       if (performance.now() > deadline) throw portTaken(clientPort)

@@ -14,8 +14,7 @@ import type { MemberFiles } from './ensemble-folder.ts'
 import type { MemberPlan } from './ensemble-plan.ts'
 import { memberMode } from './member-mode.ts'
 import { loopback } from './port-choice.ts'
-import { RestartDelay } from './restart-delay.ts'
-import { statusWordArguments } from './status-words.ts'
+import { statusWordArguments } from './user-settings.ts'
 
 export interface MemberOptions {
   readonly plan: MemberPlan
@@ -38,7 +37,7 @@ const pollMs = 50
 const reminderMs = 10_000
 /** A longer log is rotated when the server starts. */
 const logLengthMax = 16 * 1_024 * 1_024
-const lastWordsLengthMax = 4_096
+const lastOutputLengthMax = 4_096
 
 export class SupervisedMember {
   readonly plan: MemberPlan
@@ -131,7 +130,7 @@ export class SupervisedMember {
     const ended = new AbortController()
     void death.then(() => ended.abort())
     const serving = this.#awaitServing(ended.signal, life)
-    const reason = (await death) + lastWords(log, logLength)
+    const reason = (await death) + lastOutput(log, logLength)
     const servingSince = await serving
     this.#child = undefined
     this.#mode = undefined
@@ -244,21 +243,43 @@ function lengthOf(file: string): number {
 }
 
 /** The server's last `quorate server:` error message, as opposed to its log entries. Empty if there is none. */
-function lastWords(log: string, start: number): string {
+function lastOutput(log: string, start: number): string {
   const length = lengthOf(log)
   // The log may have been deleted or truncated in the meantime.
   if (length <= start) return ''
-  const text = readEnd(log, Math.max(start, length - lastWordsLengthMax))
+  const text = readEnd(log, Math.max(start, length - lastOutputLengthMax))
   const line = text.split('\n').findLast((each) => each.startsWith('quorate server: '))
   return line === undefined ? '' : `: "${line.slice('quorate server: '.length)}"`
 }
 
 function readEnd(file: string, start: number): string {
-  const bytes = Buffer.alloc(lastWordsLengthMax)
+  const bytes = Buffer.alloc(lastOutputLengthMax)
   const descriptor = openSync(file, 'r')
   try {
     return bytes.toString('utf8', 0, readSync(descriptor, bytes, 0, bytes.length, start))
   } finally {
     closeSync(descriptor)
+  }
+}
+
+/**
+ * The delay before a dead member is restarted. It starts at 250 ms, because the other members wait for it, and then doubles, so that a
+ * member that keeps failing does not take CPU time from the others.
+ */
+const firstMs = 250
+const maxMs = 30_000
+
+/** A member that has served this long counts as healthy, which resets the delay. */
+const healthyAfterMs = 30_000
+
+export class RestartDelay {
+  #nextMs = firstMs
+
+  /** @param servedMs how long the member has served before it died */
+  after(servedMs: number): number {
+    if (servedMs >= healthyAfterMs) this.#nextMs = firstMs
+    const delayMs = this.#nextMs
+    this.#nextMs = Math.min(maxMs, delayMs * 2)
+    return delayMs
   }
 }

@@ -1,4 +1,4 @@
-/** Finds out whether the user has configured a key for a server of `quorate ensemble`. An argument would override such a setting. */
+/** Default settings for the servers of `quorate ensemble`. They are passed as arguments, and so must be left out if the user has set the key. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -24,4 +24,23 @@ function mentions(file: string, key: string): boolean {
     .replaceAll('\0', '')
     .split(/[\r\n]/)
   return lines.some((line) => line.includes(key) && !/^\s*[#!]/.test(line))
+}
+
+/**
+ * Enables the read-only four-letter words for the servers of `quorate ensemble`, because status pages such as Solr's need them. They are
+ * passed as an argument instead of being written to zoo.cfg, so that they also apply to a file that was edited or reconfigured.
+ */
+const whitelistKey = '4lw.commands.whitelist'
+/** All words except `crst`, `srst` and `stmk`, which change the server's state. */
+const readOnlyWords =
+  'auto,conf,cons,dirs,dump,envi,gtmk,hash,isro,mntr,ruok,srvr,stat,wchc,wchp,wchs'
+
+/** @returns arguments for `quorate server`; none if the user has set a whitelist, which an argument would override */
+export function statusWordArguments(
+  directory: string,
+  environment: NodeJS.ProcessEnv = process.env,
+): readonly string[] {
+  return isSetByUser(whitelistKey, directory, environment)
+    ? []
+    : ['--set', `${whitelistKey}=${readOnlyWords}`]
 }

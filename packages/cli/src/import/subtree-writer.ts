@@ -75,7 +75,7 @@ export class SubtreeWriter {
 
   async #put(node: ExportedNode, grant: Acl | undefined): Promise<void> {
     const { path, data, acl = openAcl, type, ttl } = node
-    if (path === '/') return this.#meetExisting(node)
+    if (path === '/') return this.#handleExisting(node)
     try {
       await this.#zk.create(path, data, {
         acl: grant === undefined ? acl : [...acl, grant],
@@ -90,7 +90,7 @@ export class SubtreeWriter {
       const exists =
         hasCode(error, 'NodeExists') ||
         (hasCode(error, 'NoAuth') && (await nodeExists(this.#zk, path)))
-      if (exists) return this.#meetExisting(node)
+      if (exists) return this.#handleExisting(node)
       throw error
     }
     this.createdCount++
@@ -98,7 +98,7 @@ export class SubtreeWriter {
   }
 
   /** Writes only what differs, so that a repeated import fires no watches. */
-  async #meetExisting({ path, data, acl }: ExportedNode): Promise<void> {
+  async #handleExisting({ path, data, acl }: ExportedNode): Promise<void> {
     if (this.#existing === 'overwrite') {
       const [value, secured] = await Promise.all([
         unlessDenied(this.#zk.get(path)),

@@ -90,14 +90,14 @@ function work(options: MoveArguments, messages: Messages, output: TextOutput): P
       )
     }
     let from: number | undefined
-    let place = await patiently(pause, async () => {
+    let place = await withRetries(pause, async () => {
       const before = await ask(zk, 'unit', { unit })
       from = before.move?.to === to ? before.move.from : before.group
       return ask(zk, 'move', { unit, to })
     })
     while (place.move?.to === to) {
       await pause('The move continues. Follow it with "quorate partitions list".')
-      place = await patiently(pause, () => ask(zk, 'unit', { unit }))
+      place = await withRetries(pause, () => ask(zk, 'unit', { unit }))
     }
     if (place.group !== to) {
       const message = `The move was abandoned, and ${unit} is in group ${place.group}. The log of the root group's leader has the reason.`
@@ -111,7 +111,7 @@ function work(options: MoveArguments, messages: Messages, output: TextOutput): P
 }
 
 /** Repeats a request during an election or another move of the unit, and while the target lacks replicas. */
-async function patiently(
+async function withRetries(
   pause: (state: string) => Promise<void>,
   request: () => Promise<UnitPlace>,
 ): Promise<UnitPlace> {

@@ -12,7 +12,7 @@ export async function checkLost(lost: readonly Member[]): Promise<void> {
       (address) => ({ id, ...address }),
     ),
   )
-  const answers = await Promise.all(places.map(({ host, port }) => isAnswered(host, port)))
+  const answers = await Promise.all(places.map(({ host, port }) => acceptsConnection(host, port)))
   const found = places.find((_, index) => answers[index])
   if (found === undefined) return
   throw new RecoverError(
@@ -22,7 +22,7 @@ export async function checkLost(lost: readonly Member[]): Promise<void> {
 }
 
 /** Whether the address accepts a connection. */
-export function isAnswered(host: string, port: number): Promise<boolean> {
+export function acceptsConnection(host: string, port: number): Promise<boolean> {
   // A server line may omit the client host. Connecting to the wildcard address would reach this machine, not the lost server.
   if (host === '0.0.0.0' || host === '::') return Promise.resolve(false)
   return new Promise((resolve) => {

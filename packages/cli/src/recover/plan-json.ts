@@ -1,7 +1,7 @@
 /** The plan as one JSON object, with zxids as hexadecimal strings. */
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Membership } from '@quorate/server'
-import type { LoneTransactions } from './lone-transactions.ts'
+import type { UniqueTransactions } from './unique-transactions.ts'
 import { isReconfigEnabled, type PlanReport } from './plan-report.ts'
 import { epochGap } from './recovery-plan.ts'
 import type { Survivor } from './survivor.ts'
@@ -15,7 +15,7 @@ export function planToJson(plan: PlanReport): Readonly<Record<string, unknown>> 
     survivors: plan.survivors.map(survivorToJson),
     lost: plan.lost.map(({ id, isVoter }) => ({ serverId: id, votes: isVoter })),
     lastCommonZxid: plan.commonZxid === undefined ? null : hex(plan.commonZxid),
-    notOnAllSurvivors: plan.lone.map(loneToJson),
+    notOnAllSurvivors: plan.lone.map(uniqueToJson),
     ...(!plan.hasQuorum && {
       startFrom: plan.start.serverId,
       lastZxid: hex(plan.start.history.lastZxid),
@@ -52,7 +52,7 @@ function membershipToJson({ version, text, quorums }: Membership) {
   return { version: hex(version), voters: quorums.voterIds, text }
 }
 
-function loneToJson({ firstZxid, lastZxid, listed, ...rest }: LoneTransactions) {
+function uniqueToJson({ firstZxid, lastZxid, listed, ...rest }: UniqueTransactions) {
   return {
     ...rest,
     firstZxid: hex(firstZxid),

@@ -1,10 +1,10 @@
 /** A recovery plan with the additional details that its report shows. */
-import { type LoneTransactions, transactionsAfter } from './lone-transactions.ts'
+import { type UniqueTransactions, transactionsAfter } from './unique-transactions.ts'
 import type { RecoveryPlan } from './recovery-plan.ts'
 
 export interface PlanReport extends RecoveryPlan {
   /** The transactions that some survivors lack, starting with those of the chosen history. */
-  readonly lone: readonly LoneTransactions[]
+  readonly lone: readonly UniqueTransactions[]
 }
 
 export function reportOf(plan: RecoveryPlan, listedMax: number): PlanReport {

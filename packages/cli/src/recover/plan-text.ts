@@ -3,7 +3,7 @@ import { printableJson } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Member, Membership } from '@quorate/server'
 import { fencingLines } from './fencing-text.ts'
-import type { LoneTransactions } from './lone-transactions.ts'
+import type { UniqueTransactions } from './unique-transactions.ts'
 import { hasSameHistory } from './new-membership.ts'
 import { type PlanReport, survivorArguments } from './plan-report.ts'
 import { epochGap } from './recovery-plan.ts'
@@ -16,7 +16,7 @@ export function planLines(plan: PlanReport): readonly string[] {
     ...lines,
     ...lossLines(plan),
     '',
-    ...loneLines(plan),
+    ...uniqueLines(plan),
     ...commitLines(plan),
     '',
     ...fencingLines(plan),
@@ -101,16 +101,16 @@ function lossLines({ start, commonZxid, isRepeated, lost }: PlanReport): readonl
   ]
 }
 
-function loneLines({ lone, start }: PlanReport): readonly string[] {
+function uniqueLines({ lone, start }: PlanReport): readonly string[] {
   if (lone.length === 0) return []
   return lone.flatMap((transactions) => {
     const isKept = transactions.serverId === start.serverId
-    return [...loneText(transactions, isKept, start), '']
+    return [...uniqueText(transactions, isKept, start), '']
   })
 }
 
-function loneText(
-  { serverId, count, firstZxid, lastZxid, listed, isComplete }: LoneTransactions,
+function uniqueText(
+  { serverId, count, firstZxid, lastZxid, listed, isComplete }: UniqueTransactions,
   isKept: boolean,
   start: Survivor,
 ): readonly string[] {

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { DataLock, lockDirectories, type Releasable } from '@quorate/server'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
 import { configFilesIn, openFolder } from '../convert/server-selection.ts'
-import { isAnswered } from '../recover/lost-servers.ts'
+import { acceptsConnection } from '../recover/lost-servers.ts'
 import { toolDisk } from '../offline/tool-disk.ts'
 import type { RestoreArguments } from './restore-arguments.ts'
 import { configuredTargets, outputTargets } from './restore-targets.ts'
@@ -34,7 +34,7 @@ export class StoppedServers {
       translating(() => [dataDir, dataLogDir].forEach((directory) => DataLock.checkFree(directory)))
       // Apache ZooKeeper takes no lock, so a running one shows only by its election port.
       for (const { host, port } of output === undefined ? (member?.electionAddresses ?? []) : [])
-        if (await isAnswered(host === '0.0.0.0' ? '127.0.0.1' : host, port))
+        if (await acceptsConnection(host === '0.0.0.0' ? '127.0.0.1' : host, port))
           throw running(`The election port ${host}:${port} accepts connections`)
     }
   }

@@ -14,7 +14,6 @@ import {
   startServer,
   usesHttp,
 } from '@quorate/server'
-import { stopWithStdin } from '../ensemble/stop-with-stdin.ts'
 import { checkReport, warningLines } from './check-report.ts'
 import { parseServerArguments, usage, UsageError } from './server-arguments.ts'
 import { stopSignals } from '../terminal/signals.ts'
@@ -27,6 +26,7 @@ const endsWithinMs = 5_000
 /** @returns the exit code, after the server has stopped */
 export async function run(args: readonly string[]): Promise<number> {
   let resolved: ResolvedConfig
+  let stopsWithStdin: boolean
   try {
     const command = parseServerArguments(args)
     if (command === 'help') {
@@ -39,26 +39,28 @@ export async function run(args: readonly string[]): Promise<number> {
       process.stdout.write(text)
       return exitCode
     }
-    if (command.stopsWithStdin) stopWithStdin()
+    stopsWithStdin = command.stopsWithStdin
   } catch (error) {
     if (!(error instanceof ConfigError) && !(error instanceof UsageError)) throw error
     const warnings = error instanceof ConfigError ? warningLines(error.notices) : ''
     process.stderr.write(`${warnings}quorate server: ${error.message} (${error.code})\n`)
     return ExitCode.invalidInvocation
   }
-  return await serve(resolved)
+  return await serve(resolved, stopRequest(stopsWithStdin))
 }
 
-async function serve({ config, notices, settings }: ResolvedConfig): Promise<number> {
+async function serve(
+  { config, notices, settings }: ResolvedConfig,
+  asked: Promise<string>,
+): Promise<number> {
   const output = new ServerLog(config.logLevel)
   const log: ServerLog<LogCode> = output
-  const asked = stopSignal()
   process.on('SIGQUIT', () => reportQuit(log))
   for (const { level, code, message } of notices) output.write({ level, code, message })
   let running: Running
   try {
     const started = await Promise.race([start({ config, settings, log }), asked])
-    if (typeof started === 'string') return await leaveStart(started, log)
+    if (typeof started === 'string') return await exitDuringStartup(started, log)
     running = started
   } catch (error) {
     if (!(error instanceof ServerError)) throw error
@@ -137,10 +139,25 @@ function exitAtOnce(exitCode: number): never {
   process.exit(exitCode)
 }
 
-/** Resolves with the first stop signal. Repeating that signal ends the process immediately. */
-function stopSignal(): Promise<string> {
+/**
+ * Resolves with the first stop signal. A second SIGINT or SIGTERM, in any combination, ends the process immediately. SIGHUP and the end of
+ * standard input never do, because they often accompany another signal.
+ *
+ * @param stopsWithStdin whether the end of standard input counts as SIGTERM. The supervisor holds the other end of that pipe, and the
+ *   operating system closes it however the supervisor exits, so no server is orphaned.
+ */
+function stopRequest(stopsWithStdin: boolean): Promise<string> {
   return new Promise((resolve) => {
-    for (const signal of stopSignals) process.once(signal, () => resolve(signal))
+    const stop = (signal: NodeJS.Signals): void => {
+      if (signal !== 'SIGHUP') process.off('SIGINT', stop).off('SIGTERM', stop)
+      resolve(signal)
+    }
+    for (const signal of stopSignals) process.on(signal, stop)
+    if (!stopsWithStdin) return
+    const ended = (): void => resolve('SIGTERM')
+    process.stdin.once('end', ended).once('error', ended).resume()
+    // The pipe must not keep the process alive after the server has stopped. Only pipes and terminals have `unref`.
+    if (typeof process.stdin.unref === 'function') process.stdin.unref()
   })
 }
 
@@ -152,7 +169,7 @@ function reportQuit(log: ServerLog<LogCode>): void {
 }
 
 /** Exits during startup, as with kill -9. No client is served yet and recovery may take long; the next start recovers as after a crash. */
-async function leaveStart(signal: string, log: ServerLog<LogCode>): Promise<never> {
+async function exitDuringStartup(signal: string, log: ServerLog<LogCode>): Promise<never> {
   const message = `Received ${signal} during startup. Stopping.`
   log.write({ level: 'info', code: 'SERVER_STOPPING', message })
   await flush(log, ExitCode.finished)

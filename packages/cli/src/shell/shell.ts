@@ -28,7 +28,7 @@ export class Shell implements ShellControl, CommandContext {
   readonly output: ShellOutput
   readonly #options: ShellOptions
   /** Whether session state changes are printed like watch events. */
-  readonly #tellsState: boolean
+  readonly #printsState: boolean
   readonly history: CommandHistory = new CommandHistory()
   #servers: string
   #client: Client
@@ -40,7 +40,7 @@ export class Shell implements ShellControl, CommandContext {
   constructor(options: ShellOptions, output: ShellOutput, tellsState: boolean) {
     this.#options = options
     this.output = output
-    this.#tellsState = tellsState
+    this.#printsState = tellsState
     this.#servers = options.servers
     this.#client = this.#newClient(options.servers)
   }
@@ -177,7 +177,7 @@ export class Shell implements ShellControl, CommandContext {
     client.on('change', (change) => this.#tell(changeText(change)))
     client.on('unreachable', ({ message }) => void this.#reportUnreachable(message))
     client.on('state', ({ state }) => {
-      const text = this.#tellsState ? stateText(state, client.isReadOnly) : undefined
+      const text = this.#printsState ? stateText(state, client.isReadOnly) : undefined
       if (text !== undefined) this.#tell(text)
     })
     return client
@@ -188,7 +188,7 @@ export class Shell implements ShellControl, CommandContext {
     const isGuess = message.includes('did not establish a session')
     if (isGuess && (await this.#explainTlsFailure())) return
     // On a terminal, start a new line after the prompt.
-    this.output.notice(this.#tellsState ? `\n${message}` : message)
+    this.output.notice(this.#printsState ? `\n${message}` : message)
     this.#afterEvent()
     await this.#explainTlsFailure()
   }
@@ -210,10 +210,10 @@ export class Shell implements ShellControl, CommandContext {
     if (findings.length === 0 || client.sessionId !== undefined) return false
     this.output.notice(printableText(findings[0]!))
     this.#afterEvent()
-    const isHopeless = findings.length === servers.length
+    const isUnrecoverable = findings.length === servers.length
     // A script would otherwise wait for a connection that cannot succeed.
-    if (!this.#tellsState && isHopeless) await client.close({ deadlineMs: 0 })
-    return isHopeless
+    if (!this.#printsState && isUnrecoverable) await client.close({ deadlineMs: 0 })
+    return isUnrecoverable
   }
 
   #tell(event: string): void {

@@ -4,9 +4,8 @@ import { readCommandLine } from '../arguments/command-line.ts'
 import { inspectFiles } from '../offline/tool-disk.ts'
 import { SupersededCheckpoint } from './checkpoint-source.ts'
 import { type SnapshotArguments, parseSnapshotArguments } from './snapshot-arguments.ts'
-import { listSnapshot, listSnapshotAsJson } from './snapshot-listing.ts'
+import { listSnapshot, listSnapshotAsJson, summariseSnapshot } from './snapshot-listing.ts'
 import { verificationText, verificationToJson, verifySnapshot } from './snapshot-verification.ts'
-import { summariseSnapshot } from './summary-listing.ts'
 import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 
 const usage = `usage: quorate snapshot FILE... [options]

@@ -1,11 +1,13 @@
-/** Prints a whole snapshot, in the format of Apache ZooKeeper's SnapshotFormatter or as JSON lines. */
+/** Prints a snapshot or its subtree totals, as Apache ZooKeeper's SnapshotFormatter and SnapshotRecursiveSummary do or as JSON lines. */
 import { printableJson, printableText, zxidInName } from '@quorate/log'
 import { formatSessionId, formatZxid, type Zxid } from '@quorate/protocol'
 import { cacheBySecond } from '../terminal/cache-by-second.ts'
 import { dateText } from '../shell/stat-text.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
-import { NodeCounter, type SnapshotNode, NodeStream } from './node-stream.ts'
+import { NodeCounter, NodeStream, type SnapshotNode } from './node-stream.ts'
+import type { SummaryRange } from './snapshot-arguments.ts'
 import { readSnapshotFile } from './snapshot-file.ts'
+import { type SubtreeRow, SubtreeSummary } from './subtree-summary.ts'
 
 export interface ListingOptions {
   /** Whether to print each node's data, in base64. */
@@ -116,3 +118,29 @@ function paddedHex(value: number | bigint): string {
 }
 
 const dateOf = cacheBySecond((timeMs) => dateText(timeMs))
+
+/** @throws Error when the file is damaged, because its totals would be wrong, or when it lacks the requested node */
+export function summariseSnapshot(
+  file: string,
+  output: TextOutput,
+  options: { readonly range: SummaryRange; readonly wantsJson: boolean },
+): void {
+  const { range, wantsJson } = options
+  const summary = new SubtreeSummary(range)
+  const read = (take: (path: string, dataBytes: number) => void): void => {
+    readSnapshotFile(file, new NodeStream(({ path, data }) => take(path, data?.length ?? 0)))
+  }
+  read((path, dataBytes) => summary.add(path, dataBytes))
+  summary.sumUp()
+  const { rows } = summary
+  if (rows.length === 0) throw new Error(`the snapshot has no node "${range.path}"`)
+  read((path, dataBytes) => summary.addOwn(path, dataBytes))
+  for (const row of rows) {
+    output.line(wantsJson ? printableJson({ file, ...row }) : rowText(row))
+  }
+}
+
+function rowText({ path, level, descendantCount, dataBytes }: SubtreeRow): string {
+  const indent = '--'.repeat(level)
+  return `${indent} ${printableText(path)}\n${indent}   children: ${descendantCount}\n${indent}   data: ${dataBytes}`
+}

@@ -6,10 +6,9 @@ import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { diagnoseTls } from '../connection/tls-diagnosis.ts'
 import { printLines, StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 import { assess, type Health } from './assessment.ts'
-import { surveyAutopilot } from './autopilot-survey.ts'
+import { surveyAutopilot, surveyEnsemble } from './survey.ts'
 import { parseStatusArguments, type StatusArguments, usage } from './status-arguments.ts'
 import { statusJson, statusLines } from './status-report.ts'
-import { surveyEnsemble } from './survey.ts'
 
 const exitCodes: Readonly<Record<Health, number>> = {
   healthy: 0,

@@ -1,7 +1,8 @@
-/** Finds the members of an ensemble and probes each of them. */
+/** Finds the members of an ensemble, probes each of them, and asks the leader for the state of autopilot. */
 import { lookup } from 'node:dns/promises'
+import type { Autopilot } from '@quorate/admin/contract'
 import { formatHostPort, type HostPort } from '@quorate/protocol'
-import { type MemberProbe, probeMember, zxidLag } from '@quorate/server'
+import { askWord, autopilotReport, type MemberProbe, probeMember, zxidLag } from '@quorate/server'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 import { clientAddressOf, discover, type Discovery } from './discovery.ts'
@@ -141,4 +142,28 @@ export function leaderZxidOf(members: readonly SurveyedMember[]): number | undef
     probe?.state === 'serving' && probe.role === 'leader' ? probe.zxid : [],
   )
   return zxids.length === 0 ? undefined : Math.max(...zxids)
+}
+
+/**
+ * Asks another Quorate member if the leader is not one, or did not answer the probe.
+ * @returns undefined if the state is unknown, as with a standalone server or Apache ZooKeeper
+ */
+export async function surveyAutopilot(
+  members: readonly SurveyedMember[],
+  { tls }: ConnectionSecurity,
+  timeoutMs: number,
+): Promise<Autopilot | undefined> {
+  const candidates = members
+    .flatMap(({ address, probe }) =>
+      address && probe?.state === 'serving' ? { ...probe, address } : [],
+    )
+    .filter(({ engine, version }) => engine !== 'standalone' && version.includes('quorate'))
+    .toSorted((a, b) => b.zxid - a.zxid)
+  const { address } = candidates.find(({ role }) => role === 'leader') ?? candidates[0] ?? {}
+  if (address === undefined) return undefined
+  const options = tls && tlsConnectOptions(address, tls)
+  const { text = '' } = await askWord(address, 'auto', options, timeoutMs)
+  // A server that runs autopilot always allows the word.
+  if (text.startsWith('auto is not executed')) return autopilotReport()
+  return (await import('@quorate/admin/contract')).parseAutopilot(text)
 }

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { resolveConfig, Server } from '@quorate/server'
+import { freePort } from '../../../../harness/ports.ts'
 import { parseBenchArguments } from '../../src/bench/bench-options.ts'
 import { modes } from '../../src/bench/modes.ts'
 import type { Figures } from '../../src/bench/report.ts'
+import { launchCommand } from '../command-run.ts'
 import { startScriptedServer } from './scripted-server.ts'
 import { startStoppingServer } from './stopping-server.ts'
 
@@ -55,11 +55,10 @@ async function receivedCount(): Promise<number> {
 
 for (const threads of ['1', '2'])
   test(`SIGINT ends a load on ${threads} thread(s), with the figures until then`, async () => {
-    const program = new URL('../../src/main.ts', import.meta.url).pathname
     const few = ['--keys', '10', '--connections', '4', '--threads', threads]
     const args = [...few, '--seconds', '3600', '--warm-up', '0', '--json']
     const words = ['bench', 'load', '--server', `127.0.0.1:${server.port}`, ...args]
-    const child = spawn(process.execPath, ['--conditions=source', program, ...words])
+    const { child } = launchCommand(words)
     // What comes before the measurement is much less.
     const enough = (await receivedCount()) + 500
     while ((await receivedCount()) < enough);
@@ -98,20 +97,16 @@ test('sessions and pauses count what they did', async () => {
 
 test('outage finds what it wrote on the server that can be reached, and counts those that refuse', async () => {
   const address = `127.0.0.1:${server.port}`
-  const closed = createServer().listen(0, '127.0.0.1')
-  await once(closed, 'listening')
-  const { port } = closed.address() as { readonly port: number }
-  closed.close()
-  const { options } = parseBenchArguments([
+  const servers = `${address},127.0.0.1:${await freePort()}`
+  const figures = await measure(
     'outage',
     '--server',
-    `${address},127.0.0.1:${port}`,
+    servers,
     '--connections',
     '3',
     '--seconds',
     '0.3',
-  ])
-  const figures = await modes.get('outage')!(options)
+  )
   assert.ok(Number(figures['operations']) > 0)
   assert.ok(Number(figures['refused']) > 0)
   assert.ok(Number(figures['longestGapMs']) <= Number(figures['longestGapOfWritersMs']))
@@ -122,16 +117,8 @@ test('outage finds what it wrote on the server that can be reached, and counts t
 test('outage takes no write for lost that a stopped server carries out late', async () => {
   const stopping = await startStoppingServer(server.port)
   const args = ['--server', `127.0.0.1:${stopping.port},127.0.0.1:${server.port}`]
-  const { options } = parseBenchArguments([
-    'outage',
-    ...args,
-    '--connections',
-    '1',
-    '--seconds',
-    '1',
-  ])
   try {
-    const figures = await modes.get('outage')!(options)
+    const figures = await measure('outage', ...args, '--connections', '1', '--seconds', '1')
     assert.equal(figures['ambiguous'], 1)
     assert.equal(figures['verifiedServers'], 2)
   } finally {

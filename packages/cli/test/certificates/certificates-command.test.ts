@@ -8,7 +8,7 @@ import { startEnsemble } from '@quorate/testkit'
 import { parseCertificateArguments } from '../../src/certificates/certificate-arguments.ts'
 import { CertificateDirectory } from '../../src/certificates/certificate-directory.ts'
 import { runCommand } from '../command-run.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
 

@@ -9,7 +9,7 @@ import type { ConnectionFlags } from '../../src/connection/connection-flags.ts'
 import { loadConnectionSecurity } from '../../src/connection/connection-security.ts'
 import { diagnoseTls, tlsConnectOptions } from '../../src/connection/tls-diagnosis.ts'
 import { runCommand } from '../command-run.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
 const settings = { sessionRequireClientSASLAuth: 'true' }

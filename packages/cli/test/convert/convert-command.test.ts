@@ -11,7 +11,7 @@ import { EnsembleFolder } from '../../src/ensemble/ensemble-folder.ts'
 import { parseEnsembleArguments } from '../../src/ensemble/ensemble-options.ts'
 import { isUnchangedZooCfg } from '../../src/ensemble/ensemble-plan.ts'
 import { choosePlan } from '../../src/ensemble/plan-choice.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { LostMajority } from '../recover/lost-majority.ts'
 import { runTool } from '../tool-run.ts'
 

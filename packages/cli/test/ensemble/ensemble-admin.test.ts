@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import { keepPassword } from '../../src/ensemble/ensemble-admin.ts'
-import { scratchFolder } from './scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
 it("the administrator's password is the first line of its file, however it was saved", () => {
   const file = join(scratchFolder(), 'password')

@@ -1,39 +1,26 @@
 /** `quorate ensemble` as its own process, with a real server. */
 import assert from 'node:assert/strict'
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, statSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { afterEach, describe, it } from 'node:test'
 import { promisify } from 'node:util'
 import { ZooKeeper } from '@quorate/client'
 import { memberMode } from '../../src/ensemble/member-mode.ts'
-import { scratchFolder } from './scratch-folder.ts'
+import { launchCommand, quorate, stopCommands } from '../command-run.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
-const main = new URL('../../src/main.ts', import.meta.url).pathname
-const children: ChildProcess[] = []
-afterEach(async () => {
-  for (const child of children.splice(0)) {
-    if (child.exitCode !== null || child.signalCode !== null) continue
-    child.kill('SIGTERM')
-    await once(child, 'exit')
-  }
-})
+afterEach(stopCommands)
 
 function words(folder: string, args: readonly string[] = []): string[] {
-  return ['--conditions=source', main, 'ensemble', '--data-dir', join(scratch, folder), ...args]
+  return ['ensemble', '--data-dir', join(scratch, folder), ...args]
 }
 
 function launch(folder: string, args: readonly string[] = []) {
-  const child = spawn(process.execPath, words(folder, args), { stdio: ['ignore', 'pipe', 'pipe'] })
-  children.push(child)
-  let errors = ''
-  child.stderr.on('data', (chunk) => (errors += String(chunk)))
-  const exited = once(child, 'close').then(([code]) => ({ code: code as number | null, errors }))
-  return { child, exited, lines: createInterface({ input: child.stdout }) }
+  return launchCommand(words(folder, args))
 }
 
 /** What the ensemble says until it serves. */
@@ -60,16 +47,12 @@ async function awaitLine(lines: AsyncIterator<string>, pattern: RegExp): Promise
 }
 
 async function talk<R>(servers: string, work: (zk: ZooKeeper) => Promise<R>): Promise<R> {
-  const zk = new ZooKeeper(servers)
-  try {
-    return await work(zk)
-  } finally {
-    await zk.close()
-  }
+  await using zk = new ZooKeeper(servers)
+  return await work(zk)
 }
 
 /** Through losses of the connection, which leave open whether a write has happened. */
-async function createSurely(zk: ZooKeeper, path: string, data: string): Promise<void> {
+async function createWithRetries(zk: ZooKeeper, path: string, data: string): Promise<void> {
   for (;;) {
     try {
       await zk.create(path, data)
@@ -142,14 +125,16 @@ describe('quorate ensemble', () => {
     assert.deepEqual(await exited, { code: 0, errors: '' })
   })
 
-  it('goes on when the disk that its output goes to is full', async () => {
+  it('goes on when the disk that its output goes to is full', async (t) => {
     const first = launch('full', single)
     const { servers } = await serving(first.lines)
     first.child.kill('SIGTERM')
     await first.exited
     const output = openSync('/dev/full', 'w')
-    const child = spawn(process.execPath, words('full'), { stdio: ['ignore', output, 'ignore'] })
-    children.push(child)
+    const child = spawn(process.execPath, [...quorate, ...words('full')], {
+      stdio: ['ignore', output, 'ignore'],
+    })
+    t.after(() => child.kill())
     closeSync(output)
     await talk(servers, (zk) => zk.create('/unwritten', ''))
     child.kill('SIGTERM')
@@ -191,7 +176,7 @@ describe('quorate ensemble', () => {
       await zk.create('/before', 'kept')
       process.kill(leader.pid, 'SIGKILL')
       assert.equal(await zk.get('/before'), 'kept')
-      await createSurely(zk, '/after', 'taken')
+      await createWithRetries(zk, '/after', 'taken')
     })
     const again = new RegExp(`server ${leader.id} is serving again as follower`)
     for (let line = ''; !again.test(line); line = await next());
@@ -214,7 +199,7 @@ describe('quorate ensemble', () => {
       await zk.create('/alive', '/alive', { ephemeral: true })
       const paths = ['/alive']
       const write = async (path: string): Promise<void> => {
-        await createSurely(zk, path, path)
+        await createWithRetries(zk, path, path)
         paths.push(path)
       }
       const { sessionId } = zk
@@ -250,8 +235,14 @@ async function paste(args: readonly string[], command: string): Promise<string> 
     lines[Symbol.asyncIterator](),
     /^connect with: .*?quorate (shell .*)/,
   )
-  const script = `"$0" --conditions=source "$1" ${printed} ${command}`
-  const { stdout } = await promisify(execFile)('sh', ['-c', script, process.execPath, main])
+  const script = `"$@" ${printed} ${command}`
+  const { stdout } = await promisify(execFile)('sh', [
+    '-c',
+    script,
+    'sh',
+    process.execPath,
+    ...quorate,
+  ])
   child.kill('SIGTERM')
   assert.equal((await exited).code, 0)
   return stdout

@@ -16,7 +16,7 @@ import { blockingConfigurationDisk, resolveConfig } from '@quorate/server'
 import { EnsembleFolder } from '../../src/ensemble/ensemble-folder.ts'
 import { type EnsemblePlan, zooCfg } from '../../src/ensemble/ensemble-plan.ts'
 import { planOf } from './sample-plan.ts'
-import { scratchFolder } from './scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { afterEach, describe, it } from 'node:test'
+import { freePort } from '../../../../harness/ports.ts'
 import type { EnsembleOptions } from '../../src/ensemble/ensemble-options.ts'
 import { checkedPlan, type EnsemblePlan, zooCfg } from '../../src/ensemble/ensemble-plan.ts'
 import { choosePlan } from '../../src/ensemble/plan-choice.ts'
@@ -74,7 +75,7 @@ describe('choice of the plan', () => {
   })
 
   it('begins at the client port that was asked for, and refuses when it is taken', async () => {
-    const port = await others.takeAny(0)
+    const port = await others.takeAny(await freePort())
     await assert.rejects(choosePlan(asked({ clientPort: port }), undefined), {
       code: 'ENSEMBLE_PORT_TAKEN',
     })

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { connect, Server } from 'node:net'
 import { afterEach, describe, it } from 'node:test'
 import { setImmediate as immediate } from 'node:timers/promises'
+import { freePort } from '../../../../harness/ports.ts'
 import { PortChoice } from '../../src/ensemble/port-choice.ts'
 
 describe('port choice', () => {
@@ -16,8 +17,7 @@ describe('port choice', () => {
   })
 
   it('takes the preferred port when it is free', async () => {
-    const port = await others.takeAny(0)
-    await others.release()
+    const port = await freePort()
     assert.equal(await ports.takeAny(port), port)
   })
 
@@ -27,7 +27,7 @@ describe('port choice', () => {
   })
 
   it('says whether a port is free', async () => {
-    const port = await others.takeAny(0)
+    const port = await others.takeAny(await freePort())
     assert.equal(await ports.take(port), false)
     await others.release()
     assert.equal(await ports.take(port), true)

@@ -7,7 +7,7 @@ import { afterEach, describe, it } from 'node:test'
 import { EnsembleFolder } from '../../src/ensemble/ensemble-folder.ts'
 import { choosePlan } from '../../src/ensemble/plan-choice.ts'
 import { Supervisor } from '../../src/ensemble/supervisor.ts'
-import { scratchFolder } from './scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
 const standIn = new URL('stand-in.ts', import.meta.url).pathname

@@ -1,36 +1,27 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { freePorts } from '../../../../harness/ports.ts'
 import { parseLeaveArguments } from '../../src/leave/leave-arguments.ts'
-import { runCommand } from '../command-run.ts'
+import { launchCommand, quorate, runCommand, stopCommands } from '../command-run.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
-const main = new URL('../../src/main.ts', import.meta.url).pathname
+const scratch = scratchFolder()
 
 test('a server that leaves exits with code 0', { timeout: 120_000 }, async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-leave-'))
-  const secret = join(directory, 'secret')
+  const secret = join(scratch, 'secret')
   writeFileSync(secret, 'the secret of the test cluster\n')
   const ports = await freePorts(6)
   const start = async (at: number, ...flags: readonly string[]) => {
-    const child = spawn(
-      process.execPath,
+    const { child, exited } = launchCommand(
       [
-        ['--conditions=source', main, 'server', ...flags, '--stop-with-stdin'],
-        ['--data-dir', join(directory, `${at}`), '--client-port', `${ports[at]}`],
+        ['server', ...flags, '--stop-with-stdin'],
+        ['--data-dir', join(scratch, `${at}`), '--client-port', `${ports[at]}`],
         ['--advertise', `127.0.0.1:${ports[at + 1]}:${ports[at + 2]}`],
         ['--join-secret-file', secret, '--set', 'admin.enableServer=false'],
       ].flat(),
     )
-    const exit = once(child, 'exit')
-    t.after(async () => {
-      child.kill('SIGKILL')
-      await exit
-    })
     let output = ''
     await new Promise<void>((resolve, reject) => {
       child.stdout.on('data', (chunk: Buffer) => {
@@ -39,10 +30,10 @@ test('a server that leaves exits with code 0', { timeout: 120_000 }, async (t) =
       })
       child.on('exit', () => reject(new Error(output)))
     })
-    return { exit }
+    return { exited }
   }
   const starts = [start(0, '--bootstrap'), start(3, '--join', `127.0.0.1:${ports[0]}`)] as const
-  t.after(() => rmSync(directory, { recursive: true, force: true }))
+  t.after(stopCommands)
   const [, joiner] = await Promise.all(starts)
   const leave = (at: number, ...flags: readonly string[]) =>
     runCommand(['leave', '--server', `127.0.0.1:${ports[at]}`, '--secret-file', secret, ...flags])
@@ -53,7 +44,7 @@ test('a server that leaves exits with code 0', { timeout: 120_000 }, async (t) =
     [code, stdout],
     [0, 'Draining server 2.\nRemoving server 2.\nServer 2 has left the cluster.\n'],
   )
-  assert.deepEqual(await joiner.exit, [0, null])
+  assert.equal((await joiner.exited).code, 0)
   const last = await leave(0)
   assert.equal(last.code, 1)
   assert.match(last.stderr, /^quorate leave: Server 1 cannot leave now\..*\(LEAVE_UNSAFE\)\n$/)

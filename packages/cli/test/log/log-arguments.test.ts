@@ -8,7 +8,6 @@ test('each option is its own action, and files alone are listed', () => {
     [['--verify', 'f'], 'verify'],
     [['f', '--recover', '--output', 'g'], 'recover'],
     [['f', '--chop', '0x1a'], 'chop'],
-    [['--help'], 'help'],
   ]
   for (const [args, action] of cases) assert.equal(parseLogArguments(args).action, action)
 })

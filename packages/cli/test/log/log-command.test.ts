@@ -1,17 +1,16 @@
 /** `quorate log`, on a log that Apache ZooKeeper 3.8.0 wrote and its TxnLogToolkit printed in the time zone UTC. */
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { run } from '../../src/log/log-command.ts'
 import { partitionGuardName, TxnLog, versionDirectory, writePartitionMarker } from '@quorate/log'
 import { adler32, encode, OpCode, type SessionId, txn } from '@quorate/protocol'
 import { toolDisk } from '../../src/offline/tool-disk.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { fixture, fixturePath, jsonLines, runTool } from '../tool-run.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-log-'))
-after(() => rmSync(root, { recursive: true }))
+const root = scratchFolder()
 
 const wholePath = fixturePath('log.1.from-3.8.0')
 const whole = fixture('log.1.from-3.8.0')

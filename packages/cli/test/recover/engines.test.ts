@@ -4,7 +4,7 @@ import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs
 import { join } from 'node:path'
 import { afterEach, describe, it } from 'node:test'
 import { run } from '../../src/recover/recover-command.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 import { LostMajority } from './lost-majority.ts'
 

@@ -9,7 +9,7 @@ import { nativePlatform } from '@quorate/server'
 import { Tree } from '@quorate/tree'
 import { surveyHistory } from '../../src/recover/history-survey.ts'
 import { toolDisk } from '../../src/offline/tool-disk.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
 

@@ -85,7 +85,7 @@ export class LostMajority {
   }
 
   /** Starts a server, and waits until it has a role, or has looked so long that it has tried an absent one again. */
-  async startAndLetLook({
+  async startAndAwaitElection({
     id,
     absentId,
   }: {
@@ -120,12 +120,8 @@ export class LostMajority {
 
   /** Through one server only; it serves when this begins. */
   async through<R>(id: number, work: (zk: ZooKeeper) => Promise<R>): Promise<R> {
-    const zk = new ZooKeeper(`127.0.0.1:${this.port(id)}`)
-    try {
-      return await work(zk)
-    } finally {
-      await zk.close()
-    }
+    await using zk = new ZooKeeper(`127.0.0.1:${this.port(id)}`)
+    return await work(zk)
   }
 
   /** As `srvr` shows it; undefined while it does not serve. */

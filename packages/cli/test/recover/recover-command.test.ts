@@ -8,7 +8,7 @@ import { afterEach, before, describe, it } from 'node:test'
 import type { ZooKeeper } from '@quorate/client'
 import { blockingConfigurationDisk } from '@quorate/server'
 import { run } from '../../src/recover/recover-command.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { LostMajority } from './lost-majority.ts'
 import { runTool } from '../tool-run.ts'
 
@@ -184,7 +184,7 @@ describe('quorate recover', () => {
     const committed = epochs()
     for (const id of [1, 2]) {
       await ensemble.start(id)
-      await ensemble.startAndLetLook({ id: 5, absentId: 3 })
+      await ensemble.startAndAwaitElection({ id: 5, absentId: 3 })
       assert.deepEqual([await ensemble.mode(id), await ensemble.mode(5)], [undefined, undefined])
       assert.deepEqual(epochs(), committed)
       await ensemble.stopAll()
@@ -193,7 +193,7 @@ describe('quorate recover', () => {
     await ensemble.start(1, 2)
     await ensemble.through(2, create('/d'))
     const established = epochs()
-    await ensemble.startAndLetLook({ id: 5, absentId: 3 })
+    await ensemble.startAndAwaitElection({ id: 5, absentId: 3 })
     await ensemble.through(2, create('/e'))
     assert.deepEqual(await modes(), ['leader', 'follower', undefined])
     assert.deepEqual(epochs(), established)

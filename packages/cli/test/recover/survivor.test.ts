@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import type { CommitRecord } from '../../src/recover/commit-record.ts'
 import { locateSurvivor, surveySurvivor } from '../../src/recover/survivor.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { survivor } from './sample-survivor.ts'
 
 const scratch = scratchFolder()

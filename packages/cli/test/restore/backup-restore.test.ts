@@ -21,7 +21,7 @@ import { startEnsemble, startServer as startTestServer } from '@quorate/testkit'
 import { administratorSettings } from '../../../admin/test/admin-fixture.ts'
 import { run as backupCommand } from '../../src/backup/backup-command.ts'
 import { run as restoreCommand } from '../../src/restore/restore-command.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { LostMajority } from '../recover/lost-majority.ts'
 import { runTool, type ToolRun } from '../tool-run.ts'
 

@@ -11,7 +11,7 @@ import { administratorSettings } from '../../../admin/test/admin-fixture.ts'
 import { loadBackup } from '../../src/backup/load-backup.ts'
 import { run as backupCommand } from '../../src/backup/backup-command.ts'
 import { run as partitionsCommand } from '../../src/partitions/partitions-command.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()

@@ -12,7 +12,7 @@ import {
   untilGroupsServe,
 } from '../../../server/test/partitions/placed-units.ts'
 import { run as restore } from '../../src/restore/restore-command.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { resolveConfig } from '@quorate/server'
 import { checkReport } from '../../src/server/check-report.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-check-'))
-after(() => rmSync(root, { recursive: true }))
+const root = scratchFolder()
 
 function check(lines: string) {
   return checkReport(resolveConfig({ file: { path: 'zoo.cfg', text: `clientPort=0\n${lines}` } }))

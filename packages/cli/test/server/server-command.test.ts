@@ -1,21 +1,18 @@
 /** `quorate server` as its own process: what it prints, and what it exits with. */
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Server } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
-import { after, afterEach, describe, it } from 'node:test'
+import { afterEach, describe, it } from 'node:test'
+import { freePort, freePorts } from '../../../../harness/ports.ts'
+import { until } from '../../../../harness/wait.ts'
+import { memberMode } from '../../src/ensemble/member-mode.ts'
+import { launchCommand, quorate, stopCommands } from '../command-run.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-command-'))
-after(() => rmSync(root, { recursive: true }))
-const main = new URL('../../src/main.ts', import.meta.url).pathname
-const children: ChildProcess[] = []
-afterEach(() => {
-  for (const child of children.splice(0)) child.kill('SIGKILL')
-})
+const root = scratchFolder()
+afterEach(stopCommands)
 
 interface Line {
   readonly code: string
@@ -27,17 +24,8 @@ interface Line {
 
 function launch(args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
   const adminPort = args.includes('--check') ? [] : ['--set=admin.serverPort=0']
-  const words = ['--conditions=source', main, 'server', ...adminPort, ...args]
-  const child = spawn(process.execPath, words, {
-    cwd: root,
-    env: { ...process.env, JVMFLAGS: '', SERVER_JVMFLAGS: '', ...environment },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  })
-  children.push(child)
-  let errors = ''
-  child.stderr.on('data', (chunk) => (errors += String(chunk)))
-  const exited = once(child, 'close').then(([code]) => ({ code: code as number | null, errors }))
-  return { child, exited, lines: createInterface({ input: child.stdout }) }
+  const env = { JVMFLAGS: '', SERVER_JVMFLAGS: '', ...environment }
+  return launchCommand(['server', ...adminPort, ...args], { cwd: root, env })
 }
 
 /** The first line with this code. */
@@ -63,10 +51,19 @@ async function takePort(): Promise<{ readonly taken: Server; readonly port: numb
   return { taken, port: (taken.address() as { port: number }).port }
 }
 
-async function freePort(): Promise<number> {
-  const { taken, port } = await takePort()
-  await new Promise((resolve) => taken.close(resolve))
-  return port
+/** A server that has closed its port after the signal, and waits for its log to be read. */
+async function stoppingWithStalledLog(signal: NodeJS.Signals) {
+  const file = join(root, `${'unread'.repeat(40)}.cfg`)
+  const port = await freePort()
+  const keys = ['dataDir=unread', `clientPort=${port}`, 'clientPortAddress=127.0.0.1']
+  // Each of these causes a warning, and together they fill the pipe.
+  const lines = Array.from({ length: 900 }, (_, i) => `metricsProvider.${i}${'x'.repeat(100)}=x`)
+  writeFileSync(file, [...keys, ...lines].join('\n'))
+  const { child } = launch([file, '--stop-with-stdin'])
+  await until(async () => (await memberMode(port)) !== undefined)
+  child.kill(signal)
+  await until(async () => (await memberMode(port)) === undefined)
+  return child
 }
 
 describe('quorate server', () => {
@@ -89,19 +86,33 @@ describe('quorate server', () => {
     assert.match(errors, /is in use.*ADMIN_PORT_UNAVAILABLE/)
   })
 
-  it('ends when it is stopped though nobody reads its log any more', async () => {
-    const file = join(root, `${'unread'.repeat(40)}.cfg`)
-    // Each makes a line of the log, and all together more than the system takes.
-    const lines = Array.from({ length: 900 }, (_, i) => `metricsProvider.${i}${'x'.repeat(100)}=x`)
-    writeFileSync(
-      file,
-      ['dataDir=unread', 'clientPort=0', 'clientPortAddress=127.0.0.1', ...lines].join('\n'),
-    )
-    const { child } = launch([file])
-    await once(child.stdout, 'data')
-    child.stdout.pause()
-    child.kill('SIGTERM')
+  it('stops cleanly when its standard input ends, with --stop-with-stdin', async () => {
+    const { child, exited, lines } = launch([
+      '--stop-with-stdin',
+      '--client-port=0',
+      '--data-dir=stdin',
+    ])
+    const codes: string[] = []
+    for await (const line of lines) {
+      codes.push((JSON.parse(line) as Line).code)
+      if (codes.at(-1) === 'SERVER_SERVING') child.stdin.end()
+    }
+    assert.equal((await exited).code, 0)
+    assert.equal(codes.at(-1), 'SERVER_STOPPED')
+  })
+
+  it('exits after SIGTERM even if the reader of its log has stalled', async () => {
+    const child = await stoppingWithStalledLog('SIGTERM')
+    // Neither of these is an operator's request to hurry.
+    child.kill('SIGHUP')
+    child.stdin.end()
     assert.deepEqual(await once(child, 'exit'), [0, null])
+  })
+
+  it('exits at once when SIGTERM follows SIGINT', async () => {
+    const child = await stoppingWithStalledLog('SIGINT')
+    child.kill('SIGTERM')
+    assert.deepEqual(await once(child, 'exit'), [null, 'SIGTERM'])
   })
 
   it('stops in order when its terminal goes, unless it is to outlive it', async () => {
@@ -152,10 +163,10 @@ describe('quorate server', () => {
     mkdirSync(join(root, 'lonely'))
     writeFileSync(join(root, 'lonely', 'myid'), '1')
     const file = join(root, 'lonely.cfg')
-    const [quorumPort, electionPort] = [await freePort(), await freePort()]
+    const [quorumPort, electionPort] = await freePorts(2)
     const own = `server.1=127.0.0.1:${quorumPort}:${electionPort};127.0.0.1:0`
     const keys = ['dataDir=lonely', 'initLimit=5', 'syncLimit=5', own]
-    const ports = [await freePort(), await freePort(), await freePort(), await freePort()]
+    const ports = [...(await freePorts(4))]
     const others = [2, 3].map((id) => `server.${id}=127.0.0.1:${ports.pop()}:${ports.pop()}`)
     writeFileSync(file, [...keys, ...others].join('\n'))
     const { lines } = launch([file])

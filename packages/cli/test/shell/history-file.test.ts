@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import os, { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, it } from 'node:test'
+import { it } from 'node:test'
 import { historyPath, readHistory, writeHistory } from '../../src/shell/history-file.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'quorate-history-'))
-after(() => rmSync(folder, { recursive: true }))
+const folder = scratchFolder()
 
 it('keeps lines, but none with a secret, for the user alone', () => {
   const path = join(folder, 'history')

@@ -3,9 +3,8 @@ import { describe, it } from 'node:test'
 import { Perms, ZooKeeper, ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
 import { aclLines, parseAcl, permsText } from '../../src/shell/acl-text.ts'
 import { connectText } from '../../src/shell/commands/membership.ts'
-import { dataText } from '../../src/shell/data-text.ts'
+import { dataText, hexDump } from '../../src/shell/data-text.ts'
 import { errorText } from '../../src/shell/error-text.ts'
-import { hexDump } from '../../src/shell/hex-dump.ts'
 import { QuotaText } from '../../src/shell/quota-text.ts'
 import { dateText, statLines } from '../../src/shell/stat-text.ts'
 import { changeText, promptState, stateText } from '../../src/shell/watch-text.ts'
@@ -165,4 +164,7 @@ it('a configuration becomes a connect string', () => {
     'version=100000000',
   ].join('\n')
   assert.equal(connectText(config), '100000000 0.0.0.0:2181,b:2182')
+  const ipv6 =
+    'server.1=[fd00::1]:2888:3888;2181\nserver.2=[fd00::2]:2888:3888;[::1]:2182\nversion=1'
+  assert.equal(connectText(ipv6), '1 [fd00::1]:2181,[::1]:2182')
 })

@@ -22,7 +22,6 @@ test('without an action the nodes are printed', () => {
   const { action, wantsData, wantsJson } = parseSnapshotArguments(['f', '--data', '--json'])
   assert.deepEqual([action, wantsData, wantsJson], ['list', true, true])
   assert.equal(parseSnapshotArguments(['f', '--verify']).action, 'verify')
-  assert.equal(parseSnapshotArguments(['-h']).action, 'help')
 })
 
 test('arguments that say nothing clear are refused', () => {

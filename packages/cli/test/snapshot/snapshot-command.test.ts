@@ -1,7 +1,6 @@
 /** `quorate snapshot`, on snapshots that Apache ZooKeeper wrote and its SnapshotFormatter printed in the time zone UTC. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
@@ -19,10 +18,10 @@ import { nativePlatform } from '@quorate/server'
 import { Tree } from '@quorate/tree'
 import { run } from '../../src/snapshot/snapshot-command.ts'
 import { toolDisk } from '../../src/offline/tool-disk.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { fixture, fixturePath, jsonLines, runTool } from '../tool-run.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-snapshot-'))
-after(() => rmSync(root, { recursive: true }))
+const root = scratchFolder()
 
 const exactPath = fixturePath('snapshot.a.from-3.9.6')
 const exact = fixture('snapshot.a.from-3.9.6')

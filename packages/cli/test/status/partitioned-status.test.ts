@@ -6,7 +6,7 @@ import { thisMachine } from '../../../server/src/machine.ts'
 import { TestEnsemble } from '../../../server/test/ensemble/test-ensemble.ts'
 import { untilGroupsServe } from '../../../server/test/partitions/placed-units.ts'
 import { run as status } from '../../src/status/status-command.ts'
-import { scratchFolder } from '../ensemble/scratch-folder.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { run } from '../../src/status/status-command.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
 
 interface Status {
@@ -72,8 +72,7 @@ describe('quorate status', () => {
       settings: defaultWhitelist,
     })
     t.after(() => ensemble.close())
-    const directory = mkdtempSync(join(tmpdir(), 'quorate-status-'))
-    t.after(() => rmSync(directory, { recursive: true }))
+    const directory = scratchFolder()
     const flags = Object.entries(await ensemble.certificate()).flatMap(([name, pem]) => {
       writeFileSync(join(directory, name), pem as string)
       return [`--tls-${name}`, join(directory, name)]
@@ -129,8 +128,8 @@ describe('quorate status', () => {
 
   it('refuses invalid arguments with exit code 2', async () => {
     const cases: readonly (readonly [readonly string[], RegExp])[] = [
-      [['--timeout', '5s'], /--timeout must be an integer from 1 to 600000, but is "5s"/],
-      [['--max-lag', ''], /--max-lag must be/],
+      [['--timeout', '5s'], /Invalid --timeout "5s": expected a whole number from 1 to 600000/],
+      [['--max-lag', ''], /Invalid --max-lag/],
       [['host;2181'], /Invalid connect string/],
       [[''], /names no server/],
       [['--verbose'], /Unknown option/],

@@ -1,6 +1,7 @@
 /** Commands about the ensemble's membership: config, reconfig. */
 import { readFile } from 'node:fs/promises'
 import type { ReconfigOptions } from '@quorate/client'
+import { delimitedHost, splitHostAndPorts } from '@quorate/protocol'
 import type { Command } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import type { Invocation } from '../invocation.ts'
@@ -48,7 +49,8 @@ export function connectText(configText: string): string {
 function clientAddress(server: string): string {
   const [quorum = '', client = ''] = server.split(';')
   if (client === '' || client.includes(':')) return client
-  return `${quorum.slice(0, quorum.indexOf(':'))}:${client}`
+  const [host = ''] = splitHostAndPorts(quorum) ?? []
+  return `${delimitedHost(host)}:${client}`
 }
 
 async function reconfigOptions(invocation: Invocation): Promise<ReconfigOptions> {

@@ -2,7 +2,7 @@
 import { childPath, type ChildrenPage, type Stat, ZooKeeperError } from '@quorate/client'
 import type { Client, Command, CommandContext } from '../command.ts'
 import { CommandError } from '../command-error.ts'
-import { hexDump } from '../hex-dump.ts'
+import { hexDump } from '../data-text.ts'
 import type { Invocation } from '../invocation.ts'
 import { base64Pieces, listPieces, printPieces, textPieces } from '../long-output.ts'
 import { checkPath } from '../path-check.ts'

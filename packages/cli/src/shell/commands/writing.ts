@@ -29,7 +29,7 @@ const create: Command = {
     try {
       output.notice(`Created ${await context.client().create(path!, value, options)}`)
     } catch (error) {
-      complainOfCreate(context, error)
+      reportCreateFailure(context, error)
       throw error
     }
   },
@@ -110,7 +110,7 @@ function createOptions(invocation: Invocation): CreateOptions {
   return { sequential, ttl }
 }
 
-function complainOfCreate({ output }: CommandContext, error: unknown): void {
+function reportCreateFailure({ output }: CommandContext, error: unknown): void {
   if (!(error instanceof ZooKeeperError)) return
   if (error.code === 'InvalidACL') output.notice(keeperErrorText(error))
   if (error.code === 'EphemeralOnLocalSession')

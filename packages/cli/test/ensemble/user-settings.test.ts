@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
-import { statusWordArguments } from '../../src/ensemble/status-words.ts'
-import { scratchFolder } from './scratch-folder.ts'
+import { statusWordArguments } from '../../src/ensemble/user-settings.ts'
+import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
 

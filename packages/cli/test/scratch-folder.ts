@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after } from 'node:test'
 
 export function scratchFolder(): string {
-  const path = realpathSync(mkdtempSync(join(tmpdir(), 'quorate-ensemble-')))
+  const path = realpathSync(mkdtempSync(join(tmpdir(), 'quorate-cli-')))
   after(() => rmSync(path, { recursive: true, force: true }))
   return path
 }

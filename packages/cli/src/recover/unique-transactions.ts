@@ -5,7 +5,7 @@ import { nativePlatform } from '@quorate/server'
 import { toolDisk } from '../offline/tool-disk.ts'
 import type { Survivor } from './survivor.ts'
 
-export interface LoneTransactions {
+export interface UniqueTransactions {
   readonly serverId: number
   readonly count: number
   readonly firstZxid: Zxid
@@ -31,7 +31,7 @@ export function transactionsAfter(
   { serverId, dataLogDir, history }: Survivor,
   common: Zxid,
   listedMax: number,
-): LoneTransactions | undefined {
+): UniqueTransactions | undefined {
   if (history.lastZxid <= common) return undefined
   const listed: ListedTransaction[] = []
   let count = 0

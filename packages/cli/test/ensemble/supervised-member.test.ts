@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { RestartDelay } from '../../src/ensemble/restart-delay.ts'
+import { RestartDelay } from '../../src/ensemble/supervised-member.ts'
 
 describe('restart delay', () => {
   it('doubles with every death up to half a minute', () => {

@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { runCommand } from './command-run.ts'
+
+for (const [name, flag] of [
+  ['log', '--help'],
+  ['snapshot', '-h'],
+])
+  it(`quorate ${name} ${flag} prints the usage`, async () => {
+    const { code, stdout } = await runCommand([name, flag])
+    assert.equal(code, 0)
+    assert.ok(stdout.startsWith(`usage: quorate ${name} `))
+  })
