@@ -4,9 +4,10 @@ import { readFile } from 'node:fs/promises'
 import { beforeEach, it } from 'node:test'
 import { connectResponse, encode, OpCode, type SessionId } from '@quorate/protocol'
 import * as fc from 'fast-check'
+import { frame } from '../../../harness/frames.ts'
 import { XidSequence } from '../src/connection/connection.ts'
 import { ZooKeeper, type ZooKeeperError } from '../src/index.ts'
-import { FakeWorld, frame } from './support/fake-world.ts'
+import { FakeWorld } from './support/fake-world.ts'
 import { dataBody } from './support/records.ts'
 
 const timeout = 30_000

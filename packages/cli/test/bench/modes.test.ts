@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { resolveConfig, Server } from '@quorate/server'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { freePort } from '../../../../harness/ports.ts'
+import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { parseBenchArguments } from '../../src/bench/bench-options.ts'
 import { modes } from '../../src/bench/modes.ts'
 import type { Figures } from '../../src/bench/report.ts'
-import { launchCommand } from '../command-run.ts'
 import { startScriptedServer } from './scripted-server.ts'
 import { startStoppingServer } from './stopping-server.ts'
 
@@ -47,9 +47,7 @@ test('load runs on several threads', async () => {
 
 /** Packets that the server has had. */
 async function receivedCount(): Promise<number> {
-  const socket = connect(server.port, '127.0.0.1').setEncoding('latin1')
-  socket.write('srvr')
-  const answer = (await socket.toArray()).join('')
+  const answer = await fourLetterWord(server.port, 'srvr')
   return Number(/^Received: (\d+)$/m.exec(answer)![1])
 }
 
@@ -58,14 +56,13 @@ for (const threads of ['1', '2'])
     const few = ['--keys', '10', '--connections', '4', '--threads', threads]
     const args = [...few, '--seconds', '3600', '--warm-up', '0', '--json']
     const words = ['bench', 'load', '--server', `127.0.0.1:${server.port}`, ...args]
-    const { child } = launchCommand(words)
+    await using bench = await quorateFromSource.start(words)
     // What comes before the measurement is much less.
     const enough = (await receivedCount()) + 500
     while ((await receivedCount()) < enough);
-    child.kill('SIGINT')
-    const figures = JSON.parse(
-      (await child.stdout.setEncoding('utf8').toArray()).join(''),
-    ) as Figures
+    bench.signal('SIGINT')
+    await bench.exited
+    const figures = JSON.parse(bench.output) as Figures
     assert.ok(Number(figures['operations']) > 0)
     assert.ok(Number(figures['seconds']) < 3_600)
   })
@@ -115,15 +112,11 @@ test('outage finds what it wrote on the server that can be reached, and counts t
 })
 
 test('outage takes no write for lost that a stopped server carries out late', async () => {
-  const stopping = await startStoppingServer(server.port)
+  await using stopping = await startStoppingServer(server.port)
   const args = ['--server', `127.0.0.1:${stopping.port},127.0.0.1:${server.port}`]
-  try {
-    const figures = await measure('outage', ...args, '--connections', '1', '--seconds', '1')
-    assert.equal(figures['ambiguous'], 1)
-    assert.equal(figures['verifiedServers'], 2)
-  } finally {
-    stopping.close()
-  }
+  const figures = await measure('outage', ...args, '--connections', '1', '--seconds', '1')
+  assert.equal(figures['ambiguous'], 1)
+  assert.equal(figures['verifiedServers'], 2)
 })
 
 test('a probe of a node that is not there gives up in time', async () => {

@@ -1,13 +1,8 @@
 /** A server on a free loopback port that accepts every session and answers each request as its script says. */
-import { createServer } from 'node:net'
-import {
-  connectResponse,
-  JuteWriter,
-  readInt32,
-  replyHeader,
-  type SessionId,
-  writeInt32,
-} from '@quorate/protocol'
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import { connectResponse, encode, OpCode, replyHeader, type SessionId } from '@quorate/protocol'
+import { frame, onFrames } from '../../../../harness/frames.ts'
 import type { Address } from '../../src/bench/raw-session.ts'
 
 export interface ScriptedReply {
@@ -21,64 +16,37 @@ export interface ScriptedServer {
   close(): Promise<void>
 }
 
-/** @param replyTo gives the reply to the request `xid` of the given type; none: silence; undefined: the connection is lost */
+/** @param replyTo returns the reply to a request, 'none' to stay silent, or undefined to drop the connection */
 export async function startScriptedServer(
   replyTo: (xid: number, type: number) => ScriptedReply | 'none' | undefined,
 ): Promise<ScriptedServer> {
   const server = createServer((socket) => {
-    let pending = Buffer.alloc(0)
     let isConnected = false
     socket.on('error', () => socket.destroy())
-    socket.on('data', (chunk) => {
-      pending = Buffer.concat([pending, chunk])
-      while (pending.length >= 4 && pending.length >= 4 + pending.readInt32BE(0)) {
-        const frame = pending.subarray(4, 4 + pending.readInt32BE(0))
-        pending = pending.subarray(4 + frame.length)
-        if (isConnected) {
-          const reply = replyTo(readInt32(frame, 0), readInt32(frame, 4))
-          if (reply === 'none') return
-          if (reply === undefined) {
-            socket.destroy()
-            return
-          }
-          socket.write(framed((writer) => replyHeader.encode(writer, reply)))
-          if (readInt32(frame, 4) === -11) socket.end()
-        } else {
-          isConnected = true
-          socket.write(framed(acceptSession))
-        }
+    onFrames(socket, (body) => {
+      if (!isConnected) {
+        isConnected = true
+        socket.write(frame(encode(connectResponse, session)))
+        return
+      }
+      const type = body.readInt32BE(4)
+      const reply = replyTo(body.readInt32BE(0), type)
+      if (reply === undefined) socket.destroy()
+      else if (reply !== 'none') {
+        socket.write(frame(encode(replyHeader, reply)))
+        if (type === OpCode.closeSession) socket.end()
       }
     })
   })
-  server.listen(0, '127.0.0.1')
-  await new Promise((resolve) => {
-    server.once('listening', resolve)
-  })
-  const address = server.address() as { readonly port: number }
-  return {
-    address: { host: '127.0.0.1', port: address.port },
-    async close() {
-      await new Promise((resolve) => {
-        server.close(resolve)
-      })
-    },
-  }
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { port } = server.address() as AddressInfo
+  return { address: { host: '127.0.0.1', port }, close: () => server[Symbol.asyncDispose]() }
 }
 
-function acceptSession(writer: JuteWriter): void {
-  connectResponse.encode(writer, {
-    protocolVersion: 0,
-    timeOut: 30_000,
-    sessionId: 5n as SessionId,
-    passwd: new Uint8Array(16),
-    readOnly: false,
-  })
-}
-
-function framed(encode: (writer: JuteWriter) => void): Uint8Array {
-  const writer = new JuteWriter()
-  writer.writeInt(0)
-  encode(writer)
-  writeInt32(writer.bytes, 0, writer.position - 4)
-  return writer.copy()
+const session = {
+  protocolVersion: 0,
+  timeOut: 30_000,
+  sessionId: 5n as SessionId,
+  passwd: new Uint8Array(16),
+  readOnly: false,
 }

@@ -3,8 +3,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { freePorts } from '../../../../harness/ports.ts'
+import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { parseLeaveArguments } from '../../src/leave/leave-arguments.ts'
-import { launchCommand, quorate, runCommand, stopCommands } from '../command-run.ts'
+import { quorate, runCommand } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
@@ -14,7 +15,7 @@ test('a server that leaves exits with code 0', { timeout: 120_000 }, async (t) =
   writeFileSync(secret, 'the secret of the test cluster\n')
   const ports = await freePorts(6)
   const start = async (at: number, ...flags: readonly string[]) => {
-    const { child, exited } = launchCommand(
+    const server = await quorateFromSource.start(
       [
         ['server', ...flags, '--stop-with-stdin'],
         ['--data-dir', join(scratch, `${at}`), '--client-port', `${ports[at]}`],
@@ -22,18 +23,11 @@ test('a server that leaves exits with code 0', { timeout: 120_000 }, async (t) =
         ['--join-secret-file', secret, '--set', 'admin.enableServer=false'],
       ].flat(),
     )
-    let output = ''
-    await new Promise<void>((resolve, reject) => {
-      child.stdout.on('data', (chunk: Buffer) => {
-        output += chunk.toString()
-        if (output.includes('TERM_STARTED')) resolve()
-      })
-      child.on('exit', () => reject(new Error(output)))
-    })
-    return { exited }
+    t.after(() => server.kill())
+    await server.awaitLogRecord('TERM_STARTED')
+    return server
   }
   const starts = [start(0, '--bootstrap'), start(3, '--join', `127.0.0.1:${ports[0]}`)] as const
-  t.after(stopCommands)
   const [, joiner] = await Promise.all(starts)
   const leave = (at: number, ...flags: readonly string[]) =>
     runCommand(['leave', '--server', `127.0.0.1:${ports[at]}`, '--secret-file', secret, ...flags])

@@ -2,47 +2,32 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
-import { connect, createServer, type Server } from 'node:net'
+import { createServer, type Server } from 'node:net'
 import { join } from 'node:path'
-import { afterEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
+import type { ChildProgram } from '../../../../harness/child-program.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { freePort, freePorts } from '../../../../harness/ports.ts'
+import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { until } from '../../../../harness/wait.ts'
 import { memberMode } from '../../src/ensemble/member-mode.ts'
-import { launchCommand, quorate, stopCommands } from '../command-run.ts'
+import { exitOf, quorate } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
+import { jsonLines } from '../tool-run.ts'
 
 const root = scratchFolder()
-afterEach(stopCommands)
 
-interface Line {
-  readonly code: string
-  readonly port?: number
-  readonly url?: string
-  readonly level: number
-  readonly msg: string
-}
-
-function launch(args: readonly string[], environment: NodeJS.ProcessEnv = {}) {
+function launch(args: readonly string[], variables: NodeJS.ProcessEnv = {}) {
   const adminPort = args.includes('--check') ? [] : ['--set=admin.serverPort=0']
-  const env = { JVMFLAGS: '', SERVER_JVMFLAGS: '', ...environment }
-  return launchCommand(['server', ...adminPort, ...args], { cwd: root, env })
+  const environment = { JVMFLAGS: '', SERVER_JVMFLAGS: '', ...variables }
+  return quorateFromSource.start(['server', ...adminPort, ...args], {
+    directory: root,
+    environment,
+  })
 }
 
-/** The first line with this code. */
-async function lineOf(lines: AsyncIterable<string>, code: string): Promise<Line> {
-  for await (const text of lines) {
-    const line = JSON.parse(text) as Line
-    if (line.code === code) return line
-  }
-  throw new Error(`the process ended without ${code}`)
-}
-
-async function ask(port: number, word: string): Promise<string> {
-  const socket = connect(port, '127.0.0.1')
-  socket.write(word)
-  let text = ''
-  for await (const chunk of socket) text += String(chunk)
-  return text
+function logCodes({ output }: ChildProgram): readonly string[] {
+  return jsonLines(output).map(({ code }) => code as string)
 }
 
 async function takePort(): Promise<{ readonly taken: Server; readonly port: number }> {
@@ -59,84 +44,78 @@ async function stoppingWithStalledLog(signal: NodeJS.Signals) {
   // Each of these causes a warning, and together they fill the pipe.
   const lines = Array.from({ length: 900 }, (_, i) => `metricsProvider.${i}${'x'.repeat(100)}=x`)
   writeFileSync(file, [...keys, ...lines].join('\n'))
-  const { child } = launch([file, '--stop-with-stdin'])
+  const server = await launch([file, '--stop-with-stdin'])
+  server.child.stdout!.pause()
   await until(async () => (await memberMode(port)) !== undefined)
-  child.kill(signal)
+  server.signal(signal)
   await until(async () => (await memberMode(port)) === undefined)
-  return child
+  return server
 }
 
 describe('quorate server', () => {
   it('serves without a configuration, tells its port, and stops for SIGTERM with 0', async () => {
-    const { child, exited, lines } = launch(['--client-port', '0', '--data-dir', 'plain'])
-    const { port } = await lineOf(lines, 'SERVER_SERVING')
-    assert.match(await ask(port!, 'srvr'), /Mode: standalone/)
-    child.kill('SIGTERM')
-    assert.deepEqual(await exited, { code: 0, errors: '' })
+    await using server = await launch(['--client-port', '0', '--data-dir', 'plain'])
+    const { port } = await server.awaitLogRecord('SERVER_SERVING')
+    assert.match(await fourLetterWord(port as number, 'srvr'), /Mode: standalone/)
+    server.signal('SIGTERM')
+    assert.deepEqual(await exitOf(server), { code: 0, errors: '' })
   })
 
   it('serves probes, and exits with 4 if its configured admin port is taken', async () => {
-    const { lines } = launch(['--client-port', '0', '--data-dir', 'admin'])
-    const { url } = await lineOf(lines, 'ADMIN_SERVING')
-    assert.equal((await fetch(`${url}/livez`)).status, 200)
-    const port = `--set=admin.serverPort=${new URL(url!).port}`
-    const second = launch(['--client-port', '0', '--data-dir', 'second', port])
-    const { code, errors } = await second.exited
+    await using server = await launch(['--client-port', '0', '--data-dir', 'admin'])
+    const { url } = await server.awaitLogRecord('ADMIN_SERVING')
+    assert.equal((await fetch(`${String(url)}/livez`)).status, 200)
+    const port = `--set=admin.serverPort=${new URL(url as string).port}`
+    await using second = await launch(['--client-port', '0', '--data-dir', 'second', port])
+    const { code, errors } = await exitOf(second)
     assert.equal(code, 4)
     assert.match(errors, /is in use.*ADMIN_PORT_UNAVAILABLE/)
   })
 
   it('stops cleanly when its standard input ends, with --stop-with-stdin', async () => {
-    const { child, exited, lines } = launch([
-      '--stop-with-stdin',
-      '--client-port=0',
-      '--data-dir=stdin',
-    ])
-    const codes: string[] = []
-    for await (const line of lines) {
-      codes.push((JSON.parse(line) as Line).code)
-      if (codes.at(-1) === 'SERVER_SERVING') child.stdin.end()
-    }
-    assert.equal((await exited).code, 0)
-    assert.equal(codes.at(-1), 'SERVER_STOPPED')
+    await using server = await launch(['--stop-with-stdin', '--client-port=0', '--data-dir=stdin'])
+    await server.awaitLogRecord('SERVER_SERVING')
+    server.child.stdin!.end()
+    assert.equal((await exitOf(server)).code, 0)
+    assert.equal(logCodes(server).at(-1), 'SERVER_STOPPED')
   })
 
   it('exits after SIGTERM even if the reader of its log has stalled', async () => {
-    const child = await stoppingWithStalledLog('SIGTERM')
+    await using server = await stoppingWithStalledLog('SIGTERM')
     // Neither of these is an operator's request to hurry.
-    child.kill('SIGHUP')
-    child.stdin.end()
-    assert.deepEqual(await once(child, 'exit'), [0, null])
+    server.signal('SIGHUP')
+    server.child.stdin!.end()
+    assert.deepEqual(await once(server.child, 'exit'), [0, null])
   })
 
   it('exits at once when SIGTERM follows SIGINT', async () => {
-    const child = await stoppingWithStalledLog('SIGINT')
-    child.kill('SIGTERM')
-    assert.deepEqual(await once(child, 'exit'), [null, 'SIGTERM'])
+    await using server = await stoppingWithStalledLog('SIGINT')
+    server.signal('SIGTERM')
+    assert.deepEqual(await once(server.child, 'exit'), [null, 'SIGTERM'])
   })
 
   it('stops in order when its terminal goes, unless it is to outlive it', async () => {
     const args = ['--client-port', '0', '--data-dir', 'hangup']
-    const first = launch(args)
-    await lineOf(first.lines, 'SERVER_SERVING')
-    first.child.kill('SIGHUP')
-    assert.equal((await first.exited).code, 0)
+    await using first = await launch(args)
+    await first.awaitLogRecord('SERVER_SERVING')
+    first.signal('SIGHUP')
+    assert.equal((await exitOf(first)).code, 0)
 
-    const second = launch(args, { QUORATE_IGNORES_SIGHUP: 'yes' })
-    const { port } = await lineOf(second.lines, 'SERVER_SERVING')
-    second.child.kill('SIGHUP')
-    assert.match(await ask(port!, 'srvr'), /Mode: standalone/)
-    second.child.kill('SIGTERM')
-    assert.equal((await second.exited).code, 0)
+    await using second = await launch(args, { QUORATE_IGNORES_SIGHUP: 'yes' })
+    const { port } = await second.awaitLogRecord('SERVER_SERVING')
+    second.signal('SIGHUP')
+    assert.match(await fourLetterWord(port as number, 'srvr'), /Mode: standalone/)
+    second.signal('SIGTERM')
+    assert.equal((await exitOf(second)).code, 0)
   })
 
   it('goes on at SIGQUIT, by which servers in Java are asked for their threads', async () => {
-    const { child, exited, lines } = launch(['--client-port', '0', '--data-dir', 'quit'])
-    const { port } = await lineOf(lines, 'SERVER_SERVING')
-    child.kill('SIGQUIT')
-    assert.match(await ask(port!, 'srvr'), /Mode: standalone/)
-    child.kill('SIGTERM')
-    assert.equal((await exited).code, 0)
+    await using server = await launch(['--client-port', '0', '--data-dir', 'quit'])
+    const { port } = await server.awaitLogRecord('SERVER_SERVING')
+    server.signal('SIGQUIT')
+    assert.match(await fourLetterWord(port as number, 'srvr'), /Mode: standalone/)
+    server.signal('SIGTERM')
+    assert.equal((await exitOf(server)).code, 0)
   })
 
   it('says what holds up its start, and can be stopped meanwhile', async () => {
@@ -151,11 +130,11 @@ describe('quorate server', () => {
     )
     const keys = ['dataDir=waiting', 'initLimit=5', 'syncLimit=5', 'electionPortBindRetry=0']
     writeFileSync(file, [...keys, ...servers].join('\n'))
-    const { child, exited, lines } = launch([file])
-    const { msg } = await lineOf(lines, 'PEER_ADDRESS_UNAVAILABLE')
-    assert.match(msg, new RegExp(`election port 127.0.0.1:${port}`))
-    child.kill('SIGTERM')
-    assert.deepEqual(await exited, { code: 0, errors: '' })
+    await using server = await launch([file])
+    const { msg } = await server.awaitLogRecord('PEER_ADDRESS_UNAVAILABLE')
+    assert.match(msg as string, new RegExp(`election port 127.0.0.1:${port}`))
+    server.signal('SIGTERM')
+    assert.deepEqual(await exitOf(server), { code: 0, errors: '' })
     taken.close()
   })
 
@@ -169,53 +148,58 @@ describe('quorate server', () => {
     const ports = [...(await freePorts(4))]
     const others = [2, 3].map((id) => `server.${id}=127.0.0.1:${ports.pop()}:${ports.pop()}`)
     writeFileSync(file, [...keys, ...others].join('\n'))
-    const { lines } = launch([file])
-    const { msg } = await lineOf(lines, 'SERVER_SERVING')
-    assert.match(msg, / The version is \d+\.\d+\.\d+/)
-    assert.match(msg, /^Listening for clients on 127\.0\.0\.1:\d+ .* once a leader is elected\.$/)
+    await using server = await launch([file])
+    const { msg } = await server.awaitLogRecord('SERVER_SERVING')
+    assert.match(msg as string, / The version is \d+\.\d+\.\d+/)
+    assert.match(
+      msg as string,
+      /^Listening for clients on 127\.0\.0\.1:\d+ .* once a leader is elected\.$/,
+    )
   })
 
   it('writes its log in order, and last why it ended', async () => {
     const { taken, port } = await takePort()
-    const { exited, lines } = launch(['--client-port', String(port), '--data-dir', 'order'])
-    const codes: string[] = []
-    for await (const line of lines) codes.push((JSON.parse(line) as Line).code)
+    await using server = await launch(['--client-port', String(port), '--data-dir', 'order'])
+    await server.exited
     taken.close()
-    assert.deepEqual(codes, ['ADMIN_SERVING', 'RECOVERED', 'CLIENT_PORT_UNAVAILABLE'])
-    assert.equal((await exited).code, 1)
+    assert.deepEqual(logCodes(server), ['ADMIN_SERVING', 'RECOVERED', 'CLIENT_PORT_UNAVAILABLE'])
+    assert.equal((await exitOf(server)).code, 1)
   })
 
   it('reads zoo.cfg and JVMFLAGS, and lets --set win', async () => {
     const file = join(root, 'zoo.cfg')
     writeFileSync(file, 'dataDir=from-file\nclientPort=1\nclientPortAddress=127.0.0.1\n')
     const flags = ['--set', 'clientPort=0', '--set', 'tickTime=700']
-    const { child, exited, lines } = launch([file, ...flags], {
+    await using server = await launch([file, ...flags], {
       JVMFLAGS: '-Dzookeeper.4lw.commands.whitelist=conf',
     })
-    const { port } = await lineOf(lines, 'SERVER_SERVING')
-    assert.match(await ask(port!, 'conf'), /from-file\/version-2\n.*\ntickTime=700\n/s)
-    child.kill('SIGINT')
-    assert.equal((await exited).code, 0)
+    const { port } = await server.awaitLogRecord('SERVER_SERVING')
+    assert.match(
+      await fourLetterWord(port as number, 'conf'),
+      /from-file\/version-2\n.*\ntickTime=700\n/s,
+    )
+    server.signal('SIGINT')
+    assert.equal((await exitOf(server)).code, 0)
   })
 
   it('can be killed and started again on the same data', async () => {
     const args = ['--client-port', '0', '--data-dir', 'killed']
-    const first = launch(args)
-    await lineOf(first.lines, 'SERVER_SERVING')
-    first.child.kill('SIGKILL')
-    await first.exited
-    const second = launch(args)
-    await lineOf(second.lines, 'SERVER_SERVING')
+    await using first = await launch(args)
+    await first.awaitLogRecord('SERVER_SERVING')
+    first.signal('SIGKILL')
+    await exitOf(first)
+    await using second = await launch(args)
+    await second.awaitLogRecord('SERVER_SERVING')
   })
 
   it('exits with 3 when its data directory is in use', async () => {
     const args = ['--client-port', '0', '--data-dir', 'held']
-    const { lines } = launch(args)
-    await lineOf(lines, 'SERVER_SERVING')
-    const second = launch(args)
-    const line = await lineOf(second.lines, 'DATA_DIRECTORY_IN_USE')
-    assert.equal(line.level, 60)
-    const { code, errors } = await second.exited
+    await using first = await launch(args)
+    await first.awaitLogRecord('SERVER_SERVING')
+    await using second = await launch(args)
+    const line = await second.awaitLogRecord('DATA_DIRECTORY_IN_USE')
+    assert.equal(line['level'], 60)
+    const { code, errors } = await exitOf(second)
     assert.equal(code, 3)
     assert.match(errors, /is in use by process \d+.*DATA_DIRECTORY_IN_USE/)
   })
@@ -236,7 +220,7 @@ describe('quorate server', () => {
       [['--port', '1'], /COMMAND_LINE_INVALID/],
       [['a', 'b'], /at most one configuration file, but got 2/],
     ] as const) {
-      const { code, errors } = await launch(args).exited
+      const { code, errors } = await exitOf(await launch(args))
       assert.equal(code, 2, errors)
       assert.match(errors, message)
     }
@@ -245,7 +229,7 @@ describe('quorate server', () => {
   it('shows the warnings that explain why it refuses a configuration', async () => {
     const file = join(root, 'misspelt.cfg')
     writeFileSync(file, 'datadir=x\nclientPort=0\n')
-    const { code, errors } = await launch(['--check', file]).exited
+    const { code, errors } = await exitOf(await launch(['--check', file]))
     assert.equal(code, 2)
     assert.match(
       errors,
@@ -260,12 +244,11 @@ describe('quorate server', () => {
     const keys = `dataDir=${directory}/data\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`
     writeFileSync(file, `${keys}preAllocSize=64M\nssl.keyStore.password=walnut\n`)
     writeFileSync(join(directory, 'java.env'), 'JVMFLAGS=-Djute.maxbuffer=0x400000\n')
-    const { exited, lines } = launch(['--check', file, '--set', 'tickTime=700'])
-    const printed: string[] = []
-    for await (const line of lines) printed.push(line)
-    const report = printed.join('\n')
+    await using server = await launch(['--check', file, '--set', 'tickTime=700'])
+    await server.exited
+    const report = server.output.trimEnd()
     taken.close()
-    assert.deepEqual(await exited, { code: 0, errors: '' })
+    assert.deepEqual(await exitOf(server), { code: 0, errors: '' })
     for (const row of [
       /^ {2}clientPort=\d+ +\S+zoo\.cfg line 2$/m,
       /^ {2}tickTime=700 +--set$/m,
@@ -281,10 +264,8 @@ describe('quorate server', () => {
   })
 
   it('says how it is used', async () => {
-    const { exited, lines } = launch(['--help'])
-    const text: string[] = []
-    for await (const line of lines) text.push(line)
-    assert.match(text.join('\n'), /^usage: quorate server /)
-    assert.equal((await exited).code, 0)
+    await using server = await launch(['--help'])
+    assert.equal((await exitOf(server)).code, 0)
+    assert.match(server.output, /^usage: quorate server /)
   })
 })

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { it } from 'node:test'
-import { launchCommand, runCommand } from '../command-run.ts'
+import { quorateFromSource } from '../../../../harness/quorate-server.ts'
+import { exitOf, runCommand } from '../command-run.ts'
 import { fixture, fixturePath } from '../tool-run.ts'
 
 const logPath = fixturePath('log.1.from-3.8.0')
@@ -16,8 +17,8 @@ it('everything arrives, in the time zone of the place', async () => {
 })
 
 it('a reader that has seen enough ends the command, quietly', async () => {
-  const { child, exited } = launchCommand(['log', ...Array<string>(300).fill(logPath)])
-  await once(child.stdout, 'data')
-  child.stdout.destroy()
-  assert.deepEqual(await exited, { code: 0, errors: '' })
+  await using log = await quorateFromSource.start(['log', ...Array<string>(300).fill(logPath)])
+  await once(log.child.stdout!, 'data')
+  log.child.stdout!.destroy()
+  assert.deepEqual(await exitOf(log), { code: 0, errors: '' })
 })

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import * as fc from 'fast-check'
+import { frame } from '../../../../harness/frames.ts'
 import { FrameDecoder } from '../../src/connection/frame-decoder.ts'
-import { frame } from '../support/fake-world.ts'
 
 function decode(
   chunks: readonly Uint8Array[],

@@ -11,8 +11,9 @@ import {
   setWatchesRequest,
   setWatches2Request,
 } from '@quorate/protocol'
+import { frame } from '../../../../harness/frames.ts'
 import { type StateChange, ZooKeeper, type ZooKeeperError } from '../../src/index.ts'
-import { eventFrame, FakeWorld, frame, replyFrame } from '../support/fake-world.ts'
+import { eventFrame, FakeWorld, replyFrame } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
 
 const timeout = 30_000

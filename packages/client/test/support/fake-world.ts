@@ -11,15 +11,14 @@ import {
   connectResponse,
   encode,
   JuteReader,
-  JuteWriter,
   type OutcomeTerms,
   purePlatform,
   replyHeader,
   requestHeader,
   type SessionId,
   watcherEvent,
-  writeInt32,
 } from '@quorate/protocol'
+import { frame, FrameReader } from '../../../../harness/frames.ts'
 import type { Alarm, Clock, Link, LinkListener, ServerAddress, World } from '../../src/index.ts'
 
 /** A request as the server sees it. */
@@ -41,7 +40,8 @@ export class FakeLink implements Link {
   readonly writes: Uint8Array[] = []
   isClosed = false
   readonly #listener: LinkListener
-  #read = 0
+  readonly #reader = new FrameReader()
+  readonly #unread: Uint8Array[] = []
 
   constructor(server: ServerAddress, listener: LinkListener) {
     this.server = server
@@ -50,6 +50,7 @@ export class FakeLink implements Link {
 
   send(bytes: Uint8Array): void {
     this.writes.push(bytes)
+    this.#unread.push(...this.#reader.push(bytes))
   }
 
   close(): void {
@@ -64,7 +65,7 @@ export class FakeLink implements Link {
   /** The connection is made; returns the client's connect request. */
   open(): ConnectRequest {
     this.#listener.opened()
-    return this.#nextFrames(1)[0].body(connectRequest)
+    return connectRequest.decode(readerOf(this.#unread.shift()!))
   }
 
   /** Opens the link and takes the session. */
@@ -102,10 +103,13 @@ export class FakeLink implements Link {
 
   /** The requests that came since the last look. */
   requests(): readonly SeenRequest[] {
-    return this.#nextFrames(Infinity).map(({ reader }) => {
-      const { xid, type } = requestHeader.decode(reader)
-      return { xid, type, body: (codec) => codec.decode(reader) }
-    })
+    return this.#unread
+      .splice(0)
+      .map(readerOf)
+      .map((reader) => {
+        const { xid, type } = requestHeader.decode(reader)
+        return { xid, type, body: (codec) => codec.decode(reader) }
+      })
   }
 
   reply(xid: number, { zxid = 0, err = 0, body = new Uint8Array(0) }: Reply = {}): void {
@@ -124,19 +128,10 @@ export class FakeLink implements Link {
     this.isClosed = true
     this.#listener.closed(cause)
   }
+}
 
-  #nextFrames(countMax: number): { reader: JuteReader; body<T>(codec: Codec<T>): T }[] {
-    const bytes = new Uint8Array(Buffer.concat(this.writes))
-    const frames = []
-    while (this.#read < bytes.length && frames.length < countMax) {
-      const length = new JuteReader(bytes, this.#read).readInt()
-      const start = this.#read + 4
-      this.#read = start + length
-      const reader = new JuteReader(bytes, start, this.#read)
-      frames.push({ reader, body: <T>(codec: Codec<T>) => codec.decode(reader) })
-    }
-    return frames
-  }
+function readerOf(body: Uint8Array): JuteReader {
+  return new JuteReader(new Uint8Array(body))
 }
 
 export class FakeWorld implements World {
@@ -219,11 +214,4 @@ export function replyFrame(xid: number, { zxid = 0, err = 0, body }: Reply): Uin
 
 export function eventFrame(type: number, path: string, zxid = -1): Uint8Array {
   return replyFrame(-1, { zxid, body: encode(watcherEvent, { type, state: 3, path }) })
-}
-
-export function frame(body: Uint8Array): Uint8Array {
-  const writer = new JuteWriter()
-  writeInt32(writer.bytes, writer.reserve(4), body.length)
-  writer.writeBytes(body)
-  return writer.copy()
 }

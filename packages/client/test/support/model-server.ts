@@ -27,8 +27,9 @@ import {
   statResponse,
   Xid,
 } from '@quorate/protocol'
+import { frame } from '../../../../harness/frames.ts'
 import type { Link, LinkListener, Transport } from '../../src/index.ts'
-import { eventFrame, frame, replyFrame } from './fake-world.ts'
+import { eventFrame, replyFrame } from './fake-world.ts'
 import { someStat } from './records.ts'
 
 const addWatchRecursive = 1

@@ -7,8 +7,8 @@
  */
 import { nodeWorld } from '@quorate/client'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client/core'
+import { type Cut, TcpProxy } from '../../../../harness/tcp-proxy.ts'
 import { startEnsemble, type TestEnsemble } from '../../src/index.ts'
-import { CuttingProxy, type CutPlan } from './cutting-proxy.ts'
 
 export interface LostWritesOptions {
   readonly seed: number
@@ -76,7 +76,7 @@ class LostWritesRun {
   readonly #options: LostWritesOptions
   readonly #random: () => number
   readonly #problems: string[] = []
-  #proxies: readonly CuttingProxy[] = []
+  #proxies: readonly TcpProxy[] = []
   #isCutting = true
   #ambiguousCount = 0
   #killCount = 0
@@ -95,11 +95,9 @@ class LostWritesRun {
   async run(): Promise<LostWritesReport> {
     const startedAtMs = performance.now()
     await using disposables = new AsyncDisposableStack()
-    const plan = { next: () => this.#nextCut() }
+    const plan = { nextCut: () => this.#nextCut() }
     this.#proxies = await Promise.all(
-      this.#servers.ports.map(async (port) =>
-        disposables.use(await CuttingProxy.start(port, plan)),
-      ),
+      this.#servers.ports.map(async (port) => disposables.use(await TcpProxy.start(port, plan))),
     )
     await this.#prepare()
     const zk = disposables.use(this.#client())
@@ -126,7 +124,7 @@ class LostWritesRun {
     return this.#proxies.reduce((sum, { cutCount }) => sum + cutCount, 0)
   }
 
-  #nextCut(): ReturnType<CutPlan['next']> {
+  #nextCut(): Cut | undefined {
     if (!this.#isCutting) return undefined
     const direction = this.#random() < 0.5 ? 'toServer' : 'toClient'
     // Most cuts come while there is something to cut: shortly behind the welcome.
@@ -137,7 +135,7 @@ class LostWritesRun {
   /** A client that comes back at once. */
   #client(): ZooKeeper {
     const servers = addressesOf(this.#proxies.map(({ port }) => port))
-    const random = { next: () => this.#random() * 0.02 }
+    const random = { nextCut: () => this.#random() * 0.02 }
     return new ZooKeeper(servers, { timeout: sessionTimeoutMs }, { ...nodeWorld, random })
   }
 
