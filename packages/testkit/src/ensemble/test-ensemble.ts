@@ -14,8 +14,8 @@ import {
   type TestClientOptions,
   TestClients,
 } from '../client/test-clients.ts'
-import { freePorts } from '../network/free-ports.ts'
 import { PeerNetwork } from '../network/peer-network.ts'
+import { ReservedPorts } from '../network/reserved-ports.ts'
 import { type AdminOption, adminSettings } from '../server/admin-port.ts'
 import { isPortTaken, silence } from '../server/hosted-server.ts'
 import {
@@ -74,12 +74,13 @@ export class TestEnsemble implements AsyncDisposable {
   readonly members: readonly TestMember[]
   readonly #network: PeerNetwork
   readonly #clients: TestClients
+  readonly #reserved: ReservedPorts
 
   static async start(size: number, options: StartEnsembleOptions): Promise<TestEnsemble> {
     checkSize(size, options)
     for (let attempt = 1; ; attempt++) {
       const security = await TestSecurity.create(options, true)
-      const ports = await freePorts(3 * (size + (options.observers ?? 0)))
+      const ports = await ReservedPorts.reserve(3 * (size + (options.observers ?? 0)))
       const ensemble = new TestEnsemble(size, ports, options, security)
       try {
         await Promise.all(ensemble.members.map((member) => member.start()))
@@ -94,7 +95,7 @@ export class TestEnsemble implements AsyncDisposable {
 
   private constructor(
     size: number,
-    ports: readonly number[],
+    reserved: ReservedPorts,
     options: StartEnsembleOptions,
     security: TestSecurity,
   ) {
@@ -106,6 +107,8 @@ export class TestEnsemble implements AsyncDisposable {
       ...storageSettings(options),
       ...(consensus === undefined ? {} : { 'quorate.consensus': consensus }),
     }
+    const { ports } = reserved
+    this.#reserved = reserved
     this.#network = new PeerNetwork({ isRelayed: tls })
     this.#clients = new TestClients(nodeWorld, security)
     const ids = Array.from({ length: ports.length / 3 }, (_, i) => i + 1)
@@ -266,6 +269,7 @@ export class TestEnsemble implements AsyncDisposable {
     await this.#clients.closeAll()
     await Promise.all(this.members.map((member) => member.stop()))
     this.#clients.removeSecurityFiles()
+    await this.#reserved.release()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

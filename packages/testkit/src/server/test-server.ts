@@ -8,6 +8,7 @@ import type { LogSink } from '@quorate/server'
 import { endSession, type Expirable, loginOf } from '../client/session-ender.ts'
 import { type AnyZooKeeper, type IsolateOptions, TestClients } from '../client/test-clients.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
+import { ReservedPorts } from '../network/reserved-ports.ts'
 import { type AdminOption, AdminPort, adminSettings } from './admin-port.ts'
 import { HostedServer, type HostedServerParts, silence } from './hosted-server.ts'
 import {
@@ -50,17 +51,20 @@ export async function startServer(options: StartServerOptions = {}): Promise<Tes
   }
   const machine = new MemoryMachine()
   const admin = new AdminPort()
+  const reserved = await ReservedPorts.reserve(port === 0 ? 1 : 0)
   const server = new TestServer({
     clients: new TestClients(nodeWorld, security),
     machine,
     admin,
     start: (at) => admin.startServer({ ...serverConfig(at, settings, options.tls), log, machine }),
-    port,
+    port: reserved.ports[0] ?? port,
+    reserved,
   })
   try {
     await server.start()
   } catch (error) {
     security.close()
+    await reserved.release()
     throw error
   }
   return server
@@ -69,11 +73,13 @@ export async function startServer(options: StartServerOptions = {}): Promise<Tes
 /** A standalone server that runs in the test process. Create one with {@link startServer}. */
 export class TestServer extends HostedServer implements AsyncDisposable {
   readonly #clients: TestClients
+  readonly #reserved: ReservedPorts | undefined
 
   /** Creates a stopped server. Use {@link startServer} instead. */
-  constructor(parts: HostedServerParts) {
+  constructor(parts: HostedServerParts & { readonly reserved?: ReservedPorts }) {
     super(parts)
     this.#clients = parts.clients
+    this.#reserved = parts.reserved
   }
 
   /**
@@ -142,6 +148,7 @@ export class TestServer extends HostedServer implements AsyncDisposable {
     await this.#clients.closeAll()
     await this.stop()
     this.#clients.removeSecurityFiles()
+    await this.#reserved?.release()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

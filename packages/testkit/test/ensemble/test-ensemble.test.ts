@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { freePort } from '../../../../harness/ports.ts'
+import { until } from '../../../../harness/wait.ts'
 import { startEnsemble, type TestEnsemble, type TestMember } from '../../src/index.ts'
-import { freePorts } from '../../src/network/free-ports.ts'
 
 const limits = { timeout: 60_000 }
 
@@ -158,7 +159,7 @@ test('a member whose client port a reconfiguration has moved is found there', li
   await using ensemble = await startEnsemble(3, { settings })
   const zk = await ensemble.client()
   const leader = await ensemble.leader()
-  const [port] = await freePorts(1)
+  const port = await freePort()
   const line = leader.membership.text.match(new RegExp(`server\\.${leader.id}=.*(?=;)`))![0]
   await zk.reconfig({ joining: `${line};127.0.0.1:${port}` })
   await until(() => leader.port === port)
@@ -190,12 +191,6 @@ test('an ensemble of one, or of half a member, is refused', limits, async () => 
 
 function modes({ members }: TestEnsemble): readonly unknown[] {
   return members.map(({ mode }) => mode)
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  const overdueAtMs = performance.now() + 30_000
-  while (!condition() && performance.now() < overdueAtMs)
-    await new Promise((resolve) => setTimeout(resolve, 5))
 }
 
 test(
