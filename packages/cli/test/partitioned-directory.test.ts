@@ -11,7 +11,7 @@ import { freePorts } from '../../../harness/ports.ts'
 import { scratchFolder } from './scratch-folder.ts'
 import { runTool } from './tool-run.ts'
 
-it('convert and recover refuse a partitioned directory', async (t) => {
+it('convert and recover refuse a partitioned directory', async () => {
   const root = scratchFolder()
   const [dataDir, zooCfg] = [join(root, 'data'), join(root, 'zoo.cfg')]
   const [clientPort, ...ports] = await freePorts(5)

@@ -66,7 +66,7 @@ export type {
   World,
 } from './world.ts'
 export { type OnExpired, ZooKeeper, type ZooKeeperOptions } from './zookeeper.ts'
-export type { ZooKeeperEvents } from './zookeeper-events.ts'
+export type { ZooKeeperEvents } from './zookeeper.ts'
 export {
   type ClientErrorName,
   ZooKeeperError,

@@ -12,6 +12,8 @@ import {
 } from '@quorate/protocol'
 import type { CallOptions } from './calls/call.ts'
 import { Caller } from './calls/caller.ts'
+import type { Rebuild, SessionRenewal } from './session/renewal.ts'
+import type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
 import type { Change } from './watches/change.ts'
 import { checkOptions } from './checked-options.ts'
 import {
@@ -50,9 +52,7 @@ import type {
   WatchOptions,
   WatchStreamOptions,
 } from './options.ts'
-import type { Rebuild, SessionRenewal } from './session/renewal.ts'
 import type { Session } from './session/session.ts'
-import type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
 import { subtreeOf } from './nodes/subtree-calls.ts'
 import { Transaction } from './nodes/transaction.ts'
 import {
@@ -67,7 +67,6 @@ import { WatchCalls } from './watches/watch-calls.ts'
 import type { WatchStream } from './watches/watch-stream.ts'
 import type { World } from './world.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
-import type { ZooKeeperEvents } from './zookeeper-events.ts'
 
 /** Rebuilds the application's state in a new session. See {@link ZooKeeperOptions.onExpired}. */
 export type OnExpired<C extends ClientCodec> = (
@@ -329,9 +328,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     change: ValueChange<V, V, Stat>,
     options: UpdateOptions & { readonly create?: boolean | UpdateCreateOptions } = {},
   ): Promise<Updated<V>> {
-    const parts = { caller: this.#caller, codecs: this.#codecs }
     const untyped = change as ValueChange<unknown, unknown, Stat | undefined>
-    return update(parts, path, untyped, options) as Promise<Updated<V>>
+    return update(this.#caller, this.#codecs, path, untyped, options) as Promise<Updated<V>>
   }
 
   /**
@@ -590,4 +588,19 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     if (onExpired === 'end') return undefined
     return onExpired === 'renew' ? () => {} : (renewal) => onExpired(this, renewal)
   }
+}
+
+/** The events of `ZooKeeper.on` and their payloads. */
+export interface ZooKeeperEvents {
+  /** A watch that was set through this client or view fired. */
+  readonly change: Change
+  /** The state of the session changed. */
+  readonly state: StateChange
+  /** A new session has replaced an expired one, and `onExpired` has finished. */
+  readonly renewed: SessionRenewal
+  /**
+   * The client reached no server in its first 2 seconds. The event is emitted once, with the last failure, and the client keeps trying. On
+   * Node.js it becomes a process warning if it has no listener.
+   */
+  readonly unreachable: ZooKeeperError
 }

@@ -20,14 +20,8 @@ beforeEach(() => {
   zk = new ZooKeeper('a,b', { timeout }, world)
 })
 
-async function connect(): Promise<void> {
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
-}
-
 it('no request has the xid 0, which servers that throttle take for no request at all', async () => {
-  await connect()
+  await world.connect(zk)
   void zk.get('/a').catch(() => {})
   await world.settle()
   assert.equal(world.lastLink.requests()[0].xid, 1)
@@ -39,7 +33,7 @@ it('xids go from the last positive number to 1, past 0 and those that have a mea
 })
 
 it('an answer out of order ends the connection, and neither the process nor the session', async () => {
-  await connect()
+  await world.connect(zk)
   const { sessionId } = zk
   const get = zk.get('/a')
   await world.settle()
@@ -57,7 +51,7 @@ it(
   'a call is sent again when the header of its oversized reply is invalid',
   { timeout: 5_000 },
   async () => {
-    await connect()
+    await world.connect(zk)
     const get = zk.get('/a')
     await world.settle()
     const [length, xid, zxidOutOfRange] = ['7fff0000', '00000001', '7fffffffffffffff']
@@ -94,7 +88,7 @@ it('whatever bytes a peer sends, nothing is thrown into the socket, and the clie
         () => undefined,
         ({ code }: ZooKeeperError) => code,
       )
-      if (isLinked) await connect()
+      if (isLinked) await world.connect(zk)
       else world.lastLink.open()
       await world.settle()
       for (const chunk of chunks)
@@ -113,7 +107,7 @@ it('whatever bytes a peer sends, nothing is thrown into the socket, and the clie
 })
 
 it('a session expires while the network is cut, without a word from any server', async () => {
-  await connect()
+  await world.connect(zk)
   const states: string[] = []
   zk.on('state', ({ state }) => states.push(state))
   // From now on nothing comes in, and no dial is answered.
@@ -157,7 +151,7 @@ it('connections that come and go, and are made twice, settle each call once and 
 })
 
 it('a watch that nobody reads any more is taken from the server', async () => {
-  await connect()
+  await world.connect(zk)
   const changes = zk.watch('/a')
   await world.settle()
   world.lastLink.reply(world.lastLink.requests()[0].xid, { body: new Uint8Array(4) })
@@ -170,7 +164,7 @@ it('a watch that nobody reads any more is taken from the server', async () => {
 })
 
 it('a watch that was left before the server had set it is taken from the server, too', async () => {
-  await connect()
+  await world.connect(zk)
   const changes = zk.watch('/a')
   await world.settle()
   const [addition] = world.lastLink.requests()
@@ -184,7 +178,7 @@ it('a watch that was left before the server had set it is taken from the server,
 })
 
 it('a watch is left at once when the connection is lost with it, however long no server is there', async () => {
-  await connect()
+  await world.connect(zk)
   const changes = zk.watch('/a')
   await world.settle()
   world.lastLink.reply(world.lastLink.requests()[0].xid, { body: new Uint8Array(4) })
@@ -229,7 +223,7 @@ it('the package installs without scripts, a compiler or third-party packages', a
 })
 
 it('servers that come and go leave a client one connection, and not one more each time', async () => {
-  await connect()
+  await world.connect(zk)
   for (let restart = 0; restart < 20; restart++) {
     world.lastLink.break()
     await world.advance(timeout / 10)

@@ -24,9 +24,7 @@ let zk: ZooKeeper
 beforeEach(async () => {
   world = new FakeWorld()
   zk = new ZooKeeper('a:1/app', {}, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
 })
 
 /** The next request, decoded, with its answer sent. */

@@ -51,7 +51,7 @@ export {
   queue,
   type QueueOptions,
 } from './queue/queue.ts'
-export { QueueItemError } from './queue/queue-error.ts'
+export { QueueItemError } from './foundation/recipe-error.ts'
 export type { Signal } from './foundation/abort-source.ts'
 export type { AnyZooKeeper } from './foundation/bytes-client.ts'
 export type { LossPolicy } from './foundation/own-node.ts'

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import type { ZooKeeper } from '@quorate/client/core'
 import { startServer, type TestServer } from '@quorate/testkit'
+import { until } from '../../../harness/wait.ts'
 import {
   groupMember,
   LeaderLatch,
@@ -16,7 +17,6 @@ import {
   setPartitioner,
   sharedValue,
 } from '../src/index.ts'
-import { eventually } from './support/eventually.ts'
 
 const limits = { timeout: 20_000 }
 
@@ -33,7 +33,7 @@ async function fillDisk(): Promise<void> {
 
 async function makeRoom(): Promise<void> {
   server.repairDisk()
-  await eventually(async () => server.mode === 'standalone')
+  await until(() => server.mode === 'standalone')
 }
 
 describe('while the disk of the server is full', limits, () => {
@@ -80,7 +80,7 @@ describe('while the disk of the server is full', limits, () => {
     }
     for (const one of kept) await one[Symbol.asyncDispose]()
     await makeRoom()
-    await eventually(async () => (await zk.exists('/block/node')) === null)
+    await until(async () => (await zk.exists('/block/node')) === null)
   })
 
   it('a latch goes on taking part', async () => {
@@ -102,7 +102,7 @@ describe('while the disk of the server is full', limits, () => {
       else void selector.close()
     })
     const ended = selector.start()
-    await eventually(async () => server.mode === 'read-only')
+    await until(() => server.mode === 'read-only')
     await assert.rejects(zk.create('/refused'), { code: 'NotReadOnly' })
     await makeRoom()
     await ended
@@ -126,7 +126,7 @@ describe('while the disk of the server is full', limits, () => {
     await fillDisk()
     await makeRoom()
     const touchedIn = (await zk.exists('/ttl/touch'))?.mzxid ?? 0
-    await eventually(async () => ((await zk.exists('/ttl/touch'))?.mzxid ?? 0) > touchedIn)
+    await until(async () => ((await zk.exists('/ttl/touch'))?.mzxid ?? 0) > touchedIn)
   })
 
   it('a partitioner goes on with its shares', async () => {
@@ -145,7 +145,7 @@ describe('while the disk of the server is full', limits, () => {
     await fillDisk()
     await assert.rejects(partitioner.close(), { code: 'NotReadOnly' })
     await makeRoom()
-    await eventually(async () => (await zk.children('/left/party')).length === 0)
+    await until(async () => (await zk.children('/left/party')).length === 0)
   })
 
   it('a partitioner that could not join yet is closed at once', async () => {

@@ -14,7 +14,7 @@ export {
 export type { AdminOption } from './server/admin-port.ts'
 export type { Settings, StorageOption } from './server/server-settings.ts'
 export type { SecurityOptions, TestCertificate } from './server/test-security.ts'
-export type { Expirable } from './client/session-ender.ts'
+export type { Expirable } from './client/end-session.ts'
 export type { AnyZooKeeper, IsolateOptions, TestClientOptions } from './client/test-clients.ts'
 export type {
   EngineEnsemble,

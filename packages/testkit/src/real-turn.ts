@@ -1,6 +1,6 @@
 /**
- * The end of a turn of the real loop. The fake timers of a test runner hold up what looks for `setImmediate` when it needs it, and with
- * it a server whose time is the test's already.
+ * Defers a callback to the end of the real event-loop iteration. `setImmediate` is captured at load time, because a test runner's fake
+ * timers would otherwise stall the server.
  */
 const { setImmediate } = globalThis
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ErrorCode, OpCode } from '@quorate/protocol'
-import { quorate, runCommand } from '../command-run.ts'
+import { runCommand } from '../command-run.ts'
 import { startScriptedServer } from './scripted-server.ts'
 
 test('a run that fails ends the command at once, whatever its other connections do', async (t) => {

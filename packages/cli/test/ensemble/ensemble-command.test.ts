@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, statSync } from 'node:fs'
-import { connect } from 'node:net'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { promisify } from 'node:util'
@@ -12,7 +11,7 @@ import type { ChildProgram } from '../../../../harness/child-program.ts'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { memberMode } from '../../src/ensemble/member-mode.ts'
-import { exitOf, quorate } from '../command-run.ts'
+import { exitOf } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
@@ -212,8 +211,7 @@ async function paste(args: readonly string[], command: string): Promise<string> 
     '-c',
     script,
     'sh',
-    process.execPath,
-    ...quorate,
+    ...quorateFromSource.prefix,
   ])
   ensemble.signal('SIGTERM')
   assert.equal((await exitOf(ensemble)).code, 0)

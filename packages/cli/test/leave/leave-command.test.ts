@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { freePorts } from '../../../../harness/ports.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { parseLeaveArguments } from '../../src/leave/leave-arguments.ts'
-import { quorate, runCommand } from '../command-run.ts'
+import { runCommand } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()

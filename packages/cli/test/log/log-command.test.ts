@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { run } from '../../src/log/log-command.ts'
 import { partitionGuardName, TxnLog, versionDirectory, writePartitionMarker } from '@quorate/log'
 import { adler32, encode, OpCode, type SessionId, txn } from '@quorate/protocol'

@@ -11,7 +11,7 @@ import { freePort, freePorts } from '../../../../harness/ports.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { until } from '../../../../harness/wait.ts'
 import { memberMode } from '../../src/ensemble/member-mode.ts'
-import { exitOf, quorate } from '../command-run.ts'
+import { exitOf } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { jsonLines } from '../tool-run.ts'
 

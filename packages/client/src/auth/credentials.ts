@@ -13,7 +13,7 @@ export interface Claim {
   readonly auth: Uint8Array | null
 }
 
-export interface CredentialsParts {
+export interface CredentialsOptions {
   readonly deadlines: Deadlines
   /** The maximum size of a request, in bytes. */
   readonly bytesMax: number
@@ -23,11 +23,11 @@ export interface CredentialsParts {
 }
 
 export class Credentials {
-  readonly #parts: CredentialsParts
+  readonly #options: CredentialsOptions
   #claimed: readonly Credential[]
 
-  constructor(parts: CredentialsParts, claimed: readonly Credential[]) {
-    this.#parts = parts
+  constructor(options: CredentialsOptions, claimed: readonly Credential[]) {
+    this.#options = options
     this.#claimed = claimed
   }
 
@@ -45,7 +45,7 @@ export class Credentials {
     options: CallOptions,
     claimed: (credential: Credential) => void,
   ): Promise<void> {
-    const { deadlines, bytesMax, pending, whyLate } = this.#parts
+    const { deadlines, bytesMax, pending, whyLate } = this.#options
     return new Promise<void>((resolve, reject) => {
       // Credentials are sent first on every connection, so one that cannot be sent, or that ends the connection, must never be kept.
       const packet = packetOf(claim, bytesMax)

@@ -20,19 +20,19 @@ import {
 } from './unresolved-writes.ts'
 import type { ZooKeeperErrorCode } from '../zookeeper-error.ts'
 
-export interface CallQueueParts {
+export interface CallQueueOptions {
   readonly platform: Platform
   /** Whether the session was taken over from another client, which may have used the same xids as this one. */
   readonly isTakenOver: boolean
   readonly serverCount: () => number
   /** Called when a queued call settles. */
-  readonly lessened: () => void
+  readonly decreased: () => void
   /** Switches to another server, which may know outcomes that this one does not. */
-  readonly moveOn: () => void
+  readonly switchServer: () => void
 }
 
 export class CallQueue {
-  readonly #parts: CallQueueParts
+  readonly #options: CallQueueOptions
   #calls = new Set<Call>()
   #connection: Connection | undefined
   /** Whether an outcome query is in flight. */
@@ -41,12 +41,12 @@ export class CallQueue {
   /** Whether sending is suspended because the client is about to leave the connection. */
   #isHeld = false
   /** How many servers did not know the outcomes of the unresolved writes. */
-  #forgetfulCount = 0
+  #unknownOutcomeCount = 0
   #lastCause: unknown
 
-  constructor(parts: CallQueueParts) {
-    this.#parts = parts
-    this.#isTakenOver = parts.isTakenOver
+  constructor(options: CallQueueOptions) {
+    this.#options = options
+    this.#isTakenOver = options.isTakenOver
   }
 
   get size(): number {
@@ -57,7 +57,7 @@ export class CallQueue {
   submit(call: Call): void {
     const connection = this.#connection
     const isFirst = this.#calls.size === 0 && !this.#isAsking && !this.#isHeld
-    if (connection !== undefined && isFirst && connection.hasRoomFor(call)) connection.send(call)
+    if (connection !== undefined && isFirst && connection.canSend(call)) connection.send(call)
     else this.#keep(call)
   }
 
@@ -66,7 +66,7 @@ export class CallQueue {
     this.#connection = connection
     this.#isHeld = false
     const unresolved = unresolvedWrites(this.#calls)
-    if (connection.tellsOutcomes && (this.#isTakenOver || unresolved.length > 0)) {
+    if (connection.reportsOutcomes && (this.#isTakenOver || unresolved.length > 0)) {
       this.#ask(connection, unresolved)
       return
     }
@@ -105,7 +105,7 @@ export class CallQueue {
     const connection = this.#connection
     if (connection === undefined || this.#isAsking || this.#isHeld) return
     for (const call of this.#calls) {
-      if (!connection.hasRoomFor(call)) return
+      if (!connection.canSend(call)) return
       this.#calls.delete(call)
       connection.send(call)
     }
@@ -134,11 +134,11 @@ export class CallQueue {
   #ask(connection: Connection, writes: readonly UnresolvedWrite[]): void {
     this.#isAsking = true
     askOutcomes(connection, writes, (answers, error) => {
-      if (isAnyForgotten(answers) && ++this.#forgetfulCount < this.#parts.serverCount()) {
-        this.#parts.moveOn()
+      if (isAnyForgotten(answers) && ++this.#unknownOutcomeCount < this.#options.serverCount()) {
+        this.#options.switchServer()
         return
       }
-      this.#forgetfulCount = 0
+      this.#unknownOutcomeCount = 0
       this.#isAsking = false
       this.#isTakenOver = false
       settleWrites(writes, answers, error ?? this.#lastCause)
@@ -148,7 +148,7 @@ export class CallQueue {
 
   #keep(call: Call): void {
     try {
-      call.capture(this.#parts.platform)
+      call.capture(this.#options.platform)
     } catch (error) {
       call.fail('BadArguments', error)
       return
@@ -160,7 +160,7 @@ export class CallQueue {
     this.#calls.add(call)
     call.onSettled(() => {
       this.#calls.delete(call)
-      this.#parts.lessened()
+      this.#options.decreased()
     })
   }
 }

@@ -158,7 +158,7 @@ export class Call implements Abortable, Bounded {
     this.#mayHaveArrived = mayHaveArrived
     this.wasSent = mayHaveArrived
     if (!mayHaveArrived) this.question = undefined
-    if (this.#isSettled) this.#letGo()
+    if (this.#isSettled) this.#releaseResources()
   }
 
   /** Like `capture`, for a request that is already serialized. */
@@ -287,7 +287,7 @@ export class Call implements Abortable, Bounded {
     this.#pending.bytes += bytes
   }
 
-  #letGo(): void {
+  #releaseResources(): void {
     this.operation.ended?.()
     if (this.#pending !== undefined) this.#pending.bytes -= this.#bytes
     this.#bytes = 0
@@ -296,7 +296,7 @@ export class Call implements Abortable, Bounded {
   #settle(error?: ZooKeeperError): boolean {
     if (this.#isSettled) return false
     this.#isSettled = true
-    if (!this.#isInFlight) this.#letGo()
+    if (!this.#isInFlight) this.#releaseResources()
     this.#deadline?.delete(this)
     if (this.#releases !== undefined) for (const release of this.#releases) release(error)
     this.#releases = undefined

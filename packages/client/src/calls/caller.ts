@@ -34,11 +34,11 @@ export class Caller {
 
   /** An exception from `operation` rejects the promise. */
   call<T>(options: CallOptions, operation: () => Operation<T>): Promise<T> {
-    return this.callPatiently(this.limited(options), operation)
+    return this.callWithoutDefaultDeadline(this.limited(options), operation)
   }
 
   /** Like {@link call}, but without the view's default deadline. */
-  callPatiently<T>(options: CallOptions, operation: () => Operation<T>): Promise<T> {
+  callWithoutDefaultDeadline<T>(options: CallOptions, operation: () => Operation<T>): Promise<T> {
     try {
       this.#requireOpen()
       return this.shared.session.submit(operation(), options)

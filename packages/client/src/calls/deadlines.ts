@@ -49,7 +49,7 @@ export class DeadlineQueue {
 
   add(bounded: Bounded): void {
     this.#dueAtMs.set(bounded, this.#clock.nowMs() + this.#delayMs)
-    this.#alarm ??= this.#clock.wakeAfter(this.#delayMs, () => this.#ring())
+    this.#alarm ??= this.#clock.wakeAfter(this.#delayMs, () => this.#onDue())
   }
 
   delete(bounded: Bounded): void {
@@ -60,11 +60,11 @@ export class DeadlineQueue {
     this.#emptied()
   }
 
-  #ring(): void {
+  #onDue(): void {
     const nowMs = this.#clock.nowMs()
     for (const [bounded, atMs] of this.#dueAtMs) {
       if (atMs > nowMs + toleranceMs) {
-        this.#alarm = this.#clock.wakeAfter(atMs - nowMs, () => this.#ring())
+        this.#alarm = this.#clock.wakeAfter(atMs - nowMs, () => this.#onDue())
         return
       }
       bounded.expire()

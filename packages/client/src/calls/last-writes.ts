@@ -40,15 +40,15 @@ export interface Asking {
 /** Two, because a new leader restarts the timeout of every session. */
 const timeoutsMax = 2
 /** The pause between queries, as a fraction of the session timeout. Each query costs the servers a transaction. */
-const pauseFirst = 1 / 20
-const pauseMost = 1 / 4
+const pauseFractionFirst = 1 / 20
+const pauseFractionMax = 1 / 4
 
 /** Resolves when all the writes are settled. */
 export async function settleLastWrites(last: LastWrites, asking: Asking): Promise<void> {
   const { clock, pauses } = asking
   const endMs = clock.nowMs() + timeoutsMax * last.timeoutMs
-  let ignorantCount = 0
-  let pauseMs = last.timeoutMs * pauseFirst
+  let unknownOutcomeCount = 0
+  let pauseMs = last.timeoutMs * pauseFractionFirst
   for (;;) {
     const open = last.writes.filter(({ call }) => !call.isSettled)
     const session = asking.session()
@@ -57,11 +57,11 @@ export async function settleLastWrites(last: LastWrites, asking: Asking): Promis
     const told = await ask(session, open, last, leftMs)
     if (told === 'refused') break
     if (told === 'forgotten') {
-      if (++ignorantCount >= asking.serverCount()) break
+      if (++unknownOutcomeCount >= asking.serverCount()) break
       session.move()
     } else if (told === 'undecided') {
       await pauses.wait(Math.max(0, Math.min(pauseMs, endMs - clock.nowMs())))
-      pauseMs = Math.min(pauseMs * 2, last.timeoutMs * pauseMost)
+      pauseMs = Math.min(pauseMs * 2, last.timeoutMs * pauseFractionMax)
     }
   }
   giveUpLastWrites(last)

@@ -33,7 +33,7 @@ export class PendingBound {
   }
 
   /** Called after calls were answered or abandoned. */
-  lessened(): void {
+  decreased(): void {
     if (this.#waiters.length === 0 || !this.#isDrained) return
     for (const resolve of this.#waiters.splice(0)) resolve()
   }
@@ -41,7 +41,7 @@ export class PendingBound {
   /** Called when the session ends. `drained` then resolves without waiting for the writes that another session is resolving. */
   end(): void {
     this.#isOver = true
-    this.lessened()
+    this.decreased()
   }
 
   get #isDrained(): boolean {

@@ -94,17 +94,17 @@ export class PathCodecs {
   readonly #platform: Platform
   readonly #codecByChoice = new Map<string, ValueCodec<unknown>>()
   readonly #codecBySchema = new WeakMap<object, ValueCodec<unknown>>()
-  readonly #otherwise: ValueCodec<unknown>
+  readonly #defaultCodec: ValueCodec<unknown>
   readonly #root: Step | undefined
 
   /** @throws ZooKeeperError BadArguments for an invalid codec or pattern */
   constructor(choice: ClientCodec, platform: Platform) {
     this.#platform = platform
     if (!isByPath(choice)) {
-      this.#otherwise = this.#codecOf(choice)
+      this.#defaultCodec = this.#codecOf(choice)
       return
     }
-    this.#otherwise = this.#codecOf(choice.otherwise ?? 'utf8')
+    this.#defaultCodec = this.#codecOf(choice.otherwise ?? 'utf8')
     this.#root = emptyStep()
     for (const [pattern, codec] of Object.entries(choice.paths))
       addPattern(this.#root, pattern, this.#codecOf(codec))
@@ -131,8 +131,8 @@ export class PathCodecs {
 
   #at(path: string, choice: CodecChoice | undefined): ValueCodec<unknown> {
     if (choice !== undefined) return this.#codecOf(choice)
-    if (this.#root === undefined) return this.#otherwise
-    return find(this.#root, componentsOf(path), 0) ?? this.#otherwise
+    if (this.#root === undefined) return this.#defaultCodec
+    return find(this.#root, componentsOf(path), 0) ?? this.#defaultCodec
   }
 
   #codecOf(choice: CodecChoice): ValueCodec<unknown> {

@@ -47,7 +47,7 @@ export interface ConnectionListener {
   /** The server has answered a request that was sent at this time. */
   confirmed(sentAtMs: number): void
   /** The number of writes in flight has dropped below the limit again. */
-  roomMade(): void
+  capacityFreed(): void
   /** The server has rejected this credential, and will close the connection. */
   refused(credential: Credential): void
   /** The server violated the protocol, so the connection is unusable. */
@@ -106,7 +106,7 @@ export class Connection implements FrameSink {
   readonly #terms: OutcomeTerms | undefined
   #lastSentAtMs: number
   #writesInFlight = 0
-  #hadNoRoom = false
+  #wasAtWriteLimit = false
   /** The latest zxid seen. Every request sent from now on is ordered after it. */
   #zxid: Zxid
   #askedAtMs = Infinity
@@ -162,15 +162,15 @@ export class Connection implements FrameSink {
   }
 
   /** Whether the server supports outcome queries. */
-  get tellsOutcomes(): boolean {
+  get reportsOutcomes(): boolean {
     return this.#terms !== undefined
   }
 
   /** Whether the call may be sent now. */
-  hasRoomFor(call: Call): boolean {
+  canSend(call: Call): boolean {
     if (!call.operation.isWrite || this.#terms === undefined) return true
-    this.#hadNoRoom = this.#writesInFlight >= this.#terms.writesMax
-    return !this.#hadNoRoom
+    this.#wasAtWriteLimit = this.#writesInFlight >= this.#terms.writesMax
+    return !this.#wasAtWriteLimit
   }
 
   get lastSentAtMs(): number {
@@ -398,9 +398,9 @@ export class Connection implements FrameSink {
   }
 
   #makeRoom(call: Call): void {
-    if (!call.operation.isWrite || !this.#hadNoRoom) return
-    this.#hadNoRoom = false
-    this.#listener.roomMade()
+    if (!call.operation.isWrite || !this.#wasAtWriteLimit) return
+    this.#wasAtWriteLimit = false
+    this.#listener.capacityFreed()
   }
 
   /** A server may answer auth packets before earlier requests, but answers them in the order in which they were sent. */
@@ -440,7 +440,7 @@ export class Connection implements FrameSink {
     if (this.#probeXid !== noXid && this.#probeAtMs === Infinity)
       this.#probeAtMs = this.#lastSentAtMs
     // The link takes ownership of the bytes. Copying a small batch is cheaper than allocating a new write buffer.
-    if (this.#writer.position <= copiedMost) {
+    if (this.#writer.position <= copiedBytesMax) {
       this.#link.send(this.#writer.copy())
       this.#writer.clear()
       return
@@ -457,4 +457,4 @@ const lengthBytes = 4
 const headerBytes = 12
 const writerCapacity = 1024
 /** A batch of up to this many bytes is sent as a copy. */
-const copiedMost = 512
+const copiedBytesMax = 512

@@ -62,3 +62,8 @@ function clientAddressOf(
   if (named !== undefined && !isWildcardHost(hostOrPort)) return { host: hostOrPort, port }
   return peer === undefined ? undefined : { host: peer.host, port }
 }
+
+/** The client addresses of the members. Omits members whose line has no client port, as in a legacy static configuration. */
+export function memberAddresses(config: string): readonly ServerAddress[] {
+  return parseEnsembleConfig(config).servers.flatMap(({ clientAddress }) => clientAddress ?? [])
+}

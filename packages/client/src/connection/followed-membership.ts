@@ -6,7 +6,7 @@ import { WatcherType } from '@quorate/protocol'
 import { asOwn } from '../calls/call.ts'
 import * as operations from '../calls/operations.ts'
 import { configPath, membershipOf } from '../nodes/membership-calls.ts'
-import { memberAddresses } from './member-addresses.ts'
+import { memberAddresses } from './ensemble-config.ts'
 import type { SharedSession, Watcher, WatchingView } from '../session/shared-session.ts'
 
 /** Runs until the session ends. */

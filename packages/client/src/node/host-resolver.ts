@@ -16,7 +16,7 @@ export interface NameService {
 }
 
 /** How long a lookup may take before the last answer is used instead. */
-const patienceMs = 250
+const unreachableAfterMs = 250
 /** The limit on remembered answers of each kind. The one that was confirmed longest ago is dropped first. */
 export const answersMax = 1_024
 
@@ -42,7 +42,7 @@ class LastAnswers<Answer> {
       .finally(() => this.#lookupByQuestion.delete(question))
     const waited = new Promise<void>((resolve) => {
       // An answer that arrived while this process was stalled is read first.
-      const timer = setTimeout(() => setImmediate(resolve), patienceMs)
+      const timer = setTimeout(() => setImmediate(resolve), unreachableAfterMs)
       const ended = (): void => resolve(clearTimeout(timer))
       answer.then(ended, ended)
     })

@@ -3,7 +3,7 @@
  * always say why, and a server without a leader closes it too. Only the latter answers the four-letter word `srvr`.
  */
 import type { ConnectionOptions } from 'node:tls'
-import { TransportRefusal } from '../session/loss-witness.ts'
+import { TransportRefusal } from '../session/loss-recorder.ts'
 import { describeServer, type ServerAddress } from '../world.ts'
 import { connectTls } from './certificates/second-verification.ts'
 

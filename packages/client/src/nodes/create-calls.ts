@@ -12,11 +12,11 @@ import { type Operation, withResult } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
+import type { Random } from '../world.ts'
 import { createFlags, requireKeepable } from './create-options.ts'
 import * as operations from '../calls/operations.ts'
 import type { CreateArguments, NodePath } from '../calls/operations.ts'
 import type { CreateOptions } from '../options.ts'
-import { protectedPath } from './protection.ts'
 import { childPath } from './subtree.ts'
 import { inDoubt, ZooKeeperError } from '../zookeeper-error.ts'
 
@@ -186,4 +186,19 @@ function parentsOf(path: string): readonly string[] {
   for (let end = path.indexOf('/', 1); end > 0; end = path.indexOf('/', end + 1))
     parents.push(path.slice(0, end))
   return parents
+}
+
+/** Prefixes the last component with `_c_<uuid>-`, as Curator does, so that the creator can find the node if the reply is lost. */
+function protectedPath(path: string, random: Random): { path: string; prefix: string } {
+  const nameAt = path.lastIndexOf('/') + 1
+  const identity = `_c_${randomUuid(random)}-`
+  return { path: path.slice(0, nameAt) + identity + path.slice(nameAt), prefix: identity }
+}
+
+/** A version 4 UUID, with 122 random bits. */
+function randomUuid(random: Random): string {
+  return 'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (place) => {
+    const digit = Math.floor(random.next() * 16)
+    return (place === 'x' ? digit : (digit & 3) | 8).toString(16)
+  })
 }

@@ -45,34 +45,29 @@ type Options = UpdateOptions &
 
 const triesMaxDefault = 20
 
-export interface UpdateParts {
-  readonly caller: Caller
-  readonly codecs: PathCodecs
-}
-
 export async function update(
-  parts: UpdateParts,
+  caller: Caller,
+  codecs: PathCodecs,
   path: string,
   change: Change<unknown, unknown, Stat | undefined>,
   options: Options,
 ): Promise<Updated<unknown>> {
-  return parts.caller.inSteps((caller) =>
-    new Update({ ...parts, caller }, path, options).run(change),
-  )
+  return caller.inSteps((steps) => new Update(steps, codecs, path, options).run(change))
 }
 
 class Update {
-  readonly #parts: UpdateParts
+  readonly #caller: Caller
+  readonly #codecs: PathCodecs
   readonly #node: NodePath
   readonly #options: Options
   readonly #budget: CallBudget
   readonly #creates: CreateCalls
 
   /** @throws ZooKeeperError BadArguments for an invalid path */
-  constructor(parts: UpdateParts, path: string, options: Options) {
-    const { caller } = parts
-    this.#parts = parts
-    this.#creates = new CreateCalls(caller, parts.codecs)
+  constructor(caller: Caller, codecs: PathCodecs, path: string, options: Options) {
+    this.#caller = caller
+    this.#codecs = codecs
+    this.#creates = new CreateCalls(caller, codecs)
     this.#node = caller.chroot.resolve(path)
     this.#options = options
     this.#budget = new CallBudget(caller.shared.world.clock, caller.limited(options))
@@ -84,12 +79,12 @@ class Update {
     for (let tries = 1; ; tries++) {
       const present = await this.#read()
       const value = await this.#changed(change, present)
-      if (value === undefined) return present ?? this.#nothingToLeave()
+      if (value === undefined) return present ?? this.#throwNoNode()
       const stat =
         present === undefined ? await this.#create(value) : await this.#set(value, present.stat)
       if (stat !== undefined) return { value, stat }
-      if (tries >= triesMax) throw this.#tooBusy(tries)
-      const { random } = this.#parts.caller.shared.world
+      if (tries >= triesMax) throw this.#contentionError(tries)
+      const { random } = this.#caller.shared.world
       await this.#budget.pause(backOffMs(random, tries), { op: 'update', path })
     }
   }
@@ -99,7 +94,7 @@ class Update {
     change: Change<unknown, unknown, Stat | undefined>,
     present: Updated<unknown> | undefined,
   ): Promise<unknown> {
-    const { followers } = this.#parts.caller.shared
+    const { followers } = this.#caller.shared
     const whole = { op: 'update', path: this.#node.client }
     const ended = Promise.withResolvers<never>()
     const follower: Follower = {
@@ -118,13 +113,12 @@ class Update {
 
   /** Returns undefined if the node is missing and `create` is set. */
   async #read(): Promise<Updated<unknown> | undefined> {
-    const { caller, codecs } = this.#parts
     const path = this.#node.client
     try {
-      const { data, stat } = await caller.call(this.#budget.limits, () =>
+      const { data, stat } = await this.#caller.call(this.#budget.limits, () =>
         operations.getData(this.#node, false),
       )
-      return { value: codecs.decode(path, data, this.#options.codec), stat }
+      return { value: this.#codecs.decode(path, data, this.#options.codec), stat }
     } catch (error) {
       if (this.#options.create && isCode(error, 'NoNode')) return undefined
       throw error
@@ -152,10 +146,9 @@ class Update {
 
   /** Returns undefined if the write was not applied and the loop should try again. */
   async #set(value: unknown, read: Stat): Promise<Stat | undefined> {
-    const { caller, codecs } = this.#parts
-    const data = codecs.encode(this.#node.client, value, this.#options.codec)
+    const data = this.#codecs.encode(this.#node.client, value, this.#options.codec)
     try {
-      return await caller.set(this.#node, data, read.version, this.#budget.limits)
+      return await this.#caller.set(this.#node, data, read.version, this.#budget.limits)
     } catch (error) {
       if (isCode(error, 'BadVersion')) return undefined
       if (isCode(error, 'NoNode') && this.#options.create) return undefined
@@ -170,11 +163,10 @@ class Update {
    * after any write in flight, or if the next version holds different data.
    */
   async #mayHaveWritten(data: Uint8Array | null, read: Stat): Promise<boolean> {
-    const { caller } = this.#parts
     try {
       const [, now] = await Promise.all([
-        caller.call(this.#budget.limits, () => operations.sync(this.#node)),
-        caller.call(this.#budget.limits, () => operations.getData(this.#node, false)),
+        this.#caller.call(this.#budget.limits, () => operations.sync(this.#node)),
+        this.#caller.call(this.#budget.limits, () => operations.getData(this.#node, false)),
       ])
       if (now.stat.czxid !== read.czxid) return true
       if (now.stat.version === read.version) return false
@@ -185,11 +177,11 @@ class Update {
     }
   }
 
-  #nothingToLeave(): never {
+  #throwNoNode(): never {
     throw new ZooKeeperError('NoNode', { op: 'update', path: this.#node.client })
   }
 
-  #tooBusy(tries: number): ZooKeeperError {
+  #contentionError(tries: number): ZooKeeperError {
     const path = this.#node.client
     const message = `Other clients changed ${path} during each of ${tries} attempts to update it. Raise triesMax, or reduce the number of concurrent writers.`
     return new ZooKeeperError('BadVersion', { op: 'update', path, message })

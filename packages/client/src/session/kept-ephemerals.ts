@@ -134,7 +134,7 @@ export class KeptEphemerals {
 }
 
 /** Errors that are retried in addition to the retryable ones: the lost session's node will be deleted, and a quorum will return. */
-const passingCodes: ReadonlySet<string> = new Set(['NodeExists', 'NotReadOnly'])
+const transientCodes: ReadonlySet<string> = new Set(['NodeExists', 'NotReadOnly'])
 /** The pause after an attempt that failed with a transient error. */
 const retryPauseMs = 100
 
@@ -154,7 +154,7 @@ async function restore(
       return undefined
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
-      if (!error.retryable && !passingCodes.has(error.code)) return error
+      if (!error.retryable && !transientCodes.has(error.code)) return error
       if (error.code === 'NodeExists') {
         const verdict = await replaceOwn(entry.path, kept, lostOwners, session)
         if (verdict !== 'again') return verdict === 'restored' ? undefined : error

@@ -26,7 +26,7 @@ export interface LostSession {
 /** Rebuilds the application's state other than its kept ephemerals and its watches. */
 export type Rebuild = (renewal: SessionRenewal) => Promise<void> | void
 
-export interface RenewalParts {
+export interface RenewalOptions {
   readonly lost: LostSession
   /** The new session, which is being opened. */
   readonly session: Session
@@ -46,11 +46,11 @@ const rebuildPauseMsFirst = 50
 const rebuildPauseMsMax = 5000
 
 /** Opens the session, with the creates of the kept ephemerals queued first. Resolves to undefined if this session is lost too. */
-export async function renew(parts: RenewalParts): Promise<SessionRenewal | undefined> {
-  const { session, lost, pauses, kept } = parts
+export async function renew(options: RenewalOptions): Promise<SessionRenewal | undefined> {
+  const { session, lost, pauses, kept } = options
   const restored = kept.restore({ session, previousSessionId: lost.id, pauses })
   session.open()
-  const isConnected = await parts.connected
+  const isConnected = await options.connected
   const unrestored = await restored
   const { identity } = session
   if (!isConnected || identity === undefined || isOver(session)) return undefined

@@ -1,7 +1,7 @@
 /** The client's session identity, from its options or from a server, and the connect request that presents it. */
 import type { ConnectResponse, Platform, SessionId, Zxid } from '@quorate/protocol'
 import { connectFrame } from '../connection/connect-exchange.ts'
-import type { SessionOptions } from './session-parts.ts'
+import type { SessionOptions } from './session-options.ts'
 import type { SessionIdentity } from './session-state.ts'
 
 const noSession = 0n as SessionId
@@ -24,7 +24,7 @@ export class SessionClaim {
   }
 
   /** The identity of the session, unless only a read-only server knows it. */
-  get lasting(): SessionIdentity | undefined {
+  get resumable(): SessionIdentity | undefined {
     return this.#isProvisional ? undefined : this.#identity
   }
 
@@ -34,8 +34,8 @@ export class SessionClaim {
       protocolVersion: 0,
       lastZxidSeen,
       timeOut: this.#options.timeoutMs,
-      sessionId: this.lasting?.id ?? noSession,
-      passwd: this.lasting?.password ?? new Uint8Array(16),
+      sessionId: this.resumable?.id ?? noSession,
+      passwd: this.resumable?.password ?? new Uint8Array(16),
       readOnly: this.#options.acceptsReadOnly,
     }
     return connectFrame(request, platform)
@@ -44,7 +44,7 @@ export class SessionClaim {
   /** Records that a server has created or resumed the session. */
   granted(response: ConnectResponse): void {
     this.isReadOnly = response.readOnly ?? false
-    this.#isProvisional = this.isReadOnly && this.lasting === undefined
+    this.#isProvisional = this.isReadOnly && this.resumable === undefined
     this.#identity = {
       id: response.sessionId,
       password: response.passwd?.slice() ?? new Uint8Array(16),

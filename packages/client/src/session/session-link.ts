@@ -25,15 +25,15 @@ import { ReadWriteSearch } from '../connection/read-write-search.ts'
 import type { ServerList } from '../connection/server-list.ts'
 import { describeServer, type Link, type ServerAddress, type World } from '../world.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
-import { LossWitness, type Refusal } from './loss-witness.ts'
+import { LossRecorder, type Refusal } from './loss-recorder.ts'
 import type { SeenZxids } from './seen-zxids.ts'
 import type { SessionClaim } from './session-claim.ts'
 import type { SessionLoss } from './session-loss.ts'
-import type { SessionOptions, SessionStart, WatchSource } from './session-parts.ts'
+import type { SessionOptions, SessionStart, WatchSource } from './session-options.ts'
 import type { SessionPhase } from './session-phase.ts'
 import type { SessionTimes } from './session-times.ts'
 import type { SessionTrace } from './session-trace.ts'
-import { WatchfulAlarm } from './watchful-alarm.ts'
+import { SessionTimer } from './session-timer.ts'
 
 /** The session, as its link sees it. */
 export interface LinkOwner {
@@ -54,11 +54,11 @@ export interface LinkOwner {
   inputHandled(): void
   notified(event: WatcherEvent, zxid: Zxid | undefined): void
   /** The connection can take more calls. */
-  roomMade(): void
+  capacityFreed(): void
   credentialRefused(credential: Credential): void
 }
 
-export interface SessionLinkParts {
+export interface SessionLinkOptions {
   readonly options: SessionOptions
   readonly start: SessionStart
   readonly world: World
@@ -79,15 +79,15 @@ export class SessionLink {
   readonly #times: SessionTimes
   readonly #trace: SessionTrace
   readonly #owner: LinkOwner
-  readonly #alarm: WatchfulAlarm
-  readonly #witness: LossWitness
+  readonly #alarm: SessionTimer
+  readonly #lossRecorder: LossRecorder
   #phase: SessionPhase = { type: 'unlinked' }
   #lastCause: unknown
   #isMoving = false
   #search: ReadWriteSearch | undefined
   #authentication: Authentication | undefined
 
-  constructor(parts: SessionLinkParts, owner: LinkOwner) {
+  constructor(parts: SessionLinkOptions, owner: LinkOwner) {
     const { start, world } = parts
     this.#options = parts.options
     this.#world = world
@@ -99,8 +99,8 @@ export class SessionLink {
     this.#times = parts.times
     this.#trace = parts.trace
     this.#owner = owner
-    this.#alarm = new WatchfulAlarm(world.clock, () => this.#tick())
-    this.#witness = new LossWitness(world.clock, parts.times, this.#alarm)
+    this.#alarm = new SessionTimer(world.clock, () => this.#tick())
+    this.#lossRecorder = new LossRecorder(world.clock, parts.times, this.#alarm)
   }
 
   /** Whether the link is neither connected nor trying to connect, and can be started with {@link dial}. */
@@ -137,7 +137,7 @@ export class SessionLink {
 
   /** Explains the loss of the session from what the link has observed. */
   loss(refused: Refusal | undefined): SessionLoss {
-    return this.#witness.loss(refused, this.#lastCause, this.#servers.size)
+    return this.#lossRecorder.loss(refused, this.#lastCause, this.#servers.size)
   }
 
   /** Dials the next server, and keeps trying servers until one accepts the session or the link gives up. */
@@ -157,8 +157,10 @@ export class SessionLink {
       },
       received: (bytes) => this.#received(link, decoder, bytes),
       closed: (cause) => {
-        const isTurnedAway = isOpen && this.#phase.type === 'dialing'
-        this.#linkClosed(isTurnedAway ? this.#witness.turnedAway(server, cause) : cause)
+        const isHandshakeFailing = isOpen && this.#phase.type === 'dialing'
+        this.#linkClosed(
+          isHandshakeFailing ? this.#lossRecorder.handshakeFailed(server, cause) : cause,
+        )
       },
     })
     const sinceMs = this.#world.clock.nowMs()
@@ -220,7 +222,7 @@ export class SessionLink {
       decoder.push(bytes, {
         frame: (frameBytes, start, end) => {
           const phase = this.#phase
-          if (phase.type === 'dialing') this.#welcome(frameBytes, start, end)
+          if (phase.type === 'dialing') this.#connectResponseReceived(frameBytes, start, end)
           else if (phase.type === 'linked' || phase.type === 'authenticating')
             phase.connection.frame(frameBytes, start, end)
         },
@@ -255,13 +257,13 @@ export class SessionLink {
     this.dial()
   }
 
-  #welcome(bytes: Uint8Array, start: number, end: number): void {
+  #connectResponseReceived(bytes: Uint8Array, start: number, end: number): void {
     if (this.#phase.type !== 'dialing') return
     const response = readConnectResponse(bytes, start, end)
     if (response.timeOut <= 0) {
       // A server that is partitioned from the ensemble does not know the sessions created since.
-      if (this.#claim.lasting === undefined || response.readOnly) {
-        throw this.#witness.turnedAway(this.#phase.server)
+      if (this.#claim.resumable === undefined || response.readOnly) {
+        throw this.#lossRecorder.handshakeFailed(this.#phase.server)
       }
       this.#phase.link.close()
       this.#owner.sessionRefused({ server: this.#phase.server, refusal: response.refusal })
@@ -269,7 +271,7 @@ export class SessionLink {
     }
     const { link, server, sinceMs } = this.#phase
     this.#claim.granted(response)
-    this.#witness.held()
+    this.#lossRecorder.held()
     this.#times.timeoutMs = response.timeOut
     this.#times.lastHeardAtMs = this.#world.clock.nowMs()
     this.#confirmed(sinceMs)
@@ -329,7 +331,7 @@ export class SessionLink {
         // Only a reply resets the backoff: some servers accept the session and then close the connection at the first request.
         if (this.#phase.type === 'linked') this.#servers.succeeded()
       },
-      roomMade: () => this.#owner.roomMade(),
+      capacityFreed: () => this.#owner.capacityFreed(),
       refused: (credential) => this.#owner.credentialRefused(credential),
       broke: (cause) => this.#abandonLink(link, cause),
     })
@@ -348,7 +350,7 @@ export class SessionLink {
     if ('server' in phase) this.#trace.connectionChanged('lost', phase.server, cause)
     if (phase.type === 'authenticating') phase.connection.abandon()
     if (phase.type === 'dialing' || phase.type === 'authenticating') {
-      this.#witness.dialFailed()
+      this.#lossRecorder.dialFailed()
       this.#pause()
       return
     }
@@ -370,7 +372,7 @@ export class SessionLink {
 
   /** Sets the session's only alarm to the next time at which something may be due. */
   #schedule(): void {
-    this.#alarm.set(this.#times.nextAtMs(this.#phase), this.#times.stallsMatterMs)
+    this.#alarm.set(this.#times.nextAtMs(this.#phase), this.#times.stallRetentionMs)
   }
 
   #tick(): void {
@@ -381,7 +383,7 @@ export class SessionLink {
         return this.#owner.gaveUp()
       case 'dial':
         return this.dial()
-      case 'dialOver':
+      case 'dialTimeout':
         return this.leave('did not accept the session in time')
       case 'silent':
         return this.leave('did not respond for two thirds of the session timeout')

@@ -28,7 +28,7 @@ export interface SessionLossEvidence {
   /** Whether this client ever held the session. */
   readonly wasHeld: boolean
   /** Whether a server accepted a connection in the last round of attempts, but neither resumed nor rejected the session. */
-  readonly isTurnedAway: boolean
+  readonly isHandshakeFailing: boolean
   readonly timeoutMs: number
   /** The time since the last data from a server. */
   readonly silentMs: number
@@ -65,7 +65,8 @@ function reasonOf(evidence: SessionLossEvidence): SessionLossReason {
   if (!evidence.wasHeld && evidence.refusedBy !== undefined) return 'unknownToServer'
   if (evidence.refusal === SessionRefusal.closed) return 'closedElsewhere'
   if (evidence.stallMs >= evidence.timeoutMs / 2) return 'stall'
-  if (evidence.refusedBy === undefined) return evidence.isTurnedAway ? 'notServing' : 'silence'
+  if (evidence.refusedBy === undefined)
+    return evidence.isHandshakeFailing ? 'notServing' : 'silence'
   if (isOverdue(evidence) || evidence.refusal === SessionRefusal.expired) return 'expiredByServer'
   return evidence.refusal === SessionRefusal.local ? 'localToServer' : 'closedElsewhere'
 }
@@ -99,7 +100,7 @@ function sentence(reason: SessionLossReason, evidence: SessionLossEvidence): str
     case 'localToServer':
       return `${server} does not know the session: ${localOnly}. With localSessionsUpgradingEnabled=true, creating an ephemeral node makes the session global`
     default:
-      return `${server} rejected the session to take over: ${whyNotGiven(refusal)}`
+      return `${server} rejected the session to take over: ${takeoverRefusalText(refusal)}`
   }
 }
 
@@ -107,7 +108,7 @@ const localOnly =
   'with localSessionsEnabled=true a session exists only on the server that created it, until that server stops or loses its leader'
 
 /** @param refusal one of SessionRefusal, or undefined */
-function whyNotGiven(refusal: number | undefined): string {
+function takeoverRefusalText(refusal: number | undefined): string {
   switch (refusal) {
     case SessionRefusal.expired:
       return 'it has expired'

@@ -9,8 +9,8 @@
 import type { Connection } from '../connection/connection.ts'
 import type { SessionPhase } from './session-phase.ts'
 
-/** `dialOver`: the server has not accepted the session in time. `silent`: the server has stopped responding. */
-export type Due = 'dial' | 'dialOver' | 'giveUp' | 'ping' | 'silent'
+/** `dialTimeout`: the server has not accepted the session in time. `silent`: the server has stopped responding. */
+export type Due = 'dial' | 'dialTimeout' | 'giveUp' | 'ping' | 'silent'
 
 /** At least this many dials fit in one session timeout, so that several are tried before the client gives up. */
 const dialsPerTimeout = 3
@@ -28,7 +28,7 @@ export class SessionTimes {
   }
 
   /** For this long after it ends, a stall can still explain the loss of the session. */
-  get stallsMatterMs(): number {
+  get stallRetentionMs(): number {
     return this.timeoutMs * 2
   }
 
@@ -56,7 +56,7 @@ export class SessionTimes {
       default:
         if (nowMs >= this.#giveUpAtMs()) return 'giveUp'
         if (nowMs < phase.untilMs) return undefined
-        return phase.type === 'pausing' ? 'dial' : 'dialOver'
+        return phase.type === 'pausing' ? 'dial' : 'dialTimeout'
     }
   }
 

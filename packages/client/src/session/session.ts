@@ -21,28 +21,28 @@ import type { Connection, Credential } from '../connection/connection.ts'
 import type { ServerList } from '../connection/server-list.ts'
 import type { ServerAddress, World } from '../world.ts'
 import type { ZooKeeperError, ZooKeeperErrorCode } from '../zookeeper-error.ts'
-import type { Refusal } from './loss-witness.ts'
+import type { Refusal } from './loss-recorder.ts'
 import type { SeenZxids } from './seen-zxids.ts'
 import { SessionClaim } from './session-claim.ts'
 import { type LinkOwner, SessionLink } from './session-link.ts'
 import type {
-  Heir,
+  Successor,
   SessionListener,
   SessionOptions,
   SessionStart,
   WatchSource,
-} from './session-parts.ts'
+} from './session-options.ts'
 import type { SessionIdentity, SessionState, StateChange } from './session-state.ts'
 import { SessionTimes } from './session-times.ts'
 import { SessionTrace } from './session-trace.ts'
 
-export class Session implements Heir {
+export class Session implements Successor {
   readonly #world: World
   readonly #watches: WatchSource
   readonly #listener: SessionListener
   readonly #servers: ServerList
   readonly #credentials: Credentials
-  readonly #followsAnother: boolean
+  readonly #isRenewal: boolean
   readonly #times: SessionTimes
   readonly #pending: PendingBound
   readonly #deadlines: Deadlines
@@ -77,7 +77,7 @@ export class Session implements Heir {
     this.#watches = watches
     this.#listener = listener
     this.#servers = start.servers
-    this.#followsAnother = start.followsAnother
+    this.#isRenewal = start.isRenewal
     this.#credentials = new Credentials(
       {
         deadlines: this.#deadlines,
@@ -107,8 +107,8 @@ export class Session implements Heir {
       platform: world.platform,
       isTakenOver: options.identity !== undefined,
       serverCount: () => this.#servers.size,
-      lessened: () => this.#pending.lessened(),
-      moveOn: () => this.#link.leave('no longer knows the outcome of earlier writes'),
+      decreased: () => this.#pending.decreased(),
+      switchServer: () => this.#link.leave('no longer knows the outcome of earlier writes'),
     })
   }
 
@@ -199,7 +199,7 @@ export class Session implements Heir {
    * a later call to `close`, drops the connection without waiting for the reply.
    */
   close(options: CallOptions = {}, cause?: unknown): Promise<void> {
-    this.#hasten(options)
+    this.#limitClose(options)
     this.#closing ??= this.#leave(headerOnly('closeSession', OpCode.closeSession), options, cause)
     return this.#closing
   }
@@ -208,11 +208,11 @@ export class Session implements Heir {
   async handOver(options: CallOptions = {}): Promise<SessionIdentity | undefined> {
     this.#closing ??= this.#leave(exists(rootPath, false), options)
     await this.#closing
-    return this.#claim.lasting
+    return this.#claim.resumable
   }
 
   /** Applies another caller's deadline and signal to a close that is already in flight. */
-  #hasten(options: CallOptions): void {
+  #limitClose(options: CallOptions): void {
     const last = this.#last
     if (last === undefined || last.isSettled) return
     const limit = new Call(
@@ -278,9 +278,9 @@ export class Session implements Heir {
       sessionRefused: (refusal) => this.#expire(refusal),
       gaveUp: () => this.#giveUp(),
       readWriteServerFound: () => this.move(),
-      inputHandled: () => this.#pending.lessened(),
+      inputHandled: () => this.#pending.decreased(),
       notified: (event, zxid) => this.#listener.notified(event, zxid),
-      roomMade: () => this.#calls.sendNext(),
+      capacityFreed: () => this.#calls.sendNext(),
       credentialRefused: (credential) => this.#credentials.drop(credential),
     }
   }
@@ -311,12 +311,12 @@ export class Session implements Heir {
   #saslFailed(error: ZooKeeperError): void {
     if (error.code !== 'AuthFailed' || this.#state !== 'connecting') return
     this.#claim.startOver()
-    const isFinal = !this.#followsAnother || ++this.#refusalCount >= this.#servers.size
+    const isFinal = !this.#isRenewal || ++this.#refusalCount >= this.#servers.size
     if (isFinal) this.#failWaiting('AuthFailed')
   }
 
   #giveUp(): void {
-    if (this.#claim.lasting !== undefined) {
+    if (this.#claim.resumable !== undefined) {
       this.#expire()
       return
     }
@@ -337,9 +337,10 @@ export class Session implements Heir {
     const { identity } = this
     const writes = state === 'expired' ? this.#calls.takeUnresolved() : []
     const unanswered = this.#link.end(cause, () => this.#enter(state, { cause }))
-    const heir = state === 'expired' ? this.#listener.heir() : undefined
-    heir?.inherit([...unanswered.filter(isRead), ...this.#calls.takeReads()])
-    for (const call of unanswered) if (heir === undefined || !isRead(call)) call.fail(code, cause)
+    const successor = state === 'expired' ? this.#listener.successor() : undefined
+    successor?.inherit([...unanswered.filter(isRead), ...this.#calls.takeReads()])
+    for (const call of unanswered)
+      if (successor === undefined || !isRead(call)) call.fail(code, cause)
     this.#failWaiting(code)
     this.#pending.end()
     if (identity !== undefined && writes.length > 0)
@@ -349,7 +350,7 @@ export class Session implements Heir {
   #failWaiting(code: ZooKeeperErrorCode): void {
     this.#calls.failAll(code, this.#link.lastCause)
     this.#credentials.fail(code, this.#link.lastCause)
-    this.#pending.lessened()
+    this.#pending.decreased()
   }
 
   #enter(state: SessionState, change: Omit<StateChange, 'state'> = {}): void {

@@ -4,13 +4,14 @@
  *
  * Each view receives a watch event once, with the path relative to its chroot, and passes it to the listeners that waited for it.
  */
-import type { WatcherEvent, WatcherType, Zxid } from '@quorate/protocol'
-import type { CallOptions } from '../calls/call.ts'
+import { OpCode, type WatcherEvent, type WatcherType, type Zxid } from '@quorate/protocol'
+import { Call, type CallOptions } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
+import { Deadlines } from '../calls/deadlines.ts'
+import { headerOnly } from '../calls/operations.ts'
 import { type ChangeListener, type ChangeType, changeType } from '../watches/change.ts'
 import { XidSequence } from '../connection/connection.ts'
 import { defer, Emitter } from '../emitter.ts'
-import { callsFinished } from './farewell.ts'
 import { KeptEphemerals } from './kept-ephemerals.ts'
 import { giveUpLastWrites, settleLastWrites } from '../calls/last-writes.ts'
 import { OpenCalls } from '../calls/open-calls.ts'
@@ -19,8 +20,8 @@ import { type Rebuild, rebuilt, renew, type SessionRenewal } from './renewal.ts'
 import { SeenZxids } from './seen-zxids.ts'
 import { ServerList } from '../connection/server-list.ts'
 import { Session } from './session.ts'
-import type { SessionOptions, SessionStart } from './session-parts.ts'
-import type { SessionIdentity, SessionState, StateChange } from './session-state.ts'
+import type { SessionOptions, SessionStart } from './session-options.ts'
+import type { SessionIdentity, StateChange } from './session-state.ts'
 import type { LastWrites } from '../calls/unresolved-writes.ts'
 import { WatchRegistry } from '../watches/watch-registry.ts'
 import type { Alarm, ServerAddress, World } from '../world.ts'
@@ -56,7 +57,7 @@ export interface SharedEvents {
   readonly renewed: SessionRenewal
 }
 
-const patienceMs = 2_000
+const unreachableAfterMs = 2_000
 
 export class SharedSession {
   readonly world: World
@@ -79,8 +80,8 @@ export class SharedSession {
   #isLeaving = false
   #wasConnected = false
   /** Fires if the first connection takes too long. */
-  #patience: Alarm | undefined
-  #hasComplained = false
+  #unreachableTimer: Alarm | undefined
+  #hasReportedUnreachable = false
   #isRenewing = false
   #connecting: PromiseWithResolvers<boolean> | undefined
   #rebuilding: Promise<void> = Promise.resolve()
@@ -89,7 +90,7 @@ export class SharedSession {
   /** The writes of lost sessions whose outcomes are being queried. */
   readonly #lastWrites: Set<LastWrites> = new Set<LastWrites>()
   /** The session that queries those outcomes if the lost session is not renewed. */
-  #asker: Session | undefined
+  #querySession: Session | undefined
 
   /** @param rebuild called for each renewed session. Without it, a lost session is not renewed. */
   constructor(
@@ -106,7 +107,7 @@ export class SharedSession {
     this.#session = this.#start(options, {
       credentials: [],
       seen: new SeenZxids(),
-      followsAnother: false,
+      isRenewal: false,
     })
   }
 
@@ -130,7 +131,7 @@ export class SharedSession {
     return this.#isClosing && !this.#isLeaving
   }
 
-  /** Lets the open calls finish, and ends the session. See {@link callsFinished} for how long that takes. */
+  /** Lets the open calls finish, and ends the session. */
   async close(options: CallOptions): Promise<void> {
     const budget = new CallBudget(this.world.clock, options)
     if (!this.openCalls.isEmpty) await this.#finishCalls(options)
@@ -147,18 +148,42 @@ export class SharedSession {
     return identity
   }
 
+  /**
+   * Resolves when no call is open, at the deadline, or when the signal aborts. Without a deadline it waits for up to the session timeout,
+   * or a third of that while disconnected.
+   */
   #finishCalls(options: CallOptions): Promise<void> {
     this.#isClosing = true
-    const { openCalls, world, session } = this
-    const { timeoutMs, state } = session
-    const onState = (listener: (now: SessionState) => void): (() => void) =>
-      this.events.on('state', (change) => listener(change.state))
-    return callsFinished({ clock: world.clock, openCalls, timeoutMs, state, onState }, options)
+    if (options.deadlineMs === 0) return Promise.resolve()
+    const { clock } = this.world
+    const { timeoutMs, state } = this.#session
+    return new Promise<void>((resolve) => {
+      const end = (): void => resolve()
+      const call = new Call(headerOnly('close', OpCode.closeSession), end, end)
+      call.limit(new Deadlines(clock), { ...options, deadlineMs: options.deadlineMs ?? timeoutMs })
+      if (call.isSettled) return
+      const finish = (): void => call.succeed(undefined)
+      void this.openCalls.settled().then(finish)
+      if (options.deadlineMs !== undefined) return
+      let alarm: Alarm | undefined
+      const stateChanged = (change: StateChange): void => {
+        if (change.state === 'connected') {
+          alarm?.cancel()
+          alarm = undefined
+        } else alarm ??= clock.wakeAfter(timeoutMs * (1 / 3), finish)
+      }
+      stateChanged({ state })
+      const stop = this.events.on('state', stateChanged)
+      call.onSettled(() => {
+        stop()
+        alarm?.cancel()
+      })
+    })
   }
 
   async #leave(options: CallOptions, cause?: unknown): Promise<void> {
     this.#isClosing = this.#isLeaving = true
-    await Promise.all([this.#session.close(options, cause), this.#asker?.close(options)])
+    await Promise.all([this.#session.close(options, cause), this.#querySession?.close(options)])
     for (const last of this.#lastWrites) giveUpLastWrites(last)
     this.#pauses.end()
   }
@@ -166,12 +191,12 @@ export class SharedSession {
   /** The server has removed these watches. */
   forgetWatches(serverPath: string, type: WatcherType): void {
     for (const [removed, watchers] of this.watches.remove(serverPath, type))
-      tell(removed, serverPath, undefined, watchers)
+      notifyViews(removed, serverPath, undefined, watchers)
   }
 
   #start(
     options: SessionOptions,
-    before: Pick<SessionStart, 'credentials' | 'seen' | 'followsAnother'>,
+    before: Pick<SessionStart, 'credentials' | 'seen' | 'isRenewal'>,
   ): Session {
     const { servers, openCalls } = this
     const start = { ...before, servers, openCalls, xids: this.#xids }
@@ -180,7 +205,7 @@ export class SharedSession {
       // Deferred, so that the loss is reported before another session is created for the queries.
       leftWrites: (last) => defer(() => void this.#settle(last)),
       // Do not pass on the reads of a session whose hook is running. That hook would continue in the next session, which runs its own.
-      heir: () =>
+      successor: () =>
         session === this.#session || session === this.#hookedSession ? undefined : this.#session,
       notified: (event, zxid) => this.#notified(event, zxid),
     })
@@ -189,37 +214,38 @@ export class SharedSession {
 
   async #settle(last: LastWrites): Promise<void> {
     if (this.#isLeaving) return giveUpLastWrites(last)
-    if (!this.isRenewed) this.#asker = this.#startAsker()
+    if (!this.isRenewed) this.#querySession = this.#startQuerySession()
     this.#lastWrites.add(last)
     await settleLastWrites(last, {
-      session: () => this.#askingSession(),
+      session: () => this.#sessionForQueries(),
       serverCount: () => this.servers.size,
       clock: this.world.clock,
       pauses: this.#pauses,
     })
     this.#lastWrites.delete(last)
-    await this.#asker?.close()
+    await this.#querySession?.close()
   }
 
-  #askingSession(): Session {
-    if (this.#asker?.state === 'expired' && !this.#isLeaving) this.#asker = this.#startAsker()
-    return this.#asker ?? this.#session
+  #sessionForQueries(): Session {
+    if (this.#querySession?.state === 'expired' && !this.#isLeaving)
+      this.#querySession = this.#startQuerySession()
+    return this.#querySession ?? this.#session
   }
 
   /** Creates an internal session that emits no events. */
-  #startAsker(): Session {
+  #startQuerySession(): Session {
     const { credentials } = this.#session
     const options = { ...this.#options, identity: undefined, acceptsReadOnly: false }
     const seen = new SeenZxids(this.#session.seen)
     // A closing client does not wait for this session's calls.
     const openCalls = new OpenCalls()
     const { servers } = this
-    const start = { servers, xids: this.#xids, credentials, seen, openCalls, followsAnother: true }
+    const start = { servers, xids: this.#xids, credentials, seen, openCalls, isRenewal: true }
     const watches = new WatchRegistry<Watcher>()
     return new Session(options, start, this.world, watches, {
       stateChanged() {},
       leftWrites: giveUpLastWrites,
-      heir: () => undefined,
+      successor: () => undefined,
       notified() {},
     })
   }
@@ -227,17 +253,19 @@ export class SharedSession {
   #notified(event: WatcherEvent, zxid: Zxid | undefined): void {
     const type = changeType(event.type)
     const watchers = this.watches.fire(event.type, event.path)
-    if (type !== undefined) tell(type, event.path, zxid, watchers)
+    if (type !== undefined) notifyViews(type, event.path, zxid, watchers)
   }
 
   #stateChanged(change: StateChange): void {
     this.events.emit('state', change)
     this.world.tracer?.stateChanged({ ...change, sessionId: this.#session.identity?.id })
-    this.#patience?.cancel()
+    this.#unreachableTimer?.cancel()
     switch (change.state) {
       case 'connecting':
-        if (!this.#wasConnected && !this.#hasComplained)
-          this.#patience = this.world.clock.wakeAfter(patienceMs, () => this.#complain())
+        if (!this.#wasConnected && !this.#hasReportedUnreachable)
+          this.#unreachableTimer = this.world.clock.wakeAfter(unreachableAfterMs, () =>
+            this.#reportUnreachable(),
+          )
         return
       case 'connected':
         if (this.#wasConnected)
@@ -263,12 +291,12 @@ export class SharedSession {
   }
 
   /** Warns early, and once, because a wrong address looks like a slow server until the calls time out. */
-  #complain(): void {
-    this.#hasComplained = true
+  #reportUnreachable(): void {
+    this.#hasReportedUnreachable = true
     const cause = this.#session.whyNoServer()
     const why = cause instanceof Error ? messageOf(cause) : String(cause)
     const error = new ZooKeeperError('ConnectionLoss', {
-      message: `No ZooKeeper server was reached within ${patienceMs / 1000} s. The client keeps trying. Cause: ${why}.`,
+      message: `No ZooKeeper server was reached within ${unreachableAfterMs / 1000} s. The client keeps trying. Cause: ${why}.`,
       cause,
     })
     if (this.events.isHeard('unreachable')) this.events.emit('unreachable', error)
@@ -279,7 +307,7 @@ export class SharedSession {
   #renew(cause: unknown): void {
     const { identity, credentials, seen } = this.#session
     if (identity === undefined) return
-    const before = { credentials, seen, followsAnother: true }
+    const before = { credentials, seen, isRenewal: true }
     const session = this.#start({ ...this.#options, identity: undefined }, before)
     this.#session = session
     this.#isRenewing = true
@@ -331,7 +359,7 @@ export class SharedSession {
   }
 }
 
-function tell(
+function notifyViews(
   type: ChangeType,
   serverPath: string,
   zxid: Zxid | undefined,

@@ -19,12 +19,12 @@ export interface Watched extends AsyncDisposable {
 export class OneShotWatch {
   readonly changed: Promise<Change>
   readonly listener: ChangeListener
-  readonly #over: () => void
+  readonly #onEnded: () => void
   readonly #reject: (error: ZooKeeperError) => void
 
   /** @param over runs when the watch has fired or ended */
   constructor(over: () => void) {
-    this.#over = over
+    this.#onEnded = over
     const { promise, resolve, reject } = Promise.withResolvers<Change>()
     promise.catch(() => {})
     this.changed = promise
@@ -38,7 +38,7 @@ export class OneShotWatch {
   pushGap(): void {}
 
   finish(error: ZooKeeperError = new ZooKeeperError('Closed')): void {
-    this.#over()
+    this.#onEnded()
     this.#reject(error)
   }
 }

@@ -114,7 +114,7 @@ export class WatchCalls implements WatchingView {
     this.#caller.shared.followers.add(stream)
     const start = async (isLate = false): Promise<void> => {
       try {
-        await this.#caller.callPatiently({}, () => {
+        await this.#caller.callWithoutDefaultDeadline({}, () => {
           node = this.#caller.chroot.resolve(path)
           return asOwn(this.#addWatch(node, kind, listener))
         })

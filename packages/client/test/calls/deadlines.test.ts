@@ -23,9 +23,7 @@ const states: Readonly<Record<string, (zk: ZooKeeper, world: FakeWorld) => Promi
     await world.settle()
   },
   'on a connection that is silent': async (zk, world) => {
-    zk.connect()
-    world.lastLink.accept()
-    await world.settle()
+    await world.connect(zk)
   },
   'while it reconnects': async (zk, world) => {
     zk.connect()

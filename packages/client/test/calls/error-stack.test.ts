@@ -10,9 +10,7 @@ let zk: ZooKeeper
 beforeEach(async () => {
   world = new FakeWorld()
   zk = new ZooKeeper('a', {}, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
 })
 
 async function refuseAll(): Promise<void> {

@@ -30,9 +30,7 @@ function codeOf({ error }: Settled): readonly unknown[] {
 async function start(options: { readonly onExpired?: 'renew'; readonly servers?: string } = {}) {
   const { servers = 'a:1', ...rest } = options
   zk = new ZooKeeper(servers, { timeout, ...rest }, world)
-  zk.connect()
-  world.lastLink.accept({ id: lost.id, outcomes })
-  await world.settle()
+  await world.connect(zk, { id: lost.id, outcomes })
 }
 
 /** The connection is lost with what was sent on it, and the next server knows no such session. */
@@ -307,9 +305,7 @@ describe('an expired session that left no write', () => {
 
   it('that was sent to a server that remembers nothing is asked about nowhere', async () => {
     zk = new ZooKeeper('a:1', { timeout }, world)
-    zk.connect()
-    world.lastLink.accept({ id: lost.id })
-    await world.settle()
+    await world.connect(zk, { id: lost.id })
     const call = settled(zk.delete('/a'))
     await world.settle()
     world.lastLink.break(new Error('cut'))

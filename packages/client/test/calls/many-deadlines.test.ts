@@ -10,9 +10,7 @@ import { FakeWorld } from '../support/fake-world.ts'
 it('share their alarms, and each ends at its own deadline', async () => {
   const world = new FakeWorld()
   const zk = new ZooKeeper('a', { timeout: 30_000 }, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
   const alarmCount = world.alarmCount
   const startMs = world.clock.nowMs()
   const atMs: number[] = []

@@ -14,9 +14,7 @@ beforeEach(() => {
 
 async function connected(options: object): Promise<ZooKeeper> {
   const zk = new ZooKeeper('a:1', options, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
   return zk
 }
 
@@ -117,9 +115,7 @@ describe('drained', () => {
 
   it('resolves when the session is lost, though servers are still asked about its writes', async () => {
     const zk = new ZooKeeper('a:1', { pendingBytesMax: 500 }, world)
-    zk.connect()
-    world.lastLink.accept({ outcomes: { writesMax: 256, zxid: 100 } })
-    await world.settle()
+    await world.connect(zk, { outcomes: { writesMax: 256, zxid: 100 } })
     const write = assert.rejects(zk.set('/a', 'x'.repeat(600)), { code: 'SessionExpired' })
     const drained = zk.drained()
     assert.equal(await isSettled(drained), false)

@@ -25,9 +25,7 @@ let world: FakeWorld
 let zk: ZooKeeper
 
 async function connected(outcomes: typeof terms | null = terms): Promise<FakeLink> {
-  zk.connect()
-  world.lastLink.accept(outcomes === null ? {} : { outcomes })
-  await world.settle()
+  await world.connect(zk, outcomes === null ? {} : { outcomes })
   return world.lastLink
 }
 

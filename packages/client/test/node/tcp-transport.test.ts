@@ -3,6 +3,7 @@ import dns from 'node:dns'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { after, before, it, mock } from 'node:test'
+import { freePort } from '../../../../harness/ports.ts'
 import { ZooKeeper } from '../../src/node/index.ts'
 import { refusalOf } from '../support/refusal.ts'
 import { serveOver } from '../support/socket-server.ts'
@@ -30,11 +31,7 @@ it('speaks over a socket, and closes it', async () => {
 })
 
 it('tells why no server could be reached', async () => {
-  const unused = createServer().listen(0, '127.0.0.1')
-  await once(unused, 'listening')
-  const { port } = unused.address() as AddressInfo
-  unused.close()
-  await once(unused, 'close')
+  const port = await freePort()
   const { code } = await refusalOf(new ZooKeeper(`127.0.0.1:${port}`))
   assert.equal(code, 'ECONNREFUSED')
 })

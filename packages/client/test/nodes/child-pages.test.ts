@@ -12,9 +12,7 @@ async function answering<T>(
 ): Promise<T> {
   const world = new FakeWorld()
   const zk = new ZooKeeper('a:1', {}, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
   const result = call(zk)
   await world.settle()
   const requests = world.lastLink.requests()

@@ -22,9 +22,7 @@ let sizes: number[]
 beforeEach(async () => {
   world = new FakeWorld()
   zk = new ZooKeeper('a:1/app', { replyBytesMax: 2_000_000 }, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
   sizes = []
 })
 

@@ -24,9 +24,7 @@ beforeEach(async () => {
   world = new FakeWorld()
   zk = new ZooKeeper('a:1/top', {}, world)
   view = zk.chroot('/app', { codec: 'json' })
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
 })
 
 describe('a chroot view', () => {

@@ -29,9 +29,7 @@ let syncs: number
 beforeEach(async () => {
   world = new FakeWorld()
   zk = new ZooKeeper('a:1/app', {}, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
   nodes = new Map([['/', 0n]])
   created = []
   acls = []

@@ -27,9 +27,7 @@ let writes: number
 beforeEach(async () => {
   world = new FakeWorld()
   zk = new ZooKeeper('a:1', {}, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
   node = { value: '5', stat: { ...someStat, version: 0 } }
   beforeWrite = () => {}
   writes = 0

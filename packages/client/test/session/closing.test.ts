@@ -18,12 +18,6 @@ beforeEach(() => {
   zk = new ZooKeeper('a:1,b:2,c:3', { timeout }, world)
 })
 
-async function connected(): Promise<void> {
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
-}
-
 /** The server's turn: whatever was asked has worked. */
 async function answerAll(): Promise<void> {
   await world.settle()
@@ -48,7 +42,7 @@ async function readTwice(client: ZooKeeper): Promise<void> {
 
 describe('closing', () => {
   it('waits for the answers that are due, and tells the server', async () => {
-    await connected()
+    await world.connect(zk)
     const create = zk.create('/a')
     const closed = zk.close()
     await assert.rejects(zk.get('/a'), { code: 'Closed' })
@@ -63,7 +57,7 @@ describe('closing', () => {
   })
 
   it('ends when the server is gone meanwhile', async () => {
-    await connected()
+    await world.connect(zk)
     const set = settled(zk.set('/a', 'x'))
     const closed = zk.close()
     await world.settle()
@@ -75,7 +69,7 @@ describe('closing', () => {
   })
 
   it('ends a stream', async () => {
-    await connected()
+    await world.connect(zk)
     const stream = zk.watch('/a')
     const next = stream.next()
     const closed = zk.close()
@@ -86,7 +80,7 @@ describe('closing', () => {
   })
 
   it('lets go of the signal of a stream, which may live as long as the process', async () => {
-    await connected()
+    await world.connect(zk)
     const { signal } = new AbortController()
     const refused = zk.watch('no path', { signal })
     await assert.rejects(refused.next(), { code: 'BadArguments' })
@@ -125,7 +119,7 @@ describe('closing', () => {
   })
 
   it('is done at once where that is wanted later, while a silent server is to answer', async () => {
-    await connected()
+    await world.connect(zk)
     const patient = zk.close()
     await world.settle()
     const closed = settled(zk.close({ deadlineMs: 0 }))
@@ -148,7 +142,7 @@ describe('closing', () => {
   })
 
   it('lets a call finish over a lost connection', async () => {
-    await connected()
+    await world.connect(zk)
     const get = zk.get('/a')
     const closed = zk.close()
     await world.settle()
@@ -165,7 +159,7 @@ describe('closing', () => {
 
   it('lets calls finish with all their steps though the hook of a renewal is refused its next one', async () => {
     zk = new ZooKeeper('a:1', { timeout, onExpired: readTwice }, world)
-    await connected()
+    await world.connect(zk)
     await world.loseSession()
     world.lastLink.accept({ id: 2n })
     await world.settle()
@@ -196,7 +190,7 @@ describe('closing', () => {
 
 describe('handing over', () => {
   it('waits for the answers that are due, and leaves the session alive', async () => {
-    await connected()
+    await world.connect(zk)
     const create = zk.create('/a')
     const handed = zk.handOver()
     await assert.rejects(zk.get('/a'), { code: 'Closed' })
@@ -212,7 +206,7 @@ describe('handing over', () => {
 
   it('works between two connections, and not without a session', async () => {
     await assert.rejects(new ZooKeeper('a', {}, world).handOver(), { code: 'Closed' })
-    await connected()
+    await world.connect(zk)
     world.lastLink.break()
     assert.equal((await zk.handOver()).id, 0x1234n)
     await assert.rejects(zk.get('/a'), { code: 'Closed' })

@@ -36,9 +36,7 @@ describe('a client that follows the configuration', () => {
     zk = new ZooKeeper(servers, { timeout, followConfig: true }, world)
     states = []
     zk.on('state', ({ state }) => states.push(state))
-    zk.connect()
-    world.lastLink.accept()
-    await world.settle()
+    await world.connect(zk)
     await answerConfig(config)
   }
 
@@ -103,9 +101,7 @@ describe('a client that follows the configuration', () => {
 
   it('leaves the server of a new session, too, by what the lost one had asked for', async () => {
     zk = new ZooKeeper('one', { timeout, followConfig: true, onExpired: 'renew' }, world)
-    zk.connect()
-    world.lastLink.accept()
-    await world.settle()
+    await world.connect(zk)
     await world.loseSession()
     world.lastLink.accept({ id: 2n })
     await world.settle()
@@ -150,9 +146,7 @@ describe('a session on a server that is cut off from its ensemble', () => {
 
   beforeEach(async () => {
     zk = new ZooKeeper('a,b', { timeout, readOnly: true }, world)
-    zk.connect()
-    world.lastLink.accept({ id: 1n, readOnly: true })
-    await world.settle()
+    await world.connect(zk, { id: 1n, readOnly: true })
   })
 
   /** The link that the search opened last, with its question. */

@@ -43,9 +43,7 @@ async function start(options: ZooKeeperOptions<'utf8'>): Promise<void> {
   renewals = []
   zk.on('state', ({ state }) => states.push(state))
   zk.on('renewed', (renewal) => renewals.push(renewal))
-  zk.connect()
-  world.lastLink.accept({ id: 1n })
-  await world.settle()
+  await world.connect(zk, { id: 1n })
 }
 
 async function answer(

@@ -33,7 +33,10 @@ describe('the times of a session', () => {
       [times.due(pausing, 10_999), times.due(dialing, 10_999)],
       [undefined, undefined],
     )
-    assert.deepEqual([times.due(pausing, 11_000), times.due(dialing, 11_000)], ['dial', 'dialOver'])
+    assert.deepEqual(
+      [times.due(pausing, 11_000), times.due(dialing, 11_000)],
+      ['dial', 'dialTimeout'],
+    )
     assert.deepEqual([times.due(pausing, 14_000), times.due(dialing, 14_000)], ['giveUp', 'giveUp'])
     assert.equal(times.nextAtMs({ type: 'pausing', untilMs: 99_000 }), 14_000)
   })

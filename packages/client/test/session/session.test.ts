@@ -12,9 +12,10 @@ import {
   setWatches2Request,
 } from '@quorate/protocol'
 import { frame } from '../../../../harness/frames.ts'
-import { type StateChange, ZooKeeper, type ZooKeeperError } from '../../src/index.ts'
+import { type StateChange, ZooKeeper } from '../../src/index.ts'
 import { eventFrame, FakeWorld, replyFrame } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
+import { settled } from '../support/settled.ts'
 
 const timeout = 30_000
 
@@ -28,22 +29,6 @@ beforeEach(() => {
   states = []
   zk.on('state', ({ state }) => states.push(state))
 })
-
-async function connected(): Promise<void> {
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
-}
-
-/** The failure of a call, seen without waiting for it. */
-function failure(call: Promise<unknown>): { error?: ZooKeeperError; value?: unknown } {
-  const seen: { error?: ZooKeeperError; value?: unknown } = {}
-  call.then(
-    (value) => (seen.value = value),
-    (error: ZooKeeperError) => (seen.error = error),
-  )
-  return seen
-}
 
 describe('connecting', () => {
   it('starts with the first call', async () => {
@@ -61,7 +46,7 @@ describe('connecting', () => {
   })
 
   it('tries one server after the other, and then gives up until the next call', async () => {
-    const get = failure(zk.get('/a'))
+    const get = settled(zk.get('/a'))
     while (zk.state === 'connecting') {
       if (!world.lastLink.isClosed) world.lastLink.break(new Error('refused'))
       await world.advance(100)
@@ -89,7 +74,7 @@ describe('connecting', () => {
   })
 
   it('leaves a read-only server of Apache that gives no session, and says so if there is no other', async () => {
-    const get = failure(zk.get('/a'))
+    const get = settled(zk.get('/a'))
     while (zk.state === 'connecting') {
       if (!world.lastLink.isClosed) {
         world.lastLink.open()
@@ -127,13 +112,13 @@ describe('connecting', () => {
 })
 
 describe('a connection', () => {
-  beforeEach(connected)
+  beforeEach(() => world.connect(zk))
 
   it('sends what is called in one turn as one write', async () => {
     const before = world.lastLink.writes.length
-    void failure(zk.get('/a'))
-    void failure(zk.create('/b', 'x'))
-    void failure(zk.children('/'))
+    void settled(zk.get('/a'))
+    void settled(zk.create('/b', 'x'))
+    void settled(zk.children('/'))
     await world.settle()
     assert.equal(world.lastLink.writes.length, before + 1)
     assert.deepEqual(
@@ -149,7 +134,7 @@ describe('a connection', () => {
   it('leaves the bytes alone that it has handed to the link', async () => {
     const before = world.lastLink.writes.length
     for (const path of ['/a', '/b', `/${'c'.repeat(2_000)}`, '/d']) {
-      void failure(zk.get(path))
+      void settled(zk.get(path))
       await world.settle()
     }
     assert.equal(world.lastLink.writes.length, before + 4)
@@ -232,9 +217,7 @@ describe('a connection', () => {
 
   it('is not confirmed by a server that is cut off from the ensemble, where it may have expired', async () => {
     zk = new ZooKeeper('a:1', { timeout, readOnly: true }, world)
-    zk.connect()
-    world.lastLink.accept()
-    await world.settle()
+    await world.connect(zk)
     const { confirmedAtMs } = zk
     world.lastLink.break()
     await world.advance(100)
@@ -290,12 +273,12 @@ describe('a connection', () => {
 })
 
 describe('a lost connection', () => {
-  beforeEach(connected)
+  beforeEach(() => world.connect(zk))
 
   it('keeps the reads, and tells of writes that nobody knows', async () => {
     const before = world.lastLink
     const get = zk.get('/a')
-    const set = failure(zk.set('/b', 'x'))
+    const set = settled(zk.set('/b', 'x'))
     const exists = zk.exists('/c')
     await world.settle()
     assert.deepEqual(
@@ -326,8 +309,8 @@ describe('a lost connection', () => {
   })
 
   it('is asked again for what may be missing of the transaction of the last event', async () => {
-    void failure(zk.get('/a', { watch: true }))
-    void failure(zk.get('/b', { watch: true }))
+    void settled(zk.get('/a', { watch: true }))
+    void settled(zk.get('/b', { watch: true }))
     await world.settle()
     for (const { xid } of world.lastLink.requests())
       world.lastLink.reply(xid, { zxid: 9, body: dataBody('x') })
@@ -357,7 +340,7 @@ describe('a lost connection', () => {
     await Promise.all([auth, get, missing])
 
     world.lastLink.break()
-    const late = failure(zk.get('/late'))
+    const late = settled(zk.get('/late'))
     await world.advance(100)
     const request = world.lastLink.accept()
     assert.equal(request.lastZxidSeen, 9)
@@ -444,11 +427,11 @@ describe('a lost connection', () => {
   })
 
   it('expires the session on our own clock when no server comes back', async () => {
-    const set = failure(zk.set('/a', 'x'))
+    const set = settled(zk.set('/a', 'x'))
     const stream = zk.watch('/a')
     await world.settle()
     world.lastLink.break()
-    const get = failure(zk.get('/a'))
+    const get = settled(zk.get('/a'))
     for (let ms = 0; ms < (timeout * 4) / 3; ms += 500) {
       if (!world.lastLink.isClosed) world.lastLink.break()
       await world.advance(500)
@@ -464,7 +447,7 @@ describe('a lost connection', () => {
 
   it('expires the session when a server no longer knows it', async () => {
     world.lastLink.break()
-    const get = failure(zk.get('/a'))
+    const get = settled(zk.get('/a'))
     await world.advance(100)
     world.lastLink.accept({ id: 0n, timeOut: 0 })
     await world.settle()
@@ -475,15 +458,15 @@ describe('a lost connection', () => {
 
 describe('a call', () => {
   it('is settled by its deadline, whether it was sent or not', async () => {
-    const unsent = failure(zk.set('/a', 'x', { deadlineMs: 50 }))
+    const unsent = settled(zk.set('/a', 'x', { deadlineMs: 50 }))
     await world.advance(51)
     assert.deepEqual([unsent.error?.code, unsent.error?.applied], ['OperationTimeout', 'no'])
 
     world.lastLink.accept()
     await world.settle()
     assert.deepEqual(world.lastLink.requests(), [])
-    const sent = failure(zk.set('/a', 'x', { deadlineMs: 50 }))
-    const read = failure(zk.get('/a', { deadlineMs: 50 }))
+    const sent = settled(zk.set('/a', 'x', { deadlineMs: 50 }))
+    const read = settled(zk.get('/a', { deadlineMs: 50 }))
     await world.settle()
     await world.advance(51)
     assert.deepEqual([sent.error?.code, sent.error?.applied], ['OperationTimeout', 'unknown'])
@@ -495,9 +478,9 @@ describe('a call', () => {
   })
 
   it('is settled by its signal', async () => {
-    await connected()
+    await world.connect(zk)
     const controller = new AbortController()
-    const get = failure(zk.get('/a', { signal: controller.signal }))
+    const get = settled(zk.get('/a', { signal: controller.signal }))
     controller.abort(new Error('no longer needed'))
     await world.settle()
     assert.equal(get.error?.code, 'Aborted')
@@ -507,8 +490,8 @@ describe('a call', () => {
 
   it('is refused when too many wait', async () => {
     const small = new ZooKeeper('a', { pendingMax: 2 }, world)
-    void failure(small.get('/a'))
-    void failure(small.get('/a'))
+    void settled(small.get('/a'))
+    void settled(small.get('/a'))
     await assert.rejects(small.get('/a'), { code: 'Overloaded', retryable: true, applied: 'no' })
   })
 
@@ -516,9 +499,9 @@ describe('a call', () => {
     const small = new ZooKeeper('a', { requestBytesMax: 100 }, world)
     small.connect()
     world.lastLink.accept()
-    void failure(small.get('/before'))
-    const long = failure(small.set('/a', 'x'.repeat(100)))
-    void failure(small.get('/after'))
+    void settled(small.get('/before'))
+    const long = settled(small.set('/a', 'x'.repeat(100)))
+    void settled(small.get('/after'))
     await world.settle()
     assert.equal(long.error?.code, 'RequestTooLarge')
     assert.deepEqual(
@@ -531,7 +514,7 @@ describe('a call', () => {
     const small = new ZooKeeper('a', { replyBytesMax: 200 }, world)
     small.connect()
     world.lastLink.accept()
-    const long = failure(small.get('/long'))
+    const long = settled(small.get('/long'))
     const short = small.get('/short')
     await world.settle()
     world.lastLink.receive(
@@ -544,8 +527,8 @@ describe('a call', () => {
   })
 
   it('fails alone when its reply cannot be decoded', async () => {
-    await connected()
-    const get = failure(zk.get('/a'))
+    await world.connect(zk)
+    const get = settled(zk.get('/a'))
     await world.settle()
     world.lastLink.reply(1, { body: new Uint8Array(2) })
     await world.settle()
@@ -556,7 +539,7 @@ describe('a call', () => {
   it('keeps the bytes that it was given while it waits for a connection', async () => {
     const bytes = new ZooKeeper('a', { codec: 'bytes' }, world)
     const value = new Uint8Array([1, 2, 3])
-    void failure(bytes.create('/a', value))
+    void settled(bytes.create('/a', value))
     value.fill(0)
     world.lastLink.accept()
     await world.settle()
@@ -566,10 +549,10 @@ describe('a call', () => {
 })
 
 describe('credentials', () => {
-  beforeEach(connected)
+  beforeEach(() => world.connect(zk))
 
   it('are forgotten when the server refuses them', async () => {
-    const auth = failure(zk.addAuth('digest', 'nobody'))
+    const auth = settled(zk.addAuth('digest', 'nobody'))
     await world.settle()
     world.lastLink.reply(-4, { err: -115 })
     world.lastLink.break()
@@ -583,7 +566,7 @@ describe('credentials', () => {
 
 describe('a frame in pieces', () => {
   it('is put together', async () => {
-    await connected()
+    await world.connect(zk)
     const get = zk.get('/a')
     await world.settle()
     const bytes = Buffer.concat([

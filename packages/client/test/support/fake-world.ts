@@ -162,6 +162,16 @@ export class FakeWorld implements World {
     return this.#alarms.size
   }
 
+  /** Connects the client, and accepts its session. */
+  async connect(
+    zk: { connect(): void },
+    session?: Parameters<FakeLink['accept']>[0],
+  ): Promise<void> {
+    zk.connect()
+    this.lastLink.accept(session)
+    await this.settle()
+  }
+
   /** The connection is lost, and the next server does not know the session any more. Another link is dialled already when this resolves. */
   async loseSession(redialMs = 100): Promise<void> {
     this.lastLink.break()

@@ -22,9 +22,7 @@ let removed: number[]
 beforeEach(async () => {
   world = new FakeWorld()
   zk = new ZooKeeper('a:1/app', {}, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
   removed = []
 })
 

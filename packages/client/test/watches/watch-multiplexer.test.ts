@@ -25,9 +25,7 @@ beforeEach(async () => {
   world = new FakeWorld()
   events = []
   zk = new ZooKeeper('a:1', {}, world)
-  zk.connect()
-  world.lastLink.accept()
-  await world.settle()
+  await world.connect(zk)
 })
 
 /** Answers the one request that is pending, and returns it. */

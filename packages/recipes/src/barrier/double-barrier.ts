@@ -14,7 +14,7 @@ import { type CallOptions, type Change, childPath } from '@quorate/client/core'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
-import { Occasion } from '../foundation/occasion.ts'
+import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { codeOf } from '../foundation/outcome.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
@@ -43,7 +43,7 @@ export class DoubleBarrier {
   #member: OwnNode | undefined
   /** The path of the latest member node, even if it has left or was lost. */
   #memberPath: string | undefined
-  #ready = new Occasion()
+  #ready = new OneTimeEvent()
 
   /** @throws RangeError if `memberCount` is not a positive integer */
   constructor(
@@ -74,7 +74,7 @@ export class DoubleBarrier {
     // A lost session's node may still exist, and would be counted in addition to the new one.
     if (this.#memberPath !== undefined) await limit.join(removeNode(this.#client, this.#memberPath))
     // Set the watch before creating the member, so that the opening is reported even if `ready` is deleted again soon after.
-    const ready = new Occasion()
+    const ready = new OneTimeEvent()
     this.#ready = ready
     const isOpen = await this.#isOpen(limit)
     const member = await OwnNode.create(this.#client, this.#memberNode(), limit)
@@ -119,7 +119,7 @@ export class DoubleBarrier {
   /** Whether the barrier has opened. If not, a watch reports when it does. */
   async #isOpen(limit: Limit): Promise<boolean> {
     try {
-      const watch = { watch: this.#told, ...limit.call }
+      const watch = { watch: this.#onChange, ...limit.call }
       while ((await this.#client.exists(this.#readyPath, watch)) !== null) {
         // Check `ready` and the members in one listing: a new member deletes a stale `ready` before it creates its own node.
         const children = await this.#children(limit)
@@ -135,7 +135,7 @@ export class DoubleBarrier {
   }
 
   /** All waits of this object share one listener, so cancelled waits do not accumulate listeners. */
-  readonly #told = ({ type }: Change): void => {
+  readonly #onChange = ({ type }: Change): void => {
     if (type === 'nodeCreated') this.#ready.happen()
   }
 

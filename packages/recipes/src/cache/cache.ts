@@ -207,14 +207,14 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
 
   async #follow(): Promise<void> {
     try {
-      for await (const change of this.#stream) this.#told(change)
+      for await (const change of this.#stream) this.#onChange(change)
       this.#end(undefined)
     } catch (error) {
       this.#end(error)
     }
   }
 
-  #told(change: WatchedChange): void {
+  #onChange(change: WatchedChange): void {
     if (this.#isEnded) return
     switch (change.type) {
       case 'gap':
@@ -328,9 +328,11 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   #unreadable(path: string, error: ZooKeeperError): void {
     const known = this.#table.get(path)
     this.#putInvalid(path, unreadStat)
-    const wasToldSo = known !== undefined && !known.isValid && known.mzxid === unreadStat.mzxid
+    const wasReportedUnreadable =
+      known !== undefined && !known.isValid && known.mzxid === unreadStat.mzxid
     const old = known?.isValid ? known : undefined
-    if (!wasToldSo) this.#emit({ type: 'invalid', path, error, old }, known !== undefined)
+    if (!wasReportedUnreadable)
+      this.#emit({ type: 'invalid', path, error, old }, known !== undefined)
   }
 
   #putInvalid(path: string, stat: NodeStat): void {

@@ -19,7 +19,7 @@ import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/
 import { decodeValue, encodeValue } from '../foundation/coded-value.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isPassing, mayHaveBeenApplied } from '../foundation/outcome.ts'
+import { codeOf, isTransient, mayHaveBeenApplied } from '../foundation/outcome.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { areEqual, pauseMs } from '../counter/conditional-write.ts'
 
@@ -59,7 +59,7 @@ export function config<V>(zk: AnyZooKeeper, path: string, options: ConfigOptions
 interface Write {
   readonly bytes: Uint8Array | null
   /** Whether an identical write by another client counts as success. */
-  readonly isWhatCounts: boolean
+  readonly acceptsIdenticalWrite: boolean
 }
 
 interface Present {
@@ -156,7 +156,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     for (let attempt = 1; ; attempt++) {
       const present = await this.#present(limit)
       const isExpected = version === undefined || version === (present?.version ?? -1)
-      const write = { bytes, isWhatCounts: true }
+      const write = { bytes, acceptsIdenticalWrite: true }
       const written = isExpected ? await this.#write(present, write, limit) : undefined
       if (written !== undefined) return await this.#shown(written, limit)
       if (version !== undefined)
@@ -181,7 +181,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
         present === undefined ? this.#default() : decodeValue(this.#codec, this.path, present.bytes)
       const write = {
         bytes: encodeValue(this.#codec, this.path, change(before)),
-        isWhatCounts: false,
+        acceptsIdenticalWrite: false,
       }
       const written = await this.#write(present, write, limit)
       if (written !== undefined) return await this.#shown(written, limit)
@@ -326,7 +326,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
         if (limit.isOver) throw limit.errorOfWrite(error, isInDoubt)
         isInDoubt ||= mayHaveBeenApplied(error)
         // If the limit is reached during the pause, the next attempt reports it, with `applied: 'unknown'` if needed.
-        if (isPassing(error)) await limit.pause(pauseMs(this.#zk)).catch(() => {})
+        if (isTransient(error)) await limit.pause(pauseMs(this.#zk)).catch(() => {})
         else if (codeOf(error) === 'NoNode' && present === undefined)
           await ensureContainer(this.#zk, parentOf(this.path), limit)
         else if (!conflicts.has(codeOf(error) ?? '')) throw limit.errorOfWrite(error, isInDoubt)
@@ -341,7 +341,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
       throw limit.errorOfWrite(error, true)
     })
     if (now?.version === version && !areEqual(now.bytes, write.bytes)) return undefined
-    if (now?.version === version && write.isWhatCounts) return version
+    if (now?.version === version && write.acceptsIdenticalWrite) return version
     const { path } = this
     throw new ZooKeeperError('ConnectionLoss', { path, op: 'multi', applied: 'unknown' })
   }

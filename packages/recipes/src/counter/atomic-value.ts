@@ -12,7 +12,7 @@ import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/
 import { decodeValue, encodeValue } from '../foundation/coded-value.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isPassing } from '../foundation/outcome.ts'
+import { codeOf, isTransient } from '../foundation/outcome.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import type { HeldLock } from '../lock/held-lock.ts'
 import { Mutex } from '../lock/mutex.ts'
@@ -208,7 +208,7 @@ export class AtomicValue<V> {
     } catch (error) {
       if (limit.isOver) throw limit.errorOf(error)
       if (codeOf(error) === 'NoNode') await ensureContainer(this.#zk, parentOf(this.path), limit)
-      else if (codeOf(error) !== 'NodeExists' && !isPassing(error)) throw error
+      else if (codeOf(error) !== 'NodeExists' && !isTransient(error)) throw error
     }
   }
 }

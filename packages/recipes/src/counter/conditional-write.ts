@@ -8,7 +8,7 @@
 import { type Stat, ZooKeeperError } from '@quorate/client/core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import type { Limit } from '../foundation/limit.ts'
-import { codeOf, isPassing, mayHaveBeenApplied } from '../foundation/outcome.ts'
+import { codeOf, isTransient, mayHaveBeenApplied } from '../foundation/outcome.ts'
 
 export interface ConditionalWrite {
   readonly path: string
@@ -35,7 +35,7 @@ export async function writeConditionally(
         if (!isInDoubt || (await isOthers(zk, { path, bytes, version }, limit))) return undefined
         throw new ZooKeeperError('ConnectionLoss', { path, op: 'setData', applied: 'unknown' })
       }
-      if (limit.isOver || !isPassing(error)) throw limit.errorOfWrite(error, isInDoubt)
+      if (limit.isOver || !isTransient(error)) throw limit.errorOfWrite(error, isInDoubt)
       isInDoubt ||= mayHaveBeenApplied(error)
       // If the limit is reached during the pause, the next attempt reports it, with `applied: 'unknown'` if needed.
       await limit.pause(pauseMs(zk)).catch(() => {})
@@ -45,10 +45,10 @@ export async function writeConditionally(
 
 /** The random pause before retrying on a busy server or a contended node: up to 2^attempt ms, and at most 200 ms. */
 export function pauseMs(zk: BytesClient, attempt = 6): number {
-  return zk.world.random.next() * Math.min(pauseMostMs, 2 ** attempt)
+  return zk.world.random.next() * Math.min(pauseMsMax, 2 ** attempt)
 }
 
-const pauseMostMs = 200
+const pauseMsMax = 200
 
 /** Whether the write that replaced `version` was certainly a different one from this write, whose outcome is unknown. */
 async function isOthers(

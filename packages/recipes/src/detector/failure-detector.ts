@@ -30,7 +30,7 @@ const thresholdDefault = 8
 /** A timer that fires this late indicates that this process was paused. */
 const stallMs = 500
 /** The timer fires at least this often, because a pause that ends before the timer is due goes unnoticed. */
-const lookIntervalMs = 250
+const checkIntervalMs = 250
 
 /**
  * Watches the heartbeats of the group at `path`.
@@ -76,7 +76,7 @@ export class FailureDetector implements AsyncDisposable {
     this.#clock = zk.world.clock
     this.#cache = members
     this.#threshold = threshold
-    this.#stopListening = zk.on('state', () => this.#lookAgain())
+    this.#stopListening = zk.on('state', () => this.#sessionChanged())
     void this.#follow()
   }
 
@@ -120,7 +120,7 @@ export class FailureDetector implements AsyncDisposable {
   async #follow(): Promise<void> {
     try {
       for await (const { type, path } of this.#cache.changes({ initial: true }))
-        if (path !== this.path) this.#told(type, nameOf(path))
+        if (path !== this.path) this.#onChange(type, nameOf(path))
       this.#feed.end()
     } catch (error) {
       this.#feed.end(error)
@@ -128,34 +128,34 @@ export class FailureDetector implements AsyncDisposable {
     this.#stop()
   }
 
-  #told(type: 'added' | 'changed' | 'removed' | 'invalid', id: string): void {
+  #onChange(type: 'added' | 'changed' | 'removed' | 'invalid', id: string): void {
     const nowMs = this.#clock.nowMs()
     const known = this.#membersById.get(id)
     if (type === 'removed') this.#membersById.delete(id)
     else if (known === undefined)
       this.#membersById.set(id, { arrivals: new Arrivals(nowMs), status: 'alive' })
     else known.arrivals.heard(nowMs)
-    this.#judge()
+    this.#evaluate()
   }
 
   /** Called when the session's state changes. Heartbeats missed while disconnected do not count against any member. */
-  #lookAgain(): void {
-    this.#excuseAll()
-    this.#judge()
+  #sessionChanged(): void {
+    this.#resetSilence()
+    this.#evaluate()
   }
 
-  #excuseAll(): void {
+  #resetSilence(): void {
     for (const { arrivals } of this.#membersById.values()) arrivals.excuse(this.#clock.nowMs())
   }
 
-  /** @param isAsked whether a sync has just delivered all heartbeats. Only then may a member become suspected. */
-  #judge(isAsked = false): void {
+  /** @param isSynced whether a sync has just delivered all heartbeats. Only then may a member become suspected. */
+  #evaluate(isSynced = false): void {
     const nowMs = this.#clock.nowMs()
-    if (this.#hasStoodStill) this.#excuseAll()
+    if (this.#wasPaused) this.#resetSilence()
     const seesGroup = this.#zk.state === 'connected'
     for (const member of this.#membersById.values()) {
       const isLate = member.arrivals.phi(nowMs) >= this.#threshold
-      if (isLate && seesGroup && isAsked) member.status = 'suspected'
+      if (isLate && seesGroup && isSynced) member.status = 'suspected'
       else if (!isLate && seesGroup) member.status = 'alive'
     }
     this.#publish()
@@ -181,14 +181,14 @@ export class FailureDetector implements AsyncDisposable {
       .map(({ arrivals }) => arrivals.reachesAtMs(this.#threshold) ?? Infinity)
     const dueAtMs = Math.max(nowMs, Math.min(...times))
     if (dueAtMs === Infinity || this.#zk.state !== 'connected') return
-    this.#alarmAtMs = Math.min(dueAtMs, nowMs + lookIntervalMs)
+    this.#alarmAtMs = Math.min(dueAtMs, nowMs + checkIntervalMs)
     this.#alarm = this.#clock.wakeAfter(this.#alarmAtMs - nowMs, () => {
-      if (this.#alarmAtMs < dueAtMs || this.#hasStoodStill) this.#judge()
+      if (this.#alarmAtMs < dueAtMs || this.#wasPaused) this.#evaluate()
       else void this.#ask()
     })
   }
 
-  get #hasStoodStill(): boolean {
+  get #wasPaused(): boolean {
     return this.#clock.nowMs() > this.#alarmAtMs + stallMs
   }
 
@@ -207,6 +207,6 @@ export class FailureDetector implements AsyncDisposable {
 
   #asked(isAnswered: boolean): void {
     this.#isAsking = false
-    if (!this.#isOver) this.#judge(isAnswered)
+    if (!this.#isOver) this.#evaluate(isAnswered)
   }
 }

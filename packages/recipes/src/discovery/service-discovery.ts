@@ -127,15 +127,15 @@ export class ServiceDiscovery<P> {
       serviceType: 'DYNAMIC',
       uriSpec: typeof uriSpec === 'string' ? parseUriSpec(uriSpec) : (uriSpec ?? null),
       enabled: true,
-      ...saidOf(instance),
+      ...definedFields(instance),
     }
   }
 }
 
 /** Drops undefined fields, such as one from an unset environment variable, so that they count as omitted. */
-function saidOf<T extends object>(fields: T): T {
-  const said = Object.entries(fields).filter(([, value]) => value !== undefined)
-  return Object.fromEntries(said) as T
+function definedFields<T extends object>(fields: T): T {
+  const defined = Object.entries(fields).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(defined) as T
 }
 
 /** An instance registered by this process. */
@@ -170,7 +170,7 @@ export class Registration<P> implements AsyncDisposable {
     >,
     options: CallOptions = {},
   ): Promise<void> {
-    const instance = { ...this.#instance, ...saidOf(change) }
+    const instance = { ...this.#instance, ...definedFields(change) }
     await this.#node.set(instance, options)
     this.#instance = instance
   }

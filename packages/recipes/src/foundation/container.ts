@@ -5,9 +5,7 @@
 import { childPath, ZooKeeperError } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
-import { codeOf, mayHaveBeenApplied } from './outcome.ts'
-import { pauseBeforeRetry } from './retry-pause.ts'
-import { isInNextSession } from './session-identity.ts'
+import { codeOf, isInNextSession, mayHaveBeenApplied, pauseBeforeRetry } from './outcome.ts'
 
 /**
  * Creates the node and whatever is missing above it. Nodes that exist stay as they are.
@@ -22,7 +20,7 @@ export function ensureContainer(zk: BytesClient, path: string, limit: Limit): Pr
  * disappears.
  * @throws ZooKeeperError, or the limit's error
  */
-export function ensureLasting(zk: BytesClient, path: string, limit: Limit): Promise<void> {
+export function ensurePersistent(zk: BytesClient, path: string, limit: Limit): Promise<void> {
   return ensure(zk, path, { isContainer: false, limit })
 }
 

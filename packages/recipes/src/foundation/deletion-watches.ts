@@ -12,8 +12,7 @@
 import { type Change, type StateChange, ZooKeeperError } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
 import type { Limit } from './limit.ts'
-import { codeOf, isPassing } from './outcome.ts'
-import { pauseBeforeRetry } from './retry-pause.ts'
+import { codeOf, isTransient, pauseBeforeRetry } from './outcome.ts'
 
 export interface DeletionListener {
   /** The node was deleted, or does not exist. */
@@ -62,15 +61,15 @@ class DeletionWatches {
   async #arm(path: string, watched: Watched): Promise<void> {
     watched.isArmed = true
     const watch = ({ type }: Change): void => {
-      if (type === 'nodeDeleted') this.#tell(path, watched)
+      if (type === 'nodeDeleted') this.#notifyDeleted(path, watched)
       // A child was created or deleted, which cannot happen to an ephemeral node. That consumed the watch, so set it again.
       else this.#armAgain(path, watched)
     }
     try {
       await this.#zk.children(path, { watch })
     } catch (error) {
-      if (codeOf(error) === 'NoNode') this.#tell(path, watched)
-      else if (!isPassing(error)) this.#fail(path, watched, error)
+      if (codeOf(error) === 'NoNode') this.#notifyDeleted(path, watched)
+      else if (!isTransient(error)) this.#fail(path, watched, error)
       else {
         await pauseBeforeRetry(this.#zk)
         this.#armAgain(path, watched)
@@ -83,7 +82,7 @@ class DeletionWatches {
     else if (this.#watchedByPath.get(path) === watched) void this.#arm(path, watched)
   }
 
-  #tell(path: string, watched: Watched): void {
+  #notifyDeleted(path: string, watched: Watched): void {
     this.#forget(path, watched)
     for (const waiter of watched.waiters) waiter.deleted()
   }

@@ -82,10 +82,11 @@ export class Limit implements Disposable {
    * @param isInDoubt whether an earlier attempt may have been applied
    */
   errorOfWrite(error: unknown, isInDoubt = false): unknown {
-    const told = this.errorOf(error)
+    const reported = this.errorOf(error)
     const isDoubtful = isInDoubt || mayHaveBeenApplied(error)
-    if (!isDoubtful || !(told instanceof ZooKeeperError) || told.applied === 'unknown') return told
-    const { code, path, op, cause } = told
+    if (!isDoubtful || !(reported instanceof ZooKeeperError) || reported.applied === 'unknown')
+      return reported
+    const { code, path, op, cause } = reported
     return new ZooKeeperError(code, { path, op, cause, applied: 'unknown' })
   }
 

@@ -12,11 +12,10 @@ import type { BytesClient } from './bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from './abort-source.ts'
 import { onDeleted } from './deletion-watches.ts'
 import type { Limit } from './limit.ts'
-import { isSessionOver } from './outcome.ts'
+import { isSessionOver, sessionOf } from './outcome.ts'
 import { type CreatedNode, protectedCreate, type ProtectedNode } from './protected-create.ts'
 import { RecipeError } from './recipe-error.ts'
 import { removeNode } from './removal.ts'
-import { sessionOf } from './session-identity.ts'
 
 /**
  * When a disconnected holder treats its lock as lost.

@@ -12,10 +12,15 @@ import { childPath, type CreateOptions, type SessionId, type Zxid } from '@quora
 import type { BytesClient } from './bytes-client.ts'
 import { ensureContainer, nameOf } from './container.ts'
 import type { Limit } from './limit.ts'
-import { codeOf, isPassing, mayHaveBeenApplied } from './outcome.ts'
+import {
+  codeOf,
+  isInNextSession,
+  isTransient,
+  mayHaveBeenApplied,
+  pauseBeforeRetry,
+  sessionOf,
+} from './outcome.ts'
 import { removeProtected } from './removal.ts'
-import { pauseBeforeRetry } from './retry-pause.ts'
-import { isInNextSession, sessionOf } from './session-identity.ts'
 import { randomUuid } from './uuid.ts'
 
 export interface ProtectedNode {
@@ -65,7 +70,7 @@ export async function protectedCreate(
       const isNext = isInNextSession(zk, error)
       isInDoubt ||= isNext || mayHaveBeenApplied(error)
       const isParentMissing = codeOf(error) === 'NoNode' && parent !== '/'
-      if (limit.isOver || !(isParentMissing || isNext || (isInDoubt && isPassing(error)))) {
+      if (limit.isOver || !(isParentMissing || isNext || (isInDoubt && isTransient(error)))) {
         if (isInDoubt) void removeProtected(zk, parent, prefix)
         throw limit.errorOf(error)
       }

@@ -51,3 +51,19 @@ export class RecipeError extends Error {
 export function isLockLost(error: unknown): boolean {
   return error instanceof RecipeError && error.code === 'LockLost'
 }
+
+/**
+ * An error about one queue item. It carries the item's bytes so that the caller can recover them.
+ */
+export class QueueItemError extends RecipeError {
+  /** The item's undecoded data. */
+  readonly bytes: Uint8Array | null
+
+  constructor(
+    code: 'ItemInDoubt' | 'InvalidItem',
+    { bytes, ...options }: RecipeErrorOptions & { readonly bytes: Uint8Array | null },
+  ) {
+    super(code, options)
+    this.bytes = bytes
+  }
+}

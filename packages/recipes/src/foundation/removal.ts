@@ -7,9 +7,13 @@
  */
 import { childPath, type Stat } from '@quorate/client/core'
 import type { BytesClient } from './bytes-client.ts'
-import { codeOf, isPassing, isTemporary } from './outcome.ts'
-import { pauseBeforeRetry } from './retry-pause.ts'
-import { sessionOf } from './session-identity.ts'
+import {
+  codeOf,
+  isTransient,
+  isTransientOrReadOnly,
+  pauseBeforeRetry,
+  sessionOf,
+} from './outcome.ts'
 
 /** Deletes the node. Also resolves if the node is already gone or the session has ended. */
 export function removeNode(zk: BytesClient, path: string): Promise<void> {
@@ -40,7 +44,7 @@ export async function endBlock(tidyUp: () => Promise<void>): Promise<void> {
   try {
     await tidyUp()
   } catch (error) {
-    if (!isTemporary(error)) throw error
+    if (!isTransientOrReadOnly(error)) throw error
   }
 }
 
@@ -63,11 +67,11 @@ export async function removeProtected(
 
 function persist(zk: BytesClient, remove: () => Promise<void>): Promise<void> {
   return new Promise((resolve, reject) => {
-    removeAtLast(zk, remove, reject).then(resolve, reject)
+    removeWithRetries(zk, remove, reject).then(resolve, reject)
   })
 }
 
-async function removeAtLast(
+async function removeWithRetries(
   zk: BytesClient,
   remove: () => Promise<void>,
   refused: (error: unknown) => void,
@@ -81,8 +85,8 @@ async function removeAtLast(
       const code = codeOf(error)
       if (code === 'NoNode' || code === 'SessionExpired' || code === 'Closed') return
       if (sessionOf(zk) !== session) return
-      if (!isTemporary(error)) throw error
-      if (!isPassing(error)) refused(error)
+      if (!isTransientOrReadOnly(error)) throw error
+      if (!isTransient(error)) refused(error)
     }
     await pauseBeforeRetry(zk)
   }

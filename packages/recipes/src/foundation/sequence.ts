@@ -39,12 +39,12 @@ export function sortSequenced(
   names: readonly string[],
   kinds: readonly string[],
 ): readonly Sequenced[] {
-  const line: Sequenced[] = []
+  const nodes: Sequenced[] = []
   for (const name of names) {
     const child = parseSequenced(name, kinds)
-    if (child !== undefined) line.push(child)
+    if (child !== undefined) nodes.push(child)
   }
-  return line.toSorted((a, b) => compareSequence(a.sequence, b.sequence))
+  return nodes.toSorted((a, b) => compareSequence(a.sequence, b.sequence))
 }
 
 /** "%010d" of a signed number: ten characters, and eleven for -2147483648 to -1000000000. */

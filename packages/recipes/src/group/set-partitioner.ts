@@ -10,7 +10,7 @@ import { type AbortSource, abortSource, onAbort, type Signal } from '../foundati
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
 import { Limit } from '../foundation/limit.ts'
-import { isTemporary } from '../foundation/outcome.ts'
+import { isTransientOrReadOnly } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import type { HeldLock } from '../lock/held-lock.ts'
@@ -200,7 +200,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
       await limit.join(this.#release())
     } catch (error) {
       // The locks are deleted once a server accepts writes again. Their next holders wait until then.
-      if (limit.isOver || !isTemporary(error)) throw error
+      if (limit.isOver || !isTransientOrReadOnly(error)) throw error
     }
   }
 
@@ -224,7 +224,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
         throw limit.errorOf(error)
       }
       if (share.signal.aborted) return false
-      if (!isTemporary(error)) throw error
+      if (!isTransientOrReadOnly(error)) throw error
       await limit.pause(retryAfterMs).catch(() => {})
       return false
     }

@@ -19,12 +19,11 @@ import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
 import { Feed } from '../foundation/feed.ts'
 import { Limit } from '../foundation/limit.ts'
-import { Occasion } from '../foundation/occasion.ts'
-import { codeOf, isTemporary } from '../foundation/outcome.ts'
+import { OneTimeEvent } from '../foundation/one-time-event.ts'
+import { codeOf, isTransientOrReadOnly, sessionOf } from '../foundation/outcome.ts'
 import type { LossPolicy, OwnNode } from '../foundation/own-node.ts'
 import { curatorPrefix } from '../foundation/protected-create.ts'
 import { removeProtected } from '../foundation/removal.ts'
-import { sessionOf } from '../foundation/session-identity.ts'
 import { HeldLock } from '../lock/held-lock.ts'
 import { type Contender, contendersOf, type Place, reachFront } from '../lock/line.ts'
 
@@ -65,7 +64,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   readonly #states = new Feed<LatchState<C>>(following)
   readonly #election: Condition
   #running: Promise<void> | undefined
-  #standing: Promise<void> | undefined
+  #joined: Promise<void> | undefined
   /** The name prefix of the latch's latest node. */
   #prefix: string | undefined
 
@@ -83,12 +82,12 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
    */
   async start(): Promise<void> {
     if (this.#running === undefined) {
-      const standing = Promise.withResolvers<void>()
-      this.#standing = standing.promise
-      this.#running = this.#run(standing.resolve)
-      this.#running.then(standing.resolve, standing.reject)
+      const joined = Promise.withResolvers<void>()
+      this.#joined = joined.promise
+      this.#running = this.#run(joined.resolve)
+      this.#running.then(joined.resolve, joined.reject)
     }
-    await this.#standing
+    await this.#joined
   }
 
   /**
@@ -153,9 +152,9 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     await this.close()
   }
 
-  async #run(stood: () => void): Promise<void> {
+  async #run(onQueued: () => void): Promise<void> {
     using limit = this.#limit('start', { signal: this.#closing.signal })
-    const end = await this.#takePart(stood, limit)
+    const end = await this.#participate(onQueued, limit)
     this.#states.publish(following)
     this.#end(end)
     if (end !== undefined) throw end
@@ -168,16 +167,17 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   }
 
   /** Returns the error that ended the latch, or undefined if it was closed. */
-  async #takePart(stood: () => void, limit: Limit): Promise<unknown> {
+  async #participate(onQueued: () => void, limit: Limit): Promise<unknown> {
     const { clock, random } = this.#client.world
     for (;;) {
       try {
-        const node = await reachFront(this.#client, this.#place(stood), limit)
+        const node = await reachFront(this.#client, this.#place(onQueued), limit)
         await this.#lead(node, limit)
       } catch (error) {
         if (limit.isOver) return undefined
         const isOver = this.#client.state === 'expired' || this.#client.state === 'closed'
-        if (isOver || !(isTemporary(error) || codeOf(error) === 'SessionExpired')) return error
+        if (isOver || !(isTransientOrReadOnly(error) || codeOf(error) === 'SessionExpired'))
+          return error
         const delayMs = retryAfterMs * (1 + random.next())
         await new Promise<void>((resolve) => void clock.wakeAfter(delayMs, resolve))
       }
@@ -187,7 +187,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
   /** Resolves when the leadership is lost or given up. */
   async #lead(node: OwnNode, limit: Limit): Promise<void> {
     node.hold(this.#options.lossPolicy)
-    const resigned = new Occasion()
+    const resigned = new OneTimeEvent()
     const leadership = new HeldLock(this.#zk, node, () => {
       resigned.happen()
       return node.remove()
@@ -205,7 +205,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
     }
   }
 
-  #place(stood: () => void): Place {
+  #place(onQueued: () => void): Place {
     const { id } = this.#options
     const value = id === undefined ? undefined : this.#client.world.platform.utf8Encode(id)
     return {
@@ -215,7 +215,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
       value,
       kinds: [latchName],
       waitsFor: () => true,
-      stood,
+      onQueued,
     }
   }
 

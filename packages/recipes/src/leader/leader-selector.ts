@@ -8,7 +8,7 @@
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
 import { type AbortSource, abortSource, onAbort } from '../foundation/abort-source.ts'
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
-import { codeOf, isSessionOver, isTemporary } from '../foundation/outcome.ts'
+import { codeOf, isSessionOver, isTransientOrReadOnly } from '../foundation/outcome.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import type { Contender } from '../lock/line.ts'
 import type { LockOptions } from '../lock/lock.ts'
@@ -105,7 +105,7 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
         async (leadership) => {
           this.#leadership = { stop }
           hasFailed = true
-          await this.#carryOut(leadership)
+          await this.#runTask(leadership)
           hasFailed = false
         },
         { ...this.#options, signal: stop.signal },
@@ -116,7 +116,8 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
       if (hasFailed) throw error
       if (stop.signal.aborted) return 'again'
       const isOver = this.#client.state === 'expired' || this.#client.state === 'closed'
-      if (isOver || !(isTemporary(error) || codeOf(error) === 'SessionExpired')) throw error
+      if (isOver || !(isTransientOrReadOnly(error) || codeOf(error) === 'SessionExpired'))
+        throw error
       return 'later'
     } finally {
       this.#leadership = undefined
@@ -125,7 +126,7 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
   }
 
   /** @throws the task's error, unless it only reports the loss of the leadership */
-  async #carryOut(leadership: Leadership<C>): Promise<void> {
+  async #runTask(leadership: Leadership<C>): Promise<void> {
     try {
       await this.#task(leadership)
     } catch (error) {

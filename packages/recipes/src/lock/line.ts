@@ -32,7 +32,7 @@ export interface Place extends ProtectedNode {
   /** Whether an earlier node of this kind blocks this one. */
   waitsFor(kind: string): boolean
   /** Called each time the contender's node has been created. */
-  readonly stood?: () => void
+  readonly onQueued?: () => void
   /** Waits until the queue may have advanced. Default: until the blocking node is deleted. */
   readonly untilMoved?: (inTheWay: string, limit: Limit) => Promise<void>
 }
@@ -53,7 +53,7 @@ export async function reachFront(zk: BytesClient, place: Place, limit: Limit): P
   const { untilMoved = (path, part) => untilDeleted(zk, path, part) } = place
   for (;;) {
     const node = await OwnNode.create(zk, place, limit)
-    place.stood?.()
+    place.onQueued?.()
     const view = new WaiterView(node, place)
     try {
       for (;;) {

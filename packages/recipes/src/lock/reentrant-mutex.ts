@@ -33,20 +33,21 @@ interface Attempt {
 export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   readonly path: string
   readonly #zk: ZooKeeper<C>
-  readonly #line: QueuedLock<C>
+  readonly #queuedLock: QueuedLock<C>
   #attempt: Attempt | undefined
 
   constructor(zk: ZooKeeper<C>, path: string, options: LockOptions = {}) {
     this.path = path
     this.#zk = zk
-    this.#line = new QueuedLock(zk, path, { ...options, ...exclusive(options.layout) })
+    this.#queuedLock = new QueuedLock(zk, path, { ...options, ...exclusive(options.layout) })
   }
 
   async acquire(options: AcquireOptions = {}): Promise<HeldLock<C>> {
     using limit = this.#limit('acquire', options)
     for (;;) {
       const attempt =
-        this.#current() ?? this.#begin((giveUp) => this.#line.reach({ signal: giveUp.signal }))
+        this.#current() ??
+        this.#begin((giveUp) => this.#queuedLock.reach({ signal: giveUp.signal }))
       const held = await this.#share(attempt, limit)
       if (held !== undefined) return held
     }
@@ -61,7 +62,7 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
     const current = this.#current()
     if (current !== undefined && current.node === undefined) return undefined
     const attempt =
-      current ?? this.#begin((giveUp) => this.#line.tryReach({ signal: giveUp.signal }))
+      current ?? this.#begin((giveUp) => this.#queuedLock.tryReach({ signal: giveUp.signal }))
     return await this.#share(attempt, limit)
   }
 

@@ -5,9 +5,8 @@
 import type { CallOptions } from '@quorate/client/core'
 import { type AnyZooKeeper, bytesClient } from '../foundation/bytes-client.ts'
 import { type AbortSource, abortSource, type Signal } from '../foundation/abort-source.ts'
-import { codeOf, isPassing } from '../foundation/outcome.ts'
+import { codeOf, isTransient, pauseBeforeRetry } from '../foundation/outcome.ts'
 import type { OwnNode } from '../foundation/own-node.ts'
-import { pauseBeforeRetry } from '../foundation/retry-pause.ts'
 
 /** What Curator's Revoker writes. */
 const revokeMessage = '__REVOKE__'
@@ -51,7 +50,7 @@ async function look(node: OwnNode, source: AbortSource): Promise<void> {
       source.abort(new Error(`Another client has requested the release of the lock ${path}.`))
   } catch (error) {
     // Stop watching a node that cannot be read. If it was deleted, its `lost` signal reports that.
-    if (!isPassing(error)) return
+    if (!isTransient(error)) return
     await pauseBeforeRetry(zk)
     await look(node, source)
   }

@@ -11,7 +11,7 @@ import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { ensureContainer } from '../foundation/container.ts'
 import { onDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
-import { Occasion } from '../foundation/occasion.ts'
+import { OneTimeEvent } from '../foundation/one-time-event.ts'
 import { codeOf } from '../foundation/outcome.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
@@ -90,16 +90,16 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
    * @returns undefined if a client is waiting for a release
    */
   async #tryTurn(limit: Limit): Promise<OwnNode | undefined> {
-    const crowded = abortSource()
-    using part = limit.within(crowded.signal, () => crowded.signal.reason)
+    const tooManyLeases = abortSource()
+    using part = limit.within(tooManyLeases.signal, () => tooManyLeases.signal.reason)
     const untilMoved = async (inTheWay: string, place: Limit): Promise<void> => {
-      const change = new Occasion()
+      const change = new OneTimeEvent()
       // A waiting client has a node in addition to those of the leases. Its wait may be long, so count without a watch first. Otherwise
       // each repeated `tryAcquire` would leave a watch behind.
       const isCrowded =
         (await this.#countNodes(false, place)) > this.leaseCount ||
         (await this.#countNodes(change.happen, place)) > this.leaseCount
-      if (isCrowded) crowded.abort()
+      if (isCrowded) tooManyLeases.abort()
       await place.wait((wake, fail) => {
         const stops = [
           onDeleted(this.#client, inTheWay, { deleted: wake, failed: fail }),
@@ -111,7 +111,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
     try {
       return await reachFront(this.#client, { ...this.#turnPlace(), untilMoved }, part)
     } catch (error) {
-      if (limit.isOver || !crowded.signal.aborted) throw limit.errorOf(error)
+      if (limit.isOver || !tooManyLeases.signal.aborted) throw limit.errorOf(error)
       return undefined
     }
   }
@@ -167,7 +167,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
     for (;;) {
       using part = limit.within(lease.lost, () => lease.lost.reason)
       part.until(turn.lost, () => turn.lost.reason)
-      const change = new Occasion()
+      const change = new OneTimeEvent()
       const options = { watch: waits && change.happen, ...part.call }
       const children = await this.#client
         .children(this.#leases, options)

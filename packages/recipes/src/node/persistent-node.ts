@@ -23,9 +23,13 @@ import { Condition } from '../foundation/condition.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'
 import { onDeleted, untilDeleted } from '../foundation/deletion-watches.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isTemporary, mayHaveBeenApplied } from '../foundation/outcome.ts'
+import {
+  codeOf,
+  isTransientOrReadOnly,
+  mayHaveBeenApplied,
+  sessionOf,
+} from '../foundation/outcome.ts'
 import { endBlock, removeNode, removeNodeIf } from '../foundation/removal.ts'
-import { sessionOf } from '../foundation/session-identity.ts'
 
 /** Options of {@link persistentNode}. */
 export interface PersistentNodeOptions<C extends CodecChoice> {
@@ -197,7 +201,7 @@ export class PersistentNode<V> implements AsyncDisposable {
       try {
         await this.#put(limit)
         this.#condition.check()
-        await this.#untilAmiss(limit)
+        await this.#untilRepairNeeded(limit)
       } catch (error) {
         if (limit.isOver) break
         if (this.#isEnded || isRefusal(error)) {
@@ -225,13 +229,14 @@ export class PersistentNode<V> implements AsyncDisposable {
         if (limit.isOver) throw error
         if (this.exists && wanted !== this.#held && mayHaveBeenApplied(error))
           this.#held = unknownValue
-        if (this.#isEnded || !isRefusal(error) || !this.#goOnWithout(wanted, error)) throw error
+        if (this.#isEnded || !isRefusal(error) || !this.#dropRefusedValue(wanted, error))
+          throw error
       }
     }
   }
 
   /** Falls back to the previously requested value. @returns false if there is none */
-  #goOnWithout(refused: Wanted, error: unknown): boolean {
+  #dropRefusedValue(refused: Wanted, error: unknown): boolean {
     refused.refusal = { error }
     this.#awaited.delete(refused)
     if (refused === this.#written) this.#written = undefined
@@ -301,7 +306,7 @@ export class PersistentNode<V> implements AsyncDisposable {
     this.#sessions.add(this.#owner)
   }
 
-  async #untilAmiss(limit: Limit): Promise<void> {
+  async #untilRepairNeeded(limit: Limit): Promise<void> {
     if (this.#wanted !== this.#held) return
     await limit.wait((wake, fail) => {
       const lost = (): void => {
@@ -329,7 +334,7 @@ const retryAfterMs = 100
 
 /** Whether the same call would fail again, in this session and in another one. */
 function isRefusal(error: unknown): boolean {
-  return codeOf(error) !== 'SessionExpired' && !isTemporary(error)
+  return codeOf(error) !== 'SessionExpired' && !isTransientOrReadOnly(error)
 }
 
 /** Unsigned, as session ids are compared here. */

@@ -15,9 +15,8 @@ import {
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isTemporary } from '../foundation/outcome.ts'
+import { codeOf, isInNextSession, isTransientOrReadOnly } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
-import { isInNextSession } from '../foundation/session-identity.ts'
 import { PersistentNode, type PersistentNodeOptions } from './persistent-node.ts'
 
 /** Options of {@link persistentTtlNode}. */
@@ -128,7 +127,7 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
       return true
     } catch (error) {
       if (codeOf(error) === 'NoNode') return await this.#createChild(limit)
-      return this.#orEnd(error, limit)
+      return this.#endIfFatal(error, limit)
     }
   }
 
@@ -138,13 +137,14 @@ export class PersistentTtlNode<V> implements AsyncDisposable {
       return true
     } catch (error) {
       if (codeOf(error) === 'NoNode' || codeOf(error) === 'NodeExists') return false
-      return this.#orEnd(error, limit)
+      return this.#endIfFatal(error, limit)
     }
   }
 
   /** Returns false to retry after a temporary error or a session renewal, and rethrows any other error. */
-  #orEnd(error: unknown, limit: Limit): false {
-    if (limit.isOver || !(isInNextSession(this.#zk, error) || isTemporary(error))) throw error
+  #endIfFatal(error: unknown, limit: Limit): false {
+    if (limit.isOver || !(isInNextSession(this.#zk, error) || isTransientOrReadOnly(error)))
+      throw error
     return false
   }
 }

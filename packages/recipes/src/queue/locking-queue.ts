@@ -19,14 +19,19 @@ import {
 import type { Signal } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'
-import { ensureLasting } from '../foundation/container.ts'
+import { ensurePersistent } from '../foundation/container.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isPassing, mayHaveBeenApplied } from '../foundation/outcome.ts'
+import {
+  codeOf,
+  isInNextSession,
+  isTransient,
+  mayHaveBeenApplied,
+  pauseBeforeRetry,
+  sessionOf,
+} from '../foundation/outcome.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { endBlock, removeNode, removeNodeIf } from '../foundation/removal.ts'
-import { pauseBeforeRetry } from '../foundation/retry-pause.ts'
-import { isInNextSession, sessionOf } from '../foundation/session-identity.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { orderByPriority, priorityName } from './priority.ts'
 import { decodeItem, itemCodec, type PutOptions, putItem, type QueueOptions } from './queue.ts'
@@ -177,8 +182,8 @@ export class LockingQueue<V> {
         if (code === 'NodeExists') return isInDoubt ? await this.#own(path) : undefined
         if (code === 'NoNode') {
           using limit = new Limit(this.#zk.world.clock, {}, { op: 'take', path })
-          await ensureLasting(this.#zk, this.#taken, limit)
-        } else if (!isPassing(error) && !isInNextSession(this.#zk, error)) throw error
+          await ensurePersistent(this.#zk, this.#taken, limit)
+        } else if (!isTransient(error) && !isInNextSession(this.#zk, error)) throw error
         else await pauseBeforeRetry(this.#zk)
       }
     }
@@ -195,7 +200,7 @@ export class LockingQueue<V> {
       return isOurs ? new ItemLock(this.#zk, path, stat.czxid) : undefined
     } catch (error) {
       if (codeOf(error) === 'NoNode') return undefined
-      if (!isPassing(error)) throw error
+      if (!isTransient(error)) throw error
       await pauseBeforeRetry(this.#zk)
       return await this.#own(path)
     }
@@ -313,7 +318,7 @@ export class TakenItem<V> implements AsyncDisposable {
 
   async #consume(): Promise<void> {
     try {
-      await this.#takeOut()
+      await this.#removeItem()
     } catch (error) {
       // Not awaited, because the release would block until the client reconnects.
       this.#free().catch(() => {})
@@ -322,7 +327,7 @@ export class TakenItem<V> implements AsyncDisposable {
     this.#done(false)
   }
 
-  async #takeOut(): Promise<void> {
+  async #removeItem(): Promise<void> {
     const { zk, node, session } = this.#lock
     node.check()
     node.handOver()
@@ -339,7 +344,7 @@ export class TakenItem<V> implements AsyncDisposable {
         const code = codeOf(error)
         if (code === 'NoNode' && isInDoubt) return
         if (code === 'NoNode' || code === 'SessionExpired') throw this.#lostError(isInDoubt, error)
-        if (!isPassing(error)) throw error
+        if (!isTransient(error)) throw error
         await pauseBeforeRetry(zk)
       }
     }

@@ -4,12 +4,12 @@ import { type CzxidByName, sortByCzxid } from '../foundation/creation-order.ts'
 import { compareSequence, parseSequenced } from '../foundation/sequence.ts'
 
 const priorityDefault = 100
-const priorityMost = 999
+const priorityMax = 999
 
 /** @throws ZooKeeperError BadArguments */
 export function priorityName(path: string, priority: number = priorityDefault): string {
-  if (!Number.isInteger(priority) || priority < 0 || priority > priorityMost) {
-    const message = `Invalid priority ${priority}. Use an integer from 0 to ${priorityMost}.`
+  if (!Number.isInteger(priority) || priority < 0 || priority > priorityMax) {
+    const message = `Invalid priority ${priority}. Use an integer from 0 to ${priorityMax}.`
     throw new ZooKeeperError('BadArguments', { path, op: 'put', message })
   }
   return `entry-${String(priority).padStart(3, '0')}-`

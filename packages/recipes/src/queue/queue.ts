@@ -18,17 +18,21 @@ import {
 } from '@quorate/client/core'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { encodeValue } from '../foundation/coded-value.ts'
-import { ensureLasting, nameOf } from '../foundation/container.ts'
+import { ensurePersistent, nameOf } from '../foundation/container.ts'
 import { type CzxidByName, sortByCzxid } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isPassing, mayHaveBeenApplied } from '../foundation/outcome.ts'
-import { pauseBeforeRetry } from '../foundation/retry-pause.ts'
-import { isInNextSession } from '../foundation/session-identity.ts'
+import {
+  codeOf,
+  isInNextSession,
+  isTransient,
+  mayHaveBeenApplied,
+  pauseBeforeRetry,
+} from '../foundation/outcome.ts'
 import { sortSequenced } from '../foundation/sequence.ts'
 import { randomUuid } from '../foundation/uuid.ts'
 import { PinnedItem } from './pinned-item.ts'
 import { orderByPriority, priorityName } from './priority.ts'
-import { QueueItemError } from './queue-error.ts'
+import { QueueItemError } from '../foundation/recipe-error.ts'
 import { type Order, WaitingNames } from './waiting-names.ts'
 
 /** Options common to all queues. */
@@ -212,7 +216,7 @@ export class Queue<V, P extends CallOptions = CallOptions> {
           }
           // Before the item is read, the only write is the creation of a pin.
           isInDoubt ||= bytes !== undefined && mayHaveBeenApplied(error)
-          if (!isPassing(error) && !isInNextSession(this.#zk, error)) {
+          if (!isTransient(error) && !isInNextSession(this.#zk, error)) {
             mayBeLeft = true
             return { error: isInDoubt ? inDoubt(path, bytes ?? null, error) : error }
           }
@@ -244,7 +248,7 @@ export async function putItem(
     } catch (error) {
       if (limit.isOver) throw limit.errorOfWrite(error)
       const code = codeOf(error)
-      if (code === 'NoNode') await ensureLasting(zk, path.slice(0, path.lastIndexOf('/')), limit)
+      if (code === 'NoNode') await ensurePersistent(zk, path.slice(0, path.lastIndexOf('/')), limit)
       // The server repeated a number. A unique name with the usual beginning and end is still an item to every consumer.
       else if (code === 'NodeExists' && prefix === path)
         prefix = `${path}${randomUuid(zk.world.random)}-${nameOf(path)}`

@@ -7,11 +7,10 @@
 import type { Zxid } from '@quorate/client/core'
 import type { BytesClient } from '../foundation/bytes-client.ts'
 import { Condition } from '../foundation/condition.ts'
-import { ensureLasting } from '../foundation/container.ts'
+import { ensurePersistent } from '../foundation/container.ts'
 import { type CzxidByName, mayRepeat, readCzxids } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
-import { codeOf, isPassing } from '../foundation/outcome.ts'
-import { pauseBeforeRetry } from '../foundation/retry-pause.ts'
+import { codeOf, isTransient, pauseBeforeRetry } from '../foundation/outcome.ts'
 
 /** Selects the children that are items and sorts them: by czxid if those are given, otherwise by number. */
 export type Order = (names: readonly string[], czxidByName?: CzxidByName) => readonly string[]
@@ -129,7 +128,7 @@ export class WaitingNames {
         return
       } catch (error) {
         this.#isStale = true
-        if (!isPassing(error)) throw error
+        if (!isTransient(error)) throw error
         await pauseBeforeRetry(this.#zk)
       }
     }
@@ -142,7 +141,7 @@ export class WaitingNames {
       } catch (error) {
         if (codeOf(error) !== 'NoNode') throw error
         using limit = new Limit(this.#zk.world.clock, {}, { op: 'take', path })
-        await ensureLasting(this.#zk, path, limit)
+        await ensurePersistent(this.#zk, path, limit)
       }
     }
   }

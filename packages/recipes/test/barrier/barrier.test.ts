@@ -3,8 +3,8 @@ import { after, before, describe, it } from 'node:test'
 import { nodeWorld } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { Barrier, DoubleBarrier } from '../../src/index.ts'
-import { eventually } from '../support/eventually.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
 
 let server: TestServer
@@ -69,7 +69,7 @@ describe('DoubleBarrier', { timeout: 60_000 }, () => {
     await zk.create('/double/alone', '', { createParents: true })
     const barrier = new DoubleBarrier(zk, '/double/alone', 2)
     await assert.rejects(barrier.enter({ deadlineMs: 20 }), { code: 'OperationTimeout' })
-    await eventually(async () => (await zk.children('/double/alone')).length === 0)
+    await until(async () => (await zk.children('/double/alone')).length === 0)
     await assert.rejects(barrier.leave(), { code: 'Released' })
   })
 
@@ -114,11 +114,11 @@ describe('DoubleBarrier', { timeout: 60_000 }, () => {
     await Promise.all([mine.enter(), theirs.enter()])
     const members = async (): Promise<number> => (await quick.children('/double/again')).length
     const left = mine.leave({ deadlineMs: 5_000 })
-    await eventually(async () => (await members()) === 2)
+    await until(async () => (await members()) === 2)
     world.pause()
     await theirs.leave()
     const entered = theirs.enter()
-    await eventually(async () => (await members()) === 1)
+    await until(async () => (await members()) === 1)
     world.resume()
     await left
     await Promise.all([entered, mine.enter()])

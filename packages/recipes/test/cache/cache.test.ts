@@ -12,8 +12,8 @@ import {
 } from '@quorate/client'
 import { ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
 import { startServer, type TestServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { type Cache, cache, type CacheChange } from '../../src/index.ts'
-import { eventually } from '../support/eventually.ts'
 
 const limits = { timeout: 20_000 }
 
@@ -175,7 +175,7 @@ describe('a cache', () => {
     clock.resume()
     const zxid = await synced
     assert.ok(!tree.isExact || zxid >= other.lastZxid)
-    await eventually(() => Promise.resolve(tree.isExact && tree.zxid >= other.lastZxid))
+    await until(() => Promise.resolve(tree.isExact && tree.zxid >= other.lastZxid))
   })
 
   it('is not exact at a transaction of which it has seen a part', limits, async () => {
@@ -193,7 +193,7 @@ describe('a cache', () => {
     transport.slowDown()
     await other.transaction().delete(`${root}/a`).delete(`${root}/b`).commit()
     await changes.next()
-    await eventually(() => {
+    await until(() => {
       assert.ok(!tree.isExact || tree.zxid < other.lastZxid || tree.size === 1)
       return Promise.resolve(tree.isExact && tree.zxid >= other.lastZxid)
     })
@@ -361,7 +361,7 @@ describe('a cache', () => {
     await closing.exists(root)
     const closed = closing.close()
     const { mzxid } = await zk.set(root, 'x')
-    await eventually(async () => closing.completeZxid >= mzxid - 1 && closing.lastZxid >= mzxid)
+    await until(() => closing.completeZxid >= mzxid - 1 && closing.lastZxid >= mzxid)
     work.resolve(undefined)
     await Promise.all([update, closed])
     assert.deepEqual(await next, { done: true, value: undefined })

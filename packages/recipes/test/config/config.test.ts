@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { type Config, config } from '../../src/index.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
 import { other, path, server, zk, useTwoClients } from '../support/two-clients.ts'
@@ -24,7 +25,7 @@ const schema = {
 useTwoClients('/configs')
 
 /** Waits until it holds the value. */
-async function until(of: Config<Limits>, rps: number): Promise<void> {
+async function untilRate(of: Config<Limits>, rps: number): Promise<void> {
   for await (const value of of) if (value.rps === rps) return
 }
 
@@ -35,7 +36,7 @@ describe('a configuration', () => {
     await Promise.all([mine.ready(), theirs.ready()])
     assert.deepEqual([mine.value, mine.version], [{ rps: 1 }, -1])
     assert.equal(await mine.set({ rps: 5 }), 0)
-    await until(theirs, 5)
+    await untilRate(theirs, 5)
     assert.deepEqual([theirs.value, theirs.version], [{ rps: 5 }, 0])
     assert.equal(await zk.get(path), '{"rps":5}')
   })
@@ -64,7 +65,7 @@ describe('a configuration', () => {
     await using editor = config(other, path, { schema })
     await followed.ready()
     await editor.set({ rps: 1 })
-    await until(followed, 1)
+    await untilRate(followed, 1)
     await editor.set({ rps: 2 })
     await following
     assert.deepEqual(seen, [0, 1, 2])
@@ -73,13 +74,13 @@ describe('a configuration', () => {
   it('keeps its last valid value when somebody writes nonsense, and says why', limits, async () => {
     await using followed = config(zk, path, { schema })
     await followed.set({ rps: 1 })
-    await until(followed, 1)
+    await untilRate(followed, 1)
     await other.set(path, '{"rps":-1}')
-    await untilSo(() => followed.problem !== undefined)
+    await until(() => followed.problem !== undefined)
     assert.deepEqual(followed.value, { rps: 1 })
     assert.match(String((followed.problem as Error).cause), /no number of 0 or more/)
     await other.set(path, '{"rps":3}')
-    await until(followed, 3)
+    await untilRate(followed, 3)
     assert.equal(followed.problem, undefined)
   })
 
@@ -189,9 +190,9 @@ describe('a configuration', () => {
   it('goes back to its default when it is deleted', limits, async () => {
     await using one = config(zk, path, { schema, default: { rps: 0 } })
     await one.set({ rps: 1 })
-    await until(one, 1)
+    await untilRate(one, 1)
     await other.delete(path, { recursive: true })
-    await until(one, 0)
+    await untilRate(one, 0)
     assert.equal(one.version, -1)
     assert.equal(await one.set({ rps: 2 }), 0)
   })
@@ -239,8 +240,3 @@ describe('a configuration', () => {
     }
   })
 })
-
-/** Looks again after each turn of the loop. */
-async function untilSo(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise((resolve) => setImmediate(resolve))
-}

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { cache, FailureDetector, failureDetector, heartbeat } from '../../src/index.ts'
 import { AlarmWorld } from '../support/alarm-world.ts'
-import { eventually } from '../support/eventually.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
 
 let server: TestServer
@@ -13,7 +13,7 @@ before(async () => void (server = await startServer()))
 after(() => server.close())
 
 /** Reads on until the member has the status. */
-async function until(
+async function untilStatus(
   detector: FailureDetector,
   id: string,
   status: 'alive' | 'suspected' | undefined,
@@ -26,10 +26,10 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     const zk = await server.client()
     await using detector = failureDetector(zk, '/detector/life')
     const member = heartbeat(zk, '/detector/life', { id: 'a', intervalMs: 20 })
-    await until(detector, 'a', 'alive')
+    await untilStatus(detector, 'a', 'alive')
     assert.equal(typeof detector.phi('a'), 'number')
     await member.close()
-    await until(detector, 'a', undefined)
+    await untilStatus(detector, 'a', undefined)
     assert.equal(detector.phi('a'), undefined)
   })
 
@@ -40,12 +40,12 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     await using detector = failureDetector(zk, '/detector/silent', { threshold: 3 })
     const member = heartbeat(silent, '/detector/silent', { id: 'a', intervalMs: 10 })
     await member.ready()
-    await until(detector, 'a', 'alive')
+    await untilStatus(detector, 'a', 'alive')
     while ((detector.phi('a') ?? 0) === 0) await new Promise((resolve) => setImmediate(resolve))
     world.fallSilent()
-    await until(detector, 'a', 'suspected')
+    await untilStatus(detector, 'a', 'suspected')
     assert.notEqual(await zk.exists('/detector/silent/a'), null)
-    await until(detector, 'a', undefined)
+    await untilStatus(detector, 'a', undefined)
     await Promise.all([member.close(), silent.close()])
   })
 
@@ -80,12 +80,12 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     await zk.create('/detector').catch(() => {})
     await zk.create('/detector/late').catch(() => {})
     await zk.create('/detector/late/a', '', { ephemeral: true })
-    await until(detector, 'a', 'alive')
+    await untilStatus(detector, 'a', 'alive')
     // Until it was heard often enough to have something to compare a silence with.
     while (detector.phi('a') === 0) await zk.set('/detector/late/a', '1')
-    await until(detector, 'a', 'suspected')
+    await untilStatus(detector, 'a', 'suspected')
     await zk.set('/detector/late/a', '2')
-    await until(detector, 'a', 'alive')
+    await untilStatus(detector, 'a', 'alive')
   })
 
   it('gives no signs when its client is closed', async () => {
@@ -94,7 +94,7 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     await heartbeat(zk, '/detector/closed', { id: 'a', intervalMs: 500_000 }).ready()
     assert.ok(world.isSet(500_000))
     await zk.close()
-    await eventually(async () => !world.isSet(500_000))
+    await until(() => !world.isSet(500_000))
   })
 
   it('asks no more when it cannot see the members any more', async (t) => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { until } from '../../../../harness/wait.ts'
 import {
   group,
   groupMember,
@@ -9,7 +10,6 @@ import {
   setPartitioner,
 } from '../../src/index.ts'
 import { collectGarbage } from '../support/collect-garbage.ts'
-import { eventually } from '../support/eventually.ts'
 import { other, path, server, zk, useTwoClients } from '../support/two-clients.ts'
 
 const limits = { timeout: 20_000 }
@@ -105,7 +105,7 @@ describe('a party', () => {
       return new WeakRef(member)
     }
     const left = await join()
-    await eventually(async () => {
+    await until(async () => {
       collectGarbage()
       return left.deref() === undefined
     })

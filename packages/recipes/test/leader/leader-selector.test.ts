@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { after, before, describe, it } from 'node:test'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { type Leadership, LeaderSelector, runAsLeader } from '../../src/index.ts'
-import { eventually } from '../support/eventually.ts'
 
 let server: TestServer
 before(async () => {
@@ -105,7 +105,7 @@ describe('LeaderSelector', { timeout: 60_000 }, () => {
     await enough.promise
     await Promise.all(selectors.map((selector) => selector.close()))
     for (const id of ['a', 'b', 'c']) assert.ok(turns.filter((turn) => turn === id).length >= 2)
-    await eventually(async () => (await selectors[0].participants()).length === 0)
+    await until(async () => (await selectors[0].participants()).length === 0)
   })
 
   it('can be interrupted, and ends when it is closed', async () => {

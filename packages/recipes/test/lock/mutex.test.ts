@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import { after, before, describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { Mutex, Semaphore } from '../../src/index.ts'
-import { eventually } from '../support/eventually.ts'
 import { Exclusion } from '../support/exclusion.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
 
@@ -15,7 +15,7 @@ after(() => server.close())
 
 /** Resolves when so many stand in the line. */
 function lineOf(mutex: Mutex, count: number): Promise<void> {
-  return eventually(async () => (await mutex.contenders()).length === count)
+  return until(async () => (await mutex.contenders()).length === count)
 }
 
 describe('Mutex', { timeout: 60_000 }, () => {
@@ -152,7 +152,7 @@ describe('Mutex', { timeout: 60_000 }, () => {
     const [, waiting] = await mutex.contenders()
     assert.equal(waiting.id, 'me')
     await zk.delete(waiting.path)
-    await eventually(async () => {
+    await until(async () => {
       const line = await mutex.contenders()
       return line.length === 2 && line[1].path !== waiting.path
     })

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { after, before, describe, it } from 'node:test'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { Mutex, ReentrantMutex } from '../../src/index.ts'
-import { eventually } from '../support/eventually.ts'
 
 let server: TestServer
 before(async () => void (server = await startServer()))
@@ -64,7 +64,7 @@ describe('ReentrantMutex', { timeout: 60_000 }, () => {
       outcomes.map(({ status }) => status),
       ['rejected', 'rejected'],
     )
-    await eventually(async () => (await outsider.contenders()).length === 1)
+    await until(async () => (await outsider.contenders()).length === 1)
     assert.ok(held.isHeld)
   })
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { Semaphore } from '../../src/index.ts'
-import { eventually } from '../support/eventually.ts'
 import { Exclusion } from '../support/exclusion.ts'
 
 let server: TestServer
@@ -44,7 +44,7 @@ describe('Semaphore', { timeout: 60_000 }, () => {
     const leases = [await semaphore.acquire(), await semaphore.acquire()]
     assert.equal(await semaphore.tryAcquire(), undefined)
     await assert.rejects(semaphore.acquire({ deadlineMs: 20 }), { code: 'OperationTimeout' })
-    await eventually(async () => (await semaphore.leaseholders()).length === 2)
+    await until(async () => (await semaphore.leaseholders()).length === 2)
     const waiting = semaphore.acquire()
     await leases[0].release()
     leases[0] = await waiting
@@ -57,7 +57,7 @@ describe('Semaphore', { timeout: 60_000 }, () => {
     const path = '/semaphore/busy'
     const lease = await new Semaphore(holder, path, 1).acquire()
     const waiting = new Semaphore(next, path, 1).acquire()
-    await eventually(async () => (await zk.children(`${path}/leases`)).length === 2)
+    await until(async () => (await zk.children(`${path}/leases`)).length === 2)
     assert.equal(await new Semaphore(zk, path, 1).tryAcquire(), undefined)
     await assert.rejects(zk.removeWatches(`${path}/leases`), { code: 'NoWatcher' })
     await lease.release()

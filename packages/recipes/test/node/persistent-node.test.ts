@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { startInMemoryServer } from '@quorate/testkit'
+import { until } from '../../../../harness/wait.ts'
 import { cache, persistentNode, persistentTtlNode } from '../../src/index.ts'
 import { AlarmWorld } from '../support/alarm-world.ts'
-import { eventually } from '../support/eventually.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
 import { type Stat, ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
 import { other, path, server, zk, useTwoClients } from '../support/two-clients.ts'
@@ -14,7 +14,7 @@ const tooLarge = 'x'.repeat(2_000_000)
 useTwoClients('/kept')
 
 /** Waits until the other client sees the node so. */
-async function until(isSo: (value: string | undefined) => boolean): Promise<void> {
+async function untilValue(isSo: (value: string | undefined) => boolean): Promise<void> {
   await using seen = cache(other, path, { scope: 'node' })
   await seen.ready()
   if (isSo(seen.get(path))) return
@@ -39,7 +39,7 @@ describe('a persistent node', () => {
     await node.ready()
     const { stat } = await other.getWithStat(path)
     await other.delete(path)
-    await until((value) => value === 'me')
+    await untilValue((value) => value === 'me')
     assert.ok((await other.exists(path))!.czxid > stat.czxid)
     await node.close()
   })
@@ -50,7 +50,7 @@ describe('a persistent node', () => {
     await node.ready()
     const first = renewed.sessionId
     await server.expire(renewed)
-    await until((value) => value === 'me')
+    await untilValue((value) => value === 'me')
     const { stat } = await other.getWithStat(path)
     assert.notEqual(stat.ephemeralOwner, first)
     await node.close()
@@ -62,7 +62,7 @@ describe('a persistent node', () => {
     const node = persistentNode(lost, path, 'me')
     await node.ready()
     await server.expire(lost)
-    await until((value) => value === undefined)
+    await untilValue((value) => value === undefined)
     await assert.rejects(node.set('x'), { code: 'SessionExpired' })
     await node.close()
   })
@@ -214,9 +214,9 @@ describe('a persistent TTL node', () => {
     const world = new AlarmWorld()
     const client = new PlainZooKeeper(server.connectString, {}, world)
     persistentTtlNode(client, path, 'me', { ttlMs: 1_000_000 })
-    await eventually(async () => world.isSet(500_000))
+    await until(() => world.isSet(500_000))
     await client.close()
-    await eventually(async () => !world.isSet(500_000))
+    await until(() => !world.isSet(500_000))
   })
 
   it('is touched on by the session that follows a lost one', limits, async () => {

@@ -18,7 +18,7 @@ import {
   runAsLeader,
   Semaphore,
 } from '@quorate/recipes'
-import { eventually } from './eventually.ts'
+import { until } from '../../../../harness/wait.ts'
 import { Exclusion } from './exclusion.ts'
 
 export interface ExhaustedCounterCase {
@@ -148,7 +148,7 @@ export const exhaustedCounterCases: readonly ExhaustedCounterCase[] = [
         const lock = new ReadWriteLock(zk, path)
         const writer = await lock.write.acquire()
         const waiting: Promise<HeldLock<'utf8'>> = new ReadWriteLock(other, path).write.acquire()
-        await eventually(async () => (await zk.children(path)).length === 2)
+        await until(async () => (await zk.children(path)).length === 2)
         const reader = await lock.downgrade(writer)
         let isGranted = false
         void waiting.then(() => (isGranted = true))

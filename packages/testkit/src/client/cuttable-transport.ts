@@ -1,9 +1,9 @@
 /**
- * A transport between a client and its servers that a test can cut, or silence, for a moment or until it is healed.
+ * A client transport on which a test can break connections or hold back traffic, once or until `heal`.
  *
- * 1. While the client is cut off no connection is made, and those that were there break.
- * 2. While there is silence nothing comes through in either direction, and nobody is told. What was sent arrives when it ends, as from
- *    a cable that was pulled and put back. A connection that was to be made during it is made then.
+ * 1. While the client is isolated, existing connections break and new ones fail.
+ * 2. While a server is silenced, no data passes in either direction and neither side sees an error. Held data is delivered and pending
+ *    connections open when the silence ends.
  */
 import type { Link, LinkListener, ServerAddress, Transport } from '@quorate/client/core'
 import { afterRealTurn } from '../real-turn.ts'
@@ -30,24 +30,24 @@ export class CuttableTransport implements Transport {
     return link
   }
 
-  /** Breaks every connection that is open or being made; the next dial goes through. */
+  /** Breaks every open or pending connection. The next dial succeeds. */
   cut(): void {
     for (const link of this.#links) link.cut()
   }
 
-  /** From now on no server is to be reached. */
+  /** Makes all servers unreachable. */
   cutOff(): void {
     this.#isCutOff = true
     this.cut()
   }
 
-  /** From now on all servers are silent. */
+  /** Silences all servers. */
   mute(): void {
     this.#isMute = true
     this.#applySilence()
   }
 
-  /** From now on these servers are silent, and no others, unless all are. */
+  /** Replaces the set of silenced servers. It does not undo `mute`. */
   silence(isSilent: (address: ServerAddress) => boolean): void {
     this.#isSilent = isSilent
     this.#applySilence()
@@ -69,16 +69,16 @@ export class CuttableTransport implements Transport {
 class CuttableLink implements Link {
   readonly address: ServerAddress
   readonly #listener: LinkListener
-  readonly #gone: () => void
+  readonly #onClosed: () => void
   #link: Link | undefined
-  /** What is on its way while there is silence. */
+  /** The events that are held back while the server is silenced. */
   #held: (() => void)[] | undefined
   #isOver = false
 
   constructor(address: ServerAddress, listener: LinkListener, gone: () => void) {
     this.address = address
     this.#listener = listener
-    this.#gone = gone
+    this.#onClosed = gone
   }
 
   dial(transport: Transport): void {
@@ -95,7 +95,7 @@ class CuttableLink implements Link {
 
   close(): void {
     this.#isOver = true
-    this.#gone()
+    this.#onClosed()
     this.#link?.close()
   }
 
@@ -123,7 +123,7 @@ class CuttableLink implements Link {
   #end(cause: unknown): void {
     if (this.#isOver) return
     this.#isOver = true
-    this.#gone()
+    this.#onClosed()
     this.#listener.closed(cause)
   }
 }

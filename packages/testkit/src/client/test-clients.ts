@@ -1,4 +1,4 @@
-/** The clients of one server or ensemble under test: they are connected when they are handed out, and closed with it. */
+/** The clients of one server or ensemble under test: they are returned connected, and closed with the server or ensemble. */
 import { type SaslOption, saslMechanism, type TlsOptions, tlsTransport } from '@quorate/client'
 import {
   type CodecChoice,
@@ -9,7 +9,7 @@ import {
   type ZooKeeperOptions,
 } from '@quorate/client/core'
 import { type TestCertificate, TestSecurity } from '../server/test-security.ts'
-import type { ServerAccess } from './session-ender.ts'
+import type { ServerAccess } from './end-session.ts'
 import { TestWorld } from './test-world.ts'
 
 /** A `ZooKeeper` client with any codec. */
@@ -33,7 +33,7 @@ export interface IsolateOptions {
   readonly isSilent?: boolean
 }
 
-/** How long clients may take to close before the server goes from under them. */
+/** How long clients may take to close before the server is stopped anyway. */
 const closeMs = 1_000
 
 export class TestClients {
@@ -65,7 +65,7 @@ export class TestClients {
     this.#security.close()
   }
 
-  /** @throws ZooKeeperError as its calls would, when there is no server to connect to; Error when all were closed */
+  /** @throws ZooKeeperError if no server can be reached; Error after `closeAll` */
   async connect<C extends CodecChoice>(
     connectString: string,
     { tls, sasl, ...plain }: TestClientOptions<C>,
@@ -82,7 +82,7 @@ export class TestClients {
       if (state === 'closed') this.#forget(client)
     })
     try {
-      // Any call connects, waits for the session, and fails when there will be none.
+      // Any call connects and waits for the session, or fails if none can be established.
       await client.exists('/')
       return client
     } catch (error) {
@@ -92,22 +92,22 @@ export class TestClients {
   }
 
   /**
-   * @param client undefined: all
-   * @throws Error for a client that is not of this kit
+   * @param client undefined for all clients
+   * @throws Error if the client was not created by `client()`
    */
   cut(client?: AnyZooKeeper): void {
     if (client !== undefined) this.#worldOf(client).network.cut()
     else for (const { network } of this.#worldByClient.values()) network.cut()
   }
 
-  /** @throws Error for a client that is not of this kit */
+  /** @throws Error if the client was not created by `client()` */
   isolate(client: AnyZooKeeper, { isSilent = false }: IsolateOptions): void {
     const { network } = this.#worldOf(client)
     if (isSilent) network.mute()
     else network.cutOff()
   }
 
-  /** Nothing comes through between clients and servers at these ports. */
+  /** Holds back all traffic between the clients and the servers on these ports. */
   silence(ports: ReadonlySet<number>): void {
     this.#silentPorts = ports
     for (const world of this.#worldByClient.values()) this.#silence(world)
@@ -118,18 +118,18 @@ export class TestClients {
     for (const { network } of this.#worldByClient.values()) network.heal()
   }
 
-  /** @throws Error for a client that is not of this kit */
+  /** @throws Error if the client was not created by `client()` */
   pause(client: AnyZooKeeper): void {
     this.#worldOf(client).pause()
   }
 
-  /** @throws Error for a client that is not of this kit */
+  /** @throws Error if the client was not created by `client()` */
   resume(client: AnyZooKeeper): void {
     this.#worldOf(client).resume()
   }
 
   /**
-   * A test that has ended may have left something behind that goes on, and what that starts nobody would close.
+   * Background work of a finished test must not start clients or servers, because nothing would close them.
    * @throws Error
    */
   checkOpen(): void {
@@ -139,7 +139,7 @@ export class TestClients {
       )
   }
 
-  /** Resolves when all are closed: in order, or after a second without the answers that they wait for. */
+  /** Closes all clients. After a second, it stops waiting for their pending replies. */
   async closeAll(): Promise<void> {
     this.#areClosed = true
     this.heal()

@@ -1,8 +1,8 @@
 /**
- * The world of one client under test: the one of its server, but for faults between the two, and a client that may stand still.
+ * The `World` of one test client. It wraps its server's world, and adds network faults and the ability to pause the client.
  *
- * 1. While it stands still nothing enters the client: no bytes, no alarm, no end of a turn. All of it enters in its order afterwards,
- *    as in a process that was stopped, and time has gone on meanwhile.
+ * 1. A paused client receives no data, timer or deferred callback. They are delivered in order when it resumes. As for a stopped
+ *    process, its clock keeps running.
  */
 import type { Clock, Link, LinkListener, Transport, World } from '@quorate/client/core'
 import { CuttableTransport } from './cuttable-transport.ts'

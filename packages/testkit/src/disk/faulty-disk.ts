@@ -1,16 +1,15 @@
 /**
- * The disk as one life of a server sees it: with the faults that the test asked for, and gone when the server was killed.
+ * The disk as one run of a server sees it. It injects the test's faults, and is detached when the server is killed.
  *
- * 1. After the end of its life nothing that the server does reaches the disk, and it is not told: what is left of it in this
- *    process must come to its end, and must not be heard of.
+ * 1. After the server is killed, its operations no longer reach the disk, but appear to succeed. Its remaining work in this
+ *    process must finish without any visible effect.
  */
 import type { Alarm, Clock } from '@quorate/client/core'
 import { type Disk, DiskError, type DiskFile, type Done, type WriteOptions } from '@quorate/log'
 import { afterRealTurn } from '../real-turn.ts'
-import type { DiskFaults } from './disk-faults.ts'
 
-/** From a server's start to its end. */
-export class DiskLife {
+/** A server's access to the disk, from its start until it stops or is killed. */
+export class DiskMount {
   readonly #clock: Pick<Clock, 'wakeAfter'>
   readonly #waiting = new Map<Alarm, () => void>()
   isOver = false
@@ -27,14 +26,14 @@ export class DiskLife {
     this.#waiting.set(alarm, run)
   }
 
-  /** What waits for the disk is told that it is done, a turn later: by then nobody hears of it. */
+  /** Completes the pending operations in the next event-loop iteration, when the killed server can no longer reply to anyone. */
   end(): void {
     this.isOver = true
-    this.hurry()
+    this.cancelDelays()
   }
 
-  /** What waits for a slow disk waits no longer. */
-  hurry(): void {
+  /** Completes the operations that a slow disk is delaying. */
+  cancelDelays(): void {
     for (const [alarm, run] of this.#waiting) {
       alarm.cancel()
       afterRealTurn(run)
@@ -46,12 +45,12 @@ export class DiskLife {
 export class FaultyDisk implements Disk {
   readonly #disk: Disk
   readonly #faults: DiskFaults
-  readonly #life: DiskLife
+  readonly #mount: DiskMount
 
-  constructor(disk: Disk, faults: DiskFaults, life: DiskLife) {
+  constructor(disk: Disk, faults: DiskFaults, mount: DiskMount) {
     this.#disk = disk
     this.#faults = faults
-    this.#life = life
+    this.#mount = mount
   }
 
   openForRead(path: string): DiskFile {
@@ -59,7 +58,7 @@ export class FaultyDisk implements Disk {
   }
 
   openForWrite(path: string, options: WriteOptions): DiskFile {
-    if (this.#life.isOver) throw new DiskError('EIO', 'The test killed the server.')
+    if (this.#mount.isOver) throw new DiskError('EIO', 'The test killed the server.')
     this.#throwFailure()
     return this.#wrapped(this.#disk.openForWrite(path, options))
   }
@@ -82,17 +81,17 @@ export class FaultyDisk implements Disk {
 
   syncNames(directory: string, done: Done): void {
     const error = errorOf(this.#faults, 'change')
-    if (this.#life.isOver) done()
+    if (this.#mount.isOver) done()
     else if (error !== undefined) done(error)
     else this.#disk.syncNames(directory, done)
   }
 
   #wrapped(file: DiskFile): DiskFile {
-    return new FaultyFile(file, this.#faults, this.#life)
+    return new FaultyFile(file, this.#faults, this.#mount)
   }
 
   #change(change: () => void): void {
-    if (this.#life.isOver) return
+    if (this.#mount.isOver) return
     this.#throwFailure()
     change()
   }
@@ -106,12 +105,12 @@ export class FaultyDisk implements Disk {
 class FaultyFile implements DiskFile {
   readonly #file: DiskFile
   readonly #faults: DiskFaults
-  readonly #life: DiskLife
+  readonly #mount: DiskMount
 
-  constructor(file: DiskFile, faults: DiskFaults, life: DiskLife) {
+  constructor(file: DiskFile, faults: DiskFaults, mount: DiskMount) {
     this.#file = file
     this.#faults = faults
-    this.#life = life
+    this.#mount = mount
   }
 
   size(): number {
@@ -125,35 +124,48 @@ class FaultyFile implements DiskFile {
   write(source: Uint8Array, start: number, end: number, position: number, done: Done): void {
     const grows = position + end - start > this.#file.size()
     const error = errorOf(this.#faults, grows ? 'growth' : 'change')
-    if (this.#life.isOver) done()
+    if (this.#mount.isOver) done()
     else if (error !== undefined) done(error)
     else this.#file.write(source, start, end, position, done)
   }
 
   sync(done: Done): void {
     const { slowMs } = this.#faults
-    if (slowMs > 0 && !this.#life.isOver) this.#life.after(slowMs, () => this.#sync(done))
+    if (slowMs > 0 && !this.#mount.isOver) this.#mount.after(slowMs, () => this.#sync(done))
     else this.#sync(done)
   }
 
   #sync(done: Done): void {
     const error = errorOf(this.#faults, 'change')
-    if (this.#life.isOver) done()
+    if (this.#mount.isOver) done()
     else if (error !== undefined) done(error)
     else this.#file.sync(done)
   }
 
   truncate(size: number): void {
-    if (!this.#life.isOver) this.#file.truncate(size)
+    if (!this.#mount.isOver) this.#file.truncate(size)
   }
 
   close(): void {
-    if (!this.#life.isOver) this.#file.close()
+    if (!this.#mount.isOver) this.#file.close()
   }
 }
 
-/** A full disk takes everything but longer files. */
+/** A full disk rejects only operations that grow a file. */
 function errorOf({ failure }: DiskFaults, step: 'growth' | 'change'): Error | undefined {
   if (failure === undefined || (failure === 'ENOSPC' && step === 'change')) return undefined
   return new DiskError(failure, 'The test injected a disk failure.')
+}
+
+/** The faults that are currently injected into a test server's disk. */
+export class DiskFaults {
+  /** The delay of every fsync. */
+  slowMs = 0
+  /** The system error code with which writes and fsyncs fail, if any. */
+  failure: string | undefined
+
+  repair(): void {
+    this.slowMs = 0
+    this.failure = undefined
+  }
 }

@@ -3,14 +3,13 @@ import { DiskError } from '@quorate/log'
 import type { MachineStores } from '@quorate/server'
 import { MemoryStoreDirectory, type StoreOperation } from '@quorate/tree'
 import { afterRealTurn } from '../real-turn.ts'
-import type { DiskFaults } from './disk-faults.ts'
-import type { DiskLife } from './faulty-disk.ts'
+import type { DiskFaults, DiskMount } from './faulty-disk.ts'
 
 const reads: ReadonlySet<StoreOperation> = new Set(['get', 'scan', 'prefetch', 'openCheckpoint'])
 
 export class FaultyStores {
   readonly #faults: DiskFaults
-  #life: DiskLife | undefined
+  #mount: DiskMount | undefined
   readonly #directory = new MemoryStoreDirectory({
     // Writes complete at once, because a crash drops pending callbacks and a killed server must still be able to stop.
     defer: (step, operation) => (operation === 'prefetch' ? afterRealTurn(step) : step()),
@@ -21,8 +20,8 @@ export class FaultyStores {
     this.#faults = faults
   }
 
-  open(life: DiskLife): MachineStores {
-    this.#life = life
+  open(mount: DiskMount): MachineStores {
+    this.#mount = mount
     const directory = this.#directory
     return {
       directory,
@@ -39,7 +38,7 @@ export class FaultyStores {
   }
 
   #faultOf(operation: StoreOperation): Error | undefined {
-    if (this.#life?.isOver === true) return new DiskError('EIO', 'The test killed the server.')
+    if (this.#mount?.isOver === true) return new DiskError('EIO', 'The test killed the server.')
     const { failure } = this.#faults
     if (failure === undefined || reads.has(operation)) return undefined
     return new DiskError(failure, 'The test made the disk fail.')

@@ -1,6 +1,6 @@
 /**
- * A machine whose disks are memory: what a server of the test kit stands on. It outlives the server, as a disk does, and gives the
- * next one what a disk would have kept.
+ * The machine of a test server, with its disks in memory. It outlives the server, and a restarted server finds the data that a real
+ * disk would have kept.
  */
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { type Clock, nodeWorld } from '@quorate/client'
@@ -12,10 +12,8 @@ import type {
   MachineStores,
   Releasable,
 } from '@quorate/server'
-import { DiskFaults } from './disk-faults.ts'
-import { DiskLife, FaultyDisk } from './faulty-disk.ts'
+import { DiskFaults, DiskMount, FaultyDisk } from './faulty-disk.ts'
 import { FaultyStores } from './faulty-stores.ts'
-import { memoryDirectoryTree } from './memory-directory-tree.ts'
 
 /** Dials a member of the ensemble. */
 type Connect = Machine['connect']
@@ -29,7 +27,7 @@ export class MemoryMachine implements Machine {
   readonly #storesByDataDir = new Map<string, FaultyStores>()
   readonly #configurationFiles = new Map<string, Uint8Array>()
   readonly #clock: Pick<Clock, 'wakeAfter'>
-  #life: DiskLife
+  #mount: DiskMount
 
   readonly configurationDisk: ConfigurationDisk = {
     read: (path) => this.#configurationFiles.get(path),
@@ -45,30 +43,30 @@ export class MemoryMachine implements Machine {
 
   constructor(
     options: {
-      /** What a slow disk takes its time by. Default: the real one. */
+      /** The clock that times the delays of a slow disk. Default: real time. */
       readonly clock?: Pick<Clock, 'wakeAfter'>
       readonly connect?: Connect
     } = {},
   ) {
     this.#clock = options.clock ?? nodeWorld.clock
-    this.#life = new DiskLife(this.#clock)
+    this.#mount = new DiskMount(this.#clock)
     this.connect =
       options.connect ?? ((_serverId: number, to: NetConnectOpts): Socket => connect(to))
   }
 
-  /** Nobody else can reach this memory. */
+  /** No lock is needed, because no other process can reach this disk. */
   lock(): Releasable {
     return { release() {} }
   }
 
   openDisk(): Disk {
-    return new FaultyDisk(this.#disk, this.faults, this.#life)
+    return new FaultyDisk(this.#disk, this.faults, this.#mount)
   }
 
   readonly openStores = (dataDir = ''): MachineStores => {
     const stores = this.#storesByDataDir.get(dataDir) ?? new FaultyStores(this.faults)
     this.#storesByDataDir.set(dataDir, stores)
-    return stores.open(this.#life)
+    return stores.open(this.#mount)
   }
 
   readonly directoryTree: DirectoryTree = memoryDirectoryTree(
@@ -80,16 +78,16 @@ export class MemoryMachine implements Machine {
     return Promise.resolve(this.faults.failure === undefined ? Infinity : 0)
   }
 
-  /** The disk is well and fast again, for what waits for it as well. */
+  /** Removes the disk's faults, and completes the delayed operations. */
   repair(): void {
     this.faults.repair()
-    this.#life.hurry()
+    this.#mount.cancelDelays()
   }
 
-  /** As when the power fails: what was not synced is lost, and the server that runs writes nothing more. */
+  /** Simulates a power failure: data that was not fsynced is lost, and the running server writes nothing more. */
   crash(): void {
-    this.#life.end()
-    this.#life = new DiskLife(this.#clock)
+    this.#mount.end()
+    this.#mount = new DiskMount(this.#clock)
     this.#disk.crash()
     for (const stores of this.#storesByDataDir.values()) stores.crash()
   }
@@ -98,5 +96,29 @@ export class MemoryMachine implements Machine {
   wipe(): void {
     this.#disk = new MemoryDisk()
     this.#storesByDataDir.clear()
+  }
+}
+
+/**
+ * The directories of data groups on a MemoryDisk, which knows only the paths of files.
+ * @param removed is called for each removed directory, whose store is kept elsewhere
+ */
+function memoryDirectoryTree(
+  disk: () => MemoryDisk,
+  removed: (directory: string) => void,
+): DirectoryTree {
+  return {
+    list(directory) {
+      const paths = disk().pathsBelow(directory)
+      return [...new Set(paths.map((path) => path.slice(directory.length + 1).split('/')[0]!))]
+    },
+    remove(directory) {
+      for (const path of disk().pathsBelow(directory)) {
+        disk().remove(path)
+        disk().syncDirectory(path.slice(0, path.lastIndexOf('/')))
+      }
+      removed(directory)
+      return Promise.resolve()
+    },
   }
 }

@@ -1,13 +1,13 @@
 /**
- * A whole ensemble in the process of a test: the members that `quorate ensemble` runs, on ports of this machine and data in memory.
+ * A whole ensemble in the process of a test: the same servers as `quorate ensemble` runs, on loopback ports and with their data in memory.
  *
  * 1. A member is *settled* when it serves a leader that it can reach together with a majority, or when there is no such majority and it
- *    serves nobody. What changes who can reach whom resolves when all members that run are settled.
+ *    serves no clients. Methods that change the network resolve when all running members are settled.
  */
 import { nodeWorld } from '@quorate/client'
 import type { CodecChoice, ZooKeeper } from '@quorate/client/core'
 import type { ConsensusName, LogSink } from '@quorate/server'
-import { endSession, type Expirable, loginOf } from '../client/session-ender.ts'
+import { endSession, type Expirable, loginOf } from '../client/end-session.ts'
 import {
   type AnyZooKeeper,
   type IsolateOptions,
@@ -44,10 +44,10 @@ export interface StartEnsembleOptions extends SecurityOptions, AdminOption, Stor
   readonly log?: (id: number) => LogSink
 }
 
-/** Somebody else may take a free port before a member has it; then others are chosen. */
+/** Another program may bind a reserved port before the member does. The start is then repeated with other ports. */
 const startAttemptsMax = 5
 const settleMs = 30_000
-const lookIntervalMs = 1
+const pollIntervalMs = 1
 
 /**
  * Starts an ensemble in this process, with its data in memory. Resolves when all members serve
@@ -219,10 +219,10 @@ export class TestEnsemble implements AsyncDisposable {
     const login = loginOf(session)
     const leader = await this.leader()
     await endSession(this.#clients.access, [{ host: loopback, port: leader.port }], login)
-    // A local session is known to nobody but the member that gave it, whose id is the first byte of its own.
-    const giver = this.members[Number(BigInt.asUintN(64, login.id) >> 56n) - 1]
-    if (giver?.leaderId === leader.id && this.#network.areConnected(giver.id, leader.id))
-      await endSession(this.#clients.access, [{ host: loopback, port: giver.port }], login)
+    // Only the member that created a local session knows it. The first byte of the session ID is that member's id.
+    const origin = this.members[Number(BigInt.asUintN(64, login.id) >> 56n) - 1]
+    if (origin?.leaderId === leader.id && this.#network.areConnected(origin.id, leader.id))
+      await endSession(this.#clients.access, [{ host: loopback, port: origin.port }], login)
   }
 
   /**
@@ -287,7 +287,7 @@ export class TestEnsemble implements AsyncDisposable {
   }
 
   #isSettled(member: TestMember): boolean {
-    // It may take it long to notice, and nobody can tell.
+    // A silenced member may take long to notice, and its state has no effect on the others.
     if (this.#network.isSilent(member.id)) return true
     const reachable = this.#running.filter(({ id }) => this.#network.areConnected(member.id, id))
     if (!this.#isMajority(reachable)) return member.leaderId === undefined
@@ -308,7 +308,7 @@ export class TestEnsemble implements AsyncDisposable {
       const found = look()
       if (found !== undefined) return found
       if (performance.now() > overdueAtMs) throw this.#unsettled()
-      await new Promise((resolve) => setTimeout(resolve, lookIntervalMs))
+      await new Promise((resolve) => setTimeout(resolve, pollIntervalMs))
     }
   }
 

@@ -62,7 +62,7 @@ export class TestMember extends HostedServer {
 
   /** The active configuration of the ensemble, as known to this member. */
   get membership(): Membership {
-    // It is read again and again while somebody waits, and zoo.cfg is replaced when it changes.
+    // This is polled, so the result is cached. A change of membership replaces zoo.cfg.
     const disk = this.#machine.configurationDisk
     const config = disk.read(configFile)
     if (this.#seen === undefined || this.#seen.config !== config)
@@ -79,7 +79,7 @@ export class TestMember extends HostedServer {
   }
 }
 
-/** Passes on what a member says, and notes whom it served last: it says so before it serves. */
+/** Forwards a member's log, and records its latest leader, which the member logs before it serves clients. */
 class TermLog implements LogSink {
   leaderId: number | undefined
   readonly #log: LogSink

@@ -1,4 +1,4 @@
-/** A server and its clients without sockets, and on a clock that the test moves. */
+/** A server and its clients without sockets, on a virtual clock that the test advances. */
 import { nodeWorld } from '@quorate/client'
 import type { Transport, World } from '@quorate/client/core'
 import { type LogSink, startServerAlone } from '@quorate/server'
@@ -18,7 +18,7 @@ export interface StartInMemoryServerOptions {
   readonly log?: LogSink
 }
 
-/** By how much time passes at once while clients close. */
+/** The step by which the clock advances while clients close. */
 const closingStepMs = 100
 
 /**
@@ -98,7 +98,7 @@ export class InMemoryServer extends TestServer {
   }
 }
 
-/** What an in-memory server runs on, and the one that runs. */
+/** The machine and clock of an in-memory server, and its running instance. */
 class PipeHost {
   readonly clock = new VirtualClock()
   readonly world: World

@@ -2,12 +2,12 @@
  * One connection between a client and a server of the same process, without a socket.
  *
  * 1. Bytes arrive in the order they were sent, never within the call that sends them, and before the end of the connection.
- * 2. Who closes hears nothing more; the other end is told once.
+ * 2. The end that closes receives nothing more. The other end is notified once.
  */
 import type { Clock, LinkListener } from '@quorate/client/core'
 import type { ClientLink } from '@quorate/replica'
 
-/** The server's end of it, as the server has it handled. */
+/** The server's handler for the events of a pipe. */
 export interface PipeReceiver {
   received(bytes: Uint8Array): void
   disconnected(): void
@@ -16,7 +16,7 @@ export interface PipeReceiver {
 export class Pipe implements ClientLink {
   readonly remoteAddress = '127.0.0.1'
   readonly remotePort: number
-  /** What was written is taken at once. */
+  /** Writes are never queued. */
   readonly queuedBytes = 0
   readonly #clock: Clock
   readonly #client: LinkListener
@@ -50,7 +50,7 @@ export class Pipe implements ClientLink {
     this.#clock.afterTurn(() => this.#read())
   }
 
-  /** By either end: what was written before still arrives. */
+  /** Either end may call this. Data that was written earlier is still delivered. */
   close(): void {
     this.#clock.afterTurn(() => this.break(new Error('The server closed the connection.')))
   }
@@ -81,7 +81,7 @@ export class Pipe implements ClientLink {
     this.#clock.afterTurn(() => this.#read())
   }
 
-  /** Ends it now, whatever is on its way. */
+  /** Ends the connection at once, and discards data in flight. */
   break(cause: Error): void {
     if (this.#isOver) return
     this.#isOver = true

@@ -24,7 +24,7 @@ import type { SnapshotImage } from '@quorate/tree'
 import { afterRealTurn } from '../real-turn.ts'
 import { Pipe } from './pipe.ts'
 
-/** Time as a server needs it. */
+/** A client's clock, extended with what a server needs. */
 export interface ServerClock extends Clock {
   wallMs(): number
 }
@@ -34,7 +34,7 @@ export interface PipedServerParts {
   readonly machine: Machine
   readonly clock: ServerClock
   readonly log: LogSink
-  /** The disk takes nothing: only reads are served. */
+  /** Whether the disk rejects all writes, so that the server serves only reads. */
   readonly isDiskless: boolean
 }
 
@@ -125,11 +125,11 @@ export class PipedServer implements RunningServer, ServerDriver {
   }
 
   async stop(): Promise<void> {
-    this.#stopping ??= this.#takeApart()
+    this.#stopping ??= this.#shutDown()
     await this.#stopping
   }
 
-  async #takeApart(): Promise<void> {
+  async #shutDown(): Promise<void> {
     this.resume()
     this.#stopTimers()
     await new Promise<unknown>((resolve) => {

@@ -1,9 +1,9 @@
 /**
- * Time that stands still until a test moves it.
+ * A clock that advances only when a test tells it to.
  *
- * 1. Alarms go off in the order of their times, each at its own time, and only while the clock is moved.
- * 2. Between two alarms everything that the first one set off comes to its end, but for what waits for a later time: turns, and
- *    promises. What waits for the world outside (real sockets, files, timers) is not waited for.
+ * 1. Timers fire in order, each at its due time, and only while the clock is being advanced.
+ * 2. The callbacks and promises that one timer triggers finish before the next timer fires, unless they wait for a later time.
+ *    The clock does not wait for real sockets, files or timers.
  */
 import type { Alarm, Clock } from '@quorate/client/core'
 import { afterRealTurn } from '../real-turn.ts'
@@ -13,13 +13,13 @@ interface PendingAlarm {
   readonly wake: () => void
 }
 
-/** A promise may be handed on for some turns before somebody acts on it. */
+/** A chain of promises may take several event-loop iterations before it has a visible effect. */
 const idleTurns = 2
 
 export class VirtualClock implements Clock {
   readonly #epochMs = Date.now()
   #nowMs = 0
-  /** In the order of their times, and of their making. */
+  /** Sorted by due time, then by creation. */
   readonly #alarms: PendingAlarm[] = []
   #turnCount = 0
   #moving: Promise<void> = Promise.resolve()
@@ -28,7 +28,7 @@ export class VirtualClock implements Clock {
     return this.#nowMs
   }
 
-  /** Whole milliseconds since 1970: the real time of the start, and from there on as far as the clock was moved. */
+  /** Whole milliseconds since 1970: the real time at creation, plus the virtual time since. */
   wallMs(): number {
     return this.#epochMs + Math.floor(this.#nowMs)
   }
@@ -54,8 +54,8 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Moves the clock on. Resolves when all that was due by then has happened. Moves that are asked for together follow each other.
-   * @throws RangeError: time goes forward
+   * Advances the clock. Resolves when all timers that became due have run. Concurrent calls run one after another.
+   * @throws RangeError if the duration is negative or not finite
    */
   advance(durationMs: number): Promise<void> {
     if (!(durationMs >= 0 && durationMs < Infinity))

@@ -1,9 +1,9 @@
 /**
- * The network between the members of one ensemble, which a test can part.
+ * The network between the members of one ensemble, which a test can partition.
  *
- * 1. Every connection is known by who dialled it and whom. One between members that are parted breaks at once, and none is made.
- * 2. One with a member that has fallen silent stays, and nothing comes through: what was sent arrives when the silence ends. A new
- *    one is neither made nor refused before that.
+ * 1. Connections between partitioned members break at once, and new ones fail.
+ * 2. Connections of a silenced member stay open but carry no data. Held data is delivered when the silence ends. Until then, a new
+ *    connection neither opens nor fails.
  */
 import { type NetConnectOpts, Socket, type TcpNetConnectOpts } from 'node:net'
 import { relayed } from './relay.ts'
@@ -16,9 +16,9 @@ interface Connection {
 
 export class PeerNetwork {
   readonly #connections = new Set<Connection>()
-  /** Those that are to be made when the silence ends. */
-  readonly #unmade = new Map<Socket, NetConnectOpts>()
-  /** The side that a member is on; members that none is named for are all on the same one. */
+  /** The connections to open when the silence ends. */
+  readonly #pendingDials = new Map<Socket, NetConnectOpts>()
+  /** Each member's side of the partition. Members without an entry share one side. */
   #sideById: ReadonlyMap<number, number> = new Map()
   #silentIds: ReadonlySet<number> = new Set()
   readonly #isRelayed: boolean
@@ -36,36 +36,36 @@ export class PeerNetwork {
 
   #dial(from: number, to: number, options: NetConnectOpts): Socket {
     const socket = new Socket(options)
-    if (this.#areParted(from, to)) return part(socket)
+    if (this.#arePartitioned(from, to)) return sever(socket)
     const connection = { from, to, socket }
     this.#connections.add(connection)
     socket.on('close', () => {
       this.#connections.delete(connection)
-      this.#unmade.delete(socket)
+      this.#pendingDials.delete(socket)
     })
-    if (this.isSilent(from) || this.isSilent(to)) this.#unmade.set(socket, options)
+    if (this.isSilent(from) || this.isSilent(to)) this.#pendingDials.set(socket, options)
     else socket.connect(options)
     return socket
   }
 
   areConnected(one: number, other: number): boolean {
     if (one === other) return true
-    return !this.#areParted(one, other) && !this.isSilent(one) && !this.isSilent(other)
+    return !this.#arePartitioned(one, other) && !this.isSilent(one) && !this.isSilent(other)
   }
 
   isSilent(id: number): boolean {
     return this.#silentIds.has(id)
   }
 
-  /** Members that stand in no group are together on a side of their own. */
+  /** Members that are in no group form one more group. */
   partition(groups: readonly (readonly number[])[]): void {
     this.#sideById = new Map(groups.flatMap((ids, side) => ids.map((id) => [id, side] as const)))
     for (const { from, to, socket } of this.#connections) {
-      if (this.#areParted(from, to)) part(socket)
+      if (this.#arePartitioned(from, to)) sever(socket)
     }
   }
 
-  /** These members, and no others, hear nobody, and nobody hears them. */
+  /** Replaces the set of members whose traffic is held back. */
   silence(ids: readonly number[]): void {
     this.#resume()
     this.#silentIds = new Set(ids)
@@ -87,20 +87,20 @@ export class PeerNetwork {
       socket.uncork()
       socket.resume()
     }
-    for (const [socket, options] of this.#unmade) socket.connect(options)
-    this.#unmade.clear()
+    for (const [socket, options] of this.#pendingDials) socket.connect(options)
+    this.#pendingDials.clear()
   }
 
   #silentConnections(): readonly Connection[] {
     return [...this.#connections].filter(({ from, to }) => this.isSilent(from) || this.isSilent(to))
   }
 
-  #areParted(one: number, other: number): boolean {
+  #arePartitioned(one: number, other: number): boolean {
     return this.#sideById.get(one) !== this.#sideById.get(other)
   }
 }
 
-/** Who still dials hears it by the error alone. */
-function part(socket: Socket): Socket {
+/** A socket that is still connecting reports the failure only if it is destroyed with an error. */
+function sever(socket: Socket): Socket {
   return socket.destroy(new Error('The test partitioned the two servers.'))
 }

@@ -1,7 +1,7 @@
 /**
- * A server in the process of a test, which can be ended and started again, alone or as a member of an ensemble.
+ * A server in the process of a test, which can be stopped and restarted. It is standalone or a member of an ensemble.
  *
- * 1. Its address and its disk are its own from the first start to the end, whatever happens to it in between.
+ * 1. It keeps its address and its disk from the first start until it is closed.
  * 2. At most one server runs on them.
  */
 import {
@@ -22,15 +22,15 @@ export interface HostedServerParts {
   readonly machine: MemoryMachine
   readonly admin?: AdminPort
   /**
-   * @param port 0: any free one
+   * @param port 0 for any free port
    * @throws ServerError
    */
   readonly start: (port: number) => Promise<RunningServer>
-  /** 0: any free one. */
+  /** 0 for any free port. */
   readonly port: number
 }
 
-/** While somebody else has the port. */
+/** The pause between attempts to bind a port that is in use. */
 const bindRetryMs = 20
 const bindAttemptsMax = 100
 
@@ -40,8 +40,8 @@ export class HostedServer {
   #server: RunningServer | undefined
   #hasServed = false
   #address: ServerAddress
-  /** Starts and ends follow each other. */
-  #turn: Promise<unknown> = Promise.resolve()
+  /** Starts and stops run one at a time. */
+  #lastOperation: Promise<unknown> = Promise.resolve()
 
   protected constructor(parts: HostedServerParts) {
     this.#parts = parts
@@ -100,7 +100,7 @@ export class HostedServer {
    * reconnect.
    */
   stop(): Promise<void> {
-    return this.#inTurn(() => this.#stop())
+    return this.#serialized(() => this.#stop())
   }
 
   /**
@@ -108,7 +108,7 @@ export class HostedServer {
    * requests in flight get no reply.
    */
   kill(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       const server = this.#server
       this.#server = undefined
       this.#parts.machine.crash()
@@ -122,14 +122,14 @@ export class HostedServer {
    * @throws Error if it was closed
    */
   start(): Promise<void> {
-    return this.#inTurn(() => this.#start())
+    return this.#serialized(() => this.#start())
   }
 
   /**
    * Stops the server gracefully if it is running, then starts it with the same address and data.
    */
   restart(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       await this.#stop()
       await this.#start()
     })
@@ -169,7 +169,7 @@ export class HostedServer {
   async #start(): Promise<void> {
     this.#parts.clients.checkOpen()
     if (this.#server !== undefined) return
-    // The first time the port is as good as any other; later it is the one that clients know.
+    // A first start can use another port instead. A restart must wait for the port that the clients know.
     const attempts = this.#hasServed ? bindAttemptsMax : 1
     for (let attempt = 1; ; attempt++) {
       try {
@@ -186,20 +186,20 @@ export class HostedServer {
     this.#server = server
     this.#hasServed = true
     this.#address = addressOf(server)
-    void this.#noteFailure(server)
+    void this.#stopOnFailure(server)
   }
 
-  /** It ends in its turn: who starts it again right after it has failed must not find it still there. */
-  async #noteFailure(server: RunningServer): Promise<void> {
+  /** The stop is queued like any other, so that a `start()` right after the failure does not find the server still running. */
+  async #stopOnFailure(server: RunningServer): Promise<void> {
     await server.failure
-    await this.#inTurn(async () => {
+    await this.#serialized(async () => {
       if (this.#server === server) await this.#stop()
     })
   }
 
-  #inTurn(step: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(step)
-    this.#turn = done.catch(() => {})
+  #serialized(step: () => Promise<void>): Promise<void> {
+    const done = this.#lastOperation.then(step)
+    this.#lastOperation = done.catch(() => {})
     return done
   }
 }

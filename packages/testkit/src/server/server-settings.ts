@@ -1,4 +1,4 @@
-/** The configuration of servers under test: small times, no limits that a test would run into, addresses of this machine. */
+/** The configuration of servers under test: short timeouts, no limits that a test would reach, and loopback addresses. */
 import { rethrow } from '@quorate/log'
 import {
   ConfigError,
@@ -34,7 +34,7 @@ const myIdFile = `${dataDir}/myid`
 
 const defaults: Settings = {
   dataDir,
-  // Sessions may be as short as a test wants to wait for their end.
+  // A short tick allows short sessions, so that tests need not wait long for an expiry.
   tickTime: 100,
   minSessionTimeout: 100,
   maxSessionTimeout: 600_000,
@@ -48,7 +48,7 @@ const ignoredSettingCodes: ReadonlySet<string> = new Set([
   'CONFIG_VALUE_IGNORED',
 ])
 
-/** A busy machine may hold a test up for seconds, and no member is to lose another for it. */
+/** A busy machine may stall a test for seconds, which must not make members time each other out. */
 const memberDefaults: Settings = {
   ...defaults,
   initLimit: 200,
@@ -57,9 +57,9 @@ const memberDefaults: Settings = {
 }
 
 /**
- * Of a server alone.
- * @param port 0: any free one
- * @throws ConfigError for settings that no server would take
+ * The configuration of a standalone server.
+ * @param port 0 for any free port
+ * @throws ConfigError for invalid settings
  */
 export function serverConfig(port: number, settings: Settings, isSecure = false): ResolvedConfig {
   const lines = { ...defaults, ...portSettings(port, isSecure), ...settings }
@@ -71,12 +71,12 @@ export function portSettings(port: number, isSecure: boolean): Settings {
   return { [`${key}Address`]: loopback, [key]: port }
 }
 
-/** What a member of an ensemble finds on its disk when it is first started: zoo.cfg and myid. */
+/** Writes the files that an ensemble member needs for its first start: zoo.cfg and myid. */
 export function installMember(
   disk: ConfigurationDisk,
   member: {
     readonly serverId: number
-    /** Of all members: `server.1`: `127.0.0.1:40001:40002:participant;127.0.0.1:40003` */
+    /** The lines of all members, such as `server.1`: `127.0.0.1:40001:40002:participant;127.0.0.1:40003` */
     readonly serverLines: Settings
     readonly settings: Settings
   },
@@ -86,7 +86,7 @@ export function installMember(
   disk.replace(myIdFile, new TextEncoder().encode(String(member.serverId)), rethrow)
 }
 
-/** As the files of the member are now: a reconfiguration rewrites them. @throws ConfigError */
+/** Reads the member's current files, which a reconfiguration rewrites. @throws ConfigError */
 export function memberConfig(disk: ConfigurationDisk): ResolvedConfig {
   const readFile = (path: string): string | undefined => {
     const bytes = disk.read(path)
@@ -106,7 +106,7 @@ function configOf(sources: ConfigSources): ResolvedConfig {
   return resolved
 }
 
-/** The membership in force, as the files of the member have it: a reconfiguration puts it into one of its own, named by its version. */
+/** The active configuration according to the member's files. A reconfiguration writes it to a separate file, named after its version. */
 export function membershipIn(disk: ConfigurationDisk): Membership {
   const textIn = (path: string): string => new TextDecoder().decode(disk.read(path))
   const text = textIn(configFile)
@@ -115,7 +115,7 @@ export function membershipIn(disk: ConfigurationDisk): Membership {
     dynamicFile === undefined
       ? text.replaceAll(/^(?!(?:server|group|weight)\.).*\n/gm, '')
       : `${textIn(dynamicFile)}\nversion=${/[^.]*$/.exec(dynamicFile)?.[0]}`
-  // Whatever the server has taken will do here.
+  // Accept every membership that the server has accepted.
   return parseMembership(lines, { standaloneEnabled: false })
 }
 

@@ -1,11 +1,11 @@
 /**
- * A server alone in the process of a test, on a port of its own: the very server that `quorate server` runs, on data in memory.
+ * A standalone server in the test process: the same server as `quorate server` runs, with its data in memory.
  *
- * 1. When it is disposed of, its clients are closed first; nothing of it is left in the process then.
+ * 1. Closing it closes its clients first, and leaves no socket or timer in the process.
  */
 import { nodeWorld } from '@quorate/client'
 import type { LogSink } from '@quorate/server'
-import { endSession, type Expirable, loginOf } from '../client/session-ender.ts'
+import { endSession, type Expirable, loginOf } from '../client/end-session.ts'
 import { type AnyZooKeeper, type IsolateOptions, TestClients } from '../client/test-clients.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
 import { ReservedPorts } from '../network/reserved-ports.ts'

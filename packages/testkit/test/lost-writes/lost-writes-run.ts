@@ -135,7 +135,7 @@ class LostWritesRun {
   /** A client that comes back at once. */
   #client(): ZooKeeper {
     const servers = addressesOf(this.#proxies.map(({ port }) => port))
-    const random = { nextCut: () => this.#random() * 0.02 }
+    const random = { next: () => this.#random() * 0.02 }
     return new ZooKeeper(servers, { timeout: sessionTimeoutMs }, { ...nodeWorld, random })
   }
 

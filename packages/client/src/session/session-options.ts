@@ -27,7 +27,7 @@ export interface WatchSource extends WantedWatches {
 }
 
 /** A session that replaces a lost one. */
-export interface Heir {
+export interface Successor {
   inherit(reads: readonly Call[]): void
 }
 
@@ -36,7 +36,7 @@ export interface SessionListener {
   /** The session was lost with unanswered writes whose outcomes the servers may know. The listener must settle them. */
   leftWrites(writes: LastWrites): void
   /** The session that has replaced this one, if any. It resends the pending reads. */
-  heir(): Heir | undefined
+  successor(): Successor | undefined
   notified(event: WatcherEvent, zxid: Zxid | undefined): void
 }
 
@@ -48,7 +48,7 @@ export interface SessionStart {
   readonly credentials: readonly Credential[]
   readonly seen: SeenZxids
   /** Whether the client had a session before. If so, a SASL rejection is final only once every server has rejected the client. */
-  readonly followsAnother: boolean
+  readonly isRenewal: boolean
   /** Where the calls of the session are counted until they are settled. */
   readonly openCalls: OpenCalls
 }

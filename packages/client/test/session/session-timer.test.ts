@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { StallMeter } from '../../src/session/stall-meter.ts'
+import { StallMeter } from '../../src/session/session-timer.ts'
 
 describe('a stall', () => {
   it('is as long as the alarm is late', () => {

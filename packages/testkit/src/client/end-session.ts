@@ -31,7 +31,7 @@ export interface SessionLogin {
   readonly password: Uint8Array
 }
 
-/** @throws Error for a client that never was connected */
+/** @throws Error if the client has never connected */
 export function loginOf(owner: Expirable): SessionLogin {
   if ('id' in owner) return owner
   const { sessionId: id } = owner
@@ -41,7 +41,7 @@ export function loginOf(owner: Expirable): SessionLogin {
   )
 }
 
-/** A follower may have to wait for its leader, or for an election. In real time, whatever clock the session is on. */
+/** Long enough for a follower to wait for an election. It is real time, even if the session runs on a virtual clock. */
 const deadlineMs = 10_000
 const pauseMs = 20
 const challengeXid = 1

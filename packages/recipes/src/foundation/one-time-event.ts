@@ -1,5 +1,5 @@
 /** A one-time event, such as a watch firing. It may happen before anything waits for it. */
-export class Occasion {
+export class OneTimeEvent {
   #hasHappened = false
   #wake: (() => void) | undefined
 

@@ -1,7 +1,7 @@
 /** Collects the evidence that explains why a session was lost. */
 import { SessionLoss } from './session-loss.ts'
 import type { SessionTimes } from './session-times.ts'
-import type { WatchfulAlarm } from './watchful-alarm.ts'
+import type { SessionTimer } from './session-timer.ts'
 import { type Clock, describeServer, type ServerAddress } from '../world.ts'
 
 /** A server's report that the session does not exist. */
@@ -14,15 +14,15 @@ export interface Refusal {
 /** Why a server has closed a connection, according to the transport. It has nothing to do with the state of the ensemble. */
 export class TransportRefusal extends Error {}
 
-export class LossWitness {
+export class LossRecorder {
   readonly #clock: Clock
   readonly #times: SessionTimes
-  readonly #alarm: WatchfulAlarm
+  readonly #alarm: SessionTimer
   #wasHeld = false
-  /** Dials that have failed since a server last turned this client away, that one included. */
+  /** Dials that have failed since a server last accepted a connection without establishing the session, including that one. */
   #failedDials = Infinity
 
-  constructor(clock: Clock, times: SessionTimes, alarm: WatchfulAlarm) {
+  constructor(clock: Clock, times: SessionTimes, alarm: SessionTimer) {
     this.#clock = clock
     this.#times = times
     this.#alarm = alarm
@@ -39,7 +39,7 @@ export class LossWitness {
   }
 
   /** Records that a server accepted a connection, but neither granted nor rejected the session. @returns an error that says so */
-  turnedAway(server: ServerAddress, cause?: unknown): Error {
+  handshakeFailed(server: ServerAddress, cause?: unknown): Error {
     if (cause instanceof TransportRefusal) return cause
     this.#failedDials = 0
     return new Error(
@@ -50,19 +50,19 @@ export class LossWitness {
 
   /** @param cause why the last connection or dial failed */
   loss(refused: Refusal | undefined, cause: unknown, serverCount: number): SessionLoss {
-    const { timeoutMs, lastHeardAtMs, confirmedAtMs, stallsMatterMs } = this.#times
+    const { timeoutMs, lastHeardAtMs, confirmedAtMs, stallRetentionMs } = this.#times
     const nowMs = this.#clock.nowMs()
     const silentMs = nowMs - lastHeardAtMs
     return new SessionLoss({
       refusedBy: refused?.server,
       refusal: refused?.refusal,
       wasHeld: this.#wasHeld,
-      // A client that was turned away at first, and then reached no server for a whole round, is partitioned instead.
-      isTurnedAway: this.#failedDials <= serverCount,
+      // If a handshake failed at first, but no server was reached for a whole round afterwards, the client is partitioned instead.
+      isHandshakeFailing: this.#failedDials <= serverCount,
       timeoutMs,
       silentMs,
       unansweredMs: nowMs - confirmedAtMs,
-      stallMs: this.#alarm.longestStallMs(stallsMatterMs),
+      stallMs: this.#alarm.longestStallMs(stallRetentionMs),
       cause,
     })
   }
