@@ -47,7 +47,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^packages/[^/]+/src',
-        pathNot: `^packages/consensus/src/(${engine}/|create-engine\\.ts|deprecated\\.ts)`,
+        pathNot: `^packages/consensus/src/(${engine}/|create-engine\\.ts|compat/)`,
       },
       to: { path: `^packages/consensus/src/${engine}/` },
     })),

@@ -1,7 +1,7 @@
 /** The accepting side of the join protocol, for one connection. Its host closes connections that take too long. */
 import type { Link } from '@quorate/client/core'
 import { type ClusterReply, type ClusterRequest, isRequest } from './messages.ts'
-import { parseJson } from './shapes.ts'
+import { parseJson } from '../json-shapes.ts'
 import {
   FrameReader,
   frameOf,

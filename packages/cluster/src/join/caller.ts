@@ -3,7 +3,7 @@ import type { Clock, Transport } from '@quorate/client/core'
 import { formatHostPort, type HostPort } from '@quorate/protocol'
 import { JoinError, type JoinErrorCode } from './join-error.ts'
 import { type ClusterReply, type ClusterRequest, isReply } from './messages.ts'
-import { oneOf, parseJson, shape } from './shapes.ts'
+import { oneOf, parseJson, shape } from '../json-shapes.ts'
 import {
   FrameReader,
   frameOf,

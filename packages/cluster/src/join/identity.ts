@@ -1,6 +1,6 @@
 /** Who a server is, and the stored form of that: one JSON object with a `format` field. */
 import { JoinError } from './join-error.ts'
-import { isCount, isName, oneOf, optional, parseJson, shape } from './shapes.ts'
+import { isCount, isName, oneOf, optional, parseJson, shape } from '../json-shapes.ts'
 
 export const identityFormat = 1
 

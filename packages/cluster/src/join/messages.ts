@@ -16,7 +16,7 @@ import {
   optional,
   shape,
   variants,
-} from './shapes.ts'
+} from '../json-shapes.ts'
 
 /** A member, as it describes itself when it asks whether it still is one. */
 export interface MemberClaim {

@@ -2,7 +2,7 @@
  * The secret from which a cluster derives its session passwords, as the join protocol hands it to a new member. A server is
  * admitted only if clients can move between it and the member that admits it.
  */
-import { type Check, oneOf, optional, shape } from './shapes.ts'
+import { type Check, oneOf, optional, shape } from '../json-shapes.ts'
 
 /** The steps from computed passwords to secret ones. Servers on neighbouring steps accept each other's passwords. */
 export const sessionProtections = ['off', 'accept', 'issue', 'require'] as const

@@ -11,7 +11,7 @@
  */
 import { readInt32, secretTextsEqual, utf8Decode, utf8Encode } from '@quorate/protocol'
 import type { ClusterReply } from './messages.ts'
-import { type Check, isCount, isName, isText, parseJson, shape } from './shapes.ts'
+import { type Check, isCount, isName, isText, parseJson, shape } from '../json-shapes.ts'
 
 export const joinWord = 'join'
 export const joinVersion = 1

@@ -1,11 +1,9 @@
 /** The members of the ensemble: the `server.N` lines, groups and weights, and the zxid at which they took effect. */
 import { formatZxid, type Zxid } from '@quorate/protocol'
-import { inHashMapOrder } from './hash-map-order.ts'
 import { HierarchicalQuorums } from './hierarchical-quorums.ts'
-import { MajorityQuorums } from './majority-quorums.ts'
+import { MajorityQuorums, type QuorumSystem } from './quorum-system.ts'
 import type { Member } from './member.ts'
 import { MembershipError } from './membership-error.ts'
-import type { QuorumSystem } from './quorum-system.ts'
 import { formatServerLine, normalMember } from './server-line.ts'
 
 export type { HostPort, Member } from './member.ts'
@@ -93,4 +91,23 @@ function hierarchyLines({ groups, weights }: HierarchicalQuorums): string[] {
     .map((group) => `group.${group}=${inHashMapOrder(groups.get(group)!).join(':')}`)
   const weightLines = inHashMapOrder(weights.keys()).map((id) => `weight.${id}=${weights.get(id)}`)
   return [...groupLines, ...weightLines]
+}
+
+/**
+ * The iteration order of a Java HashMap<Long, …> of default capacity into which the IDs were inserted in ascending order. Apache ZooKeeper
+ * prints memberships in this order, so using it makes the two texts identical byte for byte. For IDs below 16 it is ascending order.
+ */
+function inHashMapOrder(ids: Iterable<number>): number[] {
+  const growing = [...ids].toSorted((a, b) => a - b)
+  let buckets = 16
+  while (growing.length > 0.75 * buckets) buckets *= 2
+  const bucketOf = (id: number): number => spreadHash(id) & (buckets - 1)
+  // The sort is stable, so insertion order is kept within a bucket.
+  return growing.toSorted((a, b) => bucketOf(a) - bucketOf(b))
+}
+
+function spreadHash(id: number): number {
+  const high = Math.floor(id / 0x1_0000_0000)
+  const hash = high ^ (id - high * 0x1_0000_0000)
+  return hash ^ (hash >>> 16)
 }

@@ -8,9 +8,9 @@
 import { assertInvariant, type Notification } from '@quorate/protocol'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import { FastLeaderElection } from './election/fast-leader-election.ts'
-import type { ElectionState, Vote } from './election/vote.ts'
+import type { ElectionState } from './election/vote.ts'
 import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
-import { refuseLink } from '../parts/refuse-link.ts'
+import { refuseLink } from '../parts/peer-limits.ts'
 import { isFollower, type Membership } from '../quorum/membership.ts'
 import { parseMembership } from '../quorum/parse-membership.ts'
 import { followHistory } from './history-membership.ts'
@@ -71,7 +71,7 @@ export class ZabEngine {
       clock,
       report: (report) => ports.report(report),
       host: {
-        decided: (state, vote) => this.#decided(state, vote),
+        decided: (state, vote) => this.#begin(state, vote.leader),
         voterLeft: (serverId, isElected) => {
           if (this.#role instanceof Leader) this.#role.voterLeft(serverId, isElected)
         },
@@ -220,11 +220,6 @@ export class ZabEngine {
       this.#avoidance.clear()
       this.#look()
     })
-  }
-
-  #decided(state: Exclude<ElectionState, 'looking'>, vote: Vote): void {
-    if (state === 'leading') this.#begin(state, this.#options.serverId)
-    else this.#begin(state, vote.leader)
   }
 
   #begin(state: Exclude<ElectionState, 'looking'>, leaderId: number): void {

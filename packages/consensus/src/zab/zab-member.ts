@@ -5,7 +5,7 @@ import type { EnginePorts, EngineReport } from '../engine/engine-ports.ts'
 import type { PeerLink, PeerLinkListener } from '../engine/peer-link.ts'
 import type { LogCode } from '../log-codes/log-codes.ts'
 import { engineMismatch, refusingOtherEngines } from '../parts/engine-greeting.ts'
-import { refuseLink } from '../parts/refuse-link.ts'
+import { isMember, refuseLink } from '../parts/peer-limits.ts'
 import type { Membership } from '../quorum/membership.ts'
 import { ReportLimiter } from '../parts/report-limiter.ts'
 import { ElectionConnections } from './election/election-connections.ts'
@@ -114,9 +114,7 @@ export class ZabMember implements Engine {
       clock,
       handshakeTimeoutMs: options.electionHandshakeTimeoutMs,
       received: (from, notification) => {
-        const { committed, lastSeen } = memberships
-        if (committed.memberById.has(from) || lastSeen.memberById.has(from))
-          this.#lastContactMsByServerId.set(from, clock.nowMs)
+        if (isMember(memberships, from)) this.#lastContactMsByServerId.set(from, clock.nowMs)
         this.#zab.notificationReceived(from, notification)
       },
       unreachable: (id) => this.#zab.voterUnreachable(id),

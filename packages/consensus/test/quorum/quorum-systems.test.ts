@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { HierarchicalQuorums } from '../../src/quorum/hierarchical-quorums.ts'
-import { jointQuorum } from '../../src/quorum/joint-quorums.ts'
-import { MajorityQuorums } from '../../src/quorum/majority-quorums.ts'
+import { jointQuorum } from '../../src/quorum/quorum-system.ts'
+import { MajorityQuorums } from '../../src/quorum/quorum-system.ts'
 import type { QuorumSystem } from '../../src/quorum/quorum-system.ts'
 
 function isQuorum(system: QuorumSystem, ids: readonly number[]): boolean {

@@ -19,9 +19,8 @@ import {
 } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { PeerChannels } from '../network/peer-channels.ts'
+import { isMember, nonMembersMax } from '../../parts/peer-limits.ts'
 
-/** Connections from servers outside the configuration, which may be about to join. */
-const strangersMax = 64
 /** A peer that asks but does not read the answers is disconnected. */
 const unreadBytesMax = 1_048_576
 /** The longest wait before a silent connection is dialled again. */
@@ -96,7 +95,8 @@ export class ElectionNetwork {
   accept(link: PeerLink): PeerLinkListener {
     return this.#channels.accept(link, (channel, first) => {
       const { peerId } = channel
-      if (!this.#isMember(peerId) && this.#strangerCount >= strangersMax) return channel.close()
+      if (!isMember(this.#ports.memberships, peerId) && this.#strangerCount >= nonMembersMax)
+        return channel.close()
       this.#inboundById.get(peerId)?.close()
       this.#inboundById.set(peerId, channel)
       channel.handler = {
@@ -189,18 +189,16 @@ export class ElectionNetwork {
       channel.fail('it belongs to another cluster')
       return false
     }
-    if (this.#isMember(peerId)) this.lastContactMsByServerId.set(peerId, this.#ports.clock.nowMs)
-    if (this.#isMember(peerId) || sender.isClusterFinal) this.#listener.heard(peerId, sender)
+    if (isMember(this.#ports.memberships, peerId))
+      this.lastContactMsByServerId.set(peerId, this.#ports.clock.nowMs)
+    if (isMember(this.#ports.memberships, peerId) || sender.isClusterFinal)
+      this.#listener.heard(peerId, sender)
     return true
   }
 
-  #isMember(serverId: number): boolean {
-    const { committed, lastSeen } = this.#ports.memberships
-    return committed.memberById.has(serverId) || lastSeen.memberById.has(serverId)
-  }
-
   get #strangerCount(): number {
-    return [...this.#inboundById.keys()].filter((id) => !this.#isMember(id)).length
+    return [...this.#inboundById.keys()].filter((id) => !isMember(this.#ports.memberships, id))
+      .length
   }
 }
 

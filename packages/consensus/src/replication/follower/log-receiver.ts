@@ -6,22 +6,13 @@
  * 2. Each entry directly follows the one before it, and has the zxid that its own header gives.
  * 3. While the disk works on something that later messages depend on, no message is processed.
  */
-import {
-  counterOf,
-  encode,
-  epochOf,
-  InvariantError,
-  long,
-  readLong,
-  txnHeaderLength,
-  type Zxid,
-} from '@quorate/protocol'
+import { encode, epochOf, InvariantError, long, type Zxid } from '@quorate/protocol'
 import type { StateReceiver } from '../../engine/engine-ports.ts'
 import type { Dialling } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import { LeaderSilence } from '../../parts/leader-silence.ts'
 import { establishedLimits, type ReceivedPacket } from '../../parts/packet-channel.ts'
-import { membershipTextIn } from '../../parts/reconfig-txn.ts'
+import { directlyFollows, membershipTextIn, zxidIn } from '../../parts/txn-bytes.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { Member } from '../../quorum/membership.ts'
 import {
@@ -36,8 +27,6 @@ import {
 import type { ChannelHandler, PeerChannel } from '../network/peer-channel.ts'
 import type { Server } from '../protocol.ts'
 
-/** The offset of the zxid in a transaction: after the session ID and the cxid. */
-const headerZxidAt = 12
 /** Bytes that may wait for the disk during catch-up before the sender is made to wait. */
 const snapshotBytesMax = 4 * 1_048_576
 const catchUpBytesMax = 8 * 1_048_576
@@ -274,17 +263,13 @@ export class LogReceiver implements ChannelHandler {
     const { log, ports, configurations, options } = this.#server
     const { owner, join } = this.#parts
     const last = log.lastZxid
-    const isNext = zxid === last + 1 || (epochOf(zxid) > epochOf(last) && counterOf(zxid) === 1)
+    const isNext = directlyFollows(zxid, last)
     if (!isNext || epochOf(zxid) > join.epoch)
       return owner.failed(
         'PROPOSAL_GAP',
         `entry ${hex(zxid)} does not directly follow the last logged transaction, ${hex(last)}`,
       )
-    if (
-      start < 0 ||
-      end - start < txnHeaderLength ||
-      readLong(bytes, start + headerZxidAt) !== zxid
-    )
+    if (start < 0 || zxidIn(bytes, start, end) !== zxid)
       return owner.failed(
         'PROPOSAL_MISLABELLED',
         `entry ${hex(zxid)} does not contain the transaction with that zxid`,

@@ -6,9 +6,7 @@ import { type Join, Message } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Server } from '../protocol.ts'
 import { Peer, type PeerOwner } from './peer.ts'
-
-/** Servers outside the configuration, which may be about to join. */
-const strangersMax = 64
+import { nonMembersMax } from '../../parts/peer-limits.ts'
 
 export class Peers {
   /** Replaced on every change, so that a loop is not disturbed by a peer that leaves. */
@@ -37,7 +35,7 @@ export class Peers {
       .find((peer) => peer.channel.peerId === peerId)
       ?.channel.fail('it has opened a new connection')
     const strangers = this.all.filter((peer) => !memberById.has(peer.channel.peerId))
-    if (!memberById.has(peerId) && strangers.length >= strangersMax) {
+    if (!memberById.has(peerId) && strangers.length >= nonMembersMax) {
       channel.close()
       return undefined
     }

@@ -15,9 +15,7 @@ import type { Member } from '../../quorum/membership.ts'
 import type { DurableState } from '../durable-state.ts'
 import { type ClusterIdentity, dataOf, type Hello, helloCodec, wireVersion } from './messages.ts'
 import { type ChannelHandler, type ChannelKeeper, PeerChannel } from './peer-channel.ts'
-
-/** Accepted connections whose first message is awaited. The oldest is closed when there are more. */
-const introductionsMax = 64
+import { isMember, unidentifiedMax } from '../../parts/peer-limits.ts'
 
 export class PeerChannels implements ChannelKeeper {
   readonly greeting: number
@@ -42,7 +40,7 @@ export class PeerChannels implements ChannelKeeper {
     introduced: (channel: PeerChannel, packet: ReceivedPacket) => void,
   ): PeerLinkListener {
     const [oldest] = this.#introductions.keys()
-    if (this.#introductions.size >= introductionsMax) oldest?.close()
+    if (this.#introductions.size >= unidentifiedMax) oldest?.close()
     const channel: PeerChannel = new PeerChannel(link, this, {
       packetReceived: (packet) => {
         this.introductionEnded(channel)
@@ -68,8 +66,7 @@ export class PeerChannels implements ChannelKeeper {
     handler: ChannelHandler,
     opened: (channel: PeerChannel) => void,
   ): Dialling {
-    const { committed, lastSeen } = this.#ports.memberships
-    const isKnown = committed.memberById.has(member.id) || lastSeen.memberById.has(member.id)
+    const isKnown = isMember(this.#ports.memberships, member.id)
     const addresses = port === 'quorum' ? member.quorumAddresses : member.electionAddresses
     const listener = {
       opened: (link: PeerLink): PeerLinkListener => {

@@ -23,8 +23,8 @@ import type { LogCode } from '../../log-codes/log-codes.ts'
 import type {
   Appointment,
   Clock,
-  DialListener,
   Dialling,
+  DialListener,
   PeerLink,
   PeerLinkListener,
 } from '../../engine/peer-link.ts'
@@ -32,11 +32,8 @@ import type { HostPort } from '../../quorum/membership.ts'
 import type { ElectionTransport, ZabReport } from '../zab-ports.ts'
 import type { MembershipStore } from '../../engine/engine-ports.ts'
 import { ElectionLink, type ElectionLinkOwner } from './election-link.ts'
+import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peer-limits.ts'
 
-/** The most connections that may await their initial message. Beyond that, the oldest is closed. */
-const introductionsMax = 64
-/** The most peers outside the membership. Further ones are refused. */
-const strangersMax = 64
 /** When a peer dials this server, an attempt to reach it that is this old is restarted: the peer was probably down when it began. */
 const staleAttemptMs = 500
 /** A connection is presumed dead after this many unanswered notifications over {@link ElectionConnectionsParameters.handshakeTimeoutMs}. */
@@ -154,7 +151,7 @@ export class ElectionConnections implements ElectionTransport {
   accept(link: PeerLink): PeerLinkListener {
     const accepted = this.#linkOf(link, undefined)
     for (const oldest of this.#introductions.keys()) {
-      if (this.#introductions.size < introductionsMax) break
+      if (this.#introductions.size < unidentifiedMax) break
       this.#endIntroduction(oldest)
       oldest.close()
     }
@@ -336,7 +333,7 @@ export class ElectionConnections implements ElectionTransport {
   #peer(id: number, isHere = false): Peer | undefined {
     const known = this.#peerById.get(id)
     if (known !== undefined) return known
-    if (!this.#isMember(id) && (!isHere || this.#strangerCount >= strangersMax)) {
+    if (!this.#isMember(id) && (!isHere || this.#strangerCount >= nonMembersMax)) {
       this.#report('warn', 'ELECTION_STRANGER', `Server ${id} is not a member of the ensemble.`)
       return undefined
     }
@@ -360,8 +357,7 @@ export class ElectionConnections implements ElectionTransport {
   }
 
   #isMember(id: number): boolean {
-    const { committed, lastSeen } = this.#parameters.memberships
-    return committed.memberById.has(id) || lastSeen.memberById.has(id)
+    return isMember(this.#parameters.memberships, id)
   }
 
   #forgetIfStrange(peer: Peer): void {

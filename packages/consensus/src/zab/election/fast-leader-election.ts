@@ -26,21 +26,20 @@ import type {
   ElectionStart,
 } from './election-ports.ts'
 import { Electorate } from './electorate.ts'
-import { membershipVersionOf } from './membership-version.ts'
-import { RecentAnswers } from './recent-answers.ts'
-import { ReserveCandidate } from './reserve-candidate.ts'
-import { ReserveFallback } from './reserve-fallback.ts'
-import { VoteSet } from './vote-set.ts'
 import {
   agree,
   beats,
   type Candidate,
   type CastVote,
-  electionStateOf,
   type ElectionState,
+  electionStateOf,
+  membershipVersionOf,
   peerStateOf,
   type Vote,
+  VoteSet,
 } from './vote.ts'
+import { RecentAnswers } from './recent-answers.ts'
+import { ReserveCandidate, ReserveFallback } from './reserve-candidate.ts'
 
 /** The zxid of a server that has lost its data. */
 const noHistory = -1

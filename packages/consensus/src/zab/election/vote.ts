@@ -1,5 +1,5 @@
 /** The votes of a leader election, and how they compare. */
-import { PeerState, type Notification, type Zxid } from '@quorate/protocol'
+import { type Notification, PeerState, type Zxid } from '@quorate/protocol'
 import type { QuorumSystem } from '../../quorum/quorum-system.ts'
 
 /** A proposed leader, with the values that rank it. */
@@ -64,4 +64,49 @@ export function agree(one: CastVote, other: CastVote): boolean {
   }
   if (one.version > 0 !== other.version > 0) return true
   return one.peerEpoch === other.peerEpoch
+}
+
+/** The newest vote of each server, for one kind of vote. */
+export class VoteSet {
+  readonly #voteById = new Map<number, CastVote>()
+
+  /** Only voters may be added, which bounds the size of the set. */
+  set(serverId: number, vote: CastVote): void {
+    this.#voteById.set(serverId, vote)
+  }
+
+  /** @returns whether there was a vote of this server */
+  delete(serverId: number): boolean {
+    return this.#voteById.delete(serverId)
+  }
+
+  clear(): void {
+    this.#voteById.clear()
+  }
+
+  /** The servers whose votes count together with `vote`. */
+  supportersOf(vote: CastVote): Set<number> {
+    const supporters = new Set<number>()
+    for (const [serverId, cast] of this.#voteById) {
+      if (agree(vote, cast)) supporters.add(serverId)
+    }
+    return supporters
+  }
+
+  /** Whether the server's own vote in this set says that it leads (ZOOKEEPER-3537). */
+  isLeading(serverId: number): boolean {
+    return this.#voteById.get(serverId)?.state === 'leading'
+  }
+}
+
+/**
+ * The version of the membership in a notification.
+ * @param text lines joined by \n; one of them, usually the last, is `version=<hex>`
+ * @returns undefined if there is no such line, or its value is not a valid zxid
+ */
+export function membershipVersionOf(text: string): Zxid | undefined {
+  const digits = /(?:^|\n)version=([0-9a-f]{1,16})\s*(?:\n|$)/i.exec(text)?.[1]
+  if (digits === undefined) return undefined
+  const version = Number.parseInt(digits, 16)
+  return Number.isSafeInteger(version) ? version : undefined
 }

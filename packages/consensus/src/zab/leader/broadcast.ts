@@ -12,19 +12,13 @@ import {
   PacketType,
   type Zxid,
 } from '@quorate/protocol'
-import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
 import type { LearnerHandler } from './learner-handler.ts'
-import type { LogSync } from '../../parts/log-sync.ts'
-import type { ProposalWindow } from '../../parts/proposal-window.ts'
-import type { ZabPorts } from '../zab-ports.ts'
+import type { RoleParts } from '../role-parts.ts'
 
-export interface BroadcastParts {
+export interface BroadcastParts extends Pick<RoleParts, 'ports' | 'window' | 'logSync'> {
   readonly serverId: number
-  readonly ports: ZabPorts<LogCode>
-  readonly window: ProposalWindow
-  readonly logSync: LogSync
   readonly handlers: ReadonlySet<LearnerHandler>
   /** Whether the role has ended: nothing more is committed. */
   readonly isOver: () => boolean

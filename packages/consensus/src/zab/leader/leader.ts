@@ -12,16 +12,14 @@ import {
   makeZxid,
   OpCode,
   PeerCapability,
-  purePlatform,
   type SessionId,
   type Zxid,
 } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { ForwardedRequest, LeaderHost } from '../../engine/terms.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
-import { jointQuorum } from '../../quorum/joint-quorums.ts'
+import { jointQuorum, type QuorumSystem } from '../../quorum/quorum-system.ts'
 import { type Membership, staysLeader, withVersion } from '../../quorum/membership.ts'
-import type { QuorumSystem } from '../../quorum/quorum-system.ts'
 import { Broadcast } from './broadcast.ts'
 import { Discovery } from './discovery.ts'
 import { Handover } from './handover.ts'
@@ -35,7 +33,6 @@ import { LearnerSync } from './learner-sync.ts'
 import { type RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 import { ServedLearners } from './served-learners.ts'
-import type { LearnerView } from '../../engine/engine.ts'
 
 export class Leader implements HandlerOwner {
   readonly #parts: RoleParts
@@ -73,7 +70,7 @@ export class Leader implements HandlerOwner {
     this.#handover = new Handover(parts, () =>
       this.#broadcast.isQuorum((id) => id !== serverId && this.#isInStep(id)),
     )
-    this.#learners = new ServedLearners({ options, ports, owner: this })
+    this.#learners = new ServedLearners(parts, this)
     this.#discovery = new Discovery({
       serverId,
       quorums: () => this.#quorums,
@@ -364,7 +361,7 @@ export class Leader implements HandlerOwner {
 
   /** Synchronises every learner that has accepted the epoch. */
   #synchronise(): void {
-    const { ports, options, window } = this.#parts
+    const { ports, options } = this.#parts
     const { memberships } = ports
     // An ensemble's first membership has no version. It gets one as soon as it is in use, so that it takes precedence over other initial
     // memberships (ZOOKEEPER-1783).
@@ -375,15 +372,7 @@ export class Leader implements HandlerOwner {
       !this.#isFetching,
       'a leader that has fetched a history does not go on in that epoch',
     )
-    this.#sync = new LearnerSync({
-      options,
-      ports,
-      window,
-      logSync: this.#parts.logSync,
-      epoch: this.#epoch,
-      isEstablished: () => this.#isEstablished,
-      membershipText: () => purePlatform.utf8Encode(memberships.lastSeen.text),
-    })
+    this.#sync = new LearnerSync(this.#parts, this.#epoch, () => this.#isEstablished)
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-sync') this.#sync.begin(handler)
     this.#hasOwnAck = true

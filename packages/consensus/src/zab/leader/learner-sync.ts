@@ -1,32 +1,22 @@
 /** Executes a learner's synchronisation plan: sends the history that it lacks, up to NEWLEADER. Used by leaders and observer masters. */
-import { makeZxid, PacketType, type Zxid } from '@quorate/protocol'
-import type { LogCode } from '../../log-codes/log-codes.ts'
+import { makeZxid, PacketType, purePlatform, type Zxid } from '@quorate/protocol'
 import type { LearnerHandler } from './learner-handler.ts'
-import type { LogSync } from '../../parts/log-sync.ts'
-import type { ProposalWindow } from '../../parts/proposal-window.ts'
 import { planSync, type SyncPlan } from './sync-plan.ts'
 import type { StateImage } from '../../engine/engine-ports.ts'
-import type { ZabOptions, ZabPorts } from '../zab-ports.ts'
-
-export interface LearnerSyncParts {
-  readonly options: ZabOptions
-  readonly ports: ZabPorts<LogCode>
-  readonly window: ProposalWindow
-  readonly logSync: LogSync
-  readonly epoch: number
-  /** Whether a quorum has the epoch's initial history. */
-  readonly isEstablished: () => boolean
-  /** Sent with NEWLEADER. */
-  readonly membershipText: () => Uint8Array
-}
+import type { RoleParts } from '../role-parts.ts'
 
 export class LearnerSync {
-  readonly #parts: LearnerSyncParts
+  readonly #parts: RoleParts
+  readonly #epoch: number
+  readonly #isEstablished: () => boolean
   /** Learners for which the log on disk ended before the in-memory window began. They get snapshots. */
   readonly #withoutLog = new Set<number>()
 
-  constructor(parts: LearnerSyncParts) {
+  /** @param isEstablished whether a quorum has the epoch's initial history */
+  constructor(parts: RoleParts, epoch: number, isEstablished: () => boolean) {
     this.#parts = parts
+    this.#epoch = epoch
+    this.#isEstablished = isEstablished
   }
 
   /** Queues everything that the learner lacks, then NEWLEADER. Later proposals and commits follow. */
@@ -98,8 +88,8 @@ export class LearnerSync {
    * need this learner to become established.
    */
   #isTooEarly({ isOurs, peerLastZxid }: LearnerHandler): boolean {
-    const { window, isEstablished } = this.#parts
-    return !isOurs && peerLastZxid > window.lastDelivered && !isEstablished()
+    const { window } = this.#parts
+    return !isOurs && peerLastZxid > window.lastDelivered && !this.#isEstablished()
   }
 
   #sendSnapshot(handler: LearnerHandler): void {
@@ -128,10 +118,9 @@ export class LearnerSync {
    * leader is established, that label would claim too much: another leader could still start with a different history.
    */
   #zxidOf({ zxid }: StateImage, { isOurs, peerLastZxid }: LearnerHandler): Zxid {
-    const { epoch, isEstablished } = this.#parts
-    return isOurs || peerLastZxid <= zxid || !isEstablished()
+    return isOurs || peerLastZxid <= zxid || !this.#isEstablished()
       ? zxid
-      : Math.max(zxid, makeZxid(epoch, 0))
+      : Math.max(zxid, makeZxid(this.#epoch, 0))
   }
 
   /**
@@ -140,12 +129,13 @@ export class LearnerSync {
    * NEWLEADER.
    */
   #sendRest(handler: LearnerHandler, after: Zxid): void {
-    const { window, epoch } = this.#parts
+    const { window, ports } = this.#parts
     for (const proposal of window.deliveredAfter(after)) handler.feed.sendCommitted(proposal)
     handler.syncedTo = window.lastDelivered
     handler.beginPhase('syncing')
     if (handler.isOurs) this.#sendOutstanding(handler)
-    handler.feed.send(PacketType.newLeader, makeZxid(epoch, 0), this.#parts.membershipText())
+    const membership = purePlatform.utf8Encode(ports.memberships.lastSeen.text)
+    handler.feed.send(PacketType.newLeader, makeZxid(this.#epoch, 0), membership)
     if (!handler.isOurs) this.#sendOutstanding(handler)
   }
 

@@ -12,30 +12,21 @@ import {
   PacketType,
   type Zxid,
 } from '@quorate/protocol'
-import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import { type HandlerOwner, LearnerHandler, type Welcome } from './learner-handler.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
-import type { ZabOptions, ZabPorts } from '../zab-ports.ts'
-
-/** The most connections that may await FOLLOWERINFO or OBSERVERINFO. Beyond that, the oldest is closed. */
-const introductionsMax = 64
-/** The most learners outside the membership, which may be about to join. Further ones are refused. */
-const strangersMax = 64
-
-export interface ServedLearnersParts {
-  readonly options: ZabOptions
-  readonly ports: ZabPorts<LogCode>
-  readonly owner: HandlerOwner
-}
+import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peer-limits.ts'
+import type { RoleParts } from '../role-parts.ts'
 
 export class ServedLearners {
-  readonly #parts: ServedLearnersParts
+  readonly #parts: Pick<RoleParts, 'options' | 'ports'>
+  readonly #owner: HandlerOwner
   readonly #handlers = new Set<LearnerHandler>()
   /** Handlers with unflushed output. */
   readonly #dirty = new Set<LearnerHandler>()
 
-  constructor(parts: ServedLearnersParts) {
+  constructor(parts: Pick<RoleParts, 'options' | 'ports'>, owner: HandlerOwner) {
+    this.#owner = owner
     this.#parts = parts
   }
 
@@ -58,16 +49,15 @@ export class ServedLearners {
 
   accept(link: PeerLink, welcome: Welcome): PeerLinkListener {
     const unknown = Array.from(this.#handlers).filter(({ phase }) => phase === 'connected')
-    if (unknown.length >= introductionsMax)
+    if (unknown.length >= unidentifiedMax)
       unknown[0]?.dismiss(
         'too many connections have not identified themselves, and this is the oldest',
       )
-    const { owner, options } = this.#parts
     const handler = new LearnerHandler({
       link,
-      owner,
+      owner: this.#owner,
       welcome,
-      queueBytesMax: options.learnerQueueBytesMax,
+      queueBytesMax: this.#parts.options.learnerQueueBytesMax,
     })
     this.#handlers.add(handler)
     return handler.channel
@@ -84,7 +74,7 @@ export class ServedLearners {
       for (const other of this.#handlers)
         if (other !== handler && other.serverId === handler.serverId)
           other.dismiss('it has opened a new connection')
-      if (this.#strangerCount > strangersMax)
+      if (this.#strangerCount > nonMembersMax)
         handler.dismiss('too many connected learners are not members of the ensemble')
     }
     return !handler.isGone
@@ -168,16 +158,10 @@ export class ServedLearners {
   }
 
   get #strangerCount(): number {
-    const { committed, lastSeen } = this.#parts.ports.memberships
-    let count = 0
-    for (const { serverId } of this.#handlers)
-      if (
-        serverId !== -1 &&
-        !committed.memberById.has(serverId) &&
-        !lastSeen.memberById.has(serverId)
-      )
-        count++
-    return count
+    const { memberships } = this.#parts.ports
+    return [...this.#handlers].filter(
+      ({ serverId }) => serverId !== -1 && !isMember(memberships, serverId),
+    ).length
   }
 }
 

@@ -8,24 +8,13 @@
  * 4. Between Quorate servers, an ACK or a COMMIT also covers all earlier transactions (PeerCapability.cumulative).
  * 5. A transaction is acknowledged only when it is durable, and only after NEWLEADER has been acknowledged (ZOOKEEPER-4685).
  */
-import {
-  assertInvariant,
-  counterOf,
-  epochOf,
-  makeZxid,
-  readLong,
-  txnHeaderLength,
-  type Zxid,
-} from '@quorate/protocol'
+import { assertInvariant, epochOf, makeZxid, type Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { Proposal } from '../../engine/terms.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { membershipInNode, parseMembership } from '../../quorum/parse-membership.ts'
-import { membershipTextIn } from '../../parts/reconfig-txn.ts'
+import { directlyFollows, membershipTextIn, zxidIn } from '../../parts/txn-bytes.ts'
 import type { RoleParts } from '../role-parts.ts'
-
-/** The offset of the zxid in a TxnHeader, after clientId and cxid. */
-const headerZxidAt = 12
 
 export interface LearnedHistoryOwner {
   /** Nothing more is delivered. */
@@ -60,14 +49,14 @@ export class LearnedHistory {
     const last = ports.history.lastZxid
     // A proposal may arrive twice if it was made around the time when the synchronisation was planned.
     if (zxid <= last) return
-    const isNext = zxid === last + 1 || (epochOf(zxid) > epochOf(last) && counterOf(zxid) === 1)
+    const isNext = directlyFollows(zxid, last)
     if (!isNext || start < 0)
       return this.#owner.broken(
         'PROPOSAL_GAP',
         `proposal ${hex(zxid)} does not directly follow the last logged transaction, ${hex(last)}`,
         true,
       )
-    const own = end - start < txnHeaderLength ? undefined : readLong(bytes, start + headerZxidAt)
+    const own = zxidIn(bytes, start, end)
     if (own !== zxid)
       return this.#owner.broken(
         'PROPOSAL_MISLABELLED',

@@ -27,13 +27,10 @@ import { type Asker, Askers } from '../leader/askers.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
 import type { PacketChannel } from '../../parts/packet-channel.ts'
 
-export interface LearningTermParts {
-  readonly role: LearnerTerm['role']
-  readonly epoch: number
-  readonly leaderId: number
-  readonly hasConfirmedSync: boolean
-  readonly fencesMoves: boolean
-  readonly isLeaderBefore35: boolean
+export interface LearningTermParts extends Omit<
+  LearnerTerm,
+  'turnEnded' | 'forward' | 'sync' | 'revalidate'
+> {
   readonly servesObservers: boolean
   readonly channel: PacketChannel
   readonly turnEnded: () => void

@@ -15,7 +15,6 @@ import {
   OpCode,
   PacketType,
   PeerCapability,
-  purePlatform,
   type SessionId,
   txnSession,
   txnType,
@@ -28,7 +27,6 @@ import { LearnerSync } from '../leader/learner-sync.ts'
 import type { LearningTerm } from './learning-term.ts'
 import type { RoleParts } from '../role-parts.ts'
 import { ServedLearners } from '../leader/served-learners.ts'
-import type { LearnerView } from '../../engine/engine.ts'
 
 export class ObserverMaster implements HandlerOwner {
   readonly #parts: RoleParts
@@ -41,8 +39,7 @@ export class ObserverMaster implements HandlerOwner {
 
   constructor(parts: RoleParts) {
     this.#parts = parts
-    const { options, ports } = parts
-    this.#learners = new ServedLearners({ options, ports, owner: this })
+    this.#learners = new ServedLearners(parts, this)
   }
 
   get nowMs(): number {
@@ -69,18 +66,8 @@ export class ObserverMaster implements HandlerOwner {
 
   /** This follower is in sync with its leader, and starts to serve the waiting observers. */
   begin(term: LearningTerm): void {
-    const { options, ports, window } = this.#parts
-    const { memberships } = ports
     this.#term = term
-    this.#sync = new LearnerSync({
-      options,
-      ports,
-      window,
-      logSync: this.#parts.logSync,
-      epoch: term.epoch,
-      isEstablished: () => true,
-      membershipText: () => purePlatform.utf8Encode(memberships.lastSeen.text),
-    })
+    this.#sync = new LearnerSync(this.#parts, term.epoch, () => true)
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-epoch') this.#sendLeaderInfo(handler, term)
   }

@@ -1,5 +1,5 @@
 /** Checks that parsed JSON has the expected form. Unknown fields are allowed. */
-import { isLabel } from '../registry/id-allocation.ts'
+import { isLabel } from './registry/id-allocation.ts'
 
 export type Check = (value: unknown) => boolean
 
