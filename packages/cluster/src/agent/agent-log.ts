@@ -3,7 +3,7 @@ import type { Change, Wait, WaitCode } from '../autopilot/step.ts'
 import type { AgentPorts } from './agent-ports.ts'
 
 /** After an election the followers need a moment to connect. Waits that are seen less often than this in a row are not logged. */
-const sightingsToLog = 8
+const repeatsBeforeLogging = 8
 const warnings: readonly WaitCode[] = [
   'unsupported',
   'no-quorum',
@@ -21,7 +21,7 @@ const verbs = {
 export class AgentLog {
   readonly #ports: AgentPorts
   #reason: string | undefined
-  #sightings = 0
+  #repeatCount = 0
   #failure: string | undefined
 
   constructor(ports: AgentPorts) {
@@ -47,9 +47,9 @@ export class AgentLog {
   }
 
   waiting({ code, reason }: Wait): void {
-    this.#sightings = reason === this.#reason ? this.#sightings + 1 : 1
+    this.#repeatCount = reason === this.#reason ? this.#repeatCount + 1 : 1
     this.#reason = reason
-    if (this.#sightings !== sightingsToLog || code === 'disabled') return
+    if (this.#repeatCount !== repeatsBeforeLogging || code === 'disabled') return
     const level = warnings.includes(code) ? 'warn' : 'info'
     this.#ports.log({ level, code: 'AUTOPILOT_WAITING', message: reason, fields: { state: code } })
   }

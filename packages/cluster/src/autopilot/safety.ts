@@ -15,14 +15,14 @@ export function failureTolerance(view: ClusterView): number {
 /** Why the member must not leave, if a data group could not hand its replica over. */
 export function groupObjectionTo(view: ClusterView, serverId: number): string | undefined {
   const healthy = healthyIdsOf(view)
-  const takers = view.members.filter(
+  const recipients = view.members.filter(
     ({ isHealthy, isLeaving, isObserverOnly }) => isHealthy && !isLeaving && !isObserverOnly,
   )
   for (const { id, voters, inSync: known } of view.dataGroups ?? []) {
     if (!voters.includes(serverId)) continue
     // A group without a leader may be in a short election.
     const inSync = known.length > 0 ? known : healthy
-    const spare = takers.flatMap((it) => (voters.includes(it.id) ? [] : it.id)).slice(0, 1)
+    const spare = recipients.flatMap((it) => (voters.includes(it.id) ? [] : it.id)).slice(0, 1)
     const nextVoters = [...voters.filter((each) => each !== serverId), ...spare]
     if (toleranceOf({ voters, nextVoters, inSync: [...inSync, ...spare] }) < 0)
       return `Partition group ${id} has no majority without server ${serverId}. Start the servers that are down, or add one.`

@@ -13,7 +13,7 @@ import type { ServerIdentity, JoiningIdentity, MemberIdentity } from './identity
 import { JoinError } from './join-error.ts'
 import type { WaitingReply } from './messages.ts'
 import type { SessionSecret, SessionTerms } from './session-secret.ts'
-import { askStanding } from './standing.ts'
+import { checkMembership } from './membership-check.ts'
 
 export interface EnrolmentOptions extends AddressChoice {
   /** Client ports of members, or of servers that are waiting too. The server's own may be among them. */
@@ -86,11 +86,11 @@ export async function enrol(options: EnrolmentOptions, ports: EnrolmentPorts): P
   let identity = store.readIdentity()
   if (identity?.state === 'member') {
     const membership = store.readMembership()
-    const standing = await askStanding(caller, { ...options, ...identity, membership })
-    if (standing.isRetired) {
+    const check = await checkMembership(caller, { ...options, ...identity, membership })
+    if (check.isRetired) {
       identity = { ...identity, state: 'retired' }
       store.writeIdentity(identity)
-    } else if (!hasForgotten(identity, membership, store)) return { identity, membership }
+    } else if (!hasLostData(identity, membership, store)) return { identity, membership }
   }
   if (identity?.state === 'joining') return await new Applicant(options, ports, identity).run()
   if (identity !== undefined) setAside(identity, options, ports)
@@ -103,7 +103,7 @@ export async function enrol(options: EnrolmentOptions, ports: EnrolmentPorts): P
  * A voter without its data has forgotten what it acknowledged. Under its old ID, it could form a quorum with a lagging voter. A server
  * that was stopped before it first ran has no data either, but it still has the configuration that it joined with.
  */
-function hasForgotten(
+function hasLostData(
   { serverId, joinedVersion }: MemberIdentity,
   { version, quorums }: Membership,
   store: IdentityStore,

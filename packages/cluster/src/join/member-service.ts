@@ -17,7 +17,7 @@ import type {
   MemberClaim,
 } from './messages.ts'
 import { sessionConflict, type SessionSecret, type SessionTerms } from './session-secret.ts'
-import { askStanding, hasSameMember, isRemoved, type LocalView } from './standing.ts'
+import { checkMembership, hasSameMember, isRemoved, type LocalView } from './membership-check.ts'
 
 /** The part of the agent that joining and leaving use. */
 export interface MemberAgent {
@@ -100,7 +100,7 @@ export class MemberService {
    * @throws JoinError JOIN_CLUSTER_MISMATCH or JOIN_ADDRESS_CHANGED
    */
   untilRemoved(): Promise<boolean> {
-    return Promise.race([this.#watchStanding(), this.#displaced.promise])
+    return Promise.race([this.#watchMembership(), this.#displaced.promise])
   }
 
   /**
@@ -120,7 +120,7 @@ export class MemberService {
     }
   }
 
-  async #watchStanding(): Promise<boolean> {
+  async #watchMembership(): Promise<boolean> {
     const { caller } = this.#ports
     const { serverId, uuid, joinedVersion = 0 } = this.#options
     // Other servers with server lines may not understand the question, so an ordinary election gets time to finish first.
@@ -137,7 +137,7 @@ export class MemberService {
       const nowMs = caller.clock.nowMs()
       if (view.isServing) askAtMs = nowMs + (mayStop ? watchIntervalMs : patienceMs)
       if (nowMs < askAtMs) continue
-      const { isRetired, newer } = await askStanding(caller, { ...this.#options, membership })
+      const { isRetired, newer } = await checkMembership(caller, { ...this.#options, membership })
       if (mayStop && isRetired) return true
       if (!isRetired && newer !== undefined && !caller.isClosed) this.#ports.offerMembership(newer)
       askAtMs = caller.clock.nowMs() + askIntervalMs

@@ -12,7 +12,7 @@ import {
   type MemberReply,
   type ServerIdentity,
 } from '../../src/index.ts'
-import { isRemoved } from '../../src/join/standing.ts'
+import { isRemoved } from '../../src/join/membership-check.ts'
 import { JoinNetwork } from './join-network.ts'
 
 const founderLine = 'server.1=a:2888:3888:participant;2181'

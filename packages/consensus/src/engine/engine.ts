@@ -77,7 +77,7 @@ export interface Engine {
    */
   transferLeadership(successorId?: number): boolean
   /**
-   * Makes this server vote only for others in an election that begins within two ticks. If all voters but one give way before a
+   * Makes this server vote only for others in an election that begins within two ticks. If this is called on all voters but one before a
    * transfer, that one is elected. Absent in engines whose transfer reaches the successor without it.
    */
   giveWay?(): void

@@ -7,8 +7,8 @@
  */
 import type { Zxid } from '@quorate/protocol'
 
-/** A lag counts from 1/notableShare of the limit, and the sum may reach sumLimits times the limit. */
-const notableShare = 10
+/** A lag counts from 1/significantLagDivisor of the limit, and the sum may reach sumLimits times the limit. */
+const significantLagDivisor = 10
 const sumLimits = 10
 /** Two equally slow disks whose fsyncs are out of phase each lag behind the other half of the time. */
 const recoverySpeed = 2
@@ -60,7 +60,7 @@ export class DiskLag {
 
   #sumAt(nowMs: number): number {
     const passedMs = nowMs - this.#summedToMs
-    if (this.lagMs(nowMs) * notableShare >= Math.max(1, this.#limitMs))
+    if (this.lagMs(nowMs) * significantLagDivisor >= Math.max(1, this.#limitMs))
       return this.#sumMs + passedMs
     return Math.max(0, this.#sumMs - recoverySpeed * passedMs)
   }

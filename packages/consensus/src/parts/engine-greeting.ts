@@ -1,4 +1,4 @@
-/** Tells from the first four bytes of a connection which engine the peer runs, so that a mismatch can be named. */
+/** Identifies the peer's engine from the first four bytes of a connection, so that a mismatch can be reported. */
 import { PacketType, readInt32 } from '@quorate/protocol'
 import type { ConsensusName } from '../engine/engine.ts'
 import type { EngineReport } from '../engine/engine-ports.ts'

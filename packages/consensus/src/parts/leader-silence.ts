@@ -17,10 +17,10 @@ type SilenceOptions = Pick<
 >
 
 /** The leader is not established yet, serves, or serves and has announced a ping every half tick regardless of its disk. */
-export type SilentLeader = 'beginning' | 'serving' | 'pinging-steadily'
+export type LeaderPhase = 'starting' | 'serving' | 'pinging-steadily'
 
 /**
- * How long a learner waits for a sign of life from its leader, in ticks.
+ * How long a learner waits for any input from its leader, in ticks.
  *
  * Compatibility: an Apache follower allows only syncLimit for its leader to become established, although the leader may have to synchronise
  * others first, and an Apache leader sends nothing meanwhile. Afterwards it always waits for syncLimit, during which no write succeeds if
@@ -28,9 +28,9 @@ export type SilentLeader = 'beginning' | 'serving' | 'pinging-steadily'
  */
 export function silenceLimit(
   { initLimit, syncLimit, silentLeaderLimit }: SilenceOptions,
-  leader: SilentLeader,
+  leader: LeaderPhase,
 ): number {
-  if (leader === 'beginning') return initLimit
+  if (leader === 'starting') return initLimit
   const isEarly = leader === 'pinging-steadily' && silentLeaderLimit > 0
   return isEarly ? Math.min(Math.max(1, silentLeaderLimit), syncLimit) : syncLimit
 }
@@ -39,18 +39,18 @@ export interface LeaderSilenceParts {
   readonly life: RoleLife
   readonly clock: Clock
   readonly options: SilenceOptions
-  readonly leader: () => SilentLeader
+  readonly leader: () => LeaderPhase
   /** Bytes received on the current connection. */
   readonly receivedBytes: () => number
   /** No input is being read: the disk is busy, or there is no connection yet, which may take long for an observer. */
-  readonly isDeaf: () => boolean
+  readonly isInputPaused: () => boolean
   readonly lasted: (limitMs: number) => void
 }
 
 export class LeaderSilence {
   readonly #parts: LeaderSilenceParts
   #heardMs: number
-  #lookedMs: number
+  #checkedMs: number
   /** Whether `heard` was called since the last check. */
   #hasHeard = false
   #receivedBytes = 0
@@ -58,7 +58,7 @@ export class LeaderSilence {
   constructor(parts: LeaderSilenceParts) {
     this.#parts = parts
     this.#heardMs = parts.clock.nowMs
-    this.#lookedMs = this.#heardMs
+    this.#checkedMs = this.#heardMs
   }
 
   heard(): void {
@@ -66,24 +66,24 @@ export class LeaderSilence {
     this.#hasHeard = true
   }
 
-  /** To be called each half tick. */
-  look(): void {
-    const { life, clock, options, leader, isDeaf, lasted } = this.#parts
+  /** Called every half tick. */
+  check(): void {
+    const { life, clock, options, leader, isInputPaused, lasted } = this.#parts
     this.#noteBytes()
-    this.#forgiveStall()
-    if (life.isOver || isDeaf()) return
+    this.#excludeStall()
+    if (life.isOver || isInputPaused()) return
     const limitMs = options.tickTimeMs * silenceLimit(options, leader())
     const leftMs = this.#heardMs + limitMs - clock.nowMs
     if (leftMs <= 0) lasted(limitMs)
-    else if (leftMs < options.tickTimeMs / 2) life.after(leftMs, () => this.look())
+    else if (leftMs < options.tickTimeMs / 2) life.after(leftMs, () => this.check())
   }
 
-  #forgiveStall(): void {
+  #excludeStall(): void {
     const { clock, options } = this.#parts
     const { nowMs } = clock
-    const stalledMs = nowMs - this.#lookedMs - options.tickTimeMs / 2
+    const stalledMs = nowMs - this.#checkedMs - options.tickTimeMs / 2
     if (stalledMs > 0) this.#heardMs = Math.min(nowMs, this.#heardMs + stalledMs)
-    this.#lookedMs = nowMs
+    this.#checkedMs = nowMs
   }
 
   #noteBytes(): void {

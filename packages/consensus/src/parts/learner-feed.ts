@@ -1,5 +1,5 @@
 /**
- * The ordered output to one learner. First comes the long part of its synchronisation (a snapshot, or the log on disk), in slices and no
+ * The ordered output to one learner. First comes the bulk of its synchronisation (a snapshot, or the log on disk), in slices and no
  * faster than the learner reads it. The packets queued meanwhile follow in the same way. After that, each packet is sent at once.
  *
  * 1. The queue holds references to proposals, not copies, so slow learners share one copy of the bytes.
@@ -18,13 +18,13 @@ interface Queued {
   readonly data: Uint8Array | undefined
 }
 
-export type LongPart =
+export type BulkTransfer =
   /** `hasTail`: the learner accepts the tail that follows the snapshot. */
   | { readonly kind: 'image'; readonly image: StateImage; readonly hasTail: boolean }
   /** Transactions up to and including `last` are sent as PROPOSAL and COMMIT. */
   | { readonly kind: 'log'; readonly reader: ProposalReader; readonly last: Zxid }
 
-/** A long part pauses when this many bytes are in flight to the learner. */
+/** A bulk transfer pauses when this many bytes are in flight to the learner. */
 const inFlightBytesMax = 1_048_576
 const sliceBytes = 65_536
 /** The approximate heap overhead of a queued packet, besides its data. */
@@ -44,8 +44,8 @@ export interface FeedParts {
 export class LearnerFeed {
   readonly #channel: PacketChannel
   readonly #queueBytesMax: number
-  #long: LongPart | undefined
-  /** Set while a long part is awaited, such as a snapshot that cannot be opened yet. */
+  #bulk: BulkTransfer | undefined
+  /** Set while a bulk transfer is awaited, such as a snapshot that cannot be opened yet. */
   #isWaiting = false
   /** The snapshot has been sent, but not its tail. */
   #isAtTail = false
@@ -68,7 +68,7 @@ export class LearnerFeed {
 
   /** Whether packets go straight to the learner. */
   get isLive(): boolean {
-    return this.#long === undefined && !this.#isWaiting && this.#queue.length === 0
+    return this.#bulk === undefined && !this.#isWaiting && this.#queue.length === 0
   }
 
   /** The log on disk ended before the window began. */
@@ -100,24 +100,24 @@ export class LearnerFeed {
   }
 
   /** Queues all further packets until {@link begin}. */
-  awaitLongPart(): void {
+  awaitBulkTransfer(): void {
     this.#isWaiting = true
   }
 
-  /** Sends the long part before everything that was queued. */
-  begin(long: LongPart): void {
+  /** Sends the bulk transfer before everything that was queued. */
+  begin(bulk: BulkTransfer): void {
     this.#isWaiting = false
-    this.#long = long
-    this.#takeTurn(1)
+    this.#bulk = bulk
+    this.#sendSlices(1)
   }
 
-  /** The link has drained: there may be room for more of the long part. */
+  /** The link has drained: there may be room for more of the bulk transfer. */
   drained(): void {
-    if (!this.#isNextDue) this.#takeTurn(1)
+    if (!this.#isNextDue) this.#sendSlices(1)
   }
 
   /** Sends at most `sliceCount` slices. The kernel may accept many more at once, which would block all other work of this server. */
-  #takeTurn(sliceCount: number): void {
+  #sendSlices(sliceCount: number): void {
     if (this.#isWaiting || this.isLive) return
     for (let slice = 0; slice < sliceCount; slice++) {
       // The link reports `drained` only for bytes that it holds, so flush the channel's buffer to it first.
@@ -131,17 +131,18 @@ export class LearnerFeed {
     this.#isNextDue = true
     this.#later(() => {
       this.#isNextDue = false
-      this.#takeTurn(slicesAfter(this.#queuedBytes - queuedBytes))
+      this.#sendSlices(slicesAfter(this.#queuedBytes - queuedBytes))
     })
   }
 
   /** @returns false: the log has a gap */
   #sendSlice(): boolean {
     const until = this.#channel.queuedBytes + sliceBytes
-    for (let long = this.#long; long !== undefined; long = this.#long) {
-      const outcome = long.kind === 'image' ? this.#sendImage(long) : this.#sendLog(long, until)
+    for (let bulk = this.#bulk; bulk !== undefined; bulk = this.#bulk) {
+      const outcome =
+        bulk.kind === 'image' ? this.#sendOpenSnapshot(bulk) : this.#sendLog(bulk, until)
       if (outcome === 'broken') return false
-      if (outcome === 'done') this.#long = undefined
+      if (outcome === 'done') this.#bulk = undefined
       if (this.#channel.queuedBytes >= until) return true
     }
     this.#sendQueued(until)
@@ -150,13 +151,16 @@ export class LearnerFeed {
 
   /** The learner is gone. */
   close(): void {
-    if (this.#long?.kind === 'image') this.#long.image.close()
-    else this.#long?.reader.close()
-    this.#long = undefined
+    if (this.#bulk?.kind === 'image') this.#bulk.image.close()
+    else this.#bulk?.reader.close()
+    this.#bulk = undefined
     this.#queue = []
   }
 
-  #sendImage({ image, hasTail }: LongPart & { readonly kind: 'image' }): 'more' | 'done' {
+  #sendOpenSnapshot({
+    image,
+    hasTail,
+  }: BulkTransfer & { readonly kind: 'image' }): 'more' | 'done' {
     const writer = this.#channel.writer
     if (!this.#isAtTail && image.writeNext(writer, sliceBytes)) return 'more'
     this.#isAtTail = true
@@ -173,7 +177,7 @@ export class LearnerFeed {
     while (reader.zxid < last) {
       if (!reader.next()) {
         reader.close()
-        this.#long = undefined
+        this.#bulk = undefined
         this.#hadGap = true
         return 'broken'
       }

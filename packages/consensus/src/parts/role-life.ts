@@ -12,7 +12,7 @@ export interface RoleEnd {
   readonly reason: string
   /** After a reconfiguration: the next leader, which needs no election. */
   readonly designatedLeader?: number
-  /** For a while, this server lets another one lead if any can. */
+  /** If set, this server is not a candidate for a short time, so that another one is elected. */
   readonly givesWay?: boolean
   /** An epoch that some voter has accepted: the next must be higher. */
   readonly epochHeard?: number

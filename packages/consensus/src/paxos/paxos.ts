@@ -16,7 +16,7 @@ import {
 } from '../replication/protocol.ts'
 import { ReplicatedEngine } from '../replication/replicated-engine.ts'
 import { Acceptor } from './acceptor.ts'
-import { LogLender } from './log-lender.ts'
+import { LogSource } from './log-source.ts'
 import { Proposer } from './proposer.ts'
 import type { QuorumSystem } from '../quorum/quorum-system.ts'
 
@@ -33,8 +33,8 @@ function paxosProtocol(server: Server): Protocol {
     campaign: (parts) => new Proposer(server, acceptor, parts),
     beginLeading: () => new Learner(server.log.lastZxid),
     mayAcknowledge: (prefix, retry) => acceptor.accept(prefix, retry),
-    lending: (proposerId, { epoch }) =>
-      acceptor.hasPromised(proposerId, epoch) ? (parts) => new LogLender(server, parts) : undefined,
+    logSourceFor: (proposerId, { epoch }) =>
+      acceptor.hasPromised(proposerId, epoch) ? (parts) => new LogSource(server, parts) : undefined,
   }
 }
 

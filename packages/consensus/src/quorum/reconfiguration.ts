@@ -31,7 +31,7 @@ export type ReconfigurationPlan =
     }
 
 /** IDs range from 0 to 255. The limit bounds the cost of comparing each joiner with all others, which precedes the permission check. */
-const joinersMost = 256
+const joinersMax = 256
 
 /** @param current the most recently proposed membership, active or not */
 export function planReconfiguration(
@@ -65,15 +65,15 @@ function planFull(
   const membership = membershipOf({ ...parts, version: request.newVersion })
   const voters = membership.quorums.voterIds.length
   const hasObservers = membership.memberById.size > voters
-  const isOddity = options.standaloneEnabled ? voters < 2 && hasObservers : voters === 0
-  if (isOddity) {
+  const hasTooFewVoters = options.standaloneEnabled ? voters < 2 && hasObservers : voters === 0
+  if (hasTooFewVoters) {
     // Apache ZooKeeper's membership parser throws an exception here that its request pipeline treats as a malformed request.
     return refused(
       ErrorCode.MarshallingError,
       `the new membership has ${membership.memberById.size} servers and ${voters} voters; an ensemble needs more voters`,
     )
   }
-  return withVotersEnough(membership, options)
+  return checkVoterCount(membership, options)
 }
 
 /** Removes members, then adds or replaces some. */
@@ -91,10 +91,10 @@ function planIncremental(
   const memberById = new Map(current.memberById)
   for (const leaving of listOf(request.leaving, ',')) memberById.delete(parseId(leaving, leaving))
   const joiners = listOf(request.joining, ',')
-  if (joiners.length > joinersMost) {
+  if (joiners.length > joinersMax) {
     throw new MembershipError(
       'MEMBERSHIP_SYNTAX',
-      `cannot add ${joiners.length} servers at once; the maximum is ${joinersMost}`,
+      `cannot add ${joiners.length} servers at once; the maximum is ${joinersMax}`,
     )
   }
   for (const joining of joiners) {
@@ -105,10 +105,10 @@ function planIncremental(
     memberById.set(joiner.id, joiner)
   }
   const members = memberById.values()
-  return withVotersEnough(membershipOf({ members, version: request.newVersion }), options)
+  return checkVoterCount(membershipOf({ members, version: request.newVersion }), options)
 }
 
-function withVotersEnough(
+function checkVoterCount(
   membership: Membership,
   { standaloneEnabled }: ReconfigurationOptions,
 ): ReconfigurationPlan {

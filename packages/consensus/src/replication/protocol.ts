@@ -50,7 +50,7 @@ export interface CampaignParts {
   readonly lost: () => void
 }
 
-export interface LendingParts {
+export interface LogSourceParts {
   readonly life: RoleLife
   readonly channel: PeerChannel
   readonly ended: () => void
@@ -88,7 +88,7 @@ export interface Protocol {
   /** Whether a follower may acknowledge the prefix. If not, `retry` is called when that may have changed. */
   mayAcknowledge(prefix: DurablePrefix, retry: () => void): boolean
   /** @returns how to send this server's log to a peer that asks for it, or undefined to refuse */
-  lending?(peerId: number, join: Join): ((parts: LendingParts) => Activity) | undefined
+  logSourceFor?(peerId: number, join: Join): ((parts: LogSourceParts) => Activity) | undefined
 }
 
 /** The highest zxid that a majority of the voters has acknowledged, or −1. */

@@ -1,6 +1,6 @@
 /**
  * One server of a Raft or Paxos ensemble. It moves between activities: searching for a leader, campaigning, leading, following, and
- * (in Paxos) lending its log.
+ * (in Paxos) sending its log to a proposer.
  *
  * 1. One activity runs at a time. The next one starts when the disk operations of the last are done and the log is settled.
  * 2. Votes are decided between activities. So a server that has voted in an epoch acknowledges nothing in an earlier one.
@@ -21,7 +21,7 @@ import { HierarchicalQuorums } from '../quorum/hierarchical-quorums.ts'
 import { Configurations } from './configurations.ts'
 import { DurableState } from './durable-state.ts'
 import { ElectionNetwork } from './election/election-network.ts'
-import { Franchise } from './election/franchise.ts'
+import { VotingEligibility } from './election/voting-eligibility.ts'
 import { type FoundLeader, leaderOf, LeaderSearch } from './election/leader-search.ts'
 import { connectLimitMs, electionStepMs, jittered } from './election/timing.ts'
 import { Follower } from './follower/follower.ts'
@@ -40,10 +40,10 @@ import { PeerChannels } from './network/peer-channels.ts'
 import type { Activity, Protocol, Server } from './protocol.ts'
 import { ReplicatedLog } from './replicated-log.ts'
 
-/** How long a leader that has given way does not campaign. An election takes less, and if no other server can lead this one is needed. */
+/** How long a leader that has stepped down in favour of others does not campaign. An election takes less, and if no other server can lead this one is needed. */
 const giveWayTicks = 2
 /** How many election steps a server waits for another one that is about to win. */
-const courtesySteps = 3
+const yieldSteps = 3
 
 /** Creates the next activity; undefined when the engine has stopped. */
 type NextActivity = (life: RoleLife) => Activity | undefined
@@ -53,7 +53,7 @@ export class ReplicatedEngine implements Engine {
   isSettling = false
   readonly #server: Server
   readonly #protocol: Protocol
-  readonly #franchise: Franchise
+  readonly #eligibility: VotingEligibility
   /** The latest request for a vote from each server, while the last activity settles. */
   readonly #decisionByServerId = new Map<number, () => void>()
   #activity: Activity | undefined
@@ -77,7 +77,7 @@ export class ReplicatedEngine implements Engine {
     const configurations = new Configurations(options, ports)
     const channels = new PeerChannels(options, ports, state)
     const elections = new ElectionNetwork(options, ports, channels, {
-      knownEpoch: () => (state.isBlank ? undefined : this.#franchise.nextEpoch - 1),
+      knownEpoch: () => (state.isBlank ? undefined : this.#eligibility.nextEpoch - 1),
       asked: (from, question, answer) => this.#asked(from, question, answer),
       heard: (from, sender) => this.#heard(from, sender),
     })
@@ -92,7 +92,7 @@ export class ReplicatedEngine implements Engine {
       elections,
       describe: () => this.#describe(),
     }
-    this.#franchise = new Franchise(this.#server)
+    this.#eligibility = new VotingEligibility(this.#server)
     this.#protocol = protocolOf(this.#server)
     this.#life = new RoleLife(ports.clock)
   }
@@ -189,7 +189,7 @@ export class ReplicatedEngine implements Engine {
   }
 
   #heard(from: number, sender: ServerState): void {
-    this.#franchise.heard(sender)
+    this.#eligibility.heard(sender)
     const activity = this.#activity
     // That server can never follow this leader, so another election is needed to include it.
     if (activity instanceof Leader && sender.epoch > activity.leader.epoch)
@@ -207,7 +207,7 @@ export class ReplicatedEngine implements Engine {
       kind === QuestionKind.probe &&
       this.#trustedLeader === undefined &&
       this.#activity?.isCampaigning !== true &&
-      this.#franchise.mayVoteFor(sender) &&
+      this.#eligibility.mayVoteFor(sender) &&
       this.#protocol.wouldSupport(sender)
     answer({ isGranted, sender: this.#describe() })
     if (isGranted && this.#activity instanceof LeaderSearch) this.#activity.supportedOther(from)
@@ -225,7 +225,7 @@ export class ReplicatedEngine implements Engine {
     const member = leaderOf(this.#server, sender)
     const isNew =
       epoch >= this.#server.state.current.epoch && epoch > (this.#activity?.leader?.epoch ?? -1)
-    if (member === undefined || !isNew || !this.#franchise.mayFollow(sender)) return
+    if (member === undefined || !isNew || !this.#eligibility.mayFollow(sender)) return
     this.#interrupt(
       this.#follow({ member, epoch }),
       `server ${leaderId} leads the newer epoch ${epoch}`,
@@ -237,10 +237,10 @@ export class ReplicatedEngine implements Engine {
     const isTaken = candidate.epoch === epoch && votedFor !== -1 && votedFor !== from
     const isStale =
       candidate.epoch < epoch || candidate.epoch <= (this.#activity?.leader?.epoch ?? 0)
-    if (isTaken || isStale || !this.#franchise.mayVoteFor(candidate))
+    if (isTaken || isStale || !this.#eligibility.mayVoteFor(candidate))
       return answer({ isGranted: false, sender: this.#describe() })
     this.#decisionByServerId.set(from, () => {
-      if (!this.#franchise.mayVoteFor(candidate))
+      if (!this.#eligibility.mayVoteFor(candidate))
         return answer({ isGranted: false, sender: this.#describe() })
       // The answer describes the log as it was at the decision, however long the disk takes.
       const sender = {
@@ -250,7 +250,7 @@ export class ReplicatedEngine implements Engine {
       this.#protocol.vote(from, candidate, (isGranted) => answer({ isGranted, sender }))
     })
     this.#interrupt(
-      this.#search(courtesySteps),
+      this.#search(yieldSteps),
       `server ${from} has started an election for epoch ${candidate.epoch}`,
     )
   }
@@ -263,12 +263,14 @@ export class ReplicatedEngine implements Engine {
       const isLeading = activity instanceof Leader && activity.leader.epoch === join.epoch
       return isLeading ? activity.accept(channel, join) : channel.close()
     }
-    const lend =
-      activity instanceof LeaderSearch ? this.#protocol.lending?.(channel.peerId, join) : undefined
-    if (lend === undefined) return channel.close()
-    // A search leaves nothing to settle, so the lending starts at once.
+    const createSource =
+      activity instanceof LeaderSearch
+        ? this.#protocol.logSourceFor?.(channel.peerId, join)
+        : undefined
+    if (createSource === undefined) return channel.close()
+    // A search leaves nothing to settle, so the transfer starts at once.
     this.#switchTo(
-      (life) => lend({ life, channel, ended: () => this.#searchAfter(life, courtesySteps) }),
+      (life) => createSource({ life, channel, ended: () => this.#searchAfter(life, yieldSteps) }),
       '',
     )
   }
@@ -282,7 +284,7 @@ export class ReplicatedEngine implements Engine {
     return (life) =>
       new LeaderSearch(this.#server, {
         life,
-        franchise: this.#franchise,
+        eligibility: this.#eligibility,
         delayMs: (steps - 1) * stepMs + jittered(stepMs, ports.random()),
         isUnreachable: ({ member, epoch }) => this.#isUnreachable({ id: member.id, epoch }),
         found: (leader) => this.#switchTo(this.#follow(leader), ''),
@@ -296,8 +298,8 @@ export class ReplicatedEngine implements Engine {
 
   #campaign(): NextActivity {
     return (life) => {
-      if (!this.#franchise.mayCampaign) return this.#search(0)(life)
-      const epoch = this.#franchise.nextEpoch
+      if (!this.#eligibility.mayCampaign) return this.#search(0)(life)
+      const epoch = this.#eligibility.nextEpoch
       return this.#protocol.campaign({
         life,
         epoch,
@@ -305,7 +307,7 @@ export class ReplicatedEngine implements Engine {
           if (!life.isOver) this.#switchTo(this.#lead(epoch), '')
         },
         lost: () => {
-          if (!life.isOver) this.#franchise.campaignLost()
+          if (!life.isOver) this.#eligibility.campaignLost()
           this.#searchAfter(life, 0)
         },
       })
@@ -332,7 +334,7 @@ export class ReplicatedEngine implements Engine {
       return new Follower(this.#server, {
         ...this.#roleParts(life),
         leader,
-        franchise: this.#franchise,
+        eligibility: this.#eligibility,
       })
     }
   }
@@ -356,7 +358,7 @@ export class ReplicatedEngine implements Engine {
       termStarting: (): void => {
         assertInvariant(!this.#isServing, 'a term starts only after the last one has ended')
         this.#isServing = true
-        this.#franchise.termStarted()
+        this.#eligibility.termStarted()
         this.#unreachable = undefined
       },
       turnEnded: (): void => this.turnEnded(),
@@ -370,11 +372,11 @@ export class ReplicatedEngine implements Engine {
     const { options } = this.#server
     const isUnreachable = this.state === 'looking'
     if (isUnreachable) this.#unreachable = this.#activity?.leader
-    if (givesWay === true) this.#franchise.giveWay(giveWayTicks * options.tickTimeMs)
+    if (givesWay === true) this.#eligibility.giveWay(giveWayTicks * options.tickTimeMs)
     this.#reportEnd(code, reason)
     if (designatedLeader === options.serverId) return this.#switchTo(this.#campaign(), reason)
     const waits = designatedLeader !== undefined || code === 'EPOCH_BEHIND'
-    this.#switchTo(this.#search(waits ? courtesySteps : 0), reason)
+    this.#switchTo(this.#search(waits ? yieldSteps : 0), reason)
   }
 
   /** Ends the activity because of a newer epoch. */

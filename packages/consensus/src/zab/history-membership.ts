@@ -13,7 +13,7 @@ import type { ZabPorts } from './zab-ports.ts'
  * 3. The exception is an ensemble's first membership, which no transaction created: it comes from the configuration file, which may have
  *    been rewritten while all servers were stopped.
  */
-export function followHistory({
+export function alignMembershipWithHistory({
   memberships,
   history,
 }: Pick<ZabPorts, 'memberships' | 'history'>): void {

@@ -31,8 +31,8 @@ export class LeaderAvoidance {
   readonly #attemptMsMin: number
   readonly #avoided = new Set<number>()
   #attempt: Attempt | undefined
-  /** Only one failure is put down to a crash, so that a flapping peer cannot hide a blocked port. */
-  #hasExcused = false
+  /** Only one failure is attributed to a crash, so that a flapping peer cannot hide a blocked port. */
+  #hasAssumedCrash = false
   #otherFailureCount = 0
 
   constructor({ serverId, tickTimeMs, initLimit, finalizeWaitMs }: ZabOptions) {
@@ -58,7 +58,7 @@ export class LeaderAvoidance {
 
   served(): void {
     this.#attempt = undefined
-    this.#hasExcused = false
+    this.#hasAssumedCrash = false
     this.clear()
   }
 
@@ -86,8 +86,8 @@ export class LeaderAvoidance {
     // A leader that cannot fetch a history rejects this server if it is ahead. Electing it again would only use up epochs.
     if (progress === 'epoch') return this.#avoided.has(this.#serverId)
     if (nowMs - attempt.sinceMs < this.#attemptMsMin) return false
-    if (!attempt.hasLostPeer || this.#hasExcused) return true
-    this.#hasExcused = true
+    if (!attempt.hasLostPeer || this.#hasAssumedCrash) return true
+    this.#hasAssumedCrash = true
     return false
   }
 }

@@ -13,11 +13,11 @@ import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-lin
 import { refuseLink } from '../parts/peer-limits.ts'
 import { isFollower, type Membership } from '../quorum/membership.ts'
 import { parseMembership } from '../quorum/parse-membership.ts'
-import { followHistory } from './history-membership.ts'
+import { alignMembershipWithHistory } from './history-membership.ts'
 import { Leader } from './leader/leader.ts'
 import { LeaderAvoidance } from './leader-avoidance.ts'
 import { Learner } from './learner/learner.ts'
-import { spreadMs } from './learner/fleet-spread.ts'
+import { observerJitterMs } from './learner/observer-jitter.ts'
 import { LogSync } from '../parts/log-sync.ts'
 import { MasterRotation } from './learner/master-rotation.ts'
 import { ProposalWindow } from '../parts/proposal-window.ts'
@@ -47,7 +47,7 @@ export class ZabEngine {
   /** Until this clock time, this server votes only for others. */
   #givesWayUntilMs = 0
   /** Restarts the election when this server stops giving way or avoiding others. */
-  #comingBack: Appointment | undefined
+  #retryTimer: Appointment | undefined
   /** The highest epoch that a voter had accepted when this server led a lower one. */
   #epochHeard = 0
 
@@ -188,7 +188,7 @@ export class ZabEngine {
   /** Leaves the role and the election for good, and calls `done` when the log is durable. */
   stop(done: () => void): void {
     this.#isStopped = true
-    this.#comingBack?.cancel()
+    this.#retryTimer?.cancel()
     this.#election.stop()
     this.#leave('the server is shutting down', done)
   }
@@ -196,7 +196,7 @@ export class ZabEngine {
   #look(): void {
     if (this.#isStopped) return
     this.#state = 'looking'
-    if (this.#options.reconfigEnabled) followHistory(this.#ports)
+    if (this.#options.reconfigEnabled) alignMembershipWithHistory(this.#ports)
     const { lastZxid, currentEpoch } = this.#ports.history
     assertInvariant(
       this.#logSync.durable >= lastZxid && this.#window.outstandingCount === 0,
@@ -212,18 +212,18 @@ export class ZabEngine {
     this.#election.start({ part, avoided, lastZxid, currentEpoch })
   }
 
-  /** A server that was passed over may be the only one that can lead. It gets its turn if the election stays undecided. */
+  /** A server that is being avoided may be the only one that can lead. If the election stays undecided, it restarts with all candidates. */
   #lookAgainAfter(delayMs: number): void {
-    this.#comingBack?.cancel()
+    this.#retryTimer?.cancel()
     if (delayMs <= 0) return
-    this.#comingBack = this.#ports.clock.after(delayMs, () => {
+    this.#retryTimer = this.#ports.clock.after(delayMs, () => {
       this.#avoidance.clear()
       this.#look()
     })
   }
 
   #begin(state: Exclude<ElectionState, 'looking'>, leaderId: number): void {
-    this.#comingBack?.cancel()
+    this.#retryTimer?.cancel()
     assertInvariant(
       this.#role === undefined && !this.#isSettling,
       'a role begins only after the last one has settled',
@@ -267,7 +267,8 @@ export class ZabEngine {
     })
     this.#avoidFailedLeader()
     const { serverId: ownId, observerElectionDelayMs } = this.#options
-    const lookDelayMs = this.#state === 'observing' ? spreadMs(ownId, observerElectionDelayMs) : 0
+    const lookDelayMs =
+      this.#state === 'observing' ? observerJitterMs(ownId, observerElectionDelayMs) : 0
     this.#leave(end.reason, () => {
       if (this.#isStopped) return
       const { isDiskless, serverId } = this.#options

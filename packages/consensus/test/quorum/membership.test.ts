@@ -39,7 +39,7 @@ test('captured texts are printed as they came', () => {
   for (const text of captured) assert.equal(parseMembership(text).text, text)
 })
 
-test('a captured text tells its members, roles and version', () => {
+test('a captured text yields its members, roles and version', () => {
   const { version, memberById, quorums } = parseMembership(captured[2])
   assert.equal(version, 0x2_0000_0003)
   assert.deepEqual(quorums.voterIds, [1, 2, 3])

@@ -57,7 +57,7 @@ test('servers join', () => {
   )
 })
 
-test('servers leave, and who is unknown has left already', () => {
+test('servers leave, and removing an unknown server changes nothing', () => {
   assert.equal(textOf({ leaving: '3, 77' }), `${zk(1)}\n${zk(2)}\nversion=100000007`)
 })
 
@@ -103,7 +103,7 @@ test('a request for another version is refused before anything else', () => {
   assert.match(textOf({ currentVersion: version, leaving: '3' }), /^server\.1/)
 })
 
-test('who joins has the form of a server with an address for clients', () => {
+test('a joining server needs a valid server line with a client address', () => {
   for (const joining of [
     'zk4:2888:3888;2181',
     'server.4=zk4:2888;2181',
@@ -143,7 +143,7 @@ test('no more servers may join at once than there are ids', () => {
   assert.match(textOf({ joining: joining.slice(1).join(',') }), /server\.260=/)
 })
 
-test('loopback and wildcard addresses clash with nobody', () => {
+test('loopback and wildcard addresses never clash', () => {
   const local = [1, 2, 3].map((id) =>
     memberOf(id, {
       quorumAddresses: [{ host: '127.0.0.1', port: 10 * id }],
@@ -179,7 +179,7 @@ test('observers without an ensemble are a malformed request, as to Apache', () =
   assert.match(textOf({ newMembers, options: alone }), /server\.2=\S+observer/)
 })
 
-test('a text that is no membership is refused', () => {
+test('a text that is not a valid membership is refused', () => {
   for (const newMembers of [
     'nonsense',
     `${zk(1)},${zk(2)},tickTime=3`,

@@ -18,7 +18,7 @@ class Journal implements ConsensusEffects {
   }
 
   sync(upTo: Zxid): void {
-    assert.equal(this.syncing, undefined, 'one sync is under way at a time')
+    assert.equal(this.syncing, undefined, 'one sync is in flight at a time')
     this.lines.push(`sync ${upTo}`)
     this.syncing = upTo
   }
@@ -41,7 +41,7 @@ function complete(engine: StandaloneEngine, journal: Journal): void {
   engine.synced(upTo)
 }
 
-test('what is submitted in one turn, or during a sync, shares the next sync', () => {
+test('what is submitted in one event-loop iteration, or during an fsync, shares the next fsync', () => {
   const journal = new Journal()
   const engine = new StandaloneEngine(0, journal)
   engine.turnEnded()
@@ -66,7 +66,7 @@ test('what is submitted in one turn, or during a sync, shares the next sync', ()
   ])
 })
 
-test('a proposal must carry the next zxid, which goes on from what was recovered', () => {
+test('a proposal must carry the next zxid, which continues from what was recovered', () => {
   const engine = new StandaloneEngine(makeZxid(3, 0xffff_ffff), new Journal())
   assert.equal(engine.role, 'leading')
   assert.equal(engine.nextZxid(), makeZxid(4, 0), 'the counter carries into the epoch')
@@ -76,7 +76,7 @@ test('a proposal must carry the next zxid, which goes on from what was recovered
   assert.equal(engine.lastZxid, makeZxid(4, 0))
 })
 
-test('who asks whether it leads is told behind what was submitted before, and in front of what came after', () => {
+test('a confirmation comes after earlier submissions and before later ones', () => {
   const journal = new Journal()
   const engine = new StandaloneEngine(0, journal)
   const ask = (name: string): void =>

@@ -160,7 +160,7 @@ export class MemoryHistory implements ZabHistory {
       return { cancel() {} }
     }
     let isCancelled = false
-    this.#complete('opens an image of the state', () => {
+    this.#complete('opens a snapshot of the state', () => {
       if (!isCancelled) ready(this.#image())
     })
     return {

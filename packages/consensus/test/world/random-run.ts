@@ -162,9 +162,9 @@ export class RandomRun {
   #silenceLeader(): void {
     const { leader } = this.#world
     if (leader === undefined) return
-    const isDeaf = this.#prng.chance(0.5)
+    const isInputPaused = this.#prng.chance(0.5)
     for (const other of this.#servers)
-      if (isDeaf) this.#world.hold(other.id, leader.id)
+      if (isInputPaused) this.#world.hold(other.id, leader.id)
       else this.#world.hold(leader.id, other.id)
   }
 

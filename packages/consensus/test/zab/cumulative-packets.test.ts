@@ -64,7 +64,7 @@ test('a follower sends one ACK for what became durable together', () => {
   assert.deepEqual(proposed(PeerCapability.cumulative).leader.packets, ['ACK 2:3'])
 })
 
-test('a leader that does not say that it takes such ACKs gets one for each proposal', () => {
+test('a leader that does not announce cumulative ACKs gets one for each proposal', () => {
   for (const capabilities of [undefined, PeerCapability.confirmedSync])
     assert.deepEqual(proposed(capabilities).leader.packets, ['ACK 2:1', 'ACK 2:2', 'ACK 2:3'])
 })

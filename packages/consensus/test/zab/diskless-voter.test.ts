@@ -5,7 +5,7 @@ import { membershipOf } from '../world/memberships.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import type { MemoryServer } from '../world/memory-server.ts'
 
-/** Three voters, of which the third, who would lead, has no disk. */
+/** Three voters, of which the third, which would lead, has no disk. */
 function ensemble(world: MemoryEnsemble, started: readonly number[]): readonly MemoryServer[] {
   const membership = membershipOf({ voters: [1, 2, 3] })
   const servers = [1, 2, 3].map((id) => world.add(id, membership, { isDiskless: id === 3 }))
@@ -13,7 +13,7 @@ function ensemble(world: MemoryEnsemble, started: readonly number[]): readonly M
   return servers
 }
 
-test('a voter without a disk observes whom the others elect, under an id that is none of theirs', () => {
+test('a voter without a disk observes the leader that the others elect, under an ID that no server has', () => {
   const world = new MemoryEnsemble()
   const servers = ensemble(world, [1, 2, 3])
   world.runUntilServing(servers)
@@ -31,7 +31,7 @@ test('a voter without a disk observes whom the others elect, under an id that is
   world.runUntil(() => servers.every(({ delivered }) => delivered.length === 1))
 })
 
-test('nobody leads by the vote, the epoch or the acknowledgement of a voter without a disk', () => {
+test('no server leads by the vote, the epoch or the acknowledgement of a voter without a disk', () => {
   const world = new MemoryEnsemble()
   const servers = ensemble(world, [1, 3])
   world.run(30_000)
@@ -46,7 +46,7 @@ test('nobody leads by the vote, the epoch or the acknowledgement of a voter with
   assert.ok(servers.every(({ delivered }) => delivered.length === 0))
 })
 
-test('a voter without a disk that joins an election late makes nobody wait, and finds the leader', () => {
+test('a voter without a disk that joins an election late delays no other server, and finds the leader', () => {
   const world = new MemoryEnsemble()
   const servers = ensemble(world, [1, 2])
   world.runUntil(() => world.leader !== undefined)
@@ -59,7 +59,7 @@ test('a voter without a disk that joins an election late makes nobody wait, and 
   assert.equal(servers[2].term!.role, 'observing')
 })
 
-test('the ids of learners without a disk are those of no server, and tell whose they are', () => {
+test('the ids of learners without a disk belong to no server, and map back to their servers', () => {
   for (const id of [0, 1, 3, 255, 1_000_000]) {
     assert.ok(disklessIdOf(id) < -1)
     assert.equal(serverOfLearner(disklessIdOf(id)), id)

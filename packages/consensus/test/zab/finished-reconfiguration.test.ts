@@ -1,4 +1,4 @@
-/** A membership that was proposed, and is put in force by the next leader, who does not lead on in it. */
+/** A membership that was proposed, and is activated by the next leader, which cannot stay leader in it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid } from '@quorate/protocol'
@@ -8,7 +8,7 @@ import { inEpoch1, txnOf } from '../world/transactions.ts'
 
 const proposedAt = makeZxid(1, 2)
 
-test('who votes from then on looks for a leader at once, instead of asking the one that has left', () => {
+test('a promoted observer looks for a leader at once, instead of asking the one that has left', () => {
   const leaders: { readonly id: number; readonly atMs: number }[] = []
   const world: MemoryEnsemble = new MemoryEnsemble({
     observer: {

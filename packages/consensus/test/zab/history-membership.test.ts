@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid } from '@quorate/protocol'
 import { formatMembership, type Membership } from '@quorate/consensus'
-import { followHistory } from '../../src/zab/history-membership.ts'
+import { alignMembershipWithHistory } from '../../src/zab/history-membership.ts'
 import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
 import { MemoryHistory } from '../world/memory-history.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
@@ -13,7 +13,7 @@ function lastSeenAfter(lastZxid: number, lastSeen: Membership, text?: string): M
   const history = new MemoryHistory((_what, run) => run())
   history.plant({ log: [{ zxid: lastZxid, bytes: new Uint8Array(1) }] })
   history.membershipText = text
-  followHistory({ history, memberships })
+  alignMembershipWithHistory({ history, memberships })
   return memberships.lastSeen
 }
 
@@ -27,7 +27,7 @@ test('a proposed membership does not count when the history ends before its tran
   assert.equal(lastSeenAfter(makeZxid(1, 49), proposed).version, 0)
 })
 
-test('the first membership of an ensemble has the zero of an epoch, which is no transaction’s', () => {
+test('the first membership of an ensemble has a version with a zero counter, which belongs to no transaction', () => {
   const first = membershipOf({ voters: [1, 2, 3], version: makeZxid(2, 0) })
   assert.equal(lastSeenAfter(makeZxid(1, 7), first), first)
 })
@@ -40,7 +40,7 @@ test('a membership that came with a snapshot is seen', () => {
 })
 
 test('an ensemble that was stopped and given other server lines does not go back to its first ones', () => {
-  // The state shows the membership that is in force, and snapshots keep that.
+  // The state shows the active membership, and snapshots keep that.
   const before = formatMembership(membershipOf({ voters: [1, 2, 3], version: makeZxid(1, 0) }))
   const after = membershipOf({ voters: [1, 2, 3, 4, 5] })
   const world = new MemoryEnsemble()

@@ -101,7 +101,7 @@ test('a reconfiguration that a later epoch has discarded is abandoned', () => {
   }
 })
 
-test('the old configuration goes on when only its preferred server knows of a proposed one that is down', () => {
+test('the old configuration continues when only its preferred server knows of a proposed one that is down', () => {
   const { world, servers } = ensembleOf({
     active: [1, 2, 3],
     proposed: [4],

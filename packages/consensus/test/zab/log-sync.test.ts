@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { LogSync } from '../../src/parts/log-sync.ts'
 
-/** A log whose syncs are completed by hand. */
+/** A log whose fsyncs the test completes. */
 function slowLog(): {
   readonly log: { lastZxid: number; sync(done: () => void): void }
   readonly logSync: LogSync
@@ -63,7 +63,7 @@ describe('the syncs of the log', () => {
     assert.ok(isDone)
   })
 
-  test('hold a flush up while one is under way, even when nothing is left to sync', () => {
+  test('hold a flush up while one is in flight, even when nothing is left to sync', () => {
     const { log, logSync, complete } = slowLog()
     log.lastZxid = 1
     logSync.request()
@@ -86,7 +86,7 @@ describe('the syncs of the log', () => {
     assert.equal(started(), 0)
   })
 
-  test('take what was loaded anew as durable', () => {
+  test('treat a reloaded history as durable', () => {
     const { log, logSync, started } = slowLog()
     log.lastZxid = 7
     logSync.reset()

@@ -22,7 +22,7 @@ function following(): { readonly fixture: RoleFixture; readonly leader: Scripted
 }
 
 describe('a leader', () => {
-  /** Server 1 leads with 1:1 in its snapshot, so that who has nothing needs an image. */
+  /** Server 1 leads with 1:1 in its snapshot, so that an empty learner needs a snapshot. */
   function leading(voters: readonly number[]): RoleFixture {
     const disk = { ...inEpoch1, snapshot: [txnOf(z11)], snapshotZxid: z11 }
     return new RoleFixture({ voters, disk })
@@ -57,7 +57,7 @@ describe('a leader', () => {
     assert.equal(fixture.end?.code, 'LEADER_WITHOUT_QUORUM')
   })
 
-  test('waits for a voter that waits for an image, and shows it that it is there if it is one of ours', () => {
+  test('waits for a voter that waits for a snapshot, and pings it if it is a Quorate server', () => {
     for (const capabilities of [PeerCapability.earlyPings, undefined]) {
       const fixture = leading([1, 2, 3])
       fixture.history.isImageLate = true
@@ -72,8 +72,8 @@ describe('a leader', () => {
       const pings = pingsOf(peer).length
       assert.equal(pings, capabilities === undefined ? 0 : (3 * initMs) / 100)
       assert.equal(peer.packets.length, pings + 1, 'nothing but LEADERINFO and pings')
-      assert.equal(fixture.complete(), 'opens an image of the state')
-      // Its time begins with its image.
+      assert.equal(fixture.complete(), 'opens a snapshot of the state')
+      // Its time begins with its snapshot.
       fixture.run(initMs - 100)
       assert.equal(peer.isClosed, false)
       fixture.run(400)
@@ -81,7 +81,7 @@ describe('a leader', () => {
     }
   })
 
-  test('pings who is in step while others are brought to its history, and does not count on answers', () => {
+  test('pings synchronised learners while others catch up, and expects no answers', () => {
     const fixture = leading([1, 2, 3, 4, 5])
     const leader = fixture.lead()
     const [first, second] = [fixture.connect(leader), fixture.connect(leader)]
@@ -104,7 +104,7 @@ describe('a leader', () => {
     second.send(PacketType.ack, z20)
     fixture.endTurn()
     assert.ok(fixture.isServing)
-    // Nobody owes an answer to what came before UPTODATE.
+    // Pings before UPTODATE need no answer.
     for (let ms = 0; ms < 3 * syncMs; ms += 100) {
       fixture.run(100)
       for (const peer of [first, second]) peer.send(PacketType.ping, z11)
@@ -112,8 +112,8 @@ describe('a leader', () => {
     assert.equal(fixture.isOver, false)
   })
 
-  test('waits for who takes what was queued meanwhile, which stands before UPTODATE', () => {
-    // A learner in step says nothing before UPTODATE: one of Apache's acknowledges nothing, and an observer never does.
+  test('waits for a learner that is reading the packets queued before UPTODATE', () => {
+    // A learner in sync sends nothing before UPTODATE: an Apache follower acknowledges nothing, and an observer never does.
     const fixture = leading([1, 2, 3])
     const leader = fixture.lead()
     const other = follow(fixture, leader, { id: 2, ...level })
@@ -147,7 +147,7 @@ describe('a leader', () => {
 })
 
 describe('a learner', () => {
-  test('waits for an image as long as its leader shows that it is there', () => {
+  test('waits for a snapshot as long as its leader pings', () => {
     const { fixture, leader } = following()
     for (let ms = 0; ms < 3 * initMs; ms += 200) {
       fixture.run(200)
@@ -175,7 +175,7 @@ describe('a learner', () => {
     assert.equal(fixture.end?.code, 'LEADER_SILENT')
   })
 
-  test('in step gives a leader that synchronises others initLimit, and one that serves it syncLimit', () => {
+  test('in sync gives a leader that synchronises others initLimit, and one that serves it syncLimit', () => {
     const { fixture, leader } = following()
     leader.send(PacketType.diff, z11)
     leader.send(PacketType.newLeader, z20)

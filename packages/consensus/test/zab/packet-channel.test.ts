@@ -7,7 +7,7 @@ import { FakeLink } from '../world/fake-link.ts'
 interface Setup {
   readonly link: FakeLink
   readonly channel: PacketChannel
-  /** What the owner was told. */
+  /** The calls that the owner received. */
   readonly told: string[]
 }
 
@@ -88,7 +88,7 @@ describe('a channel of packets', () => {
     }
   })
 
-  test('takes what comes while it is held behind what it has', () => {
+  test('keeps input that arrives while it is held in order', () => {
     for (let cut = 0; cut <= whole.length; cut++) {
       const { channel, told } = setup((type, it) => {
         if (type === PacketType.snap) it.beginRaw()
@@ -122,7 +122,7 @@ describe('a channel of packets', () => {
     assert.deepEqual(told, ['2:1,2,3', 'closed: gone'])
   })
 
-  test('closes when what comes can’t be a packet', () => {
+  test('closes when the input is not a valid packet', () => {
     const { channel, told, link } = setup()
     channel.received(new Uint8Array(64).fill(0x80), 0, 64)
     assert.ok(link.isClosed)
@@ -130,7 +130,7 @@ describe('a channel of packets', () => {
     assert.match(told[0], /^closed: /)
   })
 
-  test('gathers output until it is flushed, and says so once', () => {
+  test('gathers output until it is flushed, and notifies its owner once', () => {
     const { channel, told, link } = setup()
     channel.flush()
     channel.send(PacketType.ack, 1)

@@ -7,7 +7,7 @@ function membershipText(...voters: readonly number[]): string {
   return voters.map((id) => serverLine(id)).join('\n')
 }
 
-test('a learner that comes while a membership is proposed does not put it in force before it is committed', () => {
+test('a learner that connects while a membership is pending does not activate it before it is committed', () => {
   let diskDelayMs = 1
   const world = new MemoryEnsemble({ diskDelayMs: () => diskDelayMs })
   const membership = membershipOf({ voters: [1, 2, 3] })
@@ -17,7 +17,7 @@ test('a learner that comes while a membership is proposed does not put it in for
   world.cut(3, 5)
   world.run(150)
   world.heal(3, 5)
-  // The disks of all that are in step take long, and 5 comes back meanwhile.
+  // The disks of all that are in sync take long, and 5 comes back meanwhile.
   diskDelayMs = 2_000
   const version = world.server(3).reconfigure({ newMembers: membershipText(3, 4, 5) })
   world.run(4)
@@ -28,7 +28,7 @@ test('a learner that comes while a membership is proposed does not put it in for
   world.runUntil(() => servers.every((it) => it.committed.version === version))
 })
 
-test('who comes between a membership and the next one elects nobody by the one before both', () => {
+test('a learner that connects between two reconfigurations does not elect a leader with the membership before both', () => {
   // Servers 1 and 2 knew the first membership and the third, which have the same voters; the second one's elected another leader.
   let nextDelaysMs: number[] = []
   let isAckLate = false

@@ -1,4 +1,4 @@
-/** The memory of proposals is used again, and never under somebody who has yet to be sent them. */
+/** The memory of proposals is reused, but never while a learner's queue refers to it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bytesEqual } from '@quorate/protocol'
@@ -6,7 +6,7 @@ import { ProposalWindow } from '../../src/parts/proposal-window.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'
 
-test('a steady stream of proposals lives in a few buffers, each good for a turn after it has left', () => {
+test('a steady stream of proposals reuses a few buffers, and each stays valid for one iteration after eviction', () => {
   const window = new ProposalWindow(0)
   const buffers = new Set<ArrayBufferLike>()
   let last: Uint8Array | undefined

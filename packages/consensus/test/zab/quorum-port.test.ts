@@ -1,4 +1,4 @@
-/** Whoever can connect to the quorum port can take only so much of a leader before it has said who it is. */
+/** Limits on what an unidentified peer on the quorum port can cost a leader. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -39,7 +39,7 @@ function connectMany(fixture: RoleFixture, leader: Leader, count: number): reado
   return Array.from({ length: count }, () => fixture.connect(leader))
 }
 
-test('a packet of more than a kilobyte is refused before the learner is in step, and taken afterwards', () => {
+test('a packet of more than a kilobyte is refused before the learner is in sync, and taken afterwards', () => {
   const fixture = new RoleFixture({ disk })
   const leader = fixture.lead()
   const stranger = fixture.connect(leader)
@@ -54,7 +54,7 @@ test('a packet of more than a kilobyte is refused before the learner is in step,
   assert.equal(other.isClosed, false)
 })
 
-test('a learner whose membership is newer than the leader’s is sent away, and one with the same is not', () => {
+test('a learner whose membership is newer than the leader’s is disconnected, and one with the same is not', () => {
   const fixture = new RoleFixture({ disk })
   const leader = fixture.lead()
   const [newer, same] = connectMany(fixture, leader, 2) as [ScriptedPeer, ScriptedPeer]
@@ -76,7 +76,7 @@ test('identities are no part of an introduction', () => {
   assert.ok(peer.isClosed)
 })
 
-test('of many connections that say nothing the oldest are closed, and those that say who they are stay', () => {
+test('the oldest of many silent connections are closed, and identified ones stay', () => {
   const fixture = new RoleFixture({ disk })
   const leader = fixture.lead()
   const introduced = fixture.connect(leader)
@@ -87,7 +87,7 @@ test('of many connections that say nothing the oldest are closed, and those that
   assert.equal(introduced.isClosed, false)
 })
 
-test('who does not say in time who it is is cut off, whatever trickles in', () => {
+test('a peer that does not identify itself in time is disconnected, even if bytes trickle in', () => {
   const fixture = new RoleFixture({ disk, options: { initLimit: 5, tickTimeMs: 200 } })
   const leader = fixture.lead()
   const follower = follow(fixture, leader, { id: 2, lastZxid: makeZxid(1, 1), epoch: 1 })

@@ -62,7 +62,7 @@ test('ZOOKEEPER-1653, 4269: a server whose history is later than its epoch start
   for (const server of servers) assert.deepEqual(zxidsOf(server), [z11, makeZxid(2, 1)])
 })
 
-test('ZOOKEEPER-4643: who has a late epoch and a short history does not cut off what was committed', () => {
+test('ZOOKEEPER-4643: a server with a late epoch and a short history does not truncate what was committed', () => {
   // currentEpoch was written before the transactions. Here a crash at any operation of the disk leaves no such server.
   for (let operations = 0; operations < 4; operations++) {
     const { world, servers } = ensembleOf([1, 2, 3])
@@ -86,8 +86,8 @@ test('ZOOKEEPER-4643: who has a late epoch and a short history does not cut off 
   }
 })
 
-test('ZOOKEEPER-4352, 4925: who is sent a history with a hole takes a whole state instead', () => {
-  // Apache's leaders may have such a hole in memory. A new server came to them again and again, and was sent the same each time.
+test('ZOOKEEPER-4352, 4925: a learner that is sent a history with a gap asks for a snapshot', () => {
+  // Apache's leaders may have such a gap in memory. A new server came to them again and again, and was sent the same each time.
   const { world, servers } = ensembleOf([1, 2, 3])
   const [first, second, late] = servers
   const log = [z11, z13].map(txnOf)
@@ -101,8 +101,8 @@ test('ZOOKEEPER-4352, 4925: who is sent a history with a hole takes a whole stat
   assert.deepEqual(zxidsOf(late), [z11, z13])
 })
 
-test('ZOOKEEPER-4352, 4925: a leader with a hole serves, too, when it needs who was sent that', () => {
-  // Who asks for a whole state does not say what it has, and counts for no epoch: it must ask when there is one.
+test('ZOOKEEPER-4352, 4925: a leader with a gap serves, too, when it needs the learner that was sent the gap', () => {
+  // A learner that asks for a snapshot does not count towards a new epoch, so it must ask after the epoch is agreed.
   const { world, servers } = ensembleOf([1, 2, 3])
   const [first, late] = servers
   first.history.plant({ ...inEpoch1, log: [z11, z13].map(txnOf) })
@@ -139,7 +139,7 @@ test('ZOOKEEPER-1783: first memberships of equal version are told apart by the l
 })
 
 test('a server that alone knows of a proposed membership joins those who do not', () => {
-  // It would wait for a quorum of that membership, which nobody else is going to be in.
+  // It would wait for a quorum of that membership, which no other server knows.
   const { world, servers } = ensembleOf([1, 2, 3], {
     reconfigEnabled: true,
     standaloneEnabled: false,
@@ -156,7 +156,7 @@ test('a server that alone knows of a proposed membership joins those who do not'
 })
 
 test('a membership whose transaction is not in the history does not count', () => {
-  // It was proposed, and cut off or lost in a crash; servers that it adds would be waited for.
+  // It was proposed, and truncated or lost in a crash; servers that it adds would be waited for.
   const { world, servers } = ensembleOf([1], { reconfigEnabled: true, standaloneEnabled: false })
   const [server] = servers
   server.history.plant({ ...inEpoch1, log: [txnOf(z11)] })
@@ -188,7 +188,7 @@ test('a server that does not know yet that it is to vote brings its round to one
   const leader = servers[0]
   leader.history.plant({ ...inEpoch1, log: [txnOf(z11), txnOf(z12)] })
   leader.lastSeen = membershipOf({ voters: [1, 2], version: z12 })
-  // It has looked for a leader in several rounds, in vain, when the other one begins its first.
+  // It has looked for a leader for several rounds when the other one begins its first.
   added.start()
   for (let round = 0; round < 3; round++)
     added.engine?.notificationReceived(1, {

@@ -1,4 +1,4 @@
-/** What stands behind the image of a SNAP for servers of this kind alone: who gets it. */
+/** Which learners get the tail that follows the snapshot of a SNAP. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid, PeerCapability } from '@quorate/protocol'
@@ -7,7 +7,7 @@ import { inEpoch1, txnOf } from '../world/transactions.ts'
 
 const z11 = makeZxid(1, 1)
 
-/** How often a leader of epoch 2 asks its history for the tail of the image that a learner gets. */
+/** How often a leader of epoch 2 asks its history for the tail of the snapshot that a learner gets. */
 function tailsFor(capabilities: number | undefined): number {
   const disk = { ...inEpoch1, snapshot: [txnOf(z11)], snapshotZxid: z11 }
   const fixture = new RoleFixture({ disk })
@@ -21,11 +21,11 @@ function tailsFor(capabilities: number | undefined): number {
   return fixture.history.tailCount
 }
 
-test('a learner that takes it gets it', () => {
+test('a learner with the capability gets the tail', () => {
   assert.equal(tailsFor(PeerCapability.outcomes | PeerCapability.cumulative), 1)
 })
 
-test('Apache’s learners, and those of ours that do not know it, get what they always got', () => {
+test('Apache’s learners, and Quorate learners without the capability, get no tail', () => {
   assert.equal(tailsFor(undefined), 0)
   assert.equal(tailsFor(PeerCapability.confirmedSync | PeerCapability.cumulative), 0)
 })

@@ -1,11 +1,11 @@
 /**
- * The history that an ensemble has agreed on, as its servers show it, and the laws that hold at every moment of every run. The first
- * server that delivers a transaction in a term, or starts to lead with it, fixes its place for all.
+ * The history that an ensemble has agreed on, and the invariants that hold throughout every run. The first server that delivers a
+ * transaction in a term, or starts to lead with it, fixes its position for all servers.
  *
- * 1. Total order: everybody has at every place what was fixed there, and zxids grow.
- * 2. Primary order: a leader delivers what it submitted, in that order and nothing else; it submits in an epoch of its own.
- * 3. Durability: when a place is fixed, its transaction is on the disks of a majority of the voters.
- * 4. A leader starts with everything that is fixed.
+ * 1. Total order: every server has the fixed transaction at each position, and zxids increase.
+ * 2. Primary order: a leader delivers exactly what it submitted, in that order, and submits in an epoch of its own.
+ * 3. Durability: when a position is fixed, its transaction is on the disks of a majority of the voters.
+ * 4. A leader starts with every fixed transaction.
  * 5. At most one server leads an epoch.
  */
 import type { Proposal } from '@quorate/consensus'
@@ -19,7 +19,7 @@ export class ComplianceViolation extends Error {
 
 export interface AgreementParts {
   readonly voters: readonly number[]
-  /** Whether every term of leading has an epoch of its own: engines with peers only. */
+  /** Whether every leader has an epoch of its own. False for a standalone engine. */
   readonly hasEpochs: boolean
   readonly isDurable: (serverId: number, zxid: Zxid) => boolean
 }
@@ -30,7 +30,7 @@ export interface Transaction {
 }
 
 export class Agreement {
-  /** What is fixed, by place. */
+  /** The fixed transactions, by position. */
   readonly order: Transaction[] = []
   readonly #parts: AgreementParts
   readonly #leaderByEpoch = new Map<number, number>()
@@ -40,7 +40,7 @@ export class Agreement {
     this.#parts = parts
   }
 
-  /** The highest epoch in which anybody has begun to lead. */
+  /** The highest epoch in which any server has started to lead. */
   get epochMax(): number {
     return this.#epochMax
   }
@@ -59,7 +59,7 @@ export class Agreement {
       throw new ComplianceViolation(
         `server ${serverId} leads epoch ${epoch} with only ${history.length} of ${this.order.length} delivered transactions`,
       )
-    history.forEach((proposal, place) => this.has(serverId, place, transactionOf(proposal)))
+    history.forEach((proposal, position) => this.has(serverId, position, transactionOf(proposal)))
   }
 
   learningStarted(serverId: number, history: readonly Proposal[]): void {
@@ -67,24 +67,24 @@ export class Agreement {
       throw new ComplianceViolation(
         `server ${serverId} starts following with ${history.length} transactions, but ${this.order.length} were delivered`,
       )
-    history.forEach((proposal, place) => this.has(serverId, place, transactionOf(proposal)))
+    history.forEach((proposal, position) => this.has(serverId, position, transactionOf(proposal)))
   }
 
-  /** A server has a transaction at a place, as delivered. */
-  has(serverId: number, place: number, transaction: Transaction): void {
-    const fixed = this.order[place]
-    if (fixed === undefined) return this.#fix(serverId, place, transaction)
+  /** A server has a transaction at a position, as delivered. */
+  has(serverId: number, position: number, transaction: Transaction): void {
+    const fixed = this.order[position]
+    if (fixed === undefined) return this.#fix(serverId, position, transaction)
     if (fixed.zxid !== transaction.zxid || fixed.text !== transaction.text)
       throw new ComplianceViolation(
-        `server ${serverId} has ${show(transaction)} at position ${place}, where ${show(fixed)} was delivered`,
+        `server ${serverId} has ${show(transaction)} at position ${position}, where ${show(fixed)} was delivered`,
       )
   }
 
-  #fix(serverId: number, place: number, transaction: Transaction): void {
+  #fix(serverId: number, position: number, transaction: Transaction): void {
     const last = this.order.at(-1)
-    if (place !== this.order.length)
+    if (position !== this.order.length)
       throw new ComplianceViolation(
-        `server ${serverId} has ${show(transaction)} at position ${place}, but the next position is ${this.order.length}`,
+        `server ${serverId} has ${show(transaction)} at position ${position}, but the next position is ${this.order.length}`,
       )
     if (last !== undefined && transaction.zxid <= last.zxid)
       throw new ComplianceViolation(

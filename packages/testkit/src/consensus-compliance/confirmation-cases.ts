@@ -1,4 +1,4 @@
-/** Confirmed leadership: what linearizable reads rest on. */
+/** Leadership confirmation, on which linearizable reads depend. */
 import assert from 'node:assert/strict'
 import type { CaseDefinition } from './compliance-case.ts'
 import type { EngineUnderTest } from './engine-ensemble.ts'
@@ -69,7 +69,7 @@ export const confirmationCases: readonly CaseDefinition[] = [
           ensemble.cut(friend!, other)
         }
         const { epochMax } = ensemble.agreement
-        // It asks all the time, and the laws of the observation hold for each answer.
+        // The leader keeps asking, and ObservedServer checks each answer.
         askUntilItGivesUp(ensemble, deposed)
         ensemble.runUntil('there is a successor', () => ensemble.agreement.epochMax > epochMax)
       }

@@ -1,6 +1,6 @@
 /**
  * The compliance suite of consensus engines: what packages/consensus/src/engine/terms.ts promises, as cases that an engine passes or not.
- * The laws of {@link Agreement} and {@link ObservedServer} are watched in all of them.
+ * The invariants of {@link Agreement} and {@link ObservedServer} are checked in all of them.
  */
 import type { CaseDefinition } from './compliance-case.ts'
 import { confirmationCases } from './confirmation-cases.ts'

@@ -1,4 +1,4 @@
-/** Nothing is delivered that a crash could take back. */
+/** Durability: no delivered transaction is lost in a crash. */
 import assert from 'node:assert/strict'
 import type { CaseDefinition } from './compliance-case.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
@@ -48,7 +48,7 @@ export const durabilityCases: readonly CaseDefinition[] = [
           ensemble.agreement.order.some((it) => it.text === text),
         )
         ensemble.releaseDisk(slow)
-        ensemble.runUntilLevel()
+        ensemble.runUntilCaughtUp()
       }
     },
   },
@@ -82,17 +82,17 @@ export const durabilityCases: readonly CaseDefinition[] = [
       const away = ensemble.learners[0]!
       ensemble.crash(away)
       for (let count = 0; count < 5; count++) ensemble.leader.submit()
-      ensemble.runUntilLevel(ensemble.servers.filter((it) => it !== away))
+      ensemble.runUntilCaughtUp(ensemble.servers.filter((it) => it !== away))
       ensemble.run(100)
-      // What it lacks was overwritten by now where it was submitted from.
+      // The buffers from which its missing transactions were submitted have been overwritten by now.
       ensemble.startAll()
-      ensemble.runUntilLevel()
+      ensemble.runUntilCaughtUp()
       reuseMemory(ensemble)
     },
   },
 ]
 
-/** Deliveries, a crash of all at each time of them, and another leader that has them all. */
+/** Crashes all servers at each point during a series of deliveries. The next leader must have everything that was delivered. */
 function losePower(ensemble: ObservedEnsemble): void {
   ensemble.startAll()
   for (let round = 0; round < 8; round++) {
@@ -107,7 +107,7 @@ function losePower(ensemble: ObservedEnsemble): void {
   }
 }
 
-/** Everybody starts anew from disks, and is compared with what was delivered before. */
+/** Restarts all servers from their disks, and compares their histories with what was delivered before. */
 function reuseMemory(ensemble: ObservedEnsemble): void {
   ensemble.startAll()
   let last = ''

@@ -2,8 +2,8 @@
  * What the compliance suite asks of an engine's adapter: servers that run the engine, and a network and disks around them, all in
  * virtual time.
  *
- * 1. Nothing happens but in {@link EngineEnsemble.step} and in the calls that the suite makes.
- * 2. The same plan and the same calls give the same run: chance comes from the plan only.
+ * 1. Nothing happens except in {@link EngineEnsemble.step} and in the calls that the suite makes.
+ * 2. The same plan and the same calls give the same run: all randomness comes from the plan.
  */
 import type { ConsensusHost, Proposal } from '@quorate/consensus'
 import type { Zxid } from '@quorate/protocol'

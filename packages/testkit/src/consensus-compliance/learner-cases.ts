@@ -14,7 +14,7 @@ export const learnerCases: readonly CaseDefinition[] = [
       const observer = ensemble.server(4)
       assert.equal(observer.learning.role, 'observing')
       ensemble.runUntilDelivered(ensemble.leader.submit())
-      // With one voter left, two servers are up, and that is no quorum.
+      // With one voter left, two servers are up, which is not a quorum.
       const { leader, learners } = ensemble
       ensemble.crash(...learners.filter((it) => it !== observer))
       const text = leader.submit()
@@ -38,9 +38,9 @@ export const learnerCases: readonly CaseDefinition[] = [
           ensemble.leader.submit()
           if (count % 10 === 0) ensemble.step()
         }
-        ensemble.runUntilLevel(others)
+        ensemble.runUntilCaughtUp(others)
         ensemble.start(...away)
-        // While they catch up, it goes on.
+        // The leader keeps submitting while they catch up.
         for (let count = 0; count < 20; count++) {
           ensemble.leader.submit()
           ensemble.step()

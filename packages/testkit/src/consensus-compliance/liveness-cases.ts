@@ -1,4 +1,4 @@
-/** Who serves, and when: never without a quorum, and always some time after faults are over. */
+/** Liveness: servers never serve without a quorum, and always serve again after faults end. */
 import assert from 'node:assert/strict'
 import type { CaseDefinition } from './compliance-case.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
@@ -29,7 +29,7 @@ export const livenessCases: readonly CaseDefinition[] = [
         ensemble.runUntilDelivered(ensemble.leader.submit(), others)
         const { epochMax } = ensemble.agreement
         ensemble.startAll()
-        ensemble.runUntilLevel()
+        ensemble.runUntilCaughtUp()
         assert.equal(
           ensemble.agreement.epochMax,
           epochMax,

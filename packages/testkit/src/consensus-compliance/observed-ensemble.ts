@@ -1,4 +1,4 @@
-/** An ensemble under observation: runs it until something is so, and ends the run with the first thing that is wrong. */
+/** An ensemble under observation: runs it until a condition holds, and ends the run at the first violation. */
 import { isNoOp } from '@quorate/consensus'
 import { Agreement, ComplianceViolation } from './agreement.ts'
 import type { EngineEnsemble, EngineUnderTest } from './engine-ensemble.ts'
@@ -52,7 +52,7 @@ export class ObservedEnsemble {
     return server
   }
 
-  /** Who leads, in the highest epoch if several do. */
+  /** The leader. If there are several, the one with the highest epoch. */
   get leader(): ObservedServer {
     const leading = this.servers.filter((it) => it.isLeading)
     const [first] = leading.toSorted((a, b) => b.leading.epoch - a.leading.epoch)
@@ -70,7 +70,7 @@ export class ObservedEnsemble {
       server.isUp = true
       this.#ensemble.start(server.id)
     }
-    this.#judge()
+    this.#throwViolation()
   }
 
   crash(...servers: readonly ObservedServer[]): void {
@@ -79,20 +79,20 @@ export class ObservedEnsemble {
       server.crashed()
       this.#ensemble.crash(server.id)
     }
-    this.#judge()
+    this.#throwViolation()
   }
 
   cut(a: ObservedServer, b: ObservedServer): void {
     this.#ensemble.cut(a.id, b.id)
-    this.#judge()
+    this.#throwViolation()
   }
 
   heal(a: ObservedServer, b: ObservedServer): void {
     this.#ensemble.heal(a.id, b.id)
-    this.#judge()
+    this.#throwViolation()
   }
 
-  /** Cuts a server off from all others. */
+  /** Partitions a server from all others. */
   isolate(server: ObservedServer): void {
     for (const other of this.servers) if (other !== server) this.cut(server, other)
   }
@@ -107,14 +107,14 @@ export class ObservedEnsemble {
 
   releaseDisk(server: ObservedServer): void {
     this.#ensemble.releaseDisk(server.id)
-    this.#judge()
+    this.#throwViolation()
   }
 
   /** Runs one event. @returns whether there was one */
   step(): boolean {
-    const wasThere = this.#ensemble.step()
-    this.#judge()
-    return wasThere
+    const hasRun = this.#ensemble.step()
+    this.#throwViolation()
+    return hasRun
   }
 
   run(durationMs: number): void {
@@ -122,16 +122,16 @@ export class ObservedEnsemble {
     while (this.#ensemble.nowMs < endMs && this.step());
   }
 
-  /** @throws ComplianceViolation when it has not become so in time */
-  runUntil(what: string, isSo: () => boolean, limitMs: number = this.patienceMs): void {
+  /** @throws ComplianceViolation if the condition is still false after `limitMs` */
+  runUntil(what: string, condition: () => boolean, limitMs: number = this.patienceMs): void {
     const endMs = this.#ensemble.nowMs + limitMs
-    while (!isSo()) {
+    while (!condition()) {
       if (this.#ensemble.nowMs >= endMs || !this.step())
         throw new ComplianceViolation(`timed out after ${limitMs} ms waiting until ${what}`)
     }
   }
 
-  /** Starts everybody who is not up, and runs until all serve. */
+  /** Starts the servers that are down, and runs until all serve. */
   startAll(): void {
     this.start(...this.servers)
     this.runUntilServing(this.servers)
@@ -144,10 +144,10 @@ export class ObservedEnsemble {
     this.runUntil('all of them serve, with one leader', isServing)
   }
 
-  /** Runs until all of them have delivered whatever anybody has. */
-  runUntilLevel(servers: readonly ObservedServer[] = this.servers): void {
+  /** Runs until all of them have delivered everything that any server has. */
+  runUntilCaughtUp(servers: readonly ObservedServer[] = this.servers): void {
     this.runUntil('all of them have the same transactions', () =>
-      servers.every((it) => it.term !== undefined && it.place === this.agreement.order.length),
+      servers.every((it) => it.term !== undefined && it.position === this.agreement.order.length),
     )
   }
 
@@ -156,10 +156,10 @@ export class ObservedEnsemble {
     this.runUntil(`"${text}" is delivered`, () =>
       this.agreement.order.some((it) => it.text === text),
     )
-    this.runUntilLevel(servers)
+    this.runUntilCaughtUp(servers)
   }
 
-  #judge(): void {
+  #throwViolation(): void {
     if (this.#violation !== undefined) throw this.#violation
   }
 }

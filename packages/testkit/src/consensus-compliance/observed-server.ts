@@ -1,11 +1,10 @@
 /**
- * One server as the suite sees it: the host of its engine, with everything that it was told, and the calls that the suite makes as a
- * replica would.
+ * One server as the suite sees it. It is the engine's host, checks every call that it receives, and calls the engine as a replica would.
  *
- * 1. The host of a term that is over hears nothing.
- * 2. A confirmed leader had no successor when it was asked, and has delivered all that anybody had by then.
- * 3. A sync is answered after everything that the leader had delivered when it answered; answers come in order.
- * 4. Forwarded requests come in the order in which they were sent, each once.
+ * 1. The host of a term that has ended receives no calls.
+ * 2. A confirmed leader had no successor when it asked, and has delivered everything that any server had delivered by then.
+ * 3. A sync is answered after everything that the leader had delivered when it answered. Answers arrive in order.
+ * 4. Forwarded requests arrive in the order in which they were sent, each once.
  */
 import type {
   ForwardedRequest,
@@ -31,7 +30,7 @@ interface Submission {
 export interface ObservationParts {
   readonly agreement: Agreement
   historyOf(serverId: number): readonly Proposal[]
-  /** Something is wrong: the run ends behind this event. */
+  /** Records a violation. The run ends after this event. */
   failed(violation: Error): void
   /** How much a leader had delivered when it answered a sync, by epoch, learner and cxid. */
   readonly syncsAnsweredAt: Map<string, number>
@@ -41,8 +40,8 @@ export class ObservedServer implements EngineHost {
   readonly id: number
   isUp = false
   term: Term | undefined
-  /** Transactions that it has, as of its term. */
-  place = 0
+  /** The number of transactions that it has. Valid during a term. */
+  position = 0
   /** Texts submitted in the present or last term of leading, in their order. */
   submitted: string[] = []
   /** What a leader does with a request that a learner forwards. */
@@ -50,9 +49,9 @@ export class ObservedServer implements EngineHost {
   onDelivered: (text: string) => void = () => {}
   /** cxids of the requests that came from a learner, in their order. */
   readonly forwardedBy: Map<Learner, number[]> = new Map()
-  /** Touches that the leader was told of. */
+  /** The active sessions that were reported to this leader. */
   readonly touched: bigint[] = []
-  /** Touches to hand over with the next ping. */
+  /** The active sessions to report with the next ping. */
   touches: SessionId[] = []
   readonly revalidations: { readonly session: bigint; readonly isValid: boolean }[] = []
   syncsAsked = 0
@@ -61,7 +60,7 @@ export class ObservedServer implements EngineHost {
   readonly #parts: ObservationParts
   #undelivered: Submission[] = []
   #cxid = 0
-  /** Of the syncs that were not answered. */
+  /** The cxids of the unanswered syncs. */
   #syncCxids: number[] = []
   #textCount = 0
 
@@ -101,20 +100,20 @@ export class ObservedServer implements EngineHost {
     this.submitted.push(text)
     this.#undelivered.push({ zxid, text })
     this.leading.submit({ zxid, bytes })
-    // A replica prepares the next one there.
+    // A replica reuses this buffer for its next transaction.
     bytes.fill(0xff)
     return text
   }
 
-  /** Asks for a confirmation, and watches over it. */
+  /** Asks for a confirmation, and checks it when it arrives. */
   confirm(confirmed: () => void = () => {}): void {
     const { agreement } = this.#parts
     const { epoch } = this.leading
     const epochMax = agreement.epochMax
-    const placeMin = Math.max(agreement.order.length, this.place + this.#undelivered.length)
+    const positionMin = Math.max(agreement.order.length, this.position + this.#undelivered.length)
     const { term } = this
     this.leading.confirmLeadership(() =>
-      this.#watched(() => {
+      this.#recordingViolations(() => {
         if (term !== this.term)
           throw new ComplianceViolation(
             `the leadership of server ${this.id} was confirmed after its term ended`,
@@ -123,9 +122,9 @@ export class ObservedServer implements EngineHost {
           throw new ComplianceViolation(
             `the leadership of server ${this.id} was confirmed in epoch ${epoch}, although epoch ${epochMax} began before the request`,
           )
-        if (this.place < placeMin)
+        if (this.position < positionMin)
           throw new ComplianceViolation(
-            `the leadership of server ${this.id} was confirmed after ${this.place} deliveries, but ${placeMin} preceded the request`,
+            `the leadership of server ${this.id} was confirmed after ${this.position} deliveries, but ${positionMin} preceded the request`,
           )
         this.confirmations++
         confirmed()
@@ -144,17 +143,17 @@ export class ObservedServer implements EngineHost {
     this.learning.sync(this.#request(OpCode.sync))
   }
 
-  // What the engine tells.
+  // Calls from the engine.
 
   leadingStarted(term: LeaderTerm): LeaderHost {
     this.#started(term)
     this.submitted = []
     this.#undelivered = []
     this.forwardedBy.clear()
-    this.#watched(() => {
+    this.#recordingViolations(() => {
       const history = this.#parts.historyOf(this.id)
       this.#parts.agreement.leadingStarted(this.id, term.epoch, history)
-      this.place = history.length
+      this.position = history.length
     })
     return {
       deliver: (proposal) => this.#during(term, () => this.#delivered(proposal, true)),
@@ -176,10 +175,10 @@ export class ObservedServer implements EngineHost {
     this.syncsAsked = 0
     this.syncsAnswered = 0
     this.#syncCxids = []
-    this.#watched(() => {
+    this.#recordingViolations(() => {
       const history = this.#parts.historyOf(this.id)
       this.#parts.agreement.learningStarted(this.id, history)
-      this.place = history.length
+      this.position = history.length
     })
     return {
       deliver: (proposal) => this.#during(term, () => this.#delivered(proposal, false)),
@@ -198,7 +197,7 @@ export class ObservedServer implements EngineHost {
   }
 
   termEnded(): void {
-    this.#watched(() => {
+    this.#recordingViolations(() => {
       if (this.term === undefined)
         throw new ComplianceViolation(`server ${this.id} ends a term that has not begun`)
     })
@@ -208,7 +207,7 @@ export class ObservedServer implements EngineHost {
   membershipChanged(): void {}
 
   #started(term: Term): void {
-    this.#watched(() => {
+    this.#recordingViolations(() => {
       if (this.term !== undefined)
         throw new ComplianceViolation(
           `server ${this.id} begins a term before its previous term has ended`,
@@ -226,8 +225,8 @@ export class ObservedServer implements EngineHost {
           `server ${this.id} delivers ${show(transaction)}, but its next submission is ${next === undefined ? 'missing' : show(next)}`,
         )
     }
-    this.#parts.agreement.has(this.id, this.place, transaction)
-    this.place++
+    this.#parts.agreement.has(this.id, this.position, transaction)
+    this.position++
     this.onDelivered(transaction.text)
   }
 
@@ -244,21 +243,21 @@ export class ObservedServer implements EngineHost {
 
   #answerSync(learner: Learner, { cxid }: ForwardedRequest): void {
     const { syncsAnsweredAt } = this.#parts
-    syncsAnsweredAt.set(syncKey(this.leading.epoch, learner.serverId, cxid), this.place)
+    syncsAnsweredAt.set(syncKey(this.leading.epoch, learner.serverId, cxid), this.position)
     this.leading.answerSync(learner)
   }
 
   #syncAnswered(epoch: number): void {
     this.syncsAnswered++
     const cxid = this.#syncCxids.shift()
-    const place = this.#parts.syncsAnsweredAt.get(syncKey(epoch, this.id, cxid ?? 0))
-    if (place === undefined)
+    const position = this.#parts.syncsAnsweredAt.get(syncKey(epoch, this.id, cxid ?? 0))
+    if (position === undefined)
       throw new ComplianceViolation(
         `server ${this.id} received a sync reply that the leader did not send`,
       )
-    if (this.place < place)
+    if (this.position < position)
       throw new ComplianceViolation(
-        `server ${this.id} received a sync reply after ${this.place} deliveries, but the leader had made ${place}`,
+        `server ${this.id} received a sync reply after ${this.position} deliveries, but the leader had made ${position}`,
       )
   }
 
@@ -275,7 +274,7 @@ export class ObservedServer implements EngineHost {
   }
 
   #during(term: Term, run: () => void): void {
-    this.#watched(() => {
+    this.#recordingViolations(() => {
       if (term !== this.term)
         throw new ComplianceViolation(
           `server ${this.id} received an event for its term in epoch ${term.epoch}, which has ended`,
@@ -284,8 +283,8 @@ export class ObservedServer implements EngineHost {
     })
   }
 
-  /** An engine may catch what its host throws, so it is written down too. */
-  #watched(run: () => void): void {
+  /** An engine may catch what its host throws, so violations are recorded instead. */
+  #recordingViolations(run: () => void): void {
     try {
       run()
     } catch (error) {

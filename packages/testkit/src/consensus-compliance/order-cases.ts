@@ -123,11 +123,11 @@ function submitWhileDelivering(ensemble: ObservedEnsemble): void {
   }
   leader.submit()
   ensemble.runUntil('all are delivered', () => ensemble.agreement.order.length === 11)
-  ensemble.runUntilLevel()
+  ensemble.runUntilCaughtUp()
   assert.deepEqual(textsOf(ensemble), leader.submitted)
 }
 
-/** The leader crashes so many events after it has submitted. */
+/** The leader crashes this many events after it has submitted. */
 function crashBehindSubmissions(engine: Parameters<CaseDefinition['run']>[0], steps: number): void {
   const ensemble = new ObservedEnsemble(engine, { voters: [1, 2, 3], seed: steps + 1 })
   ensemble.startAll()

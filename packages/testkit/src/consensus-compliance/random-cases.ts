@@ -1,4 +1,4 @@
-/** Random runs: everything at once, and the laws hold; when the faults are over, everybody serves. */
+/** Random runs: the invariants hold under any mix of faults, and all servers serve again once the faults end. */
 import type { CaseDefinition } from './compliance-case.ts'
 import type { EngineUnderTest } from './engine-ensemble.ts'
 import { ObservedEnsemble } from './observed-ensemble.ts'
@@ -35,20 +35,20 @@ function runAtRandom(engine: EngineUnderTest, voterCount: number, seed: number):
   const ensemble = new ObservedEnsemble(engine, { voters, observers, seed })
   ensemble.start(...ensemble.servers)
   for (let round = 0; round < rounds; round++) {
-    harm(ensemble, random)
-    ask(ensemble, random)
+    injectFault(ensemble, random)
+    sendRequests(ensemble, random)
     ensemble.run(random() * 100)
   }
   ensemble.healAll()
   for (const server of ensemble.servers) ensemble.releaseDisk(server)
   ensemble.startAll()
-  // Whoever leads now may have been about to give up.
+  // The current leader may be about to step down.
   ensemble.run(ensemble.patienceMs / 10)
   ensemble.startAll()
   ensemble.runUntilDelivered(ensemble.leader.submit())
 }
 
-function harm(ensemble: ObservedEnsemble, random: () => number): void {
+function injectFault(ensemble: ObservedEnsemble, random: () => number): void {
   const pick = (): ObservedServer =>
     ensemble.servers[Math.floor(random() * ensemble.servers.length)]!
   const [a, b] = [pick(), pick()]
@@ -61,14 +61,14 @@ function harm(ensemble: ObservedEnsemble, random: () => number): void {
   else if (chance < 0.6) for (const server of ensemble.servers) ensemble.releaseDisk(server)
   else if (chance < 0.63) ensemble.crash(...ensemble.servers.filter((it) => it.isLeading))
   else if (chance < 0.66) {
-    // A power failure: most go at once, and most of them come back at once.
+    // A power failure: most servers crash at once, and most of those restart at once.
     const struck = ensemble.servers.filter(() => random() < 0.8)
     ensemble.crash(...struck)
     ensemble.start(...struck.filter(() => random() < 0.7))
   }
 }
 
-function ask(ensemble: ObservedEnsemble, random: () => number): void {
+function sendRequests(ensemble: ObservedEnsemble, random: () => number): void {
   for (const server of ensemble.servers) {
     for (let count = Math.floor(random() * 4); count > 0; count--) {
       if (server.isLeading) {

@@ -1,4 +1,4 @@
-/** Terms: who leads, what a leader starts with, and what is over when a term is. */
+/** Terms: which server leads, what it starts with, and what ends with its term. */
 import assert from 'node:assert/strict'
 import type { SessionId } from '@quorate/protocol'
 import type { CaseDefinition } from './compliance-case.ts'
@@ -51,12 +51,12 @@ export const termCases: readonly CaseDefinition[] = [
         const others = ensemble.servers.filter((it) => it !== behind)
         ensemble.runUntilServing(others)
         ensemble.runUntilDelivered(ensemble.leader.submit(), others)
-        // Of the two that have it, one goes as the third comes back.
+        // One of the two servers that have it crashes as the third restarts.
         ensemble.crash(others[round % 2]!)
         ensemble.start(behind)
         ensemble.runUntilServing(ensemble.servers.filter((it) => it.isUp))
         ensemble.startAll()
-        ensemble.runUntilLevel()
+        ensemble.runUntilCaughtUp()
       }
     },
   },
@@ -115,7 +115,7 @@ export const termCases: readonly CaseDefinition[] = [
       ensemble.runUntil('the server ends its term', () => learner.term === undefined)
       ensemble.healAll()
       ensemble.runUntilServing(ensemble.servers)
-      ensemble.runUntilLevel()
+      ensemble.runUntilCaughtUp()
       const request = {
         session: 7n as SessionId,
         cxid: 1_000,

@@ -1,4 +1,4 @@
-/** Transactions that stand for texts. They are whole records: an engine may look at a transaction's header. */
+/** Transactions that carry a text. They are complete records, because an engine may read a transaction's header. */
 import {
   decode,
   encode,
@@ -15,7 +15,7 @@ export function textTransaction(zxid: Zxid, text: string): Uint8Array {
   return encode(txn, { header, body: { type, path: text }, digest: undefined })
 }
 
-/** What an engine made of it may be anything: then it is a text that nobody submitted. */
+/** A faulty engine may deliver any bytes. They yield a text that was never submitted. */
 export function textOf(bytes: Uint8Array): string {
   try {
     const { body } = decode(txn, bytes)

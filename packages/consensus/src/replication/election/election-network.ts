@@ -26,7 +26,7 @@ const unreadBytesMax = 1_048_576
 /** The longest wait before a silent connection is dialled again. */
 const patienceTicksMax = 4
 /** Epochs are finite, so one corrupt question must not be able to use them up. */
-const epochLeapMax = 65_536
+const epochJumpMax = 65_536
 
 export interface ElectionListener {
   /** The highest epoch that this server knows of; undefined if it has never stored one. */
@@ -87,7 +87,7 @@ export class ElectionNetwork {
       return send(known)
     }
     // After a power loss or a partition, a connection can look open but be dead.
-    hangUp(known)
+    disconnect(known)
     const patienceTicks = Math.min(2 * known.patienceTicks, patienceTicksMax)
     this.#connect(member, { pending, silentSinceMs: nowMs, patienceTicks })
   }
@@ -95,7 +95,7 @@ export class ElectionNetwork {
   accept(link: PeerLink): PeerLinkListener {
     return this.#channels.accept(link, (channel, first) => {
       const { peerId } = channel
-      if (!isMember(this.#ports.memberships, peerId) && this.#strangerCount >= nonMembersMax)
+      if (!isMember(this.#ports.memberships, peerId) && this.#nonMemberCount >= nonMembersMax)
         return channel.close()
       this.#inboundById.get(peerId)?.close()
       this.#inboundById.set(peerId, channel)
@@ -111,7 +111,7 @@ export class ElectionNetwork {
   }
 
   stop(): void {
-    for (const outbound of this.#outboundById.values()) hangUp(outbound)
+    for (const outbound of this.#outboundById.values()) disconnect(outbound)
     for (const channel of this.#inboundById.values()) channel.close()
     this.#outboundById.clear()
     this.#inboundById.clear()
@@ -170,7 +170,7 @@ export class ElectionNetwork {
   /** A server that really is that far behind learns the epoch from the answers to its own questions. */
   #isPlausible(channel: PeerChannel, sender: ServerState): boolean {
     const known = this.#listener.knownEpoch()
-    if (known === undefined || sender.epoch <= known + epochLeapMax) return true
+    if (known === undefined || sender.epoch <= known + epochJumpMax) return true
     // Another cluster is the more useful explanation.
     if (!this.#channels.isForeign(channel.peerId, sender))
       this.#channels.reports.report({
@@ -196,7 +196,7 @@ export class ElectionNetwork {
     return true
   }
 
-  get #strangerCount(): number {
+  get #nonMemberCount(): number {
     return [...this.#inboundById.keys()].filter((id) => !isMember(this.#ports.memberships, id))
       .length
   }
@@ -207,7 +207,7 @@ function send({ channel, pending }: Outbound): void {
     channel?.send(Message.question, pending.id, encode(questionCodec, pending.question))
 }
 
-function hangUp({ dialling, channel }: Outbound): void {
+function disconnect({ dialling, channel }: Outbound): void {
   if (channel === undefined) dialling?.cancel()
   else channel.close()
 }

@@ -7,7 +7,7 @@ import type { RoleLife } from '../../parts/role-life.ts'
 import type { Member, Membership } from '../../quorum/membership.ts'
 import { type Answer, hasBetterLog, QuestionKind, type ServerState } from '../network/messages.ts'
 import type { Activity, Server } from '../protocol.ts'
-import type { Franchise } from './franchise.ts'
+import type { VotingEligibility } from './voting-eligibility.ts'
 import { Poll } from './poll.ts'
 import { electionStepMs, jittered } from './timing.ts'
 
@@ -18,7 +18,7 @@ export interface FoundLeader {
 
 export interface SearchParts {
   readonly life: RoleLife
-  readonly franchise: Franchise
+  readonly eligibility: VotingEligibility
   readonly delayMs: number
   /** Whether the last attempt to connect to this leader failed. Such a leader is tried again only if no other can be elected. */
   readonly isUnreachable: (leader: FoundLeader) => boolean
@@ -64,13 +64,13 @@ export class LeaderSearch implements Activity {
 
   #beginRound(): void {
     const { options, configurations } = this.#server
-    const { life, franchise } = this.#parts
+    const { life, eligibility } = this.#parts
     this.#supporters = new Set([options.serverId])
     this.#ahead = undefined
     this.#isOtherCampaigning = false
     this.#poll = new Poll(this.#server, {
       life,
-      kind: franchise.mayCampaign && !this.#yields ? QuestionKind.probe : QuestionKind.discover,
+      kind: eligibility.mayCampaign && !this.#yields ? QuestionKind.probe : QuestionKind.discover,
       limitMs: options.tickTimeMs,
       answered: (from, answer) => this.#take(from, answer),
       ended: () => this.#endRound(),
@@ -120,12 +120,13 @@ export class LeaderSearch implements Activity {
 
   #mayFollow(leader: ServerState): boolean {
     return (
-      leader.epoch >= this.#server.state.current.epoch && this.#parts.franchise.mayFollow(leader)
+      leader.epoch >= this.#server.state.current.epoch && this.#parts.eligibility.mayFollow(leader)
     )
   }
 
   get #isSupported(): boolean {
-    if (this.#yields || this.#isOtherCampaigning || !this.#parts.franchise.mayCampaign) return false
+    if (this.#yields || this.#isOtherCampaigning || !this.#parts.eligibility.mayCampaign)
+      return false
     const { configurations, options } = this.#server
     const isSupporter = (id: number): boolean => this.#supporters.has(id)
     if (this.#ahead === undefined) return configurations.latest.quorums.isQuorum(isSupporter)
@@ -135,7 +136,7 @@ export class LeaderSearch implements Activity {
   }
 
   #reportExhaustion(): void {
-    if (this.#parts.franchise.nextEpoch < epochLimit) return
+    if (this.#parts.eligibility.nextEpoch < epochLimit) return
     this.#server.channels.reports.report({
       level: 'error',
       code: 'EPOCHS_EXHAUSTED',
@@ -145,7 +146,10 @@ export class LeaderSearch implements Activity {
 
   #reportWaiting(): void {
     const { options, ports, channels } = this.#server
-    if (!this.#parts.franchise.mustJoin || ports.clock.nowMs - this.#startedMs < options.tickTimeMs)
+    if (
+      !this.#parts.eligibility.mustJoin ||
+      ports.clock.nowMs - this.#startedMs < options.tickTimeMs
+    )
       return
     channels.reports.report({
       level: 'warn',

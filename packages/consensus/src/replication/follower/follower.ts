@@ -19,7 +19,7 @@ import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { ReceivedPacket } from '../../parts/packet-channel.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import { isFollower } from '../../quorum/membership.ts'
-import type { Franchise } from '../election/franchise.ts'
+import type { VotingEligibility } from '../election/voting-eligibility.ts'
 import type { FoundLeader } from '../election/leader-search.ts'
 import { dataOf, hex, Message, type Welcome } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
@@ -31,7 +31,7 @@ export interface FollowerParts {
   readonly life: RoleLife
   readonly leader: FoundLeader
   readonly protocol: Protocol
-  readonly franchise: Franchise
+  readonly eligibility: VotingEligibility
   readonly termStarting: () => void
   /** Runs the engine's work for the end of an event-loop iteration. */
   readonly turnEnded: () => void
@@ -95,7 +95,7 @@ export class Follower implements Activity, ReceiverOwner {
   welcomed(welcome: Welcome, startZxid: Zxid): void {
     const { state } = this.#server
     const { epoch, clusterId, isClusterFinal } = welcome
-    if (!this.#parts.franchise.mayFollow(welcome) || clusterId === '')
+    if (!this.#parts.eligibility.mayFollow(welcome) || clusterId === '')
       return this.failed('LEADER_BROKEN', `server ${this.leader.id} has another cluster ID`)
     this.#clusterId = clusterId
     this.#startZxid = startZxid

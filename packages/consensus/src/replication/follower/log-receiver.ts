@@ -77,7 +77,7 @@ export class LogReceiver implements ChannelHandler {
       // The sender pings from the start, but a large backlog may precede a ping: the bytes of that count too.
       leader: () => 'pinging-steadily',
       receivedBytes: () => this.#channel?.packets.receivedBytes ?? 0,
-      isDeaf: () => this.#isBusy || this.#channel === undefined,
+      isInputPaused: () => this.#isBusy || this.#channel === undefined,
       lasted: (limitMs) =>
         parts.owner.failed(
           'LEADER_SILENT',
@@ -315,12 +315,12 @@ export class LogReceiver implements ChannelHandler {
     this.#hasProgressed = true
   }
 
-  /** Pings wait behind a long transfer or load. The sender is told that it advances, so that only a stuck peer is dropped. */
+  /** Pings are delayed by a long transfer or load. This server reports its progress to the sender, so that only a stuck peer is dropped. */
   #ticked(): void {
     if (this.#hasProgressed) this.progressedMs = this.#server.ports.clock.nowMs
     if (this.#hasProgressed && !this.#parts.owner.isServing) this.send(Message.alive, 0)
     this.#hasProgressed = false
-    this.#silence.look()
+    this.#silence.check()
   }
 
   #broken(reason: string): void {

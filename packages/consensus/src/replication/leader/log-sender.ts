@@ -79,7 +79,7 @@ export class LogSender {
     const last = this.#server.log.window.floor
     this.#report('diff-from-disk', peerLast, peerLast)
     this.feed.send(Message.append, peerLast)
-    this.feed.awaitLongPart()
+    this.feed.awaitBulkTransfer()
     this.#stream(peerLast, last)
     this.feed.begin({ kind: 'log', reader, last })
   }
@@ -101,7 +101,7 @@ export class LogSender {
     this.#opening = this.#server.ports.snapshots.openImage((image) => {
       if (this.#parts.channel.packets.isOver) return image.close()
       this.feed.send(Message.snapshot, image.zxid)
-      this.feed.awaitLongPart()
+      this.feed.awaitBulkTransfer()
       this.#stream(image.zxid, image.zxid)
       this.feed.begin({ kind: 'image', image, hasTail: true })
     })

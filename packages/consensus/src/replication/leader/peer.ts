@@ -56,8 +56,8 @@ export class Peer implements Learner, ChannelHandler {
   readonly #owner: PeerOwner
   readonly #lag = new AckLag()
   /** The peer must acknowledge this zxid within the time limit. */
-  #owedZxid: Zxid = 0
-  #owedSinceMs: number
+  #awaitedZxid: Zxid = 0
+  #awaitedSinceMs: number
 
   constructor(server: Server, { owner, channel, join, mayReadDisk }: PeerParts) {
     this.#server = server
@@ -68,7 +68,7 @@ export class Peer implements Learner, ChannelHandler {
     this.isCounted = !join.isDiskless && !join.isJoining
     this.connectedAtMs = server.ports.clock.nowMs
     this.lastContactMs = this.connectedAtMs
-    this.#owedSinceMs = this.lastContactMs
+    this.#awaitedSinceMs = this.lastContactMs
     this.sender = new LogSender(server, {
       channel,
       serverId: this.serverId,
@@ -97,13 +97,13 @@ export class Peer implements Learner, ChannelHandler {
     const isServing = this.phase === 'serving'
     const limitMs = options.tickTimeMs * (isServing ? options.syncLimit : options.initLimit)
     this.#lag.sample(log.lastZxid)
-    if (this.ackedZxid >= this.#owedZxid || this.phase === 'matching') {
-      this.#owedZxid = log.lastZxid
-      this.#owedSinceMs = nowMs
+    if (this.ackedZxid >= this.#awaitedZxid || this.phase === 'matching') {
+      this.#awaitedZxid = log.lastZxid
+      this.#awaitedSinceMs = nowMs
     }
     if (nowMs - this.lastContactMs > limitMs)
       this.channel.fail(`received nothing from it for ${limitMs} ms`)
-    else if (nowMs - this.#owedSinceMs > limitMs)
+    else if (nowMs - this.#awaitedSinceMs > limitMs)
       this.channel.fail(
         `it did not acknowledge an entry within ${limitMs} ms; its disk may be slow`,
       )
@@ -120,14 +120,14 @@ export class Peer implements Learner, ChannelHandler {
       case Message.position:
         return this.sender.takePosition(packet)
       case Message.alive:
-        this.#owedSinceMs = this.lastContactMs
+        this.#awaitedSinceMs = this.lastContactMs
         return this.#owner.peerProgressed(this, true)
       case Message.admit:
         return this.#owner.peerAdmitted(this)
       case Message.ready:
         if (this.phase !== 'ready') return this.channel.unexpected(packet)
         this.phase = 'serving'
-        this.#owedSinceMs = this.lastContactMs
+        this.#awaitedSinceMs = this.lastContactMs
         return
       default:
         return this.#takeClientWork(packet)

@@ -14,7 +14,7 @@ export class Peers {
   readonly #server: Server
   readonly #owner: PeerOwner
   /** Servers for which the log on disk had a gap. They get a snapshot next time. */
-  readonly #withoutLog = new Set<number>()
+  readonly #needingSnapshot = new Set<number>()
   #commitSent: Zxid = -1
 
   constructor(server: Server, owner: PeerOwner) {
@@ -34,12 +34,12 @@ export class Peers {
     this.all
       .find((peer) => peer.channel.peerId === peerId)
       ?.channel.fail('it has opened a new connection')
-    const strangers = this.all.filter((peer) => !memberById.has(peer.channel.peerId))
-    if (!memberById.has(peerId) && strangers.length >= nonMembersMax) {
+    const nonMembers = this.all.filter((peer) => !memberById.has(peer.channel.peerId))
+    if (!memberById.has(peerId) && nonMembers.length >= nonMembersMax) {
       channel.close()
       return undefined
     }
-    const mayReadDisk = !this.#withoutLog.has(peerId)
+    const mayReadDisk = !this.#needingSnapshot.has(peerId)
     const peer = new Peer(this.#server, { owner: this.#owner, channel, join, mayReadDisk })
     this.all = [...this.all, peer]
     return peer
@@ -48,7 +48,7 @@ export class Peers {
   remove(peer: Peer, reason: string): void {
     const { serverId } = peer
     this.all = this.all.filter((other) => other !== peer)
-    if (peer.feed.hadGap) this.#withoutLog.add(peer.channel.peerId)
+    if (peer.feed.hadGap) this.#needingSnapshot.add(peer.channel.peerId)
     this.#server.ports.report({
       level: 'info',
       code: 'LEARNER_LEFT',

@@ -17,14 +17,14 @@ export interface ChannelHandler {
   channelClosed(reason: string): void
 }
 
-export interface ChannelKeeper {
+export interface ChannelManager {
   /** The packet type of this engine's hello. */
   readonly greeting: number
   hello(): Hello
   /** @returns the peer's server ID, or the reason why it is refused */
   check(packet: ReceivedPacket, dialledId: number | undefined): number | string
   outputAppeared(channel: PeerChannel): void
-  introductionEnded(channel: PeerChannel): void
+  handshakeEnded(channel: PeerChannel): void
 }
 
 /** Anyone can connect, so little is buffered for an unknown peer. */
@@ -37,14 +37,19 @@ export class PeerChannel implements ChannelOwner {
   /** −1 until the hello has arrived. */
   peerId = -1
   handler: ChannelHandler
-  readonly #keeper: ChannelKeeper
+  readonly #manager: ChannelManager
   readonly #dialledId: number | undefined
 
   /** @param dialledId the server that this one has dialled; undefined for an accepted connection */
-  constructor(link: PeerLink, keeper: ChannelKeeper, handler: ChannelHandler, dialledId?: number) {
+  constructor(
+    link: PeerLink,
+    manager: ChannelManager,
+    handler: ChannelHandler,
+    dialledId?: number,
+  ) {
     this.packets = new PacketChannel(link, this, helloLimits)
     this.handler = handler
-    this.#keeper = keeper
+    this.#manager = manager
     this.#dialledId = dialledId
     if (dialledId !== undefined) this.#sendHello()
   }
@@ -56,7 +61,7 @@ export class PeerChannel implements ChannelOwner {
   /** Output that is already buffered is still sent. The handler is not notified. */
   close(): void {
     this.packets.close()
-    this.#keeper.introductionEnded(this)
+    this.#manager.handshakeEnded(this)
   }
 
   /** Closes the connection and notifies the handler. */
@@ -73,8 +78,8 @@ export class PeerChannel implements ChannelOwner {
   packetReceived(packet: ReceivedPacket): void {
     if (this.peerId !== -1) return this.handler.packetReceived(packet)
     // A refused peer gets a hello too, so that it can log the reason.
-    if (this.#dialledId === undefined && packet.type === this.#keeper.greeting) this.#sendHello()
-    const verdict = this.#keeper.check(packet, this.#dialledId)
+    if (this.#dialledId === undefined && packet.type === this.#manager.greeting) this.#sendHello()
+    const verdict = this.#manager.check(packet, this.#dialledId)
     if (typeof verdict === 'string') return this.fail(verdict)
     if (this.#dialledId === undefined && !this.packets.mayClaim(serverOfLearner(verdict)))
       return this.fail(`its credentials are not valid for server ${verdict}`)
@@ -91,15 +96,15 @@ export class PeerChannel implements ChannelOwner {
   }
 
   channelClosed(reason: string): void {
-    this.#keeper.introductionEnded(this)
+    this.#manager.handshakeEnded(this)
     this.handler.channelClosed(reason)
   }
 
   outputAppeared(): void {
-    this.#keeper.outputAppeared(this)
+    this.#manager.outputAppeared(this)
   }
 
   #sendHello(): void {
-    this.send(this.#keeper.greeting, wireVersion, encode(helloCodec, this.#keeper.hello()))
+    this.send(this.#manager.greeting, wireVersion, encode(helloCodec, this.#manager.hello()))
   }
 }

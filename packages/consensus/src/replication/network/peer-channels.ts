@@ -14,16 +14,16 @@ import { ReportLimiter } from '../../parts/report-limiter.ts'
 import type { Member } from '../../quorum/membership.ts'
 import type { DurableState } from '../durable-state.ts'
 import { type ClusterIdentity, dataOf, type Hello, helloCodec, wireVersion } from './messages.ts'
-import { type ChannelHandler, type ChannelKeeper, PeerChannel } from './peer-channel.ts'
+import { type ChannelHandler, type ChannelManager, PeerChannel } from './peer-channel.ts'
 import { isMember, unidentifiedMax } from '../../parts/peer-limits.ts'
 
-export class PeerChannels implements ChannelKeeper {
+export class PeerChannels implements ChannelManager {
   readonly greeting: number
   readonly reports: ReportLimiter
   readonly #options: EngineOptions
   readonly #ports: EnginePorts
   readonly #state: DurableState
-  readonly #introductions = new Map<PeerChannel, Appointment>()
+  readonly #handshakes = new Map<PeerChannel, Appointment>()
   readonly #unflushed = new Set<PeerChannel>()
 
   constructor(options: EngineOptions, ports: EnginePorts, state: DurableState) {
@@ -39,17 +39,17 @@ export class PeerChannels implements ChannelKeeper {
     link: PeerLink,
     introduced: (channel: PeerChannel, packet: ReceivedPacket) => void,
   ): PeerLinkListener {
-    const [oldest] = this.#introductions.keys()
-    if (this.#introductions.size >= unidentifiedMax) oldest?.close()
+    const [oldest] = this.#handshakes.keys()
+    if (this.#handshakes.size >= unidentifiedMax) oldest?.close()
     const channel: PeerChannel = new PeerChannel(link, this, {
       packetReceived: (packet) => {
-        this.introductionEnded(channel)
+        this.handshakeEnded(channel)
         introduced(channel, packet)
       },
       channelClosed: (reason) => this.reportClosed(channel, reason),
     })
     const { electionHandshakeTimeoutMs: timeoutMs } = this.#options
-    this.#introductions.set(
+    this.#handshakes.set(
       channel,
       this.#ports.clock.after(timeoutMs, () => channel.close()),
     )
@@ -107,7 +107,7 @@ export class PeerChannels implements ChannelKeeper {
   }
 
   stop(): void {
-    for (const channel of this.#introductions.keys()) channel.close()
+    for (const channel of this.#handshakes.keys()) channel.close()
   }
 
   hello(): Hello {
@@ -143,9 +143,9 @@ export class PeerChannels implements ChannelKeeper {
     this.#ports.host.requestTurnEnd()
   }
 
-  introductionEnded(channel: PeerChannel): void {
-    this.#introductions.get(channel)?.cancel()
-    this.#introductions.delete(channel)
+  handshakeEnded(channel: PeerChannel): void {
+    this.#handshakes.get(channel)?.cancel()
+    this.#handshakes.delete(channel)
   }
 
   #refuse(reason: string): string {

@@ -93,7 +93,7 @@ export class ElectionConnections implements ElectionTransport {
   readonly #serverId: number
   readonly #platform: Platform
   readonly #peerById = new Map<number, Peer>()
-  readonly #introductions = new Map<ElectionLink, Appointment>()
+  readonly #handshakes = new Map<ElectionLink, Appointment>()
   readonly #owner: ElectionLinkOwner
   /** The ID for the next observer that has none of its own. */
   #observerId = -1
@@ -140,24 +140,24 @@ export class ElectionConnections implements ElectionTransport {
       link?.close()
       attempt?.dialling?.cancel()
     }
-    for (const [link, timeout] of this.#introductions) {
+    for (const [link, timeout] of this.#handshakes) {
       timeout.cancel()
       link.close()
     }
-    this.#introductions.clear()
+    this.#handshakes.clear()
   }
 
   /** Accepts a connection to the election port. */
   accept(link: PeerLink): PeerLinkListener {
     const accepted = this.#linkOf(link, undefined)
-    for (const oldest of this.#introductions.keys()) {
-      if (this.#introductions.size < unidentifiedMax) break
-      this.#endIntroduction(oldest)
+    for (const oldest of this.#handshakes.keys()) {
+      if (this.#handshakes.size < unidentifiedMax) break
+      this.#endHandshake(oldest)
       oldest.close()
     }
     const { clock, handshakeTimeoutMs } = this.#parameters
     const timeout = clock.after(handshakeTimeoutMs, () => {
-      this.#introductions.delete(accepted)
+      this.#handshakes.delete(accepted)
       this.#report(
         'warn',
         'ELECTION_HELLO_TIMEOUT',
@@ -165,7 +165,7 @@ export class ElectionConnections implements ElectionTransport {
       )
       accepted.close()
     })
-    this.#introductions.set(accepted, timeout)
+    this.#handshakes.set(accepted, timeout)
     return accepted
   }
 
@@ -173,13 +173,13 @@ export class ElectionConnections implements ElectionTransport {
     return new ElectionLink({ link, owner: this.#owner, peerId, platform: this.#platform })
   }
 
-  #endIntroduction(link: ElectionLink): void {
-    this.#introductions.get(link)?.cancel()
-    this.#introductions.delete(link)
+  #endHandshake(link: ElectionLink): void {
+    this.#handshakes.get(link)?.cancel()
+    this.#handshakes.delete(link)
   }
 
   #introduced(link: ElectionLink, hello: ElectionHello): void {
-    this.#endIntroduction(link)
+    this.#endHandshake(link)
     const { serverId } = hello
     if (serverId === this.#serverId || (serverId !== undefined && serverId < 0)) {
       this.#report(
@@ -199,7 +199,7 @@ export class ElectionConnections implements ElectionTransport {
       this.#drop(peer)
       link.close()
       if (peer.attempt !== undefined && this.#nowMs - peer.attempt.beganMs >= staleAttemptMs)
-        this.#giveUp(peer)
+        this.#cancelAttempt(peer)
       this.#connect(peer, hello.addresses)
     } else {
       if (serverId === undefined) this.#observerId--
@@ -230,7 +230,7 @@ export class ElectionConnections implements ElectionTransport {
     if (!isIntroduced) dialled.introduce(this.#hello())
     if (peer.id > this.#serverId) {
       dialled.close()
-      this.#forgetIfStrange(peer)
+      this.#forgetIfNonMember(peer)
     } else {
       this.#establish(peer, dialled)
     }
@@ -253,13 +253,13 @@ export class ElectionConnections implements ElectionTransport {
       'ELECTION_CONNECT_FAILED',
       `Cannot connect to the election port of server ${peer.id}: ${reason}.`,
     )
-    this.#forgetIfStrange(peer)
+    this.#forgetIfNonMember(peer)
     this.#parameters.unreachable(peer.id)
   }
 
   #establish(peer: Peer, link: ElectionLink): void {
     this.#drop(peer)
-    this.#giveUp(peer)
+    this.#cancelAttempt(peer)
     peer.link = link
     peer.unansweredCount = 0
     peer.waiting ??= peer.last
@@ -286,7 +286,7 @@ export class ElectionConnections implements ElectionTransport {
     )
   }
 
-  #giveUp(peer: Peer): void {
+  #cancelAttempt(peer: Peer): void {
     peer.attempt?.dialling?.cancel()
     peer.attempt = undefined
   }
@@ -311,7 +311,7 @@ export class ElectionConnections implements ElectionTransport {
   }
 
   #lost(link: ElectionLink, reason: string): void {
-    this.#endIntroduction(link)
+    this.#endHandshake(link)
     const peer = link.peerId === undefined ? undefined : this.#peerById.get(link.peerId)
     if (peer?.link !== link) return
     peer.link = undefined
@@ -320,7 +320,7 @@ export class ElectionConnections implements ElectionTransport {
       'ELECTION_CONNECTION_LOST',
       `The election connection to server ${peer.id} closed: ${reason}.`,
     )
-    this.#forgetIfStrange(peer)
+    this.#forgetIfNonMember(peer)
     this.#parameters.lost(peer.id)
   }
 
@@ -330,10 +330,10 @@ export class ElectionConnections implements ElectionTransport {
   }
 
   /** @returns undefined for a non-member, unless it has connected to this server and the limit on such peers is not reached */
-  #peer(id: number, isHere = false): Peer | undefined {
+  #peer(id: number, hasConnected = false): Peer | undefined {
     const known = this.#peerById.get(id)
     if (known !== undefined) return known
-    if (!this.#isMember(id) && (!isHere || this.#strangerCount >= nonMembersMax)) {
+    if (!this.#isMember(id) && (!hasConnected || this.#nonMemberCount >= nonMembersMax)) {
       this.#report('warn', 'ELECTION_STRANGER', `Server ${id} is not a member of the ensemble.`)
       return undefined
     }
@@ -350,7 +350,7 @@ export class ElectionConnections implements ElectionTransport {
     return peer
   }
 
-  get #strangerCount(): number {
+  get #nonMemberCount(): number {
     let count = 0
     for (const id of this.#peerById.keys()) if (!this.#isMember(id)) count++
     return count
@@ -360,7 +360,7 @@ export class ElectionConnections implements ElectionTransport {
     return isMember(this.#parameters.memberships, id)
   }
 
-  #forgetIfStrange(peer: Peer): void {
+  #forgetIfNonMember(peer: Peer): void {
     if (!this.#isMember(peer.id)) this.#peerById.delete(peer.id)
   }
 

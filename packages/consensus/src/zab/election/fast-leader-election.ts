@@ -46,7 +46,7 @@ const noHistory = -1
 /** A higher round could not safely be incremented. */
 const roundMax = 2 ** 52
 
-const nobody: Candidate = { leader: noVote, zxid: noVote, peerEpoch: noVote }
+const noCandidate: Candidate = { leader: noVote, zxid: noVote, peerEpoch: noVote }
 
 export class FastLeaderElection {
   readonly #serverId: number
@@ -64,21 +64,21 @@ export class FastLeaderElection {
   readonly #established = new VoteSet()
   /** Notifications that this server has queued for itself. */
   #own: Notification[] = []
-  #isHearingOwn = false
+  #isProcessingOwn = false
   #phase: 'stopped' | 'left' | 'waiting' | 'finalizing' | 'decided' = 'stopped'
   /** The last notification from each server since this server left its role. */
-  readonly #unheard = new Map<number, Notification>()
+  readonly #deferred = new Map<number, Notification>()
   #state: ElectionState = 'looking'
   #round = 0
   #part: ElectionPart = 'candidate'
-  #initial = nobody
+  #initial = noCandidate
   /** Set if this server votes only in a pending configuration: its own candidacy, in case no other server can lead. */
   #reserve: ReserveCandidate | undefined
   /** Set for a voter of the active configuration while another configuration is pending. */
   #fallback: ReserveFallback | undefined
   #avoided: ReadonlySet<number> | undefined
-  #proposal = nobody
-  #decision: Vote = { ...nobody, round: 0 }
+  #proposal = noCandidate
+  #decision: Vote = { ...noCandidate, round: 0 }
   /** The servers whose votes decided the election, or will unless a better vote arrives. */
   #electors = new Set<number>()
   /** The electors that have since started a new election. */
@@ -88,9 +88,9 @@ export class FastLeaderElection {
   /** In its first election, a server may be one of many that are starting, so a peer that refuses a connection may be up in a moment. */
   #hasHadLeader = false
   /** Voters to which the proposal was resent in this round because a connection was lost. */
-  readonly #retold = new Set<number>()
+  readonly #resentTo = new Set<number>()
   /** Incremented by {@link start}, {@link stop} and the like, to detect that the host called one of them from a callback. */
-  #life = 0
+  #generation = 0
   #intervalMs: number
   #timer: Appointment | undefined
 
@@ -129,7 +129,7 @@ export class FastLeaderElection {
 
   /** Starts a new round of the election. */
   start(from: ElectionStart): void {
-    this.#life++
+    this.#generation++
     this.#own = []
     this.#established.clear()
     this.#electors = new Set()
@@ -141,7 +141,7 @@ export class FastLeaderElection {
     this.#part = from.part ?? 'candidate'
     const self = { leader: this.#serverId, zxid: from.lastZxid, peerEpoch: from.currentEpoch }
     const isCandidate = this.#part === 'candidate'
-    this.#initial = isCandidate && this.#isVoting ? self : nobody
+    this.#initial = isCandidate && this.#isVoting ? self : noCandidate
     const { quorums: proposed } = this.#memberships.lastSeen
     const isNeeded = proposed.isVoter(this.#serverId) && proposed.weightOf(this.#serverId) > 0
     const isReserve = isCandidate && !this.#isVoting && isNeeded
@@ -151,10 +151,10 @@ export class FastLeaderElection {
     this.#avoided = from.avoided
     this.#intervalMs = this.#options.minNotificationIntervalMs
     this.#propose(this.#initial)
-    this.#hearOwn()
-    const unheard = [...this.#unheard]
-    this.#unheard.clear()
-    for (const [sender, notification] of unheard) this.received(sender, notification)
+    this.#processOwn()
+    const deferred = [...this.#deferred]
+    this.#deferred.clear()
+    for (const [sender, notification] of deferred) this.received(sender, notification)
   }
 
   /**
@@ -163,7 +163,7 @@ export class FastLeaderElection {
    */
   leave(): void {
     if (this.#phase === 'stopped') return
-    this.#life++
+    this.#generation++
     this.#cancelTimer()
     this.#own = []
     this.#phase = 'left'
@@ -173,22 +173,22 @@ export class FastLeaderElection {
   received(from: number, notification: Notification): void {
     if (this.#phase === 'stopped' || from === this.#serverId) return
     this.#unreachable.delete(from)
-    if (this.#phase === 'left') return void this.#unheard.set(from, notification)
+    if (this.#phase === 'left') return void this.#deferred.set(from, notification)
     if (this.#isOvertakenBy(notification)) return
     const state = electionStateOf(notification)
     if (state === undefined) {
       this.#ignored(from, `unknown state ${notification.state}`)
     } else if (!this.#electorate.isVoter(from)) {
       // Compatibility: a non-voter is answered only while it is looking. Any other notification from it is itself an answer.
-      if (state === 'looking') this.#answerOutsider(from, notification)
+      if (state === 'looking') this.#answerNonVoter(from, notification)
     } else if (this.#state !== 'looking') {
       if (state === 'looking') this.#answerLooking(from, notification)
     } else {
       if (state === 'looking' && notification.electionEpoch < this.#round) {
         this.#answer(from, notification, this.vote)
       }
-      this.#hear(from, notification, state)
-      this.#hearOwn()
+      this.#process(from, notification, state)
+      this.#processOwn()
     }
   }
 
@@ -203,8 +203,8 @@ export class FastLeaderElection {
   /** The connection to a server has ended, and the proposal may have been lost with it. Resends it, at most once per round. */
   connectionLost(serverId: number): void {
     if (this.#phase !== 'waiting' && this.#phase !== 'finalizing') return
-    if (!this.#electorate.isVoter(serverId) || this.#retold.has(serverId)) return
-    this.#retold.add(serverId)
+    if (!this.#electorate.isVoter(serverId) || this.#resentTo.has(serverId)) return
+    this.#resentTo.add(serverId)
     this.#transport.send(serverId, this.#notificationOf(this.vote))
   }
 
@@ -215,10 +215,10 @@ export class FastLeaderElection {
 
   /** A reconfiguration has named the leader: this server has its role without an election. */
   designate(state: Exclude<ElectionState, 'looking'>, vote: Vote): void {
-    this.#life++
+    this.#generation++
     this.#cancelTimer()
     this.#own = []
-    this.#unheard.clear()
+    this.#deferred.clear()
     this.#phase = 'decided'
     this.#state = state
     this.#decision = vote
@@ -234,11 +234,11 @@ export class FastLeaderElection {
 
   /** Leaves the election or the role without starting a new election. The next {@link start} is in round 1, on new connections. */
   stop(): void {
-    this.#life++
+    this.#generation++
     this.#phase = 'stopped'
-    this.#decision = { ...nobody, round: 0 }
+    this.#decision = { ...noCandidate, round: 0 }
     this.#own = []
-    this.#unheard.clear()
+    this.#deferred.clear()
     this.#cancelTimer()
     this.restartConnections()
   }
@@ -258,16 +258,16 @@ export class FastLeaderElection {
     }
     const version = membershipVersionOf(config)
     if (version === undefined || version <= this.#memberships.committed.version) return false
-    const life = this.#life
+    const generation = this.#generation
     this.#host.membershipSeen(config)
-    return life !== this.#life
+    return generation !== this.#generation
   }
 
   /**
    * Compatibility: while looking, this server answers with its current proposal. Apache ZooKeeper answers with the server that it last
    * elected, which may be the leader that has just died.
    */
-  #answerOutsider(to: number, heard: Notification): void {
+  #answerNonVoter(to: number, heard: Notification): void {
     this.#answer(to, heard, { ...this.vote, round: this.#round })
   }
 
@@ -276,18 +276,18 @@ export class FastLeaderElection {
     // Compatibility: a voter that is still waiting with the vote that elected this server has not left it.
     const isElecting =
       heard.electionEpoch === this.#decision.round && heard.leader === this.#decision.leader
-    const life = this.#life
+    const generation = this.#generation
     if (this.#state === 'leading' && this.#electors.has(to) && !isElecting) {
       this.#left.add(to)
       const staying = new Set([this.#serverId, ...this.#electors])
       for (const id of this.#left) staying.delete(id)
       this.#host.voterLeft(to, this.#electorate.isQuorum(staying))
-      if (life !== this.#life) return
+      if (generation !== this.#generation) return
     }
     // Compatibility: an Apache server notices that its leader has left only when it cannot connect to the leader's port.
     if (to === this.#decision.leader && heard.electionEpoch > this.#decision.round) {
       this.#host.leaderLeft()
-      if (life !== this.#life) return
+      if (generation !== this.#generation) return
     }
     this.#answer(to, heard, this.#decision)
   }
@@ -300,8 +300,8 @@ export class FastLeaderElection {
   }
 
   #notificationOf(vote: Vote): Notification {
-    const isKept = this.#part === 'bystander' && this.#state === 'looking'
-    const { leader, zxid, peerEpoch } = isKept ? nobody : vote
+    const isHidden = this.#part === 'bystander' && this.#state === 'looking'
+    const { leader, zxid, peerEpoch } = isHidden ? noCandidate : vote
     return {
       state: peerStateOf(this.#state),
       leader,
@@ -316,15 +316,15 @@ export class FastLeaderElection {
   #propose(candidate: Candidate): void {
     const { leader, zxid, peerEpoch } = candidate
     this.#proposal = { leader, zxid, peerEpoch }
-    this.#tellAll()
+    this.#broadcastVote()
   }
 
   /**
    * Compatibility: the resend interval starts here. In Apache ZooKeeper it restarts with each notification received, so two servers that
    * resend often enough can silence a third whose better proposal they have never received.
    */
-  #tellAll(): void {
-    this.#appoint()
+  #broadcastVote(): void {
+    this.#scheduleResend()
     const notification = this.#notificationOf(this.vote)
     for (const voterId of this.#electorate.voterIds) {
       if (voterId === this.#serverId) this.#own.push(notification)
@@ -333,16 +333,16 @@ export class FastLeaderElection {
   }
 
   /** Handles this server's notifications to itself after the current one, like any others. */
-  #hearOwn(): void {
-    if (this.#isHearingOwn) return
-    this.#isHearingOwn = true
+  #processOwn(): void {
+    if (this.#isProcessingOwn) return
+    this.#isProcessingOwn = true
     while (this.#own.length > 0 && this.#state === 'looking') {
-      this.#hear(this.#serverId, this.#own.shift()!, 'looking')
+      this.#process(this.#serverId, this.#own.shift()!, 'looking')
     }
-    this.#isHearingOwn = false
+    this.#isProcessingOwn = false
   }
 
-  #hear(from: number, notification: Notification, state: ElectionState): void {
+  #process(from: number, notification: Notification, state: ElectionState): void {
     const { leader, zxid, electionEpoch: round, peerEpoch, version } = notification
     if (leader === noVote && state === 'looking') return this.#joinRound(round)
     if (state === 'looking' && !this.#electorate.isActiveVoter(leader))
@@ -353,8 +353,8 @@ export class FastLeaderElection {
     }
     if (leader === this.#serverId && this.#part !== 'candidate') return
     const vote: CastVote = { leader, zxid, round, peerEpoch, state, version }
-    if (state === 'looking') this.#hearLooking(from, vote)
-    else if (state !== 'observing') this.#hearEstablished(from, vote)
+    if (state === 'looking') this.#processLooking(from, vote)
+    else if (state !== 'observing') this.#processEstablished(from, vote)
   }
 
   /**
@@ -368,7 +368,7 @@ export class FastLeaderElection {
     this.#propose(this.#initial)
   }
 
-  #hearLooking(from: number, vote: CastVote): void {
+  #processLooking(from: number, vote: CastVote): void {
     if (this.#initial.zxid === noHistory || vote.zxid === noHistory) return
     if (vote.round < this.#round || vote.round > roundMax) return
     // A server that is looking no longer follows a leader.
@@ -414,11 +414,11 @@ export class FastLeaderElection {
     this.#enterRound(round)
   }
 
-  #standInTurns(): void {
+  #alternateReserveCandidacy(): void {
     const turn = this.#reserve?.nextTurn(this.#clock.nowMs)
     if (turn === undefined) return
     this.#intervalMs = turn.lengthMs
-    this.#initial = turn.candidate ?? nobody
+    this.#initial = turn.candidate ?? noCandidate
     this.#enterRound(this.#round + 1)
     this.#phase = 'waiting'
     this.#proposal = this.#initial
@@ -435,7 +435,7 @@ export class FastLeaderElection {
     this.#round = round
     this.#votes.clear()
     this.#unreachable.clear()
-    this.#retold.clear()
+    this.#resentTo.clear()
   }
 
   /** If a quorum agrees on the proposal, starts the finalization wait for a better vote. */
@@ -472,7 +472,7 @@ export class FastLeaderElection {
   }
 
   /** The sender follows or leads: join it when a quorum does. */
-  #hearEstablished(from: number, vote: CastVote): void {
+  #processEstablished(from: number, vote: CastVote): void {
     // A server that elected this one before it restarted may not have noticed the restart, and round numbers repeat after a restart.
     const { zxid, peerEpoch } = this.#initial
     const isOld = vote.zxid !== zxid || vote.peerEpoch !== peerEpoch
@@ -480,14 +480,14 @@ export class FastLeaderElection {
     if (vote.round === this.#round) {
       // Clear the version: within a round only the leader has to match, because some servers may already be active and others not.
       this.#votes.set(from, { ...vote, version: 0 })
-      if (this.#isJoined(this.#votes, vote)) return
+      if (this.#tryJoin(this.#votes, vote)) return
     }
     this.#established.set(from, vote)
-    this.#isJoined(this.#established, vote)
+    this.#tryJoin(this.#established, vote)
   }
 
   /** The leader itself must report that it leads, in the same vote set that holds the quorum (ZOOKEEPER-3537). */
-  #isJoined(votes: VoteSet, vote: CastVote): boolean {
+  #tryJoin(votes: VoteSet, vote: CastVote): boolean {
     const supporters = votes.supportersOf(vote)
     // Compatibility: Apache ZooKeeper also requires a quorum of a pending configuration. If only this server knew of that configuration, it
     // would never join a leader. The epoch and NEWLEADER phases check that the leader has the quorums it needs.
@@ -517,7 +517,7 @@ export class FastLeaderElection {
     this.#host.decided(state, vote)
   }
 
-  #appoint(): void {
+  #scheduleResend(): void {
     this.#cancelTimer()
     const delayMs = Math.min(this.#intervalMs, this.#reserve?.intervalMsMax ?? Infinity)
     this.#timer = this.#clock.after(delayMs, () => this.#timedOut())
@@ -530,14 +530,14 @@ export class FastLeaderElection {
 
   #timedOut(): void {
     this.#intervalMs = Math.min(2 * this.#intervalMs, this.#options.maxNotificationIntervalMs)
-    this.#standInTurns()
+    this.#alternateReserveCandidacy()
     this.#fallBackIfDue()
     if (this.#transport.hasDelivered) {
-      this.#tellAll()
-      this.#hearOwn()
+      this.#broadcastVote()
+      this.#processOwn()
     } else {
       this.#transport.connectAll()
-      this.#appoint()
+      this.#scheduleResend()
     }
   }
 

@@ -9,7 +9,7 @@ import type { ElectionOptions } from './election-ports.ts'
 import type { Candidate } from './vote.ts'
 
 /**
- * The longest period of standing or abstaining, in shortest notification intervals. A server that arrives in one period may have to wait
+ * The longest period of being a candidate or abstaining, in shortest notification intervals. A server that arrives in one period may have to wait
  * for the next.
  */
 const turnIntervalsMax = 16
@@ -45,7 +45,7 @@ export class ReserveCandidate {
     )
   }
 
-  /** Whether this server is ahead of a proposed leader, which then could not accept it. If so, it starts to stand and abstain in turns. */
+  /** Whether this server is ahead of a proposed leader, which then could not accept it. If so, it starts to alternate between candidacy and abstention. */
   isAheadOf({ peerEpoch, zxid }: Candidate): boolean {
     const { peerEpoch: ownEpoch, zxid: ownZxid } = this.#self
     const isAhead = peerEpoch < ownEpoch || (peerEpoch === ownEpoch && zxid < ownZxid)

@@ -52,7 +52,7 @@ export class HistoryFetch {
       },
       hold: () => channel.hold(),
       release: () => channel.release(),
-      startAnew: () => this.#fail('the snapshot is incomplete'),
+      reconnect: () => this.#fail('the snapshot is incomplete'),
       broken: (_code, reason) => this.#fail(reason),
       keepAlive: parts.progressed,
     })

@@ -25,7 +25,7 @@ export class HistorySender {
     this.#opening = history.openImage((image) => {
       this.#hasBegun = true
       feed.send(PacketType.snap, image.zxid)
-      feed.awaitLongPart()
+      feed.awaitBulkTransfer()
       const lastSeen = purePlatform.utf8Encode(memberships.lastSeen.text)
       feed.send(PacketType.newLeader, makeZxid(history.currentEpoch, 0), lastSeen)
       feed.begin({ kind: 'image', image, hasTail: true })

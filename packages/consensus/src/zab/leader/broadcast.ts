@@ -55,7 +55,7 @@ export class Broadcast {
     }
     for (const handler of handlers)
       if (handler.isFed && !handler.isObserver) handler.sendProposal(zxid, kept.bytes)
-    if (membership !== undefined) this.#enlist(membership, epochOf(zxid))
+    if (membership !== undefined) this.#promoteObservers(membership, epochOf(zxid))
   }
 
   /** Whether the server is an observer that would acknowledge a reconfiguration that makes it a voter. */
@@ -71,7 +71,7 @@ export class Broadcast {
    * Compatibility: Apache ZooKeeper never sends proposals to an observer, so it refuses a promotion whose quorum needs the observer's
    * vote (NewConfigNoQuorum). A single voter could then never promote a second one.
    */
-  #enlist({ quorums }: Membership, epoch: number): void {
+  #promoteObservers({ quorums }: Membership, epoch: number): void {
     const { handlers, window } = this.#parts
     for (const handler of handlers) {
       if (!handler.isPromotableIn(epoch) || !quorums.isVoter(handler.serverId)) continue
@@ -130,7 +130,7 @@ export class Broadcast {
     if (serverId === this.#parts.serverId) return this.#parts.logSync.durable
     let acked = -1
     for (const handler of this.#parts.handlers)
-      if (handler.serverId === serverId && handler.isInStep && handler.ackedZxid > acked)
+      if (handler.serverId === serverId && handler.isInSync && handler.ackedZxid > acked)
         acked = handler.ackedZxid
     return acked
   }
@@ -183,12 +183,12 @@ export class Broadcast {
     const { serverId, ports } = this.#parts
     if (staysLeader(serverId, ports.memberships.committed, membership)) return serverId
     let designated = serverId
-    let most = zxid - 1
+    let highestAcked = zxid - 1
     for (const voter of membership.quorums.voterIds) {
       const acked = voter === serverId ? -1 : this.#ackedBy(voter)
-      if (acked > most && membership.quorums.weightOf(voter) > 0) {
+      if (acked > highestAcked && membership.quorums.weightOf(voter) > 0) {
         designated = voter
-        most = acked
+        highestAcked = acked
       }
     }
     return designated

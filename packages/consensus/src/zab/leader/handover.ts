@@ -2,7 +2,7 @@
  * Decides when a leader gives up its role although it has a quorum: on request, because its disk is slow, or because its epoch has no
  * zxid left.
  *
- * 1. It gives way to others only while they are a quorum that is in sync.
+ * 1. It steps down in favour of others only while they are a quorum that is in sync.
  * 2. What it has proposed is committed before the role ends, if that takes no longer than a tick.
  */
 import { DiskLag } from '../../parts/disk-lag.ts'
@@ -57,7 +57,7 @@ export class Handover {
       return undefined
     }
     if (nowMs - this.#begun.sinceMs < options.tickTimeMs) return undefined
-    // The others are no faster, so this server does not give way to them.
+    // The others are no faster, so this server remains a candidate.
     const { code, reason } = this.#begun.end
     return { code, reason: `${reason}; the proposals in flight were not committed within one tick` }
   }

@@ -15,6 +15,7 @@ import {
   type SessionId,
   type Zxid,
 } from '@quorate/protocol'
+import type { LearnerView } from '../../engine/engine.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
 import type { ForwardedRequest, LeaderHost } from '../../engine/terms.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
@@ -28,7 +29,7 @@ import { VotersAhead } from '../history-transfer/voters-ahead.ts'
 import type { RoleProgress } from '../leader-avoidance.ts'
 import { LeadershipConfirmation } from './leadership-confirmation.ts'
 import { LeadingTerm } from './leading-term.ts'
-import type { HandlerOwner, LearnerHandler, Welcome } from './learner-handler.ts'
+import type { HandlerOwner, LearnerHandler, AcceptedPeers } from './learner-handler.ts'
 import { LearnerSync } from './learner-sync.ts'
 import { type RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
@@ -68,7 +69,7 @@ export class Leader implements HandlerOwner {
     this.#life = new RoleLife(ports.clock)
     this.#startedAtMs = ports.clock.nowMs
     this.#handover = new Handover(parts, () =>
-      this.#broadcast.isQuorum((id) => id !== serverId && this.#isInStep(id)),
+      this.#broadcast.isQuorum((id) => id !== serverId && this.#isInSync(id)),
     )
     this.#learners = new ServedLearners(parts, this)
     this.#discovery = new Discovery({
@@ -138,8 +139,8 @@ export class Leader implements HandlerOwner {
     this.#fixEpoch()
   }
 
-  accept(link: PeerLink, welcome: Welcome): PeerLinkListener {
-    return this.#learners.accept(link, welcome)
+  accept(link: PeerLink, accepts: AcceptedPeers): PeerLinkListener {
+    return this.#learners.accept(link, accepts)
   }
 
   /**
@@ -384,7 +385,7 @@ export class Leader implements HandlerOwner {
     // A voter of either configuration counts in that configuration, even if it is connected as an observer.
     const inStep = new Set([this.#parts.options.serverId])
     for (const handler of this.#learners.handlers)
-      if (handler.isInStep) inStep.add(handler.serverId)
+      if (handler.isInSync) inStep.add(handler.serverId)
     if (this.#quorums.isQuorum((serverId) => inStep.has(serverId))) this.#establish()
   }
 
@@ -402,14 +403,14 @@ export class Leader implements HandlerOwner {
     this.#isEstablished = true
     established(this.#epoch)
     for (const handler of this.#learners.handlers)
-      if (handler.phase === 'in-step') this.#learners.serve(handler)
+      if (handler.phase === 'in-sync') this.#learners.serve(handler)
     this.#host = ports.host.leadingStarted(
       new LeadingTerm(this.#parts, {
         epoch: this.#epoch,
         life: this.#life,
         broadcast: this.#broadcast,
         confirmation: this.#confirmation,
-        isInStep: (serverId) => this.#isInStep(serverId),
+        isInSync: (serverId) => this.#isInSync(serverId),
         turnEnded: () => this.turnEnded(),
         zxidsExhausted: () => this.#handover.zxidsExhausted(),
         isHandingOver: () => this.#handover.hasBegun,
@@ -449,7 +450,7 @@ export class Leader implements HandlerOwner {
 
   #requireQuorum(): void {
     if (!this.#isEstablished || this.#life.isOver) return
-    if (!this.#broadcast.isQuorum((serverId) => this.#isInStep(serverId)))
+    if (!this.#broadcast.isQuorum((serverId) => this.#isInSync(serverId)))
       this.#end('LEADER_WITHOUT_QUORUM', 'a quorum is no longer in sync')
   }
 
@@ -461,12 +462,12 @@ export class Leader implements HandlerOwner {
 
   /** A quorum is connected, this server included. */
   get #isFollowed(): boolean {
-    const here = new Set([this.#parts.options.serverId])
-    for (const { serverId } of this.#learners.handlers) here.add(serverId)
-    return this.#quorums.isQuorum((serverId) => here.has(serverId))
+    const connected = new Set([this.#parts.options.serverId])
+    for (const { serverId } of this.#learners.handlers) connected.add(serverId)
+    return this.#quorums.isQuorum((serverId) => connected.has(serverId))
   }
 
-  #isInStep(serverId: number): boolean {
+  #isInSync(serverId: number): boolean {
     return serverId === this.#parts.options.serverId || this.#learners.hasFollower(serverId)
   }
 

@@ -24,7 +24,7 @@ export interface LeadingTermParts {
   readonly broadcast: Broadcast
   readonly confirmation: LeadershipConfirmation
   /** Whether a server is in sync with this leader. */
-  readonly isInStep: (serverId: number) => boolean
+  readonly isInSync: (serverId: number) => boolean
   readonly turnEnded: () => void
   /** The epoch has no zxid left. */
   readonly zxidsExhausted: () => void
@@ -89,13 +89,13 @@ export class LeadingTerm implements LeaderTerm {
 
   planReconfiguration(request: ReconfigurationRequest): string | number {
     const { ports, options } = this.#role
-    const { broadcast, isInStep } = this.#parts
+    const { broadcast, isInSync } = this.#parts
     if (!options.reconfigEnabled) return ErrorCode.ReconfigDisabled
     if (broadcast.hasPendingReconfiguration) return ErrorCode.ReconfigInProgress
     const plan = planReconfiguration(ports.memberships.committed, request, options)
     if ('error' in plan) return plan.error
     // Without a quorum of the new configuration, neither this change nor any later write could be committed.
-    const canVote = (id: number): boolean => isInStep(id) || broadcast.isPromotable(id, this.epoch)
+    const canVote = (id: number): boolean => isInSync(id) || broadcast.isPromotable(id, this.epoch)
     if (!plan.membership.quorums.isQuorum(canVote)) return ErrorCode.NewConfigNoQuorum
     this.#planned = plan.membership
     return plan.membership.text

@@ -42,7 +42,7 @@ export type LearnerPhase =
   | 'has-epoch'
   | 'awaits-sync'
   | 'syncing'
-  | 'in-step'
+  | 'in-sync'
   | 'serving'
   | 'gone'
 
@@ -69,12 +69,12 @@ export interface HistoryReceiver extends Pick<ChannelOwner, 'packetReceived' | '
 }
 
 /** The kind of peer that a connection accepts. The observer master port accepts only observers. */
-export type Welcome = 'learners' | 'observers'
+export type AcceptedPeers = 'learners' | 'observers'
 
 export interface HandlerParts {
   readonly link: PeerLink
   readonly owner: HandlerOwner
-  readonly welcome: Welcome
+  readonly accepts: AcceptedPeers
   readonly queueBytesMax: number
 }
 
@@ -90,14 +90,14 @@ export class LearnerHandler implements Learner, ChannelOwner {
    * The learner is a Quorate server. It truncates its log only at a transaction that it has, and otherwise asks for a snapshot. It keeps
    * proposals received before NEWLEADER until they are committed.
    */
-  isOurs = false
+  isQuorate = false
   /** The learner accepts pings before its synchronisation has begun. */
-  #takesEarlyPings = false
-  #takesCumulativeCommits = false
+  #acceptsEarlyPings = false
+  #acceptsCumulativeCommits = false
   /** The learner accepts write outcomes after the snapshot of a SNAP. */
-  takesOutcomes = false
+  acceptsOutcomes = false
   /** The learner accepts SESSIONMOVED. */
-  #takesMoves = false
+  #acceptsMoves = false
   /** The learner answers FETCHHISTORY. */
   sendsHistory = false
   /** See `PeerCapability.reconfigurable`. */
@@ -116,14 +116,14 @@ export class LearnerHandler implements Learner, ChannelOwner {
   /** Everything up to here was committed when the learner's synchronisation was planned. */
   syncedTo: Zxid = -1
   /** Cancels the wait for a snapshot. */
-  cancelImage: (() => void) | undefined
+  cancelSnapshot: (() => void) | undefined
   pingsSent = 0
   pingsAnswered = 0
   readonly channel: PacketChannel
   readonly feed: LearnerFeed
   readonly lag: AckLag = new AckLag()
   readonly #owner: HandlerOwner
-  readonly #welcome: Welcome
+  readonly #accepts: AcceptedPeers
   /** An unacknowledged proposal, and since when it has been in flight. */
   #watched: { readonly zxid: Zxid; readonly sinceMs: number } | undefined
   #lastSent: Zxid = -1
@@ -131,9 +131,9 @@ export class LearnerHandler implements Learner, ChannelOwner {
   /** The learner has sent a keep-alive since the last {@link noteProgress}. */
   #isLoading = false
 
-  constructor({ link, owner, welcome, queueBytesMax }: HandlerParts) {
+  constructor({ link, owner, accepts, queueBytesMax }: HandlerParts) {
     this.#owner = owner
-    this.#welcome = welcome
+    this.#accepts = accepts
     this.connectedAtMs = owner.nowMs
     this.lastHeardMs = owner.nowMs
     this.channel = new PacketChannel(link, this, earlyLimits)
@@ -150,13 +150,13 @@ export class LearnerHandler implements Learner, ChannelOwner {
   }
 
   /** Whether the learner has the whole history on disk and follows this server. */
-  get isInStep(): boolean {
-    return this.phase === 'in-step' || this.phase === 'serving'
+  get isInSync(): boolean {
+    return this.phase === 'in-sync' || this.phase === 'serving'
   }
 
   /** Whether new proposals and commits are queued for the learner. */
   get isFed(): boolean {
-    return this.phase === 'syncing' || this.isInStep
+    return this.phase === 'syncing' || this.isInSync
   }
 
   get isCaughtUp(): boolean {
@@ -180,13 +180,13 @@ export class LearnerHandler implements Learner, ChannelOwner {
   }
 
   sendCommit(zxid: Zxid): void {
-    if (this.#takesCumulativeCommits) this.feed.sendCumulativeCommit(zxid)
+    if (this.#acceptsCumulativeCommits) this.feed.sendCumulativeCommit(zxid)
     else this.feed.send(PacketType.commit, zxid)
   }
 
   /** Notifies the learner that the session has moved to another server, if it supports SESSIONMOVED. */
   sendMoved(session: SessionId): void {
-    if (this.#takesMoves) this.feed.send(PacketType.sessionMoved, -1, encode(sessionId, session))
+    if (this.#acceptsMoves) this.feed.send(PacketType.sessionMoved, -1, encode(sessionId, session))
   }
 
   /**
@@ -196,7 +196,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
    */
   ping(zxid: Zxid): void {
     if (this.phase === 'serving') this.pingsSent++
-    else if (this.phase !== 'in-step' && !(this.phase === 'awaits-sync' && this.#takesEarlyPings))
+    else if (this.phase !== 'in-sync' && !(this.phase === 'awaits-sync' && this.#acceptsEarlyPings))
       return
     // Send through the queue: answers are counted, and a learner would not answer a ping that overtook UPTODATE.
     this.feed.send(PacketType.ping, zxid)
@@ -207,7 +207,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
     switch (this.phase) {
       case 'awaits-epoch':
       case 'awaits-sync':
-      case 'in-step':
+      case 'in-sync':
       case 'gone':
         return 0
       default:
@@ -220,15 +220,15 @@ export class LearnerHandler implements Learner, ChannelOwner {
    * That data includes the packets queued meanwhile: UPTODATE follows them, and many learners acknowledge nothing before UPTODATE.
    */
   noteProgress(): boolean {
-    if (this.phase === 'awaits-sync') return this.cancelImage !== undefined
+    if (this.phase === 'awaits-sync') return this.cancelSnapshot !== undefined
     const { takenBytes } = this.channel
-    const isCatchingUp = this.phase === 'syncing' || (this.isInStep && !this.feed.isLive)
+    const isCatchingUp = this.phase === 'syncing' || (this.isInSync && !this.feed.isLive)
     const isMoving = isCatchingUp && (takenBytes > this.#takenBytes || this.#isLoading)
     this.#isLoading = false
     this.#takenBytes = takenBytes
     if (!isMoving) return false
     this.lastHeardMs = this.#owner.nowMs
-    this.#watchAnew()
+    this.#restartAckTimer()
     return true
   }
 
@@ -240,7 +240,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
 
   /** A lower bound on how long the learner's oldest unacknowledged proposal has been in flight, in ms. */
   unacknowledgedMs(nowMs: number): number {
-    return this.#watched === undefined || !this.isInStep ? 0 : nowMs - this.#watched.sinceMs
+    return this.#watched === undefined || !this.isInSync ? 0 : nowMs - this.#watched.sinceMs
   }
 
   /** Ends the connection from this side. */
@@ -261,7 +261,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
         return this.#takeAckEpoch(packet)
       case 'syncing':
         return this.#takeNewLeaderAck(packet)
-      case 'in-step':
+      case 'in-sync':
       case 'serving':
         return this.#take(packet)
       default:
@@ -288,7 +288,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
   #leave(reason: string): void {
     if (this.isGone) return
     this.phase = 'gone'
-    this.cancelImage?.()
+    this.cancelSnapshot?.()
     this.feed.close()
     this.#owner.handlerLeft(this, reason)
     this.fetch?.disconnected(reason)
@@ -299,7 +299,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
       return this.dismiss(
         `its first packet has type ${type}; expected FOLLOWERINFO or OBSERVERINFO`,
       )
-    if (type === PacketType.followerInfo && this.#welcome === 'observers')
+    if (type === PacketType.followerInfo && this.#accepts === 'observers')
       return this.dismiss(
         'it sent FOLLOWERINFO to the observer master port, which accepts only observers',
       )
@@ -310,12 +310,12 @@ export class LearnerHandler implements Learner, ChannelOwner {
       return this.dismiss(`its credentials are not valid for server ${info.serverId}`)
     this.serverId = info.serverId
     this.isObserver = type === PacketType.observerInfo
-    this.isOurs = info.capabilities !== undefined
+    this.isQuorate = info.capabilities !== undefined
     const capabilities = info.capabilities ?? 0
-    this.#takesEarlyPings = (capabilities & PeerCapability.earlyPings) !== 0
-    this.#takesCumulativeCommits = (capabilities & PeerCapability.cumulative) !== 0
-    this.takesOutcomes = (capabilities & PeerCapability.outcomes) !== 0
-    this.#takesMoves = (capabilities & PeerCapability.fencesMoves) !== 0
+    this.#acceptsEarlyPings = (capabilities & PeerCapability.earlyPings) !== 0
+    this.#acceptsCumulativeCommits = (capabilities & PeerCapability.cumulative) !== 0
+    this.acceptsOutcomes = (capabilities & PeerCapability.outcomes) !== 0
+    this.#acceptsMoves = (capabilities & PeerCapability.fencesMoves) !== 0
     this.sendsHistory = (capabilities & PeerCapability.sendsHistory) !== 0
     this.isReconfigurable = (capabilities & PeerCapability.reconfigurable) !== 0
     this.acceptedEpoch = epochOf(zxid)
@@ -338,14 +338,14 @@ export class LearnerHandler implements Learner, ChannelOwner {
     // An Apache follower's log thread may acknowledge proposals before NEWLEADER is acknowledged (ZOOKEEPER-4685). They are on its disk by
     // then, but count only once the learner is in sync.
     if (counterOf(zxid) !== 0) return this.#takeAck(zxid)
-    this.phase = 'in-step'
+    this.phase = 'in-sync'
     this.channel.limit(establishedLimits)
     // Restart the timer: the learner could not acknowledge proposals during a long synchronisation.
-    this.#watchAnew()
+    this.#restartAckTimer()
     this.#owner.newLeaderAcknowledged(this, zxid)
   }
 
-  #watchAnew(): void {
+  #restartAckTimer(): void {
     if (this.#watched !== undefined)
       this.#watched = { zxid: this.#watched.zxid, sinceMs: this.#owner.nowMs }
   }

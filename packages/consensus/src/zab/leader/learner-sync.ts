@@ -10,7 +10,7 @@ export class LearnerSync {
   readonly #epoch: number
   readonly #isEstablished: () => boolean
   /** Learners for which the log on disk ended before the in-memory window began. They get snapshots. */
-  readonly #withoutLog = new Set<number>()
+  readonly #needingSnapshot = new Set<number>()
 
   /** @param isEstablished whether a quorum has the epoch's initial history */
   constructor(parts: RoleParts, epoch: number, isEstablished: () => boolean) {
@@ -26,7 +26,7 @@ export class LearnerSync {
       peerLastZxid: handler.peerLastZxid,
       window,
       isSnapshotForced: options.forceSnapshotSync,
-      checksCuts: handler.isOurs,
+      checksCuts: handler.isQuorate,
       isDiskAllowed: this.#isDiskAllowed(handler),
     })
     switch (plan.kind) {
@@ -38,20 +38,20 @@ export class LearnerSync {
         return this.#sendFromDisk(handler, plan)
       case 'snap':
         this.#report(handler, plan)
-        if (!this.#isTooEarly(handler)) return this.#sendSnapshot(handler)
+        if (!this.#shouldDelaySnapshot(handler)) return this.#sendSnapshot(handler)
         ports.clock.after(options.tickTimeMs, () => this.#sendSnapshot(handler))
     }
   }
 
   /** The log on disk had a gap for this learner, so it gets a snapshot when it reconnects. */
   logHadGap(serverId: number): void {
-    this.#withoutLog.add(serverId)
+    this.#needingSnapshot.add(serverId)
   }
 
   #isDiskAllowed({ serverId, peerLastZxid: after }: LearnerHandler): boolean {
     const { snapshotSizeFactor } = this.#parts.options
     // An empty learner gets a snapshot rather than the entire log.
-    if (snapshotSizeFactor < 0 || after <= 0 || this.#withoutLog.has(serverId)) return false
+    if (snapshotSizeFactor < 0 || after <= 0 || this.#needingSnapshot.has(serverId)) return false
     // During one fsync of this server, the others may have committed more than the window holds.
     if (this.#parts.logSync.durable < this.#parts.window.floor) return false
     const { snapshotBytes, logBytes } = this.#parts.ports.history.sizesAfter(after)
@@ -78,7 +78,7 @@ export class LearnerSync {
     if (reader === undefined) return this.#sendSnapshot(handler)
     handler.feed.send(PacketType.diff, plan.zxid)
     const last = window.floor
-    handler.feed.awaitLongPart()
+    handler.feed.awaitBulkTransfer()
     this.#sendRest(handler, last)
     handler.feed.begin({ kind: 'log', reader, last })
   }
@@ -87,9 +87,9 @@ export class LearnerSync {
    * Whether to delay the snapshot, because it may soon get a better zxid (see {@link #zxidOf}). The delay is short, because the leader may
    * need this learner to become established.
    */
-  #isTooEarly({ isOurs, peerLastZxid }: LearnerHandler): boolean {
+  #shouldDelaySnapshot({ isQuorate, peerLastZxid }: LearnerHandler): boolean {
     const { window } = this.#parts
-    return !isOurs && peerLastZxid > window.lastDelivered && !this.#isEstablished()
+    return !isQuorate && peerLastZxid > window.lastDelivered && !this.#isEstablished()
   }
 
   #sendSnapshot(handler: LearnerHandler): void {
@@ -97,19 +97,19 @@ export class LearnerSync {
     // Send nothing until the snapshot is open: it will include everything committed by then.
     handler.phase = 'awaits-sync'
     const opening = this.#parts.ports.history.openImage((image) => {
-      handler.cancelImage = undefined
+      handler.cancelSnapshot = undefined
       if (handler.isGone) image.close()
-      else this.#sendImage(handler, image)
+      else this.#sendOpenSnapshot(handler, image)
     })
     if (handler.phase === 'awaits-sync' && !handler.isGone)
-      handler.cancelImage = () => opening.cancel()
+      handler.cancelSnapshot = () => opening.cancel()
   }
 
-  #sendImage(handler: LearnerHandler, image: StateImage): void {
+  #sendOpenSnapshot(handler: LearnerHandler, image: StateImage): void {
     handler.feed.send(PacketType.snap, this.#zxidOf(image, handler))
-    handler.feed.awaitLongPart()
+    handler.feed.awaitBulkTransfer()
     this.#sendRest(handler, image.zxid)
-    handler.feed.begin({ kind: 'image', image, hasTail: handler.takesOutcomes })
+    handler.feed.begin({ kind: 'image', image, hasTail: handler.acceptsOutcomes })
   }
 
   /**
@@ -117,8 +117,8 @@ export class LearnerSync {
    * server, the snapshot is labelled with the start of this epoch, which is after all those entries, as an Apache leader does. Until this
    * leader is established, that label would claim too much: another leader could still start with a different history.
    */
-  #zxidOf({ zxid }: StateImage, { isOurs, peerLastZxid }: LearnerHandler): Zxid {
-    return isOurs || peerLastZxid <= zxid || !this.#isEstablished()
+  #zxidOf({ zxid }: StateImage, { isQuorate, peerLastZxid }: LearnerHandler): Zxid {
+    return isQuorate || peerLastZxid <= zxid || !this.#isEstablished()
       ? zxid
       : Math.max(zxid, makeZxid(this.#epoch, 0))
   }
@@ -133,10 +133,10 @@ export class LearnerSync {
     for (const proposal of window.deliveredAfter(after)) handler.feed.sendCommitted(proposal)
     handler.syncedTo = window.lastDelivered
     handler.beginPhase('syncing')
-    if (handler.isOurs) this.#sendOutstanding(handler)
+    if (handler.isQuorate) this.#sendOutstanding(handler)
     const membership = purePlatform.utf8Encode(ports.memberships.lastSeen.text)
     handler.feed.send(PacketType.newLeader, makeZxid(this.#epoch, 0), membership)
-    if (!handler.isOurs) this.#sendOutstanding(handler)
+    if (!handler.isQuorate) this.#sendOutstanding(handler)
   }
 
   #sendOutstanding(handler: LearnerHandler): void {

@@ -13,7 +13,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
-import { type HandlerOwner, LearnerHandler, type Welcome } from './learner-handler.ts'
+import { type HandlerOwner, LearnerHandler, type AcceptedPeers } from './learner-handler.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import { isMember, nonMembersMax, unidentifiedMax } from '../../parts/peer-limits.ts'
 import type { RoleParts } from '../role-parts.ts'
@@ -43,11 +43,11 @@ export class ServedLearners {
   /** Whether the server follows, and is in sync. */
   hasFollower(serverId: number): boolean {
     for (const handler of this.#handlers)
-      if (handler.serverId === serverId && handler.isInStep && !handler.isObserver) return true
+      if (handler.serverId === serverId && handler.isInSync && !handler.isObserver) return true
     return false
   }
 
-  accept(link: PeerLink, welcome: Welcome): PeerLinkListener {
+  accept(link: PeerLink, accepts: AcceptedPeers): PeerLinkListener {
     const unknown = Array.from(this.#handlers).filter(({ phase }) => phase === 'connected')
     if (unknown.length >= unidentifiedMax)
       unknown[0]?.dismiss(
@@ -56,7 +56,7 @@ export class ServedLearners {
     const handler = new LearnerHandler({
       link,
       owner: this.#owner,
-      welcome,
+      accepts,
       queueBytesMax: this.#parts.options.learnerQueueBytesMax,
     })
     this.#handlers.add(handler)
@@ -74,7 +74,7 @@ export class ServedLearners {
       for (const other of this.#handlers)
         if (other !== handler && other.serverId === handler.serverId)
           other.dismiss('it has opened a new connection')
-      if (this.#strangerCount > nonMembersMax)
+      if (this.#nonMemberCount > nonMembersMax)
         handler.dismiss('too many connected learners are not members of the ensemble')
     }
     return !handler.isGone
@@ -157,7 +157,7 @@ export class ServedLearners {
     for (const handler of this.#handlers) handler.dismiss(reason)
   }
 
-  get #strangerCount(): number {
+  get #nonMemberCount(): number {
     const { memberships } = this.#parts.ports
     return [...this.#handlers].filter(
       ({ serverId }) => serverId !== -1 && !isMember(memberships, serverId),

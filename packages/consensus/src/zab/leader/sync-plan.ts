@@ -42,7 +42,7 @@ export function planSync(situation: SyncSituation): SyncPlan {
   const max = window.lastDelivered
   if (situation.isSnapshotForced || peer < 0) return snap
   if (peer === max) return { kind: 'diff', zxid: peer, sendAfter: peer }
-  if (peer > max) return planCut(situation, max)
+  if (peer > max) return planTruncation(situation, max)
   if (peer >= window.floor) return planFromWindow(situation)
   return situation.isDiskAllowed ? { kind: 'diff-from-disk', zxid: max, sendAfter: peer } : snap
 }
@@ -52,7 +52,7 @@ export function planSync(situation: SyncSituation): SyncPlan {
  * truncation point, and would then believe that it has a transaction that it lacks. Quorate sends a snapshot unless the learner checks the
  * truncation point.
  */
-function planCut({ peerLastZxid: peer, checksCuts }: SyncSituation, max: Zxid): SyncPlan {
+function planTruncation({ peerLastZxid: peer, checksCuts }: SyncSituation, max: Zxid): SyncPlan {
   if (isNewEpoch(peer) || (epochOf(peer) !== epochOf(max) && !checksCuts)) return snap
   return { kind: 'trunc', zxid: max, sendAfter: max }
 }

@@ -1,11 +1,11 @@
 /** A learner's connection to its leader or observer master: dialling, pausing for the disk, and noticing silence. */
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import { LeaderSilence, type SilentLeader } from '../../parts/leader-silence.ts'
+import { LeaderSilence, type LeaderPhase } from '../../parts/leader-silence.ts'
 import { type ChannelOwner, PacketChannel } from '../../parts/packet-channel.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
-import { spreadMs } from './fleet-spread.ts'
+import { observerJitterMs } from './observer-jitter.ts'
 import { LeaderDialler } from './leader-dialler.ts'
 import { introduceLearner } from './learner-introduction.ts'
 import type { MasterRotation } from './master-rotation.ts'
@@ -18,7 +18,7 @@ export interface LeaderConnectionParts {
   /** Set for an observer that may be served by an observer master. */
   readonly masters: MasterRotation | undefined
   readonly owner: ChannelOwner
-  readonly silenceKind: () => SilentLeader
+  readonly leaderPhase: () => LeaderPhase
   readonly opened: () => void
   readonly failed: (code: LogCode, reason: string) => void
 }
@@ -34,14 +34,14 @@ export class LeaderConnection {
 
   constructor(parts: LeaderConnectionParts) {
     this.#parts = parts
-    const { role, life, silenceKind, failed } = parts
+    const { role, life, leaderPhase, failed } = parts
     this.silence = new LeaderSilence({
       life,
       clock: role.ports.clock,
       options: role.options,
-      leader: silenceKind,
+      leader: leaderPhase,
       receivedBytes: () => this.channel?.receivedBytes ?? 0,
-      isDeaf: () => this.isBusy || this.channel === undefined,
+      isInputPaused: () => this.isBusy || this.channel === undefined,
       lasted: (limitMs) =>
         failed('LEADER_SILENT', `received nothing from server ${this.peerId} for ${limitMs} ms`),
     })
@@ -59,7 +59,7 @@ export class LeaderConnection {
   dial(): void {
     const { role, life, leaderId, masters, isObserver, failed } = this.#parts
     const { serverId, observerReconnectDelayMs, tickTimeMs } = role.options
-    const leaderDelayMs = isObserver ? spreadMs(serverId, observerReconnectDelayMs) : 0
+    const leaderDelayMs = isObserver ? observerJitterMs(serverId, observerReconnectDelayMs) : 0
     this.#dialler = new LeaderDialler(
       { ports: role.ports, life, leaderId, masters, leaderDelayMs, tickTimeMs },
       {
@@ -72,9 +72,9 @@ export class LeaderConnection {
   }
 
   /** The connection ended before the peer had sent an epoch. The dialler decides whether to try again. */
-  turnedAway(reason: string): void {
+  rejected(reason: string): void {
     this.channel = undefined
-    this.#dialler!.turnedAway(reason)
+    this.#dialler!.rejected(reason)
   }
 
   close(): void {

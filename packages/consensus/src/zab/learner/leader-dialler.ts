@@ -73,10 +73,10 @@ export class LeaderDialler {
    * The peer has closed the connection without sending anything, which counts as a failed attempt. A leader does this if it does not lead
    * yet. A master that closes at once serves no observers; one that closes later was itself waiting for the leader.
    */
-  turnedAway(reason: string): void {
+  rejected(reason: string): void {
     const { leaderId, masters, tickTimeMs, ports } = this.#parts
     const keptMs = ports.clock.nowMs - this.#openedAtMs
-    if (this.#peerId !== leaderId && keptMs >= tickTimeMs) masters?.kept(true)
+    if (this.#peerId !== leaderId && keptMs >= tickTimeMs) masters?.accepted(true)
     this.#isOver = false
     this.#failed(reason)
   }

@@ -23,9 +23,9 @@ export interface LearnedHistoryOwner {
   sendAck(zxid: Zxid): void
   /**
    * The leader has sent something invalid.
-   * @param hasHole whether the leader skipped transactions that this server lacks
+   * @param hasGap whether the leader skipped transactions that this server lacks
    */
-  broken(code: LogCode, reason: string, hasHole?: boolean): void
+  broken(code: LogCode, reason: string, hasGap?: boolean): void
 }
 
 export class LearnedHistory {
@@ -63,7 +63,7 @@ export class LearnedHistory {
         `proposal ${hex(zxid)} contains ${own === undefined ? 'no transaction' : `transaction ${hex(own)}`}`,
       )
     const text = membershipTextIn(bytes, start, end)
-    if (text !== undefined && !this.#isTaken(text)) return
+    if (text !== undefined && !this.#acceptMembership(text)) return
     ports.history.append(window.push(zxid, bytes, start, end))
     this.waitingBytes += end - start
     ports.host.requestTurnEnd()
@@ -136,7 +136,7 @@ export class LearnedHistory {
    * Records a membership that the leader has proposed. It counts in elections from now on, and may soon become active.
    * @returns undefined if reconfiguration is disabled, or if the text cannot be parsed, which is reported to the owner
    */
-  see(text: string): Membership | undefined {
+  recordProposed(text: string): Membership | undefined {
     const { ports, options } = this.#parts
     if (!options.reconfigEnabled) return undefined
     try {
@@ -166,17 +166,17 @@ export class LearnedHistory {
   }
 
   /** @returns false if the proposed membership is needed but cannot be parsed */
-  #isTaken(text: string): boolean {
+  #acceptMembership(text: string): boolean {
     if (!this.#parts.options.reconfigEnabled) return true
-    this.#putLastInForce()
-    return this.see(text) !== undefined
+    this.#activatePrevious()
+    return this.recordProposed(text) !== undefined
   }
 
   /**
    * A leader proposes a membership only when the previous one is active. This server may have missed that activation while it waited to be
    * synchronised, and the new proposal may be lost. With a still older membership, this server could then elect a second leader.
    */
-  #putLastInForce(): void {
+  #activatePrevious(): void {
     const { ports, activated } = this.#parts
     const { committed, lastSeen } = ports.memberships
     const isInState = membershipInNode(ports.history.membershipText)?.version === lastSeen.version

@@ -8,7 +8,7 @@
  */
 import type { Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
-import { followHistory } from '../history-membership.ts'
+import { alignMembershipWithHistory } from '../history-membership.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { StateReceiver } from '../../engine/engine-ports.ts'
 
@@ -21,7 +21,7 @@ export interface LearnedStateOwner {
   hold(): void
   release(): void
   /** Reconnects to ask for a snapshot: {@link LearnedState.needsSnapshot}. */
-  startAnew(): void
+  reconnect(): void
   broken(code: LogCode, reason: string): void
   /** Tells the leader that this server is still loading its state. */
   keepAlive?(): void
@@ -32,7 +32,7 @@ export class LearnedState {
   readonly #owner: LearnedStateOwner
   #receiver: StateReceiver | undefined
   #needsSnapshot = false
-  #hadHole = false
+  #hadGap = false
   #keptAliveAtMs = 0
 
   constructor(parts: RoleParts, owner: LearnedStateOwner) {
@@ -46,7 +46,7 @@ export class LearnedState {
   }
 
   /** Handles TRUNC. */
-  cut(zxid: Zxid): void {
+  truncate(zxid: Zxid): void {
     const { history } = this.#parts.ports
     this.#owner.busy(
       (done) =>
@@ -60,7 +60,7 @@ export class LearnedState {
           () => this.#loadProgressed(),
         ),
       () => {
-        if (this.#needsSnapshot) this.#owner.startAnew()
+        if (this.#needsSnapshot) this.#owner.reconnect()
       },
     )
   }
@@ -70,15 +70,15 @@ export class LearnedState {
    * to serve, and a learner that asks for a snapshot does not count towards a new epoch.
    * @returns false if this was already tried and did not help
    */
-  fillHole(code: LogCode, reason: string): boolean {
-    if (this.#hadHole) return false
-    this.#hadHole = true
+  recoverFromGap(code: LogCode, reason: string): boolean {
+    if (this.#hadGap) return false
+    this.#hadGap = true
     this.#needsSnapshot = true
     const { ports, logSync } = this.#parts
     ports.report({ level: 'warn', code, message: reason })
     this.#owner.busy(
       (done) => logSync.flush(done),
-      () => this.#owner.startAnew(),
+      () => this.#owner.reconnect(),
     )
     return true
   }
@@ -144,6 +144,6 @@ export class LearnedState {
     const { ports, options, window, logSync } = this.#parts
     window.reset(ports.history.recent, ports.history.lastZxid)
     logSync.reset()
-    if (options.reconfigEnabled) followHistory(ports)
+    if (options.reconfigEnabled) alignMembershipWithHistory(ports)
   }
 }

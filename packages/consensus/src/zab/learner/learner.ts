@@ -15,7 +15,7 @@ import type { LearnerHandler } from '../leader/learner-handler.ts'
 import { HistoryPackets } from './history-packets.ts'
 import { LeaderConnection } from './leader-connection.ts'
 import { LearnedEpoch } from './learned-epoch.ts'
-import type { SilentLeader } from '../../parts/leader-silence.ts'
+import type { LeaderPhase } from '../../parts/leader-silence.ts'
 import { LearnedHistory } from './learned-history.ts'
 import { LearnedMembership } from './learned-membership.ts'
 import { LearnedState } from './learned-state.ts'
@@ -33,7 +33,7 @@ import { RoleLife } from '../../parts/role-life.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { LearnerView } from '../../engine/engine.ts'
 
-type Phase = 'connecting' | 'awaits-epoch' | 'awaits-sync' | 'synchronising' | 'in-step' | 'serving'
+type Phase = 'connecting' | 'awaits-epoch' | 'awaits-sync' | 'synchronising' | 'in-sync' | 'serving'
 
 /** The most transaction bytes that may wait for the disk before reading from the leader pauses. */
 const catchingUpBytesMax = 8 * 1_048_576
@@ -87,8 +87,8 @@ export class Learner implements ChannelOwner {
           this.#epoch.leaderHas(PeerCapability.reconfigurable) && !parts.options.isDiskless
         if (!isObserver || showsProgress) this.#connection.channel?.send(PacketType.ack, zxid)
       },
-      broken: (code, reason, hasHole = false) => {
-        if (!hasHole || this.#phase !== 'synchronising' || !this.#state.fillHole(code, reason))
+      broken: (code, reason, hasGap = false) => {
+        if (!hasGap || this.#phase !== 'synchronising' || !this.#state.recoverFromGap(code, reason))
           this.#end(code, reason)
       },
     })
@@ -96,7 +96,7 @@ export class Learner implements ChannelOwner {
       busy: (operation, then) => this.#connection.busy(operation, then),
       hold: () => this.#connection.channel?.hold(),
       release: () => this.#connection.channel?.release(),
-      startAnew: () => this.#reconnect(),
+      reconnect: () => this.#reconnect(),
       keepAlive: () => {
         // An Apache leader, which announces no capabilities, would mistake it for the ACK of NEWLEADER.
         if (this.#epoch.isLeaderQuorate)
@@ -191,7 +191,7 @@ export class Learner implements ChannelOwner {
       isObserver: this.#isObserver,
       masters: this.#masters,
       owner: this,
-      silenceKind: () => this.#silenceKind,
+      leaderPhase: () => this.#leaderPhase,
       opened: () => (this.#phase = 'awaits-epoch'),
       failed: (code, reason) => this.#end(code, reason),
     })
@@ -229,7 +229,7 @@ export class Learner implements ChannelOwner {
       case 'awaits-sync':
         return this.#takeSync(packet)
       case 'synchronising':
-      case 'in-step':
+      case 'in-sync':
         return this.#takeWhileSynchronising(packet)
       case 'serving':
         return this.#takeWhileServing(packet)
@@ -249,15 +249,15 @@ export class Learner implements ChannelOwner {
 
   channelClosed(reason: string): void {
     // Servers do not decide at the same moment. A learner that connects before the leader knows that it leads tries again.
-    if (this.#phase === 'awaits-epoch') return this.#turnedAway(reason)
+    if (this.#phase === 'awaits-epoch') return this.#rejected(reason)
     if (this.#sender?.isComplete === true)
       return this.#end('HISTORY_SENT', `sent this server's history to server ${this.peerId}`)
     this.#end('LEADER_LOST', `the connection to server ${this.peerId} closed: ${reason}`)
   }
 
-  #turnedAway(reason: string): void {
+  #rejected(reason: string): void {
     this.#phase = 'connecting'
-    this.#connection.turnedAway(reason)
+    this.#connection.rejected(reason)
   }
 
   outputAppeared(): void {
@@ -274,9 +274,9 @@ export class Learner implements ChannelOwner {
     // The master may follow a leader that the others have since abandoned, so try another peer.
     if (this.#epoch.value < accepted && this.#connection.isAtMaster) {
       this.#connection.channel?.close()
-      return this.#turnedAway(`it follows the leader of the older epoch ${this.#epoch.value}`)
+      return this.#rejected(`it follows the leader of the older epoch ${this.#epoch.value}`)
     }
-    this.#masters?.kept(this.#connection.isAtMaster)
+    this.#masters?.accepted(this.#connection.isAtMaster)
     // Compatibility: an Apache observer also rejects an older epoch, for as long as that leader leads. But an accepted epoch only restricts
     // votes, and an observer has none: it stops observing before a membership gives it one.
     if (this.#epoch.value < accepted && !this.#isObserver)
@@ -304,7 +304,7 @@ export class Learner implements ChannelOwner {
         return this.#report('DIFF', zxid)
       case PacketType.trunc:
         this.#report('TRUNC', zxid)
-        return this.#state.cut(zxid)
+        return this.#state.truncate(zxid)
       case PacketType.snap:
         this.#report('SNAP', zxid)
         this.#state.begin(zxid)
@@ -316,7 +316,7 @@ export class Learner implements ChannelOwner {
   }
 
   #takeWhileSynchronising(packet: ReceivedPacket): void {
-    if (this.#packets.take(packet)) return this.#boundLog()
+    if (this.#packets.take(packet)) return this.#limitBacklog()
     switch (packet.type) {
       case PacketType.newLeader:
         return this.#takeNewLeader(packet)
@@ -329,7 +329,7 @@ export class Learner implements ChannelOwner {
   }
 
   /** A learner that is catching up pauses input until its disk is done. A serving one cannot: its clients are better off elsewhere. */
-  #boundLog(): void {
+  #limitBacklog(): void {
     const { waitingBytes } = this.#history
     if (waitingBytes <= catchingUpBytesMax || this.#connection.isBusy || this.#life.isOver) return
     const { logSync, options } = this.#parts
@@ -349,17 +349,19 @@ export class Learner implements ChannelOwner {
       )
     this.#isLeaderBefore35 = start < 0
     if (start >= 0 && end > start) {
-      this.#membership.announced = this.#history.see(purePlatform.utf8Decode(bytes, start, end))
+      this.#membership.announced = this.#history.recordProposed(
+        purePlatform.utf8Decode(bytes, start, end),
+      )
       if (this.#life.isOver) return
     }
     this.#epoch.acceptHistory(() => {
-      this.#phase = 'in-step'
+      this.#phase = 'in-sync'
       this.#history.acknowledgeFrom(this.#parts.window.lastDelivered)
     })
   }
 
   #serve(): void {
-    if (this.#phase !== 'in-step') return this.#unexpected(PacketType.upToDate)
+    if (this.#phase !== 'in-sync') return this.#unexpected(PacketType.upToDate)
     const { ports, established } = this.#parts
     this.#connection.channel?.send(PacketType.ack, makeZxid(this.#epoch.value, 0))
     if (!this.#membership.upToDate()) return
@@ -405,7 +407,7 @@ export class Learner implements ChannelOwner {
   // Broadcast.
 
   #takeWhileServing(packet: ReceivedPacket): void {
-    if (this.#packets.take(packet)) return this.#boundLog()
+    if (this.#packets.take(packet)) return this.#limitBacklog()
     const { type, zxid, bytes, start, end } = packet
     switch (type) {
       case PacketType.ping:
@@ -436,11 +438,11 @@ export class Learner implements ChannelOwner {
   #ticked(): void {
     this.#observerMaster?.ticked(this.#hasEpoch)
     this.#sender?.ticked()
-    this.#connection.silence.look()
+    this.#connection.silence.check()
   }
 
-  get #silenceKind(): SilentLeader {
-    if (this.#phase !== 'serving') return 'beginning'
+  get #leaderPhase(): LeaderPhase {
+    if (this.#phase !== 'serving') return 'starting'
     const isSteady = this.#epoch.leaderHas(PeerCapability.steadyPings)
     return isSteady ? 'pinging-steadily' : 'serving'
   }

@@ -23,7 +23,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { ForwardedRequest, LearnerHost, LearnerTerm } from '../../engine/terms.ts'
-import { type Asker, Askers } from '../leader/askers.ts'
+import { type RequestOrigin, RequestOrigins } from './request-origins.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
 import type { PacketChannel } from '../../parts/packet-channel.ts'
 
@@ -45,13 +45,13 @@ export class LearningTerm implements LearnerTerm {
   readonly isLeaderBefore35: boolean
   host: LearnerHost | undefined
   readonly #parts: LearningTermParts
-  readonly #askers: Askers
+  readonly #origins: RequestOrigins
   /** The observers' sessions that were active since the last report to the leader, with their timeouts in ms. */
-  readonly #touchedBeyond = new Map<SessionId, number>()
+  readonly #observerTouches = new Map<SessionId, number>()
 
   constructor(parts: LearningTermParts) {
     this.#parts = parts
-    this.#askers = new Askers(parts.servesObservers)
+    this.#origins = new RequestOrigins(parts.servesObservers)
     this.role = parts.role
     this.epoch = parts.epoch
     this.leaderId = parts.leaderId
@@ -69,61 +69,61 @@ export class LearningTerm implements LearnerTerm {
   }
 
   sync(request: ForwardedRequest): void {
-    this.#askers.syncAsked('self')
+    this.#origins.syncAsked('self')
     this.forward({ ...request, type: OpCode.sync })
   }
 
   revalidate(session: SessionId, timeoutMs: number): void {
-    this.#askers.revalidationAsked(session, { asker: 'self', timeoutMs })
+    this.#origins.revalidationAsked(session, { origin: 'self', timeoutMs })
     this.#revalidate(session, timeoutMs)
   }
 
   // Requests from observers.
 
   forwardFor(observer: LearnerHandler, request: ForwardedRequest): void {
-    if (request.type === OpCode.sync) this.#askers.syncAsked(observer)
+    if (request.type === OpCode.sync) this.#origins.syncAsked(observer)
     this.#forward(observer, request)
   }
 
   revalidateFor(observer: LearnerHandler, session: SessionId, timeoutMs: number): void {
-    this.#askers.revalidationAsked(session, { asker: observer, timeoutMs })
+    this.#origins.revalidationAsked(session, { origin: observer, timeoutMs })
     this.#revalidate(session, timeoutMs)
   }
 
   /** A transaction that ends a session was delivered. */
   sessionEnded(session: SessionId): void {
-    this.#askers.forgetPlace(session)
+    this.#origins.forgetLocation(session)
   }
 
   observerTouched(session: SessionId, timeoutMs: number): void {
-    this.#touchedBeyond.set(session, timeoutMs)
+    this.#observerTouches.set(session, timeoutMs)
   }
 
   // Messages from the leader.
 
   takeSync(): void {
-    const asker = this.#askers.syncAnswered()
-    if (asker === 'self') this.host?.syncAnswered()
-    else if (asker?.isGone === false) asker.feed.send(PacketType.sync, 0)
+    const origin = this.#origins.syncAnswered()
+    if (origin === 'self') this.host?.syncAnswered()
+    else if (origin?.isGone === false) origin.feed.send(PacketType.sync, 0)
   }
 
   /**
    * Compatibility: an Apache observer master may let a request execute although its session has moved to another of its observers, or to
-   * the master. Quorate substitutes a request that must fail, so that the asker still gets its answers in order. A Quorate observer is told
+   * the master. Quorate substitutes a request that must fail, so that the origin still gets its answers in order. A Quorate observer is told
    * the reason, and its client reconnects. An Apache observer returns BadArguments to its client.
    */
-  #forward(asker: Asker, request: ForwardedRequest): void {
+  #forward(origin: RequestOrigin, request: ForwardedRequest): void {
     const { channel } = this.#parts
     if (channel.isOver) return
     const { session, type, identities } = request
     // A local session is being upgraded to a global one.
-    if (type === OpCode.createSession) this.#askers.forgetPlace(session)
-    const isInPlace = type === OpCode.sync || this.#askers.isAt(session, asker)
-    const sent = isInPlace ? request : { ...request, type: OpCode.delete, body: rootDelete }
+    if (type === OpCode.createSession) this.#origins.forgetLocation(session)
+    const isAtOrigin = type === OpCode.sync || this.#origins.isAt(session, origin)
+    const sent = isAtOrigin ? request : { ...request, type: OpCode.delete, body: rootDelete }
     writeRequestPacket(channel.writer, sent, identities)
-    if (isInPlace) return
-    if (asker === 'self') this.host?.sessionMoved(session)
-    else if (!asker.isGone) asker.sendMoved(session)
+    if (isAtOrigin) return
+    if (origin === 'self') this.host?.sessionMoved(session)
+    else if (!origin.isGone) origin.sendMoved(session)
   }
 
   #revalidate(session: SessionId, timeoutMs: number): void {
@@ -141,10 +141,10 @@ export class LearningTerm implements LearnerTerm {
     const { writer } = channel
     const begun = beginQuorumPacket(writer, PacketType.ping, zxid)
     const touch = (session: SessionId, timeoutMs: number): void =>
-      writeTouch(writer, session, this.#askers.timeoutMsOf(session, timeoutMs))
+      writeTouch(writer, session, this.#origins.timeoutMsOf(session, timeoutMs))
     this.host?.takeTouches(touch)
-    for (const [session, timeoutMs] of this.#touchedBeyond) touch(session, timeoutMs)
-    this.#touchedBeyond.clear()
+    for (const [session, timeoutMs] of this.#observerTouches) touch(session, timeoutMs)
+    this.#observerTouches.clear()
     endQuorumPacket(writer, begun)
   }
 
@@ -158,10 +158,10 @@ export class LearningTerm implements LearnerTerm {
   takeRevalidation(bytes: Uint8Array, start: number, end: number): void {
     const reply = revalidationReply.decode(new JuteReader(bytes, Math.max(start, 0), end))
     const { session, isValid } = reply
-    const asker = this.#askers.revalidated(session, isValid)
-    if (asker === 'self') this.host?.revalidated(session, isValid)
-    else if (asker?.isGone === false)
-      asker.feed.send(PacketType.revalidate, -1, encode(revalidationReply, reply))
+    const origin = this.#origins.revalidated(session, isValid)
+    if (origin === 'self') this.host?.revalidated(session, isValid)
+    else if (origin?.isGone === false)
+      origin.feed.send(PacketType.revalidate, -1, encode(revalidationReply, reply))
   }
 }
 

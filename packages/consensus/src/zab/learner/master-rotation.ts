@@ -15,7 +15,7 @@ export class MasterRotation {
   readonly #serverId: number
   readonly #memberships: MembershipStore
   #next: number
-  #asksLeader = false
+  #prefersLeader = false
   #searchDelayMs = searchDelayMsMin
 
   constructor(serverId: number, memberships: MembershipStore) {
@@ -28,18 +28,18 @@ export class MasterRotation {
   next(leaderId: number): number | undefined {
     const { voterIds } = this.#memberships.committed.quorums
     const masters = voterIds.filter((id) => id !== leaderId && id !== this.#serverId)
-    if (this.#asksLeader || masters.length === 0) return undefined
+    if (this.#prefersLeader || masters.length === 0) return undefined
     return masters[this.#next++ % masters.length]
   }
 
   /** A master or the leader has accepted the observer, or a master kept it waiting until that master lost its leader. */
-  kept(isByMaster: boolean): void {
-    this.#asksLeader = isByMaster
+  accepted(isByMaster: boolean): void {
+    this.#prefersLeader = isByMaster
   }
 
   /** The observer is in sync. @param isByMaster false if the leader serves it */
   served(isByMaster: boolean): void {
-    this.#asksLeader = false
+    this.#prefersLeader = false
     if (isByMaster) this.#searchDelayMs = searchDelayMsMin
   }
 

@@ -7,7 +7,7 @@
  */
 import { epochOf, PacketType, type Zxid } from '@quorate/protocol'
 import type { Dialling, PeerLinkListener } from '../../engine/peer-link.ts'
-import { spreadMs } from './fleet-spread.ts'
+import { observerJitterMs } from './observer-jitter.ts'
 import type { MasterRotation } from './master-rotation.ts'
 import {
   type ChannelOwner,
@@ -38,7 +38,7 @@ export class MasterSearch {
 
   constructor(parts: MasterSearchParts) {
     this.#parts = parts
-    this.#lookLater()
+    this.#scheduleProbe()
   }
 
   end(): void {
@@ -49,15 +49,15 @@ export class MasterSearch {
   }
 
   /** The delay is jittered, so that observers that reached the leader together leave it one by one. */
-  #lookLater(): void {
+  #scheduleProbe(): void {
     const { life, masters, serverId } = this.#parts
     const { searchDelayMs } = masters
-    life.after(searchDelayMs + spreadMs(serverId, searchDelayMs), () => this.#look())
+    life.after(searchDelayMs + observerJitterMs(serverId, searchDelayMs), () => this.#probe())
   }
 
-  #look(): void {
+  #probe(): void {
     const { ports, masters, leaderId, life, answerMs } = this.#parts
-    this.#lookLater()
+    this.#scheduleProbe()
     const masterId = masters.next(leaderId)
     if (masterId === undefined) return
     this.#dialling = ports.dialMaster(masterId, {

@@ -20,6 +20,7 @@ import {
   txnType,
   type Zxid,
 } from '@quorate/protocol'
+import type { LearnerView } from '../../engine/engine.ts'
 import type { ForwardedRequest, Proposal } from '../../engine/terms.ts'
 import type { PeerLink, PeerLinkListener } from '../../engine/peer-link.ts'
 import type { HandlerOwner, LearnerHandler } from '../leader/learner-handler.ts'
@@ -88,7 +89,7 @@ export class ObserverMaster implements HandlerOwner {
 
   /** @param hasEpoch whether the leader had a quorum to begin its epoch with */
   ticked(hasEpoch: boolean): void {
-    if (!hasEpoch) this.#sendOn()
+    if (!hasEpoch) this.#dismissWaiting()
     this.#learners.ticked(this.#parts.window.lastDelivered, () => {})
   }
 
@@ -158,7 +159,7 @@ export class ObserverMaster implements HandlerOwner {
   /**
    * Dismisses observers that have waited for a tick. The leader may need one as a voter of a pending configuration that it has not seen.
    */
-  #sendOn(): void {
+  #dismissWaiting(): void {
     const { tickTimeMs } = this.#parts.options
     for (const handler of this.#learners.handlers)
       if (handler.phase === 'awaits-epoch' && this.nowMs - handler.lastHeardMs >= tickTimeMs)

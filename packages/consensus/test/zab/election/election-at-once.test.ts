@@ -1,4 +1,4 @@
-/** An election that does not wait for something better when nobody is left who could bring it. */
+/** An election that does not wait for a better vote when no voter is left to send one. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
@@ -23,7 +23,7 @@ function elect(world: ElectionWorld, ids: readonly number[]): void {
   world.run(300)
 }
 
-test('when all voters propose the same nobody waits', () => {
+test('when all voters agree, none of them waits', () => {
   const world = worldOf([1, 2, 3])
   for (const id of [1, 2, 3]) world.start(id)
   world.run(5)
@@ -55,7 +55,7 @@ test('servers that have just been started wait for those that refuse connections
   assert.deepEqual(statesOf(world, [1, 2, 3]), ['following', 'following', 'leading'])
 })
 
-test('when the leader is killed the others have another one within a few ms, whoever of them sees it first', () => {
+test('when the leader is killed the others have another one within a few ms, whichever of them notices first', () => {
   for (const first of [1, 2]) {
     const world = worldOf([1, 2, 3])
     for (const id of [1, 2, 3]) world.start(id)
@@ -93,7 +93,7 @@ test('a refusal of an earlier round does not count, nor one of a voter that was 
   }
 })
 
-test('who has no vote is not waited for and its refusal is of no account', () => {
+test('a non-voter is not waited for, and its refusal is ignored', () => {
   const world = worldOf([1, 2, 3], { isRefusing: false })
   elect(world, [1, 2, 3])
   world.crash(3)
@@ -103,7 +103,7 @@ test('who has no vote is not waited for and its refusal is of no account', () =>
   assert.deepEqual(statesOf(world, [1, 2]), ['looking', 'looking'])
 })
 
-test('a connection that ends takes no proposal along for good: it is told once more in the round', () => {
+test('a proposal that may have been lost with a connection is resent once per round', () => {
   const sent: string[] = []
   const world = worldOf([1, 2, 3], {
     isRefusing: false,
@@ -115,7 +115,7 @@ test('a connection that ends takes no proposal along for good: it is told once m
   assert.deepEqual(sent, ['1>3', '3>1'])
 })
 
-test('who votes by two memberships waits for the voters of both', () => {
+test('a server with a pending membership waits for the voters of both', () => {
   const world = worldOf([1, 2, 3])
   const proposed = membershipOf({ voters: [1, 2, 3, 4, 5], version: 100 })
   for (const id of [1, 2, 3]) world.server(id).lastSeen = proposed
@@ -130,7 +130,7 @@ test('who votes by two memberships waits for the voters of both', () => {
   assert.deepEqual(statesOf(world, [1, 2, 3]), ['following', 'following', 'leading'])
 })
 
-test('of those that are up all elect the same, whoever is down, without a wait', () => {
+test('all running servers elect the same leader without waiting, whichever servers are down', () => {
   const downs = fc.integer({ min: 3, max: 7 }).chain((count) =>
     fc.tuple(
       fc.constant(count),

@@ -37,7 +37,7 @@ function leadersHeard(wire: Wire, id: number): readonly number[] {
   return wire.port(id).heard.map(({ notification }) => notification.leader)
 }
 
-test('whoever begins, the connection that the larger id dials is the one that lasts', () => {
+test('whichever server dials first, the connection from the higher ID is kept', () => {
   for (const [first, second] of [
     [1, 2],
     [2, 1],
@@ -109,7 +109,7 @@ test('nothing is dialled without a notification to send', () => {
   )
 })
 
-test('one attempt per peer is under way at a time', () => {
+test('one attempt per peer is in flight at a time', () => {
   const wire = wireOf([1, 3])
   wire.silent.add(1)
   for (let count = 0; count < 5; count++) wire.port(3).connections.send(1, vote(count))
@@ -151,7 +151,7 @@ test('ZOOKEEPER-3188: where several addresses are enabled, the initial message h
   )
 })
 
-test('ZOOKEEPER-3188: who says several addresses is understood by servers that say one, and called back at all', () => {
+test('ZOOKEEPER-3188: a server that advertises several addresses is understood by servers that advertise one, and is called back at all of them', () => {
   const wire = wireOf([5], [5])
   const caller = wire.connect(5)
   const addresses = [
@@ -165,7 +165,7 @@ test('ZOOKEEPER-3188: who says several addresses is understood by servers that s
   assert.deepEqual(wire.dials[0].addresses, addresses)
 })
 
-test('ZOOKEEPER-2164: who has the smaller id is called back where it says that it listens', () => {
+test('ZOOKEEPER-2164: the server with the lower ID is called back at its advertised address', () => {
   const wire = wireOf([5], [5])
   const caller = wire.connect(5)
   writeHex(caller, helloOf(4, 7777))
@@ -207,7 +207,7 @@ function halfOpen(): { readonly wire: Wire; readonly old: WireLink } {
   return { wire, old }
 }
 
-test('a rebooted peer’s dial replaces the connection that it has lost without a word', () => {
+test('a rebooted peer’s dial replaces the connection that it has silently lost', () => {
   for (const rebooted of [1, 2]) {
     const { wire, old } = halfOpen()
     wire.reboot(rebooted, { voters: [1, 2] })
@@ -220,7 +220,7 @@ test('a rebooted peer’s dial replaces the connection that it has lost without 
   }
 })
 
-test('who says nothing on a connection for long, though told again and again, is connected with anew', () => {
+test('a peer that stays silent through repeated notifications is dialled again', () => {
   for (const teller of [1, 2]) {
     const { wire } = halfOpen()
     const { connections } = wire.port(teller)
@@ -239,7 +239,7 @@ test('who says nothing on a connection for long, though told again and again, is
   }
 })
 
-test('a peer that answers keeps its connection, however long it is told', () => {
+test('a peer that answers keeps its connection, however many notifications it is sent', () => {
   const wire = wireOf([1, 2])
   wire.port(1).onReceived = (from) => wire.port(1).connections.send(from, vote(1))
   for (let count = 0; count < 20; count++) {
@@ -266,7 +266,7 @@ test('an attempt from before a peer was there does not keep it from being called
   }
 })
 
-test('attempts that fail and connections that end are told', () => {
+test('attempts that fail and connections that end are reported', () => {
   const wire = wireOf([1, 2, 3])
   wire.refusing.add(3)
   const two = wire.port(2)
@@ -284,7 +284,7 @@ test('attempts that fail and connections that end are told', () => {
   assert.deepEqual([two.unreachable, two.lost], [[3], [1]])
 })
 
-test('a server that says it has this one’s own id is turned away', () => {
+test('a peer that claims this server’s ID is rejected', () => {
   const wire = wireOf([5])
   const twin = wire.connect(5)
   writeHex(twin, helloOf(5))
@@ -359,7 +359,7 @@ test('a restart closes all connections and forgets what was sent', () => {
   assert.deepEqual(leadersHeard(wire, 1), [3])
 })
 
-test('who does not say in time who it is, is turned away', () => {
+test('a peer that does not identify itself in time is disconnected', () => {
   const wire = wireOf([5])
   const link = wire.connect(5)
   writeHex(link, helloOf(9).slice(0, 20))

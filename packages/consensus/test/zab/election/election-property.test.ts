@@ -47,7 +47,7 @@ class Watch {
 
   decided(id: number, state: string, vote: Vote): void {
     this.decisions.push({ id, state, vote })
-    // Who has joined others in an earlier round comes through this one again.
+    // A server that has joined a leader of an earlier round passes through this round again.
     this.#best.delete(id)
     const { quorums } = this.world!.server(id).committed
     const voters = this.#cast.get(textOf(vote))
@@ -154,19 +154,19 @@ const faults: fc.Arbitrary<readonly (readonly [number, Fault])[]> = fc.array(
 class Trouble {
   readonly #world: ElectionWorld
   readonly #watch: Watch
-  readonly #keeper: RoleKeeper
+  readonly #manager: RoleKeeper
 
   constructor(world: ElectionWorld, watch: Watch) {
     this.#world = world
     this.#watch = watch
-    this.#keeper = new RoleKeeper(world)
+    this.#manager = new RoleKeeper(world)
   }
 
   begin(id: number): void {
     if (this.#world.server(id).isUp) return
     this.#watch.forgot(id)
     this.#world.start(id)
-    this.#keeper.keep(id)
+    this.#manager.keep(id)
   }
 
   strike(fault: Fault): void {
@@ -182,7 +182,7 @@ class Trouble {
   }
 }
 
-test('whatever is lost and whoever restarts, in the end all follow one leader that leads', () => {
+test('after any losses and restarts, all servers eventually follow one leader', () => {
   fc.assert(
     fc.property(plans(300), faults, (plan, strikes) => {
       const watch = new Watch()
@@ -234,7 +234,7 @@ test('a majority that can talk elects one of its own, whatever became of the oth
 
 test('when nothing is lost and all begin together, all elect the best in the same round', () => {
   fc.assert(
-    // Begin, change of mind and its news take less than the time that a quorum waits for who is not known to be down.
+    // Starting, changing a vote and announcing it take less than the finalization wait.
     fc.property(plans(60), fc.array(fc.nat(60), { minLength: 8, maxLength: 8 }), (plan, waits) => {
       const watch = new Watch()
       const world = worldOf({ ...plan, observers: 0 }, watch, false)
@@ -259,7 +259,7 @@ test('when nothing is lost and all begin together, all elect the best in the sam
   )
 })
 
-test('no notification, whatever is in it and whoever it is from, throws or makes a server of no vote the leader', () => {
+test('no notification, whatever its content and sender, throws or makes a non-voter the leader', () => {
   const wild = fc.oneof(
     fc.integer({ min: -2, max: 9 }),
     fc.constantFrom(-(2 ** 63), -1, 2 ** 53 - 1, 2 ** 52, Number.MAX_SAFE_INTEGER),

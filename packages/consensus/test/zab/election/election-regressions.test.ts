@@ -37,7 +37,7 @@ function notificationOf(values: Partial<Notification>): Notification {
   }
 }
 
-test('ZOOKEEPER-1514: a server in a far later round joins those who have a leader', () => {
+test('ZOOKEEPER-1514: a server in a far later round joins servers that have a leader', () => {
   const world = worldOf([1, 2, 3])
   elect(world, [1, 2])
   for (let round = 0; round < 7; round++) world.start(3)
@@ -46,7 +46,7 @@ test('ZOOKEEPER-1514: a server in a far later round joins those who have a leade
   assert.deepEqual(world.server(3).machine.vote, { leader: 2, zxid: 0, round: 1, peerEpoch: 0 })
 })
 
-test('ZOOKEEPER-1732: a late server and the founders tell the next one of the same epoch', () => {
+test('ZOOKEEPER-1732: a late server and the original voters report the same epoch to the next one', () => {
   const world = worldOf([1, 2, 3, 4, 5])
   elect(world, [1, 2, 3])
   for (const id of [1, 2, 3]) world.server(id).machine.setPeerEpoch(1)
@@ -71,7 +71,7 @@ test('ZOOKEEPER-1732: established servers of this round and of others count toge
   assert.equal(machine.state, 'following')
 })
 
-test('who followed a leader in an earlier round is not counted in the next one', () => {
+test('a server that followed a leader in an earlier round is not counted in the next one', () => {
   const world = worldOf([1, 2, 3, 4, 5])
   world.start(1)
   const { machine } = world.server(1)
@@ -139,7 +139,7 @@ test('ZOOKEEPER-3109: a leader hears of it when a voter of its looks for another
   assert.deepEqual(left, ['2 leaves 3'])
 })
 
-test('who follows hears of it when its leader looks for a leader in a later round', () => {
+test('a follower notices when its leader looks for a leader in a later round', () => {
   // Two servers followed a third that looked for a leader and kept their connections waiting: it could not be elected without them.
   const left: number[] = []
   const world = worldOf([1, 2, 3], { observer: { leaderLeft: (id) => left.push(id) } })
@@ -157,7 +157,7 @@ test('who follows hears of it when its leader looks for a leader in a later roun
   )
 })
 
-test('whose role is over tells nobody of it, and hears what came meanwhile when it looks', () => {
+test('a server whose role has ended does not answer, and handles the deferred notifications in its next election', () => {
   // A leader that gave way to others said that it led until its disk had the rest of its log; they came to it and waited.
   const world = worldOf([1, 2, 3])
   elect(world, [1, 2, 3])
@@ -165,7 +165,7 @@ test('whose role is over tells nobody of it, and hears what came meanwhile when 
   machine.leave()
   world.start(2)
   deliverAll(world)
-  // Server 1 still follows. Without the word of server 3 that is no leader.
+  // Server 1 still follows. That does not count unless server 3 reports that it leads.
   assert.equal(world.server(2).machine.state, 'looking')
   world.start(1)
   deliverAll(world)
@@ -180,7 +180,7 @@ test('whose role is over tells nobody of it, and hears what came meanwhile when 
 })
 
 test('a leader that has left its role is not elected by those who have not noticed yet', () => {
-  // The first leader of an ensemble puts its membership in force, and rounds begin anew. Its next one had the number of the first again.
+  // The first leader of an ensemble activates its membership, and rounds are reset. Its next one had the number of the first again.
   const world = worldOf([1, 2, 3])
   elect(world, [1, 2, 3])
   for (const { machine } of world.servers) machine.restartConnections()
@@ -196,7 +196,7 @@ test('a leader that has left its role is not elected by those who have not notic
   )
 })
 
-test('nor is one that was started anew, when nobody has noticed that it was gone', () => {
+test('a leader that has restarted unnoticed is not elected either', () => {
   // Its machine had lost its power for a moment. Its first round had the number of the one in which it had been elected.
   const world = worldOf([1, 2, 3])
   elect(world, [1, 2, 3])
@@ -254,7 +254,7 @@ test('a voter without others leads at once, and one of two does not', () => {
   assert.equal(two.server(1).machine.state, 'looking')
 })
 
-test('a machine that has stopped answers nobody, and begins anew in round 1', () => {
+test('a stopped election answers no notification, and restarts in round 1', () => {
   const sent: number[] = []
   const world = worldOf([1, 2, 3], { observer: { sent: (_from, to) => sent.push(to) } })
   elect(world, [1, 2, 3])

@@ -12,13 +12,13 @@ function candidate(leader: number, zxid: number): Candidate {
   return { leader, zxid, peerEpoch: 1 }
 }
 
-test('a server of weight 0 is behind everybody who may lead, whatever its history', () => {
+test('a server of weight 0 ranks below every server that may lead, whatever its history', () => {
   assert.equal(beats(candidate(3, 5), candidate(4, 9), quorums), true)
   assert.equal(beats(candidate(4, 9), candidate(3, 5), quorums), false)
   assert.equal(beats(candidate(4, 9), candidate(2, 5), quorums), false)
 })
 
-test('among those who may lead the later history is better, and then the higher id', () => {
+test('among servers that may lead the later history is better, and then the higher id', () => {
   assert.equal(beats(candidate(1, 6), candidate(3, 5), quorums), true)
   assert.equal(beats(candidate(3, 5), candidate(1, 5), quorums), true)
   assert.equal(beats(candidate(1, 5), candidate(1, 5), quorums), false)

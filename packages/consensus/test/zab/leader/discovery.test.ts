@@ -37,7 +37,7 @@ describe('discovery', () => {
     assert.equal(discovery.fixEpoch(), 5)
   })
 
-  test('does not count who does not vote, and hears of their epoch', () => {
+  test('does not count non-voters, but considers their epochs', () => {
     const discovery = discoveryOf()
     discovery.reported(8, 30)
     discovery.reported(9, 2)
@@ -52,7 +52,7 @@ describe('discovery', () => {
     assert.equal(discovery.fixEpoch(), undefined)
   })
 
-  test('needs nobody else where one server votes', () => {
+  test('needs no other server if there is one voter', () => {
     const discovery = discoveryOf([3])
     assert.equal(discovery.fixEpoch(), 5)
     assert.ok(discovery.agree())
@@ -70,7 +70,7 @@ describe('discovery', () => {
     assert.equal(discovery.agree(), false, 'it says so once')
   })
 
-  test('does not take an answer of −1, one of who does not vote, or one without a history as a vote', () => {
+  test('counts neither an answer of −1, nor that of a non-voter, nor one without a history', () => {
     const discovery = discoveryOf()
     discovery.reported(1, 2)
     discovery.fixEpoch()
@@ -87,7 +87,7 @@ describe('discovery', () => {
     assert.ok(discovery.accepted({ ...follower, currentEpoch: 2, lastZxid: makeZxid(2, 99) }))
   })
 
-  test('refuses nobody once the epoch is agreed: who is ahead is cut back', () => {
+  test('refuses no learner once the epoch is agreed: one that is ahead is truncated', () => {
     const discovery = discoveryOf()
     discovery.reported(1, 2)
     discovery.fixEpoch()

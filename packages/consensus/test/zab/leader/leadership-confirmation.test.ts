@@ -76,7 +76,7 @@ describe('the confirmation of a leadership', () => {
     assert.deepEqual(confirmed, ['a'])
   })
 
-  test('lets who asks during a round wait for the next, which is due at once', () => {
+  test('makes a request during a round wait for the next, which is due at once', () => {
     ask('a')
     confirmation.turnEnded()
     ask('b')
@@ -108,7 +108,7 @@ describe('the confirmation of a leadership', () => {
 
   test('takes no answers of observers, nor of learners that do not serve yet', () => {
     handlers[0].isObserver = true
-    handlers[1].phase = 'in-step'
+    handlers[1].phase = 'in-sync'
     ask('a')
     confirmation.turnEnded()
     assert.equal(handlers[0].pingsSent + handlers[1].pingsSent, 0)
@@ -118,7 +118,7 @@ describe('the confirmation of a leadership', () => {
     assert.deepEqual(confirmed, ['a'])
   })
 
-  test('does not count who answered and went', () => {
+  test('does not count a follower that answered and then left', () => {
     ask('a')
     confirmation.turnEnded()
     answer(0)
@@ -142,8 +142,8 @@ describe('the confirmation of a leadership', () => {
     assert.deepEqual(confirmed, ['a', 'b'])
   })
 
-  test('asks who comes while others of a round say nothing', () => {
-    // One that stands still is a learner for syncLimit, and all who asked waited for it as long.
+  test('pings a follower that connects while the others of a round are silent', () => {
+    // A stalled follower stays connected for syncLimit, and must not delay confirmations for that long.
     const [first, silent, late] = handlers
     handlers.length = 0
     handlers.push(first, silent)

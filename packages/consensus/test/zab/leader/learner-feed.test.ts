@@ -17,7 +17,7 @@ const nameByType: ReadonlyMap<number, string> = new Map(
   Object.entries(PacketType).map(([name, type]) => [type, name]),
 )
 
-/** A link that keeps what was written, and has it under way until it is drained. */
+/** A link that keeps what was written, and has it in flight until it is drained. */
 class SlowLink implements PeerLink {
   readonly packets: string[] = []
   readonly #splitter = new QuorumPacketSplitter()
@@ -56,7 +56,7 @@ interface FeedFixture {
   readonly due: (() => void)[]
   readonly isBroken: () => boolean
   /** Takes turns until the feed waits for the link. */
-  readonly goOn: () => void
+  readonly runUntilBlocked: () => void
 }
 
 function feedOf(link: PeerLink, queueBytesMax = 1_000_000): FeedFixture {
@@ -77,11 +77,11 @@ function feedOf(link: PeerLink, queueBytesMax = 1_000_000): FeedFixture {
       isBroken = true
     },
   })
-  const goOn = (): void => {
+  const runUntilBlocked = (): void => {
     for (let run = due.shift(); run !== undefined; run = due.shift()) run()
     channel.flush()
   }
-  return { feed, channel, due, isBroken: () => isBroken, goOn }
+  return { feed, channel, due, isBroken: () => isBroken, runUntilBlocked }
 }
 
 function readerOf(
@@ -114,7 +114,7 @@ describe('a learner’s feed', () => {
     const link = new SlowLink()
     const { feed, channel } = feedOf(link)
     feed.send(PacketType.diff, makeZxid(1, 3))
-    feed.awaitLongPart()
+    feed.awaitBulkTransfer()
     feed.sendCommitted({ zxid: makeZxid(1, 3), bytes: small })
     feed.send(PacketType.newLeader, makeZxid(2, 0))
     const reader = readerOf([makeZxid(1, 1), makeZxid(1, 2)], small)
@@ -138,7 +138,7 @@ describe('a learner’s feed', () => {
   test('sends nothing of the log that the window begins with', () => {
     const link = new SlowLink()
     const { feed, channel } = feedOf(link)
-    feed.awaitLongPart()
+    feed.awaitBulkTransfer()
     feed.sendCommitted({ zxid: makeZxid(2, 1), bytes: small })
     const reader = readerOf([makeZxid(1, 4), makeZxid(2, 1), makeZxid(2, 2)], small)
     feed.begin({ kind: 'log', reader, last: makeZxid(2, 0) })
@@ -146,18 +146,18 @@ describe('a learner’s feed', () => {
     assert.deepEqual(link.packets, ['proposal 1:4', 'commit 1:4', 'proposal 2:1', 'commit 2:1'])
   })
 
-  test('gives the turn back and sends a long queue whole, however much was under way before it', () => {
+  test('yields to the event loop and sends all of a long queue, however much was in flight before it', () => {
     const zxids = Array.from({ length: 200 }, (_, index) => makeZxid(1, index + 1))
     const bytes = new Uint8Array(10_000)
     for (let underWayBytes = 0; underWayBytes < 1_300_000; underWayBytes += 30_000) {
       const link = new SlowLink()
       link.queuedBytes = underWayBytes
-      const { feed, goOn } = feedOf(link)
-      feed.awaitLongPart()
+      const { feed, runUntilBlocked } = feedOf(link)
+      feed.awaitBulkTransfer()
       for (const zxid of zxids) feed.send(PacketType.proposal, zxid, bytes)
       feed.begin({ kind: 'log', reader: readerOf([], small), last: 0 })
       for (let round = 0; round < 4; round++) {
-        goOn()
+        runUntilBlocked()
         link.queuedBytes = 0
         feed.drained()
       }
@@ -168,24 +168,24 @@ describe('a learner’s feed', () => {
     }
   })
 
-  test('says so when the log ends before it should', () => {
+  test('reports a log that ends early', () => {
     const { feed, isBroken } = feedOf(new SlowLink())
-    feed.awaitLongPart()
+    feed.awaitBulkTransfer()
     const reader = readerOf([makeZxid(1, 1)], small)
     feed.begin({ kind: 'log', reader, last: makeZxid(1, 2) })
     assert.ok(isBroken())
     assert.ok(reader.isClosed)
   })
 
-  test('waits with the log while a megabyte is under way, and goes on when that is drained', () => {
+  test('waits with the log while a megabyte is in flight, and continues when that is drained', () => {
     const link = new SlowLink()
-    const { feed, goOn } = feedOf(link)
-    feed.awaitLongPart()
+    const { feed, runUntilBlocked } = feedOf(link)
+    feed.awaitBulkTransfer()
     feed.send(PacketType.newLeader, makeZxid(2, 0))
     const zxids = Array.from({ length: 40 }, (_, i) => makeZxid(1, i + 1))
     const reader = readerOf(zxids, new Uint8Array(100_000))
     feed.begin({ kind: 'log', reader, last: makeZxid(1, 40) })
-    goOn()
+    runUntilBlocked()
     const sentAtOnce = link.queuedBytes
     assert.ok(sentAtOnce > 1_000_000 && sentAtOnce < 1_500_000, `${sentAtOnce}`)
     assert.equal(feed.isLive, false)
@@ -193,16 +193,16 @@ describe('a learner’s feed', () => {
       assert.ok(rounds < 10)
       link.queuedBytes = 0
       feed.drained()
-      goOn()
+      runUntilBlocked()
     }
     assert.equal(link.packets.length, 81)
     assert.equal(link.packets.at(-1), 'newLeader 2:0')
   })
 
-  test('lets others have their turn between slices, however much the link takes', () => {
+  test('yields to the event loop between slices, however much the link takes', () => {
     const link = new SlowLink()
     const { feed, due } = feedOf(link)
-    feed.awaitLongPart()
+    feed.awaitBulkTransfer()
     const zxids = Array.from({ length: 40 }, (_, i) => makeZxid(1, i + 1))
     const reader = readerOf(zxids, new Uint8Array(100_000))
     feed.begin({ kind: 'log', reader, last: makeZxid(1, 40) })
@@ -217,10 +217,10 @@ describe('a learner’s feed', () => {
     }
   })
 
-  test('lets others have their turn while it sends what was queued meanwhile, and keeps the order', () => {
+  test('yields to the event loop while it sends what was queued meanwhile, and keeps the order', () => {
     const link = new SlowLink()
     const { feed, channel, due } = feedOf(link)
-    feed.awaitLongPart()
+    feed.awaitBulkTransfer()
     const data = new Uint8Array(1_000)
     let sent = 0
     const send = (): void => feed.send(PacketType.inform, makeZxid(1, ++sent), data)
@@ -243,12 +243,12 @@ describe('a learner’s feed', () => {
     assert.equal(feed.isOverfull, false)
   })
 
-  test('sends a ping behind what is queued: before UPTODATE no learner answers', () => {
+  test('sends a ping after what is queued: before UPTODATE no learner answers', () => {
     const link = new SlowLink()
     const owner = { nowMs: 0, later: () => {}, outputAppeared: () => {} } as unknown as HandlerOwner
-    const handler = new LearnerHandler({ link, owner, welcome: 'learners', queueBytesMax: 1_000 })
+    const handler = new LearnerHandler({ link, owner, accepts: 'learners', queueBytesMax: 1_000 })
     handler.phase = 'serving'
-    handler.feed.awaitLongPart()
+    handler.feed.awaitBulkTransfer()
     handler.feed.send(PacketType.upToDate, 0)
     handler.ping(0)
     handler.feed.begin({ kind: 'log', reader: readerOf([], small), last: 0 })
@@ -270,33 +270,33 @@ describe('a learner’s feed', () => {
 
   test('queues one COMMIT for a row of them, and none before its proposal', () => {
     const link = new SlowLink()
-    const { feed, goOn } = feedOf(link)
-    feed.awaitLongPart()
+    const { feed, runUntilBlocked } = feedOf(link)
+    feed.awaitBulkTransfer()
     for (const counter of [1, 2]) feed.sendCumulativeCommit(makeZxid(1, counter))
     feed.send(PacketType.proposal, makeZxid(1, 3), small)
     feed.sendCumulativeCommit(makeZxid(1, 3))
     feed.begin({ kind: 'log', reader: readerOf([], small), last: 0 })
-    goOn()
+    runUntilBlocked()
     assert.deepEqual(link.packets, ['commit 1:2', 'proposal 1:3', 'commit 1:3'])
   })
 
   test('counts packets without data, too', () => {
     const { feed } = feedOf(new SlowLink(), 1_000)
-    feed.awaitLongPart()
+    feed.awaitBulkTransfer()
     for (let counter = 1; counter <= 10; counter++) feed.send(PacketType.commit, counter)
     assert.ok(feed.isOverfull)
   })
 
-  test('tells when more waits than may', () => {
+  test('reports a queue that exceeds its limit', () => {
     const { feed } = feedOf(new SlowLink(), 1_500)
-    feed.awaitLongPart()
+    feed.awaitBulkTransfer()
     feed.send(PacketType.proposal, makeZxid(1, 1), new Uint8Array(900))
     assert.equal(feed.isOverfull, false)
     feed.send(PacketType.proposal, makeZxid(1, 2), new Uint8Array(900))
     assert.ok(feed.isOverfull)
   })
 
-  test('sends what stands behind an image to those who take it, in front of the signature', () => {
+  test('sends the tail of a snapshot before the signature, to learners that accept it', () => {
     const signature = [0, 0, 0, 10, ...new TextEncoder().encode('BenWasHere')]
     for (const [hasTail, expected] of [
       [true, [1, 1, 2, 2]],
@@ -309,7 +309,7 @@ describe('a learner’s feed', () => {
           return true
         },
       })
-      const { feed, channel, goOn } = feedOf(link)
+      const { feed, channel, runUntilBlocked } = feedOf(link)
       const slices = [1, 1, 2, 2]
       const next = (part: number, writer: JuteWriter): boolean => {
         writer.writeByte(slices.shift()!)
@@ -325,17 +325,17 @@ describe('a learner’s feed', () => {
         },
       }
       feed.begin({ kind: 'image', image, hasTail })
-      goOn()
+      runUntilBlocked()
       channel.flush()
       assert.deepEqual(written, [...expected, ...signature])
       assert.ok(isClosed)
     }
   })
 
-  test('closes an image, and its reader, when the learner is gone', () => {
+  test('closes a snapshot, and its reader, when the learner is gone', () => {
     let isClosed = false
     const { feed } = feedOf(Object.assign(new SlowLink(), { queuedBytes: 2_000_000 }))
-    feed.awaitLongPart()
+    feed.awaitBulkTransfer()
     const image = {
       zxid: 1,
       writeNext: () => true,

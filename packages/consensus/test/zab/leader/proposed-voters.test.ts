@@ -1,4 +1,4 @@
-/** Voters of a membership that was proposed and is not in force, when the leader that proposed it is lost: both memberships are needed. */
+/** Voters of a membership that was proposed and is not active, when the leader that proposed it is lost: both memberships are needed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseMembership } from '@quorate/consensus'
@@ -10,7 +10,7 @@ import type { MemoryServer } from '../../world/memory-server.ts'
 
 const [z11, z12, z13] = [1, 2, 3].map((counter) => makeZxid(1, counter))
 
-/** Servers whose logs end with these transactions; who has 1:2 knows the membership that it proposes. */
+/** Servers whose logs end with these transactions; a server that has 1:2 knows the proposed membership. */
 function ensembleOf(
   memberships: { readonly active: readonly number[]; readonly proposed: readonly number[] },
   lastZxidById: Readonly<Record<number, number>>,
@@ -29,8 +29,8 @@ function ensembleOf(
   return { world, servers }
 }
 
-test('one of them leads when all voters of the membership in force lack what it has', () => {
-  // It had no vote and proposed nobody, and who was elected sent it away, for ever.
+test('one of them leads when all voters of the active membership lack what it has', () => {
+  // Otherwise it would never be a candidate, and every elected leader would reject it.
   for (const [memberships, lastZxidById] of [
     [
       { active: [1], proposed: [2] },
@@ -47,7 +47,7 @@ test('one of them leads when all voters of the membership in force lack what it 
   }
 })
 
-test('none of them keeps those from leading who have a quorum of both without it', () => {
+test('none of them blocks servers that have a quorum of both memberships without it', () => {
   const memberships = { active: [1, 2], proposed: [1, 2, 4] }
   const { world, servers } = ensembleOf(memberships, { 1: z12, 2: z11, 4: z13 })
   const [first, second, fourth] = servers
@@ -74,7 +74,7 @@ test('one without weight does not stand', () => {
   }
 })
 
-test('who has been looking for long finds the leader that others elect, when that one has to begin anew', () => {
+test('a server that has been looking for a long time finds a leader that has to restart its role', () => {
   // It asked once a minute, and each leader that needed it gave up before that.
   const memberships = { active: [1, 2], proposed: [3] }
   const { world, servers } = ensembleOf(memberships, { 1: z11, 2: z12, 3: z12 })
@@ -86,7 +86,7 @@ test('who has been looking for long finds the leader that others elect, when tha
   world.runUntilServing(servers, 3_000)
 })
 
-test('who has stood in vain still hears of a leader that others elect again and again', () => {
+test('an unsuccessful reserve candidate still finds a leader that others elect again and again', () => {
   // Each of their rounds put its next question off, by more than that leader waited for it.
   const memberships = { active: [1, 2], proposed: [3] }
   const { world, servers } = ensembleOf(memberships, { 1: z12, 2: z11, 3: z12 })
@@ -97,8 +97,8 @@ test('who has stood in vain still hears of a leader that others elect again and 
   world.runUntilServing(servers, 10_000)
 })
 
-test('who has stood in vain for long keeps nobody else from leading for long', () => {
-  // Who knew of it took over its proposal, and others did not, until it stepped back.
+test('a reserve candidate that has failed for a long time delays other leaders only briefly', () => {
+  // Only the servers that know of it adopt its proposal, so the vote is split until it abstains.
   for (const waitMs of [10_000, 20_000, 30_000, 40_000]) {
     const memberships = { active: [2, 3], proposed: [1, 2, 3] }
     const { world, servers } = ensembleOf(memberships, { 1: z13, 2: z12, 3: z11 })

@@ -10,7 +10,7 @@ const z20 = makeZxid(2, 0)
 const packetsFrom = (first: string, packets: readonly string[]): readonly string[] =>
   packets.slice(packets.findIndex((packet) => packet.startsWith(first)))
 
-test('ZOOKEEPER-335, 1081: a leader tells its epoch when it is on its own disk', () => {
+test('ZOOKEEPER-335, 1081: a leader announces its epoch only after storing it', () => {
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
   const leader = fixture.lead()
   const peer = fixture.connect(leader)
@@ -45,8 +45,8 @@ test('ZOOKEEPER-4352: a window that holds a part of the history is not taken for
   ])
 })
 
-test('ZOOKEEPER-3526: a history that was loaded anew makes the window anew', () => {
-  // A read-only server in between left a window whose last transaction was before its first, and a learner was cut off by mistake.
+test('ZOOKEEPER-3526: reloading the history resets the window', () => {
+  // A read-only server in between left a window whose last transaction was before its first, and a learner was truncated by mistake.
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [z11, z12, z13].map(txnOf) } })
   fixture.window.reset(fixture.history.recent, fixture.history.lastZxid)
   fixture.window.reset([], z13)
@@ -58,7 +58,7 @@ test('ZOOKEEPER-3526: a history that was loaded anew makes the window anew', () 
   ])
 })
 
-test('ZOOKEEPER-2846, 2418, 1413: nothing is sent over a hole in the log', () => {
+test('ZOOKEEPER-2846, 2418, 1413: nothing is sent over a gap in the log', () => {
   // A leader that once got a snapshot has no log before it; it sent what it had, as if that followed the learner's last transaction.
   const disk = {
     ...inEpoch1,
@@ -78,7 +78,7 @@ test('ZOOKEEPER-2846, 2418, 1413: nothing is sent over a hole in the log', () =>
   )
 })
 
-test('ZOOKEEPER-2959: an observer’s epoch is no vote', () => {
+test('ZOOKEEPER-2959: an observer’s epoch does not count as a vote', () => {
   const fixture = new RoleFixture({ disk: inEpoch1 })
   const leader = fixture.lead()
   const peer = fixture.connect(leader)
@@ -88,7 +88,7 @@ test('ZOOKEEPER-2959: an observer’s epoch is no vote', () => {
   assert.deepEqual(peer.packets, [])
 })
 
-test('ZOOKEEPER-3531, 3575: a learner that takes nothing holds nobody up', () => {
+test('ZOOKEEPER-3531, 3575: a learner that reads nothing delays no other server', () => {
   // A blocking write to one learner, under a lock, stopped the whole ensemble.
   const fixture = new RoleFixture({
     disk: { ...inEpoch1, log: [z11, z12].map(txnOf) },
@@ -111,7 +111,7 @@ test('ZOOKEEPER-3531, 3575: a learner that takes nothing holds nobody up', () =>
   assert.equal(stuck.packets.at(-1), 'SNAP 1:2')
 })
 
-test('ZOOKEEPER-4685: behind NEWLEADER comes its ACK, or the connection ends', () => {
+test('ZOOKEEPER-4685: NEWLEADER is followed by its ACK, or the connection ends', () => {
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
   const leader = fixture.lead()
   const peer = follow(fixture, leader, { id: 2, lastZxid: z11, epoch: 1 })
@@ -119,7 +119,7 @@ test('ZOOKEEPER-4685: behind NEWLEADER comes its ACK, or the connection ends', (
   assert.ok(peer.isClosed)
 })
 
-test('ZOOKEEPER-4685: an Apache follower that acknowledges proposals before NEWLEADER is kept, and not yet in step', () => {
+test('ZOOKEEPER-4685: an Apache follower that acknowledges proposals before NEWLEADER is kept, and not yet in sync', () => {
   // Its log thread overtakes. The connection was closed for it, and under load no follower came in.
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
   const leader = fixture.lead()
@@ -134,7 +134,7 @@ test('ZOOKEEPER-4685: an Apache follower that acknowledges proposals before NEWL
   assert.ok(fixture.isServing)
 })
 
-test('ZOOKEEPER-4394: an Apache follower gets what is not committed behind NEWLEADER', () => {
+test('ZOOKEEPER-4394: an Apache follower gets uncommitted proposals after NEWLEADER', () => {
   // There it forgot proposals that had come before, and broke down at the first COMMIT, each time it came.
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
   const leader = fixture.lead()
@@ -160,7 +160,7 @@ test('ZOOKEEPER-4394: an Apache follower gets what is not committed behind NEWLE
 })
 
 test('an Apache follower that has more than its leader gets a snapshot that its log does not go on from', () => {
-  // It keeps that log: behind a snapshot at 1:1 its next start applied 2:1, which nobody else has.
+  // It keeps that log: after a snapshot at 1:1 its next start applied 2:1, which no other server has.
   const fixture = new RoleFixture({
     disk: { currentEpoch: 2, acceptedEpoch: 2, log: [txnOf(z11)] },
   })
@@ -179,7 +179,7 @@ test('an Apache follower that has more than its leader gets a snapshot that its 
   assert.equal(packetsFrom('SNAP', comeAhead().packets)[0], 'SNAP 3:0')
 })
 
-test('a learner that comes on another connection is one learner', () => {
+test('a learner that reconnects is counted once', () => {
   const fixture = new RoleFixture({ voters: [1, 2, 3, 4, 5], disk: inEpoch1 })
   const leader = fixture.lead()
   const two = (): ReturnType<typeof fixture.connect> => {
@@ -193,7 +193,7 @@ test('a learner that comes on another connection is one learner', () => {
   assert.deepEqual(fixture.operations, [])
 })
 
-test('a connection that goes before it says whose it is takes no acknowledgement away', () => {
+test('a connection that closes before its peer has identified itself removes no acknowledgement', () => {
   const fixture = new RoleFixture({
     voters: [0, 1, 2],
     disk: inEpoch1,
@@ -207,7 +207,7 @@ test('a connection that goes before it says whose it is takes no acknowledgement
   assert.ok(fixture.isServing)
 })
 
-test('a leader that nobody follows gives up after initLimit', () => {
+test('a leader without followers gives up after initLimit', () => {
   const fixture = new RoleFixture()
   fixture.lead()
   fixture.run(1_999)

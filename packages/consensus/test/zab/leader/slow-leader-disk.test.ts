@@ -115,7 +115,7 @@ test('what was proposed before it hands over is committed, and what comes then i
   for (const { history } of servers) assert.equal(history.lastZxid, lastZxid)
 })
 
-test('when the others do not commit what is under way, the leader is elected anew, with all that it has', () => {
+test('when the others do not commit what is in flight, the leader is elected again, with all that it has', () => {
   const { world, servers } = ensemble()
   const slow = world.server(3)
   const before = slow.term!.epoch
@@ -130,7 +130,7 @@ test('when the others do not commit what is under way, the leader is elected ane
   assert.ok(servers.every(({ history }) => history.applied.length === 2))
 })
 
-test('who gives way votes for another, and leads again when nobody else does for two ticks', () => {
+test('a leader that hands over votes for another server, and leads again if no other does for two ticks', () => {
   const { world } = ensemble()
   const slow = world.server(3)
   slow.isDiskHeld = true

@@ -46,7 +46,7 @@ function zxidsIn(text: string): readonly Zxid[] {
 const [z13, z14, z20, z30] = zxidsIn('1:3-1:4 2:0 3:0')
 const z21 = makeZxid(2, 1)
 
-test('a learner that does not look where it is cut, and is ahead by an epoch, gets a snapshot', () => {
+test('a learner that does not check the truncation point, and is ahead by an epoch, gets a snapshot', () => {
   const window = windowOf(zxidsIn('1:1-1:4'), 4)
   assert.deepEqual(planOf(z21, window).kind, 'trunc')
   assert.deepEqual(planOf(z21, window, { checksCuts: false }).kind, 'snap')
@@ -91,12 +91,12 @@ describe('the plan of a synchronisation', () => {
       { kind: 'diff', zxid: z14, sendAfter: makeZxid(1, 2) },
     ],
     [
-      'row 3: a cut and the rest where the same epoch goes on',
+      'row 3: a cut and the rest where the same epoch continues',
       planOf(z14, windowOf(zxidsIn('1:1-1:3 1:5-1:6'))),
       { kind: 'trunc', zxid: z13, sendAfter: z13 },
     ],
     [
-      'row 3: the same where another epoch goes on',
+      'row 3: the same where another epoch continues',
       planOf(z14, windowOf(zxidsIn('1:1-1:3 2:1'))),
       { kind: 'trunc', zxid: z13, sendAfter: z13 },
     ],

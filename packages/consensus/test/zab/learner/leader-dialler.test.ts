@@ -11,7 +11,7 @@ import { inEpoch1 } from '../../world/transactions.ts'
 import { VirtualTime } from '../../world/virtual-time.ts'
 
 /** A learner whose leader closes each connection after so long, without a word. */
-function turnAway(keptMs: number): { fixture: RoleFixture; endedAtMs: number } {
+function reject(keptMs: number): { fixture: RoleFixture; endedAtMs: number } {
   const fixture = new RoleFixture({ disk: inEpoch1, options: { tickTimeMs: 2_000 } })
   fixture.learn()
   for (let i = 0; !fixture.isOver && i < 100; i++) {
@@ -23,19 +23,19 @@ function turnAway(keptMs: number): { fixture: RoleFixture; endedAtMs: number } {
   return { fixture, endedAtMs: fixture.nowMs }
 }
 
-test('a learner that is turned away at once comes again for about a second', () => {
-  const { fixture, endedAtMs } = turnAway(0)
+test('a learner that is rejected at once retries for about a second', () => {
+  const { fixture, endedAtMs } = reject(0)
   assert.equal(fixture.end?.code, 'LEADER_UNREACHABLE')
   assert.equal(fixture.peers.length, 15)
   assert.ok(endedAtMs >= 1_000 && endedAtMs <= 2_000, `${endedAtMs} ms`)
 })
 
-test('a learner that is kept waiting before it is turned away looks for a leader again after five seconds', () => {
+test('a learner that is kept waiting before it is rejected looks for a leader again after five seconds', () => {
   // It came again fifteen times, each kept for five seconds by a server that looked for a leader and needed its vote.
-  const { fixture, endedAtMs } = turnAway(5_000)
+  const { fixture, endedAtMs } = reject(5_000)
   assert.equal(fixture.end?.code, 'LEADER_UNREACHABLE')
   assert.equal(endedAtMs, 5_000)
-  assert.equal(turnAway(900).fixture.peers.length, 6)
+  assert.equal(reject(900).fixture.peers.length, 6)
 })
 
 test('a learner that waits for its leader looks for one again when the leader does', () => {
@@ -45,7 +45,7 @@ test('a learner that waits for its leader looks for one again when the leader do
   assert.equal(fixture.end?.code, 'LEADER_LEFT')
 })
 
-test('a learner that has an epoch is told by its connection when its leader is gone', () => {
+test('a learner that has an epoch detects the loss of its leader by the connection alone', () => {
   const fixture = new RoleFixture({ disk: inEpoch1 })
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, makeZxid(2, 0))
@@ -53,7 +53,7 @@ test('a learner that has an epoch is told by its connection when its leader is g
   assert.equal(fixture.isOver, false)
 })
 
-test('an observer whose masters can’t be reached comes to its leader soon', () => {
+test('an observer whose masters can’t be reached soon dials its leader', () => {
   // Something drops what is sent to their port for observers, so that each attempt takes as long as it may.
   const clock = new VirtualTime()
   const memberships = new MemoryMemberships(membershipOf({ voters: [1, 2, 3] }))

@@ -17,7 +17,7 @@ function snapshotStream(): Uint8Array {
   return writer.copy()
 }
 
-test('a learner reads no more of a SNAP while megabytes wait for its disk, and then goes on', () => {
+test('a learner reads no more of a SNAP while megabytes wait for its disk, and then continues', () => {
   const fixture = new RoleFixture()
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, epochZxid)

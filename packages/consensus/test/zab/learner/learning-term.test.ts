@@ -82,7 +82,7 @@ function create(cxid: number): Parameters<LearningTerm['forward']>[0] {
   return { session, cxid, type: OpCode.create, body: new Uint8Array(20), identities: [] }
 }
 
-test('what comes late of a session that has moved to an observer fails at the leader', () => {
+test('a late request of a session that has moved to an observer fails at the leader', () => {
   const { term, requests } = termOf()
   term.forward(create(1))
   term.revalidateFor(observer, session, 1_000)
@@ -103,7 +103,7 @@ test('a session may come to its master from an observer, and go back', () => {
   assert.deepEqual(requests(), ['delete 1', 'create 2', 'create 3', 'delete 4'])
 })
 
-test('who asks for a session that is elsewhere hears so, be it this server or an observer', () => {
+test('the origin of a request is notified that its session has moved, whether it is this server or an observer', () => {
   const { term } = termOf()
   const told: string[] = []
   term.host = {
@@ -161,7 +161,7 @@ test('a session that is one server’s own stays there when another one asked fo
   assert.deepEqual(requests(), ['create 1'])
 })
 
-test('a session that one server had for itself becomes everybody’s there, whoever has asked for it', () => {
+test('a local session can be upgraded at its server, whichever server has revalidated it', () => {
   const { term, requests } = termOf()
   term.revalidateFor(other, session, 1_000)
   term.forwardFor(observer, { ...create(0), type: OpCode.createSession })

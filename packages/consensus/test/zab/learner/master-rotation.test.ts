@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { spreadMs } from '../../../src/zab/learner/fleet-spread.ts'
+import { observerJitterMs } from '../../../src/zab/learner/observer-jitter.ts'
 import { MasterRotation } from '../../../src/zab/learner/master-rotation.ts'
 import { membershipOf, MemoryMemberships } from '../../world/memberships.ts'
 
@@ -8,7 +8,7 @@ function rotationOf(serverId: number, voters: readonly number[] = [1, 2, 3, 4, 5
   return new MasterRotation(serverId, new MemoryMemberships(membershipOf({ voters })))
 }
 
-test('every voter but the leader has its turn', () => {
+test('every voter but the leader is tried', () => {
   const rotation = rotationOf(6)
   assert.deepEqual(
     Array.from({ length: 6 }, () => rotation.next(2)),
@@ -29,10 +29,10 @@ test('without another voter it is the leader', () => {
 test('a master that kept the observer and did not serve it is followed by the leader, until that has taken it in', () => {
   const rotation = rotationOf(4, [1, 2, 3])
   assert.notEqual(rotation.next(3), undefined)
-  rotation.kept(true)
+  rotation.accepted(true)
   assert.equal(rotation.next(3), undefined)
   assert.equal(rotation.next(3), undefined)
-  rotation.kept(false)
+  rotation.accepted(false)
   assert.notEqual(rotation.next(3), undefined)
 })
 
@@ -40,13 +40,13 @@ test('masters that serve are asked again when they are lost', () => {
   const rotation = rotationOf(4, [1, 2, 3])
   for (let count = 0; count < 5; count++) {
     assert.notEqual(rotation.next(3), undefined)
-    rotation.kept(true)
+    rotation.accepted(true)
     rotation.served(true)
   }
 })
 
-test('a fleet comes spread over the whole time', () => {
-  const delays = Array.from({ length: 20 }, (_, at) => spreadMs(at + 1, 1_000)).toSorted(
+test('the delays of many observers are spread over the whole period', () => {
+  const delays = Array.from({ length: 20 }, (_, at) => observerJitterMs(at + 1, 1_000)).toSorted(
     (a, b) => a - b,
   )
   const gaps = delays.map((delayMs, at) => delayMs - (delays[at - 1] ?? 0))
@@ -55,7 +55,7 @@ test('a fleet comes spread over the whole time', () => {
     gaps.every((gapMs) => gapMs < 150),
     String(gaps),
   )
-  assert.equal(spreadMs(7, 0), 0)
+  assert.equal(observerJitterMs(7, 0), 0)
 })
 
 test('the search for a master is the rarer the more often those that were found did not serve', () => {

@@ -31,7 +31,7 @@ const [z11, z20, z21, z30, z31] = [
 ]
 
 /** A follower with 1:1 that serves in epoch 2. */
-function followerInStep(): { fixture: RoleFixture; leader: ScriptedPeer } {
+function followerInSync(): { fixture: RoleFixture; leader: ScriptedPeer } {
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] }, options })
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, z20)
@@ -57,7 +57,7 @@ function introduce(
   return observer
 }
 
-function observerInStep(fixture: RoleFixture, serverId = 4, capabilities?: number): ScriptedPeer {
+function observerInSync(fixture: RoleFixture, serverId = 4, capabilities?: number): ScriptedPeer {
   const observer = introduce(fixture, PacketType.observerInfo, z11, serverId, capabilities)
   observer.send(PacketType.ack, z20)
   fixture.endTurn()
@@ -66,7 +66,7 @@ function observerInStep(fixture: RoleFixture, serverId = 4, capabilities?: numbe
 }
 
 test('an observer is brought to the follower’s own history, and served at once', () => {
-  const { fixture } = followerInStep()
+  const { fixture } = followerInSync()
   const observer = introduce(fixture, PacketType.observerInfo, z11)
   observer.send(PacketType.ack, z20)
   fixture.endTurn()
@@ -79,8 +79,8 @@ test('an observer is brought to the follower’s own history, and served at once
 })
 
 test('an observer hears of what is committed only', () => {
-  const { fixture, leader } = followerInStep()
-  const observer = observerInStep(fixture)
+  const { fixture, leader } = followerInSync()
+  const observer = observerInSync(fixture)
   leader.send(PacketType.proposal, z21, txnOf(z21).bytes)
   fixture.endTurn()
   fixture.completeAll()
@@ -91,21 +91,21 @@ test('an observer hears of what is committed only', () => {
   assert.match(observer.packets[0], /^INFORM 2:1/)
 })
 
-test('nobody but observers is served', () => {
-  const { fixture } = followerInStep()
+test('only observers are served', () => {
+  const { fixture } = followerInSync()
   const voter = introduce(fixture, PacketType.followerInfo, z11, 2)
   assert.ok(voter.isClosed)
   assert.deepEqual(voter.packets, [])
 })
 
-test('an observer whose history is of a later epoch is sent away: another leader is at work', () => {
-  const { fixture } = followerInStep()
+test('an observer whose history is of a later epoch is disconnected, because there is another leader', () => {
+  const { fixture } = followerInSync()
   assert.ok(introduce(fixture, PacketType.observerInfo, z31).isClosed)
 })
 
-test('an answer for an observer that has left is nobody else’s', () => {
-  const { fixture, leader } = followerInStep()
-  const [gone, there] = [observerInStep(fixture, 4), observerInStep(fixture, 5)]
+test('an answer for an observer that has left goes to no other server', () => {
+  const { fixture, leader } = followerInSync()
+  const [gone, there] = [observerInSync(fixture, 4), observerInSync(fixture, 5)]
   const writer = new JuteWriter(64)
   const body = new Uint8Array(0)
   const sync = { session: 7n as SessionId, cxid: 1, type: OpCode.sync, body }
@@ -124,13 +124,13 @@ test('an answer for an observer that has left is nobody else’s', () => {
   assert.deepEqual(there.packets, ['SYNC 0:0'])
 })
 
-test('an observer of ours is told that a session has moved before the write in place of its own fails; Apache’s is not', () => {
+test('a Quorate observer learns that a session has moved before the substituted write fails; an Apache observer does not', () => {
   for (const [capabilities, told] of [
     [PeerCapability.fencesMoves, ['SESSIONMOVED session 7']],
     [undefined, []],
   ] as const) {
-    const { fixture, leader } = followerInStep()
-    const [old, now] = [observerInStep(fixture, 4, capabilities), observerInStep(fixture, 5)]
+    const { fixture, leader } = followerInSync()
+    const [old, now] = [observerInSync(fixture, 4, capabilities), observerInSync(fixture, 5)]
     const session = 7n as SessionId
     now.send(PacketType.revalidate, -1, encode(revalidationRequest, { session, timeoutMs: 1_000 }))
     const writer = new JuteWriter(64)
@@ -155,7 +155,7 @@ test('an observer tells its replica that a session has moved', () => {
   assert.equal(fixture.end, undefined)
 })
 
-test('an observer goes on to the next master when one turns it away, and at last to the leader', () => {
+test('an observer tries the next master when one rejects it, and finally the leader', () => {
   const fixture = new RoleFixture({ disk: inEpoch1, options: { ...options, serverId: 4 } })
   fixture.learn(true)
   for (let count = 0; count < 16; count++) {
@@ -175,7 +175,7 @@ test('a master that keeps an observer waiting until its leader is lost is follow
   assert.deepEqual(fixture.dialled, ['master 1', 'leader 3'])
 })
 
-/** An observer with the id 4 whom its leader serves in epoch 2, as none of the masters 1 and 2 answered. */
+/** An observer with the id 4 that its leader serves in epoch 2, as none of the masters 1 and 2 answered. */
 function observerAtLeader(): { fixture: RoleFixture; leader: ScriptedPeer } {
   const disk = { ...inEpoch1, log: [txnOf(z11)] }
   const fixture = new RoleFixture({ disk, options: { ...options, serverId: 4 } })
@@ -219,7 +219,7 @@ test('an observer knows whether writes of sessions that have moved are kept back
 
 const leaderInfo = Uint8Array.of(0, 1, 0, 0)
 
-test('an observer that its leader serves looks for a master after some minutes, and begins anew when there is one', () => {
+test('an observer that its leader serves looks for a master after some minutes, and restarts when there is one', () => {
   const { fixture, leader } = observerAtLeader()
   const elapsedMs = untilDialled(fixture, leader)
   assert.ok(elapsedMs >= 60_000 && elapsedMs <= 120_000, `${elapsedMs} ms`)
@@ -232,7 +232,7 @@ test('an observer that its leader serves looks for a master after some minutes, 
   assert.ok(master.isClosed)
 })
 
-test('it stays with its leader while nobody serves it, or behind another leader only', () => {
+test('it stays with its leader while no master serves it, or only one that follows another leader', () => {
   const { fixture, leader } = observerAtLeader()
   for (const answer of ['closes', 'of another epoch', 'is silent'] as const) {
     untilDialled(fixture, leader)
@@ -270,17 +270,17 @@ test('the leader itself may be of such an epoch: an accepted epoch binds votes, 
   assert.match(leader.packets[1], /^ACKEPOCH/)
 })
 
-test('a follower that is in step with its leader no more sends its observers away', () => {
-  const { fixture, leader } = followerInStep()
-  const observer = observerInStep(fixture)
+test('a follower that loses its leader disconnects its observers', () => {
+  const { fixture, leader } = followerInSync()
+  const observer = observerInSync(fixture)
   leader.listener?.closed('broken')
   assert.equal(fixture.end?.code, 'LEADER_LOST')
   assert.ok(observer.isClosed)
 })
 
 test('a silent observer is dismissed after syncLimit', () => {
-  const { fixture, leader } = followerInStep()
-  const observer = observerInStep(fixture)
+  const { fixture, leader } = followerInSync()
+  const observer = observerInSync(fixture)
   for (let count = 0; count < 11; count++) {
     leader.send(PacketType.ping, z30)
     fixture.run(100)

@@ -27,7 +27,7 @@ function propose(
   leader.send(PacketType.proposal, zxid, txnOf(zxid).bytes)
 }
 
-/** A state of these transactions, as the image of a history in memory is. */
+/** A state of these transactions, as the snapshot of a history in memory is. */
 function stateOf(zxids: readonly number[]): Uint8Array {
   const writer = new JuteWriter(64)
   writer.writeInt(zxids.length)
@@ -60,7 +60,7 @@ test('ZOOKEEPER-335: a leader of an epoch before the accepted one is left', () =
 })
 
 test('an observer that has accepted a later epoch observes all the same, and keeps what it accepted', () => {
-  // It was a voter then, or its file has been damaged. Without a vote it breaks no promise, and nobody else will call an election.
+  // It was a voter then, or its file has been damaged. Without a vote it breaks no promise, and no other server will start an election.
   const fixture = new RoleFixture({
     disk: { currentEpoch: 1, acceptedEpoch: 3, log: [txnOf(z11)] },
   })
@@ -82,7 +82,7 @@ test('ZOOKEEPER-2307: an epoch counts in memory when it is on disk, not before',
   assert.equal(fixture.history.acceptedEpoch, 2)
 })
 
-test('ZOOKEEPER-1551: an observer keeps what it is told between its snapshot and UPTODATE', () => {
+test('ZOOKEEPER-1551: an observer keeps what it receives between its snapshot and UPTODATE', () => {
   // INFORM was ignored until the observer served, and its state lacked those transactions for ever.
   const { fixture, leader } = learnerOf([z11], true)
   leader.send(PacketType.snap, z12)
@@ -102,7 +102,7 @@ test('ZOOKEEPER-1551: an observer keeps what it is told between its snapshot and
   )
 })
 
-test('ZOOKEEPER-3104: a learner that got a snapshot has the transactions behind it on disk before it acknowledges', () => {
+test('ZOOKEEPER-3104: a learner that got a snapshot has the later transactions on disk before it acknowledges', () => {
   // NEWLEADER came before the queued transactions, which were not on the follower's disk when it acknowledged.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.snap, z12)
@@ -120,7 +120,7 @@ test('ZOOKEEPER-3104: a learner that got a snapshot has the transactions behind 
 
 test('ZOOKEEPER-3023, 3911, 4643, 4646, 4785: history, then currentEpoch, then the ACK of NEWLEADER', () => {
   // The ACK, or the epoch, came before the history was durable. After a crash of all the leader's committed transactions were lost,
-  // or a server with a late epoch and a short history had them cut off everywhere.
+  // or a server with a late epoch and a short history had them truncated everywhere.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z13)
   for (const zxid of [z12, z13]) {
@@ -153,7 +153,7 @@ test('ZOOKEEPER-4685: no proposal is acknowledged before NEWLEADER is', () => {
 })
 
 test('ZOOKEEPER-4394: a COMMIT between the ACK of NEWLEADER and UPTODATE finds its proposal', () => {
-  // Its proposal had left the queue: a null pointer, and the synchronisation began anew for ever.
+  // Its proposal had left the queue: a null pointer, and the synchronisation restarted for ever.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z11)
   propose(leader, z21)
@@ -171,7 +171,7 @@ test('ZOOKEEPER-4394: a COMMIT between the ACK of NEWLEADER and UPTODATE finds i
 })
 
 test('ZOOKEEPER-4925: a proposal that leaves out another ends the connection, and the next time the role', () => {
-  // It was accepted, and the hole was handed on to others by DIFF.
+  // It was accepted, and the gap was handed on to others by DIFF.
   const gaps: readonly (readonly [number, number])[] = [
     [z11, z13],
     [z12, makeZxid(2, 2)],
@@ -220,8 +220,8 @@ test('a COMMIT of what was not proposed next ends the connection', () => {
   }
 })
 
-test('ZOOKEEPER-1549: a cut that can’t be made is answered by asking for a snapshot', () => {
-  // The snapshot had transactions that were never committed, and no cut of the log could undo them.
+test('ZOOKEEPER-1549: a learner that cannot truncate asks for a snapshot', () => {
+  // The snapshot had transactions that were never committed, and no truncation of the log could undo them.
   const snapshot = [z11, z12, z13].map(txnOf)
   const fixture = new RoleFixture({ disk: { ...inEpoch1, snapshot, snapshotZxid: z13 } })
   const first = fixture.learn()
@@ -264,8 +264,8 @@ test('ZOOKEEPER-3642: a snapshot that breaks off changes nothing', () => {
   )
 })
 
-test('ZOOKEEPER-5094: what followed a cut that is interrupted is in memory exactly when it is in the log', () => {
-  // Memory had transactions behind the cut that neither log nor snapshot had; the next synchronisation skipped them.
+test('ZOOKEEPER-5094: after an interrupted truncation, memory and log hold the same transactions', () => {
+  // Memory had transactions after the truncation point that neither log nor snapshot had; the next synchronisation skipped them.
   const { fixture, leader } = learnerOf([z11, z12, z13])
   leader.send(PacketType.trunc, z11)
   propose(leader, z21)
@@ -280,7 +280,7 @@ test('ZOOKEEPER-5094: what followed a cut that is interrupted is in memory exact
   assert.equal(fixture.history.lastZxid, z11)
 })
 
-test('ZOOKEEPER-5094: a cut that is done after the connection was lost is taken into memory as well', () => {
+test('ZOOKEEPER-5094: a truncation that completes after the connection was lost is applied to memory too', () => {
   const { fixture, leader } = learnerOf([z11, z12, z13])
   leader.send(PacketType.trunc, z11)
   leader.listener?.closed('broken')
@@ -290,7 +290,7 @@ test('ZOOKEEPER-5094: a cut that is done after the connection was lost is taken 
   assert.equal(fixture.logSync.durable, z11)
 })
 
-test('ZOOKEEPER-1465, 2678: a DIFF is logged, and nothing is written anew', () => {
+test('ZOOKEEPER-1465, 2678: a DIFF is logged, and no snapshot is written', () => {
   // Learners wrote a snapshot at every synchronisation, which took longer than initLimit on large data.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z12)
@@ -312,7 +312,7 @@ test('ZOOKEEPER-2355: a leader that breaks off amid a proposal leaves nothing of
   assert.equal(fixture.window.outstandingCount, 0)
 })
 
-test('ZOOKEEPER-3575, 4074: a learner goes on and then leaves a leader that takes nothing', () => {
+test('ZOOKEEPER-3575, 4074: a learner continues and then leaves a leader that reads nothing', () => {
   // Followers waited in a write to a leader that had stopped reading, and noticed nothing any more.
   const { fixture, leader } = learnerOf()
   leader.queuedBytes = 10_000_000

@@ -1,4 +1,4 @@
-/** How soon a learner gives up a leader that says nothing any more, and a leader itself when nobody answers. */
+/** How soon a learner gives up a leader that has gone silent, and how soon a leader steps down when no follower answers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeLeaderInfo, makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
@@ -68,11 +68,11 @@ test('a part of a packet is a sign of the leader when the limit is over', () => 
   assert.equal(fixture.isOver, true)
 })
 
-test('the time in which a server itself stood still is no silence of its leader', () => {
+test('a server’s own stall does not count as silence of its leader', () => {
   const { fixture, leader } = serving(PeerCapability.steadyPings, 2)
   leader.send(PacketType.ping, z11)
   fixture.run(tickMs)
-  // As long as that takes: a leader in the same place has pinged nobody meanwhile.
+  // As long as that takes: a leader in the same place has sent no pings meanwhile.
   fixture.stall(20 * tickMs)
   assert.equal(fixture.isOver, false)
   leader.send(PacketType.ping, z11)
@@ -95,7 +95,7 @@ test('any other leader is given syncLimit, and so is this one where that is aske
 })
 
 for (const offsetMs of [0, 7, tickMs / 2 + 7])
-  test(`a leader that is cut off ${offsetMs} ms behind a tick stops serving when syncLimit is over`, () => {
+  test(`a leader that is partitioned ${offsetMs} ms after a tick stops serving when syncLimit is over`, () => {
     const fixture = new RoleFixture({
       disk: { ...inEpoch1, log: [txnOf(z11)] },
       options: { syncLimit: syncTicks },
@@ -119,7 +119,7 @@ for (const offsetMs of [0, 7, tickMs / 2 + 7])
     assert.equal(fixture.nowMs - cutOffAtMs, syncTicks * tickMs)
   })
 
-test('an observer that is to come late to its leader does so, however late that is', () => {
+test('an observer waits for its whole reconnect delay, however long that is', () => {
   const fixture = new RoleFixture({ options: { initLimit: 2, observerReconnectDelayMs: 10_000 } })
   fixture.learn(true)
   fixture.run(10_000)

@@ -3,7 +3,7 @@
 const goldenRatio = 0.618_033_988_749_895
 
 /** This server's delay, from 0 to `limitMs`. Consecutive IDs get delays that are far apart. */
-export function spreadMs(serverId: number, limitMs: number): number {
+export function observerJitterMs(serverId: number, limitMs: number): number {
   const turns = Math.abs(serverId) * goldenRatio
   return Math.floor(limitMs * (turns - Math.floor(turns)))
 }

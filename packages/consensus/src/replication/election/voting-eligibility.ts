@@ -1,5 +1,5 @@
 /**
- * Who may vote and stand for election, whatever the protocol.
+ * Decides whether this server may vote or be a candidate. Raft and Paxos share these rules.
  *
  * A server with an empty disk cannot tell whether it is new or has lost its votes and acknowledged entries. So it takes part only in
  * the first election of a new ensemble, which it recognises by a candidate without a cluster ID. Otherwise it waits until a leader
@@ -12,7 +12,7 @@ import { electionStepMs, jittered } from './timing.ts'
 
 const backoffTicksMax = 2
 
-export class Franchise {
+export class VotingEligibility {
   readonly #server: Server
   #epochHeard = 0
   /** A peer has a final cluster ID, so the ensemble already exists. */

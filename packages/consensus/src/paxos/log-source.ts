@@ -4,16 +4,16 @@ import type { ReceivedPacket } from '../parts/packet-channel.ts'
 import { LogSender } from '../replication/leader/log-sender.ts'
 import { Message, welcomeCodec } from '../replication/network/messages.ts'
 import type { ChannelHandler } from '../replication/network/peer-channel.ts'
-import type { Activity, LendingParts, Server } from '../replication/protocol.ts'
+import type { Activity, LogSourceParts, Server } from '../replication/protocol.ts'
 
-export class LogLender implements Activity, ChannelHandler {
+export class LogSource implements Activity, ChannelHandler {
   readonly state = 'looking'
   readonly #server: Server
-  readonly #parts: LendingParts
+  readonly #parts: LogSourceParts
   readonly #sender: LogSender
   #lastContactMs: number
 
-  constructor(server: Server, parts: LendingParts) {
+  constructor(server: Server, parts: LogSourceParts) {
     this.#server = server
     this.#parts = parts
     const { channel } = parts

@@ -31,7 +31,7 @@ export function isRemoved(view: LocalView, { serverId, uuid, version }: MemberCl
   return uuid !== undefined && holder !== undefined && holder !== uuid
 }
 
-export interface StandingQuestion extends AddressChoice {
+export interface MembershipQuery extends AddressChoice {
   readonly serverId: number
   readonly uuid?: string | undefined
   readonly clusterId?: string | undefined
@@ -42,24 +42,24 @@ export interface StandingQuestion extends AddressChoice {
   readonly seeds: readonly HostPort[]
 }
 
-export interface Standing {
+export interface MembershipCheck {
   readonly isRetired: boolean
   /** A committed configuration that contains the member and is newer than its own. */
   readonly newer: Membership | undefined
 }
 
 /** A member's start waits this long for servers that do not answer. */
-const standingTimeoutMs = 2_000
+const checkTimeoutMs = 2_000
 
 /**
  * Asks the other servers. If none can tell, the server counts as a member: after a restart of all servers, each must start before
  * any can answer.
  * @throws JoinError JOIN_CLUSTER_MISMATCH if a seed belongs to another cluster, and none to this one
  */
-export async function askStanding(
+export async function checkMembership(
   caller: JoinCaller,
-  question: StandingQuestion,
-): Promise<Standing> {
+  question: MembershipQuery,
+): Promise<MembershipCheck> {
   const { serverId, uuid, clusterId, membership, seeds, joinedVersion = 0 } = question
   if (membership.version >= joinedVersion && !membership.memberById.has(serverId))
     return { isRetired: true, newer: undefined }
@@ -76,7 +76,7 @@ export async function askStanding(
     distinct([...seeds, ...members]),
     { type: 'probe', claim: { serverId, uuid, version: joinedVersion } },
     {
-      timeoutMs: standingTimeoutMs,
+      timeoutMs: checkTimeoutMs,
       isDecisive: (answer) =>
         ownOf(answer)?.isServing === true && (seeds.length === 0 || isSeed(answer)),
     },

@@ -1,0 +1,76 @@
+/**
+ * Tracks the origin of each request on a follower's single connection to the leader: this server, for its own clients, or an observer that it
+ * serves.
+ *
+ * 1. The leader answers syncs in request order, and likewise the revalidations of each session.
+ * 2. A session's client is at the origin that last revalidated it. The leader sees all origins on this connection as one server, so it cannot
+ *    detect that a session has moved between them.
+ */
+import type { SessionId } from '@quorate/protocol'
+import type { LearnerHandler } from '../leader/learner-handler.ts'
+
+export type RequestOrigin = LearnerHandler | 'self'
+
+/** The origin that a session's client is connected to, and the session's timeout there. */
+interface Location {
+  readonly origin: RequestOrigin
+  readonly timeoutMs: number
+}
+
+export class RequestOrigins {
+  /** Keyed by sequence number, because an array would shift all waiting entries on each answer. */
+  readonly #syncs = new Map<number, RequestOrigin>()
+  #syncsAsked = 0
+  #syncsAnswered = 0
+  readonly #originsBySession = new Map<SessionId, RequestOrigin[]>()
+  /** The location of each session that has reconnected to one of the origins. Undefined if there is only one origin. */
+  readonly #locationBySession: Map<SessionId, Location> | undefined
+
+  constructor(areSeveral: boolean) {
+    this.#locationBySession = areSeveral ? new Map() : undefined
+  }
+
+  /** Whether the session's client may be connected to this origin. */
+  isAt(session: SessionId, origin: RequestOrigin): boolean {
+    return (this.#locationBySession?.get(session)?.origin ?? origin) === origin
+  }
+
+  /** @param reportedMs the timeout reported by an origin that saw the session, which may since have left that origin */
+  timeoutMsOf(session: SessionId, reportedMs: number): number {
+    return this.#locationBySession?.get(session)?.timeoutMs ?? reportedMs
+  }
+
+  /** Forgets the session's location, so that its requests are accepted from any origin. */
+  forgetLocation(session: SessionId): void {
+    this.#locationBySession?.delete(session)
+  }
+
+  syncAsked(origin: RequestOrigin): void {
+    this.#syncs.set(this.#syncsAsked++, origin)
+  }
+
+  /** @returns the origin that the answer is for */
+  syncAnswered(): RequestOrigin | undefined {
+    const origin = this.#syncs.get(this.#syncsAnswered)
+    if (origin !== undefined) this.#syncs.delete(this.#syncsAnswered++)
+    return origin
+  }
+
+  revalidationAsked(session: SessionId, { origin, timeoutMs }: Location): void {
+    this.#locationBySession?.set(session, { origin, timeoutMs })
+    const origins = this.#originsBySession.get(session)
+    if (origins === undefined) this.#originsBySession.set(session, [origin])
+    else origins.push(origin)
+  }
+
+  /** @returns the origin that the answer is for */
+  revalidated(session: SessionId, isValid: boolean): RequestOrigin | undefined {
+    const origins = this.#originsBySession.get(session)
+    const origin = origins?.shift()
+    if (origins?.length !== 0) return origin
+    this.#originsBySession.delete(session)
+    // The session has ended, or is a local session of a server that need not revalidate it.
+    if (!isValid) this.forgetLocation(session)
+    return origin
+  }
+}
