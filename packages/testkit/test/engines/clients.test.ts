@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { consensusNames } from '@quorate/server'
-import { limits, rolesOf, until, watchedEnsemble } from './watched-ensemble.ts'
+import { limits, rolesOf, watchedEnsemble } from './watched-ensemble.ts'
+import { until } from '../../../../harness/wait.ts'
 
 for (const consensus of consensusNames) {
   describe(`a client of ${consensus}`, () => {

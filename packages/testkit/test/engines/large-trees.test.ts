@@ -4,8 +4,9 @@ import { after, describe, it } from 'node:test'
 import { type DeleteProgress, ZooKeeper } from '@quorate/client'
 import { consensusNames } from '@quorate/server'
 import { startServer } from '@quorate/testkit'
-import { CuttingProxy } from '../lost-writes/cutting-proxy.ts'
-import { limits, rolesOf, until, watchedEnsemble } from './watched-ensemble.ts'
+import { limits, rolesOf, watchedEnsemble } from './watched-ensemble.ts'
+import { until } from '../../../../harness/wait.ts'
+import { TcpProxy } from '../../../../harness/tcp-proxy.ts'
 
 async function fill(zk: ZooKeeper, parent: string, count: number): Promise<string[]> {
   const names = Array.from({ length: count }, (_, i) => `n${i}`)
@@ -160,8 +161,8 @@ describe('a recursive delete', async () => {
   it('counts each node once when connections are lost', limits, async () => {
     await fill(zk, '/cut', 200)
     let count = 0
-    await using proxy = await CuttingProxy.start(server.port, {
-      next: () =>
+    await using proxy = await TcpProxy.start(server.port, {
+      nextCut: () =>
         ++count > 4
           ? undefined
           : { direction: count % 2 ? 'toClient' : 'toServer', bytes: 250 + 40 * count },

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { consensusNames } from '@quorate/server'
 import type { TestMember } from '../../src/index.ts'
-import { limits, rolesOf, until, watchedEnsemble } from './watched-ensemble.ts'
+import { limits, rolesOf, watchedEnsemble } from './watched-ensemble.ts'
+import { until } from '../../../../harness/wait.ts'
 
 const settings = { reconfigEnabled: 'true', skipACL: 'yes' }
 

@@ -2,17 +2,18 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { consensusNames } from '@quorate/server'
-import { ask } from '../../../server/test/raw-client.ts'
-import { limits, logged, metricsOf, rolesOf, until, watchedEnsemble } from './watched-ensemble.ts'
+import { limits, logged, metricsOf, rolesOf, watchedEnsemble } from './watched-ensemble.ts'
+import { until } from '../../../../harness/wait.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 
 for (const consensus of consensusNames) {
   describe(`an ensemble of ${consensus}`, () => {
     it('reports its engine, roles, followers and elections', limits, async () => {
       await using ensemble = await watchedEnsemble(consensus, { observers: 1 })
       const { leader, follower, other } = await rolesOf(ensemble)
-      assert.match(await ask(leader.port, 'srvr'), /^Mode: leader$/m)
-      assert.match(await ask(follower.port, 'srvr'), /^Mode: follower$/m)
-      assert.match(await ask(ensemble.members[3].port, 'srvr'), /^Mode: observer$/m)
+      assert.match(await fourLetterWord(leader.port, 'srvr'), /^Mode: leader$/m)
+      assert.match(await fourLetterWord(follower.port, 'srvr'), /^Mode: follower$/m)
+      assert.match(await fourLetterWord(ensemble.members[3].port, 'srvr'), /^Mode: observer$/m)
       const led = await metricsOf(leader)
       assert.deepEqual(
         ['quorate_consensus', 'learners', 'synced_followers', 'synced_observers'].map(

@@ -1,13 +1,12 @@
 /** An ensemble on real sockets whose log lines and metrics a test can read. */
-import { setTimeout as delay } from 'node:timers/promises'
 import type { ConsensusName, LogLine } from '@quorate/server'
-import { ask } from '../../../server/test/raw-client.ts'
 import {
   startEnsemble,
   type StartEnsembleOptions,
   type TestEnsemble,
   type TestMember,
 } from '../../src/index.ts'
+import { serverMetrics } from '../../../../harness/four-letter-words.ts'
 
 export const limits = { timeout: 60_000 }
 
@@ -43,14 +42,5 @@ export async function rolesOf(ensemble: TestEnsemble) {
 
 /** The values of `mntr`, without the prefix `zk_`. */
 export async function metricsOf({ port }: TestMember): Promise<Readonly<Record<string, string>>> {
-  const lines = (await ask(port, 'mntr')).trimEnd().split('\n')
-  return Object.fromEntries(lines.map((line) => line.slice('zk_'.length).split('\t')))
-}
-
-export async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  const overdueAtMs = performance.now() + 30_000
-  while (!(await condition())) {
-    if (performance.now() > overdueAtMs) throw new Error(`Timed out: ${String(condition)}`)
-    await delay(5)
-  }
+  return Object.fromEntries(await serverMetrics(port))
 }
