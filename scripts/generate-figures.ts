@@ -1,7 +1,6 @@
 /** The measured figures in the documentation, rendered from the newest results of a benchmark. */
-import { join } from 'node:path'
-import { Medians } from '../bench/peers/medians.ts'
-import { newestResults, resultsDirectory } from '../bench/results.ts'
+import { Medians } from '../bench/runner/medians.ts'
+import { newestResults } from '../bench/runner/results.ts'
 
 /**
  * @param folder under bench/results
@@ -13,8 +12,8 @@ export function renderFigures(
   withoutResults: string = `No results are recorded in \`bench/results/${folder}\`.`,
 ): () => string {
   return () => {
-    const results = newestResults(join(resultsDirectory, folder))
+    const results = newestResults(folder)
     if (results === undefined) return withoutResults
-    return render(new Medians(results.lines()))
+    return render(new Medians(results))
   }
 }

@@ -12,6 +12,11 @@ export class Poller {
     this.#port = port
   }
 
+  /** The lines of zoo.cfg that start the admin server on this poller's port. */
+  get serverSettings(): readonly string[] {
+    return ['admin.enableServer=true', `admin.serverPort=${this.#port}`]
+  }
+
   /** @throws Error unless the status is 200 */
   get(path: string): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -27,13 +32,13 @@ export class Poller {
     for (const path of paths) await this.get(path)
   }
 
-  /** Polls every second until `work` has ended. */
-  async pollDuring(work: Promise<unknown>): Promise<void> {
+  /** Polls every second until `work` has ended, and returns its result. */
+  async pollDuring<Result>(work: Promise<Result>): Promise<Result> {
     const ended = Promise.allSettled([work]).then(() => 'ended')
     for (;;) {
       const next = elapsed(intervalMs)
       await this.pollOnce()
-      if ((await Promise.race([next, ended])) === 'ended') return
+      if ((await Promise.race([next, ended])) === 'ended') return await work
     }
   }
 }

@@ -1,8 +1,29 @@
-/** The tables and the chart of the comparison of consensus engines. */
-import { renderBarChart } from '../peers/bar-chart.ts'
-import type { Figure, Medians } from '../peers/medians.ts'
+/** The cases, tables and chart of the comparison of consensus engines. */
+import { type Load, loads } from '../load/standard-loads.ts'
+import { renderBarChart } from '../runner/bar-chart.ts'
+import type { Figure, Medians } from '../runner/medians.ts'
 import { renderLoadTables } from '../peers/peer-report.ts'
-import { engineLoads, faults, writerCounts } from './measurements.ts'
+
+export interface Fault {
+  readonly name: string
+  readonly signal: number
+  /** The field of zkbench's result that is reported. */
+  readonly figure: string
+}
+
+export const faults: readonly Fault[] = [
+  { name: 'Leader crashes (SIGKILL)', signal: 9, figure: 'first_write_ms' },
+  { name: 'Leader freezes (SIGSTOP)', signal: 19, figure: 'first_write_ms' },
+  // A leader that is shutting down may still commit a write, so the first write after the signal would prove nothing.
+  { name: 'Leader is stopped (SIGTERM)', signal: 15, figure: 'longest_gap_ms' },
+]
+
+export const engineLoads: readonly Load[] = loads.filter(
+  ({ reads, pipeline }) => reads === 0 || (reads === 90 && pipeline === 1),
+)
+
+/** With one writer nothing is batched, which shows the protocol's own cost. */
+export const writerCounts: readonly number[] = [1, 50]
 
 const catchUp = { case: 'catch-up', figure: 'milliseconds' }
 

@@ -1,49 +1,80 @@
-/**
- * Compares Quorate's consensus engines with each other and with etcd, and rewrites docs/engine-comparison.md.
- *
- *     npm run bench:engines -- --etcd PROGRAM
- */
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { parseArgs } from 'node:util'
-import { compare } from '../peers/comparison.ts'
-import { etcd, quorate } from '../peers/contenders.ts'
-import { Medians } from '../peers/medians.ts'
-import { ResultsFile, resultsDirectory } from '../results.ts'
-import { renderEngineTables } from './engine-report.ts'
-import { recovery, speed } from './measurements.ts'
+/** Compares the consensus engines with each other and with etcd: speed, cost per commit, outages, and the time to catch up. */
+import { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { runChecked } from '../../harness/run-program.ts'
+import { measureLoads } from '../load/standard-loads.ts'
+import { leafPath, timedStart, zkbench } from '../load/zkbench.ts'
+import { sum } from '../runner/medians.ts'
+import { count, parseOptions, positive, someOf, zeroOrMore } from '../runner/options.ts'
+import { record } from '../runner/record.ts'
+import { type Cluster, compare, type Measure } from '../servers/cluster.ts'
+import { etcd, quorate, type System } from '../servers/systems.ts'
+import { engineLoads, faults, renderEngineTables, writerCounts } from './engine-report.ts'
 
-const { values } = parseArgs({
-  options: {
-    repetitions: { type: 'string', default: '3' },
-    seconds: { type: 'string', default: '3' },
-    'warm-up': { type: 'string', default: '4' },
-    nodes: { type: 'string', default: '100000' },
-    only: { type: 'string', default: 'Zab,Raft,Paxos,etcd' },
-    scratch: { type: 'string', default: tmpdir() },
-    output: { type: 'string' },
-    etcd: { type: 'string', default: 'etcd' },
-  },
+const options = parseOptions({
+  repetitions: count(3),
+  seconds: positive(3),
+  warmUp: zeroOrMore(4),
+  nodes: count(100_000),
+  only: someOf(['Zab', 'Raft', 'Paxos', 'etcd']),
+  etcd: 'etcd',
 })
 
-const engines = ['Zab', 'Raft', 'Paxos'].map((name) => ({
-  ...quorate(name, [`quorate.consensus=${name.toLowerCase()}`]),
-  version: () => Promise.resolve(''),
-}))
-const chosen = values.only.toLowerCase().split(',')
-const results = ResultsFile.create(join(resultsDirectory, 'engines'), values.output)
-await compare(
-  {
-    contenders: [...engines, etcd(values.etcd)].filter(({ name }) =>
-      chosen.includes(name.toLowerCase()),
-    ),
-    measures: [speed, recovery],
-    repetitions: Number(values.repetitions),
-    seconds: Number(values.seconds),
-    warmUpSeconds: Number(values['warm-up']),
-    nodeCount: Number(values.nodes),
-    scratch: values.scratch,
+const speed: Measure = {
+  clusterSize: 3,
+  async run(cluster, report) {
+    await measureLoads(cluster, engineLoads, options, report)
+    const fsyncCount = async () =>
+      sum(await Promise.all(cluster.members.map((server) => cluster.system.fsyncCount(server))))
+    for (const conns of writerCounts) {
+      const [fsyncs, messages] = [await fsyncCount(), await peerSegmentCount(cluster)]
+      const load = { conns, pipeline: 1, reads: 0, size: 1_024, nosetup: 1, warm: 0, secs: 1 }
+      const commits = (await zkbench(cluster, 'load', load))['ops']!
+      report(`cost, ${conns} × 1`, {
+        fsyncsPerCommit: ((await fsyncCount()) - fsyncs) / commits,
+        messagesPerCommit: ((await peerSegmentCount(cluster)) - messages) / commits,
+      })
+    }
   },
-  results,
+}
+
+const recovery: Measure = {
+  clusterSize: 3,
+  async run(cluster, report) {
+    const nodeCount = options.nodes
+    await timedStart(cluster)
+    for (const { name, signal, figure } of faults) {
+      const leader = await cluster.awaitLeader()
+      const run = { 'kill-pid': leader.pid, signal, 'kill-after': 1, settle: 2 }
+      report(name, { outageMs: (await zkbench(cluster, 'failover', run))[figure]! })
+      await leader.kill()
+      await timedStart(cluster, [leader])
+    }
+    const leader = await cluster.awaitLeader()
+    const follower = cluster.members.find((server) => server !== leader)!
+    await follower.kill()
+    await zkbench(cluster, 'fill', { count: nodeCount, size: 100, conns: 8, pipeline: 128 })
+    const milliseconds = await timedStart(cluster, [follower], { path: leafPath(nodeCount - 1) })
+    report('catch-up', { nodeCount, milliseconds })
+  },
+}
+
+/** The TCP segments with data that the servers have sent each other. The kernel counts them, so all systems are counted alike. */
+async function peerSegmentCount({ members }: Cluster): Promise<number> {
+  const filter = members
+    .filter((server) => server instanceof EnsembleMember)
+    .flatMap(({ settings }) => [settings.quorumPort, settings.electionPort])
+    .map((port) => `sport = :${port} or dport = :${port}`)
+    .join(' or ')
+  const output = await runChecked(['ss', '-tinH', `( ${filter} )`])
+  return sum([...output.matchAll(/\bdata_segs_out:(\d+)/g)].map(([, text]) => Number(text)))
+}
+
+function systemNamed(name: string): System {
+  if (name === 'etcd') return etcd(options.etcd)
+  const settings = [`quorate.consensus=${name.toLowerCase()}`]
+  return { ...quorate(name, { settings }), version: () => Promise.resolve('') }
+}
+
+await record(options, { folder: 'engines', render: renderEngineTables }, (reporter) =>
+  compare(options, options.only.map(systemNamed), [speed, recovery], reporter),
 )
-process.stdout.write(`${renderEngineTables(new Medians(results.lines()))}\n`)

@@ -1,9 +1,11 @@
 /** How evenly the balancer spreads a skewed load, and whether it stops. */
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { ZooKeeper } from '@quorate/client'
 import type { GroupId } from '@quorate/partition'
+import { ignoreConnectionLoss } from '../load/writes.ts'
+import { sum } from '../runner/medians.ts'
 import type { PartitionOperator } from './partition-operator.ts'
-import { addressOf, type Part, unitPaths, withEnsemble } from './plan.ts'
+import { type Part, unitPaths, withEnsemble } from './plan.ts'
 
 type Placement = ReadonlyMap<string, GroupId>
 type Rates = ReadonlyMap<string, number>
@@ -18,9 +20,9 @@ const inFlightMax = 20_000
 
 export const balancer: Part = (plan, reporter) =>
   withEnsemble(plan, { units, groups: 'auto', settings }, async (cluster, operator) => {
-    const { seats } = cluster
+    const { members } = cluster
     const sessions = new Map(
-      units.map((unit, i) => [unit, new ZooKeeper(addressOf(seats[i % seats.length]!))]),
+      units.map((unit, i) => [unit, new ZooKeeper(members[i % members.length]!.address)]),
     )
     const phase = async (name: string, hottestFirst: readonly string[]): Promise<void> => {
       const rates = zipfRates(hottestFirst)
@@ -37,7 +39,7 @@ export const balancer: Part = (plan, reporter) =>
 
 /** The unit of rank n gets 1/n of the writes of the first. */
 function zipfRates(hottestFirst: readonly string[]): Rates {
-  const total = hottestFirst.reduce((sum, _, i) => sum + 1 / (i + 1), 0)
+  const total = sum(hottestFirst.map((_, i) => 1 / (i + 1)))
   return new Map(hottestFirst.map((unit, i) => [unit, writesPerSecond / (i + 1) / total]))
 }
 
@@ -90,7 +92,7 @@ async function skewOf(
   const loads = (await operator.ask('overview', {})).groups
     .slice(1)
     .map(({ id }) => units.filter((unit) => placement.get(unit) === id))
-    .map((own) => own.reduce((sum, unit) => sum + rates.get(unit)!, 0))
+    .map((own) => sum(own.map((unit) => rates.get(unit)!)))
   return { groupCount: loads.length, skew: (Math.max(...loads) * loads.length) / writesPerSecond }
 }
 
@@ -107,7 +109,9 @@ async function write(sessions: ReadonlyMap<string, ZooKeeper>, rates: Rates): Pr
         const written: Promise<unknown> = sessions
           .get(unit)!
           .set(unit, 'written')
-          .catch((error: unknown) => isConnectionLoss(error) || failures.push(error))
+          // Moving a group's leadership disconnects the clients that have a write in flight there.
+          .catch(ignoreConnectionLoss)
+          .catch((error: unknown) => failures.push(error))
           .finally(() => inFlight.delete(written))
         inFlight.add(written)
       }
@@ -118,9 +122,4 @@ async function write(sessions: ReadonlyMap<string, ZooKeeper>, rates: Rates): Pr
     await elapsed(writeIntervalMs)
   }
   await Promise.all(inFlight)
-}
-
-/** Moving a group's leadership disconnects the clients that have a write in flight there. */
-function isConnectionLoss(error: unknown): boolean {
-  return error instanceof ZooKeeperError && error.code === 'ConnectionLoss'
 }

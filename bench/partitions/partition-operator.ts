@@ -1,9 +1,9 @@
 /** What an operator does with `quorate partitions`, through a session that stays open. The interoperability tests use it too. */
-import { setTimeout as elapsed } from 'node:timers/promises'
-import { ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { ZooKeeper } from '@quorate/client'
 import type { AdminCalls, AdminReply, GroupId, PartitionOverview } from '@quorate/partition'
+import { eventually } from '../../harness/wait.ts'
+import { ignoreConnectionLoss } from '../load/writes.ts'
 
-const pollMs = 50
 const timeoutMs = 90_000
 
 export class PartitionOperator {
@@ -20,8 +20,9 @@ export class PartitionOperator {
   ): Promise<AdminCalls[Type]['result']> {
     const request = JSON.stringify({ type, ...args })
     let reply: AdminReply<Type> | undefined
-    return until(
-      () => `an answer to ${request}; the last was ${JSON.stringify(reply)}`,
+    return waitFor(
+      `an answer to ${request}`,
+      () => reply,
       async () => {
         const text = await this.zk.partitionAdmin(request).catch(ignoreConnectionLoss)
         if (text === undefined) return undefined
@@ -37,8 +38,9 @@ export class PartitionOperator {
   /** @returns the unit's group after the move, which is not `to` if the move was abandoned */
   async move(unit: string, to: GroupId): Promise<GroupId> {
     let place = await this.ask('move', { unit, to })
-    return until(
-      () => `the end of the move ${JSON.stringify(place)}`,
+    return waitFor(
+      `the end of the move of ${unit}`,
+      () => place,
       async () => {
         place = await this.ask('unit', { unit })
         return place.move === null ? place.group : undefined
@@ -57,8 +59,9 @@ export class PartitionOperator {
     isReady: (overview: PartitionOverview) => boolean = () => true,
   ): Promise<PartitionOverview> {
     let last: PartitionOverview | undefined
-    return until(
-      () => `settled groups; the last overview was ${JSON.stringify(last)}`,
+    return waitFor(
+      'settled groups',
+      () => last,
       async () => {
         last = await this.ask('overview', {})
         const { groups, groupsSetting, moveCount } = last
@@ -74,20 +77,11 @@ export class PartitionOperator {
   }
 }
 
-async function until<Result>(
-  describe: () => string,
+function waitFor<Result>(
+  what: string,
+  lastSeen: () => unknown,
   probe: () => Promise<Result | undefined>,
 ): Promise<Result> {
-  const deadlineMs = performance.now() + timeoutMs
-  while (performance.now() < deadlineMs) {
-    const result = await probe()
-    if (result !== undefined) return result
-    await elapsed(pollMs)
-  }
-  throw new Error(`Waited ${timeoutMs} ms for ${describe()}.`)
-}
-
-function ignoreConnectionLoss(error: unknown): undefined {
-  if (error instanceof ZooKeeperError && error.code === 'ConnectionLoss') return undefined
-  throw error
+  const explain = (): string => `The last reply was ${JSON.stringify(lastSeen())}.`
+  return eventually({ what, timeoutMs, explain }, probe)
 }

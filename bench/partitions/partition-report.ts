@@ -1,6 +1,7 @@
-/** The tables of `npm run bench:partitions`. */
-import type { Load } from '../peers/measurements.ts'
-import { type Medians, rounded } from '../peers/medians.ts'
+/** The tables of the partitioning benchmark. */
+import type { Load } from '../load/standard-loads.ts'
+import { loadRows } from '../peers/peer-report.ts'
+import { type Medians, rounded, table } from '../runner/medians.ts'
 
 export type PartName = 'throughput' | 'slow-disk' | 'move' | 'balancer' | 'simulation'
 
@@ -68,10 +69,10 @@ function throughputTables(medians: Medians): string {
     ]
     return [name, rounded(rate(unpartitioned)), ...compared(staying), ...compared(switching)]
   })
-  const costs = throughputLoads.map(({ name }) => ({ title: name, case: name, figure: 'cpuUs' }))
+  const costs = loadRows(throughputLoads, 'cpuUs')
   return [
     medians.conditions,
-    table(['Requests per second', unpartitioned, staying, 'Ratio', switching, 'Ratio'], rates),
+    table([['Requests per second', unpartitioned, staying, 'Ratio', switching, 'Ratio'], ...rates]),
     medians.table('CPU time of all servers per request (µs)', costs),
   ].join('\n\n')
 }
@@ -91,7 +92,7 @@ function slowDiskTable(medians: Medians): string {
     ),
     row('Cores used by all servers', (server) => figureOf(server, 'serverCpus')),
   ]
-  return `${medians.conditions}\n\n${table(['Slow disks', ...medians.servers], rows)}`
+  return `${medians.conditions}\n\n${table([['Slow disks', ...medians.servers], ...rows])}`
 }
 
 function moveTable(medians: Medians): string {
@@ -106,10 +107,5 @@ function moveTable(medians: Medians): string {
     rounded(medians.values(server, { case: 'move', figure }).at(-1)),
   ])
   const nodes = rounded(medians.median(server, { case: 'move', figure: 'nodeCount' }))
-  return `${medians.conditions}\n\n${table([`A unit of ${nodes} znodes`, 'Median', 'Largest'], rows)}`
-}
-
-function table(heading: readonly string[], rows: readonly (readonly string[])[]): string {
-  const alignment = heading.map((_, i) => (i === 0 ? '---' : '--:'))
-  return [heading, alignment, ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
+  return `${medians.conditions}\n\n${table([[`A unit of ${nodes} znodes`, 'Median', 'Largest'], ...rows])}`
 }

@@ -1,33 +1,26 @@
 /** What the parts of the partitioning benchmark share. */
-import type { Reporter } from '../parts.ts'
-import { Cluster } from '../peers/cluster.ts'
-import { type Contender, quorate, type Seat } from '../peers/contenders.ts'
-import type { LoadGenerator } from '../peers/load-generator.ts'
+import { timedStart } from '../load/zkbench.ts'
+import type { Reporter } from '../runner/record.ts'
+import { type Cluster, withCluster } from '../servers/cluster.ts'
+import { quorate, type System, type SystemOptions } from '../servers/systems.ts'
 import { PartitionOperator } from './partition-operator.ts'
 
-/** bench/README.md describes the options. */
+/** The options, which bench/README.md describes. */
 export interface Plan {
   readonly seconds: number
   readonly repetitions: number
-  readonly nodeCount: number
+  readonly nodes: number
   readonly simulatedGroupCounts: readonly number[]
   readonly scratch: string
-  /** A directory for compiled programs. */
-  readonly programs: string
-  readonly generator: LoadGenerator
 }
 
 export type Part = (plan: Plan, reporter: Reporter) => Promise<void>
 
-export interface Setup {
+export interface Setup extends SystemOptions {
   /** The number of data groups. Without it, the ensemble is not partitioned. */
   readonly groups?: number | 'auto'
   /** They are created empty. With a fixed number of groups, they are placed in the groups in turn. */
   readonly units: readonly string[]
-  /** Further lines of zoo.cfg. */
-  readonly settings?: readonly string[]
-  /** A command in front of the server's, which must replace itself with the server. */
-  readonly wrapper?: readonly string[]
 }
 
 /** The load generator keeps its nodes under this one. */
@@ -37,10 +30,6 @@ export function unitPaths(count: number): readonly string[] {
   return Array.from({ length: count }, (_, i) => `${parent}/unit${i}`)
 }
 
-export function addressOf({ clientPort }: Seat): string {
-  return `127.0.0.1:${clientPort}`
-}
-
 /** Calls `use` with three new servers on which the units exist and the groups have settled. */
 export function withEnsemble(
   plan: Plan,
@@ -48,9 +37,9 @@ export function withEnsemble(
   use: (cluster: Cluster, operator: PartitionOperator) => Promise<void>,
 ): Promise<void> {
   const { groups, units } = setup
-  return Cluster.with({ ...plan, contender: contenderOf(setup), size: 3 }, async (cluster) => {
-    await cluster.start()
-    await using operator = new PartitionOperator(cluster.seats.map(addressOf).join(','))
+  return withCluster(plan, systemOf(setup), 3, async (cluster) => {
+    await timedStart(cluster)
+    await using operator = new PartitionOperator(cluster.connectString)
     for (const path of [parent, ...units])
       if ((await operator.zk.exists(path)) === null) await operator.zk.create(path)
     if (groups !== undefined) await settle(operator, groups, units)
@@ -58,14 +47,15 @@ export function withEnsemble(
   })
 }
 
-function contenderOf({ groups, settings = [], wrapper = [] }: Setup): Contender {
+function systemOf(setup: Setup): System {
+  const { groups, settings = [] } = setup
   const partitioning = [
     `quorate.partitions=${parent}/*`,
     `quorate.partitions.groups=${groups}`,
     'quorate.partitions.balanceIntervalMs=1000',
   ]
-  const contender = quorate('Quorate', [...(groups === undefined ? [] : partitioning), ...settings])
-  return { ...contender, prepare: (seat, all) => [...wrapper, ...contender.prepare(seat, all)] }
+  const all = [...(groups === undefined ? [] : partitioning), ...settings]
+  return quorate('Quorate', { ...setup, settings: all })
 }
 
 /** Also waits until the leaders are spread, because a change of leader would disconnect the load. */

@@ -1,44 +1,68 @@
-/** What the gateway costs a client that stays in one unit, and one that changes group with every request. */
-import type { Cluster } from '../peers/cluster.ts'
-import type { Report } from '../peers/measurements.ts'
+/** The parts that measure request rates. */
+import { join } from 'node:path'
+import { runChecked } from '../../harness/run-program.ts'
+import { cpuUsPerOperation, rateOf, zkbench } from '../load/zkbench.ts'
+import type { Report } from '../runner/record.ts'
+import type { Figures } from '../runner/results.ts'
+import { scratchDirectory } from '../runner/scratch.ts'
+import type { Cluster } from '../servers/cluster.ts'
 import { accessPatterns, throughputLoads } from './partition-report.ts'
-import { type Part, type Plan, unitPaths, withEnsemble } from './plan.ts'
+import { type Part, unitPaths, withEnsemble } from './plan.ts'
 
-const units = unitPaths(2)
-const common = { size: 1_024, keys: 1_000 }
-const bothUnits = { roots: units.join(','), alternate: 1 }
-const oneUnit = { roots: units[0]! }
 const warmUpSeconds = 6
+const slowDiskBytesPerSecond = 250_000
 
+/** What the gateway costs a client that stays in one unit, and one that changes group with every request. */
 export const throughput: Part = async (plan, reporter) => {
   const { unpartitioned, staying, switching } = accessPatterns
+  const units = unitPaths(2)
+  const oneUnit = { roots: units[0]! }
+  const bothUnits = { roots: units.join(','), alternate: 1 }
+  const measure = async (cluster: Cluster, paths: Figures, report: Report): Promise<void> => {
+    const run = (load: Figures) =>
+      zkbench(cluster, 'load', { size: 1_024, keys: 1_000, ...paths, ...load })
+    // Creates the keys and warms up the servers.
+    await run({ conns: 50, pipeline: 4, reads: 50, secs: warmUpSeconds })
+    for (const { name, ...load } of throughputLoads) {
+      const figures = await run({ ...load, secs: plan.seconds, warm: 0.3, nosetup: 1 })
+      report(name, { ...rateOf(figures), cpuUs: cpuUsPerOperation(figures) })
+    }
+  }
   for (let repetition = 1; repetition <= plan.repetitions; repetition++) {
     await withEnsemble(plan, { units }, (cluster) =>
-      measure(plan, cluster, oneUnit, reporter(unpartitioned, repetition)),
+      measure(cluster, oneUnit, reporter(unpartitioned, repetition)),
     )
     await withEnsemble(plan, { units, groups: 2 }, async (cluster) => {
-      await measure(plan, cluster, oneUnit, reporter(staying, repetition))
-      await measure(plan, cluster, bothUnits, reporter(switching, repetition))
+      await measure(cluster, oneUnit, reporter(staying, repetition))
+      await measure(cluster, bothUnits, reporter(switching, repetition))
     })
   }
 }
 
-async function measure(
-  plan: Plan,
-  cluster: Cluster,
-  paths: { readonly roots: string },
-  report: Report,
-): Promise<void> {
-  const options = { ...common, ...paths }
-  // Creates the keys and warms up the servers.
-  await cluster.run('load', { ...options, conns: 50, pipeline: 4, reads: 50, secs: warmUpSeconds })
-  for (const { name, ...load } of throughputLoads) {
-    const timing = { secs: plan.seconds, warm: 0.3, nosetup: 1 }
-    const figures = await cluster.run('load', { ...options, ...load, ...timing })
-    report(name, {
-      perSecond: figures['ops_s']!,
-      cpuUs: (1e6 * figures['srv_cpu_s']!) / figures['ops']!,
-      otherCpus: figures['sys_other_util']!,
-    })
+/** Whether groups add write capacity where each group's log, not the CPU, is the limit. */
+export const slowDisk: Part = async (plan, reporter) => {
+  using directory = scratchDirectory(plan)
+  const library = join(directory.path, 'slow-disk.so')
+  const flags = ['-O2', '-shared', '-fPIC', `-DBYTES_PER_SECOND=${slowDiskBytesPerSecond}`]
+  await runChecked(['cc', ...flags, '-o', library, join(import.meta.dirname, 'slow-disk.c')])
+  const units = unitPaths(4)
+  const load = { roots: units.join(','), size: 1_024, keys: 5, conns: 24, pipeline: 2, reads: 0 }
+  const slow = {
+    units,
+    wrapper: () => ['env', `LD_PRELOAD=${library}`],
+    // The library acts on fdatasync, which a direct log does not call.
+    settings: ['quorate.directLog=false'],
   }
+  for (const [name, setup] of [
+    ['Unpartitioned', slow],
+    ['1 group', { ...slow, groups: 1 }],
+    ['4 groups', { ...slow, groups: 4 }],
+  ] as const)
+    await withEnsemble(plan, setup, async (cluster) => {
+      for (let repetition = 1; repetition <= plan.repetitions; repetition++) {
+        const figures = await zkbench(cluster, 'load', { ...load, secs: 2 * plan.seconds, warm: 1 })
+        const serverCpus = figures['srv_util']!
+        reporter(name, repetition)('writes', { ...rateOf(figures), serverCpus })
+      }
+    })
 }

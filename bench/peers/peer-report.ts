@@ -1,19 +1,19 @@
 /** The tables and the chart of the comparison with ZooKeeper and etcd. */
-import { renderBarChart } from './bar-chart.ts'
-import { type Load, loads } from './measurements.ts'
-import type { Figure, Medians } from './medians.ts'
+import { type Load, loads } from '../load/standard-loads.ts'
+import { renderBarChart } from '../runner/bar-chart.ts'
+import type { Figure, FigureKey, Medians } from '../runner/medians.ts'
 
 const outage = { case: 'failover', figure: 'outageMs' }
 const memory = { case: 'loaded', figure: 'memoryMb' }
-const rateOf = (name: string): Omit<Figure, 'title'> => ({
-  case: name,
-  figure: 'operationsPerSecond',
-})
+const rateOf = (name: string): FigureKey => ({ case: name, figure: 'operationsPerSecond' })
+
+export function loadRows(chosen: readonly Load[], figure: string): readonly Figure[] {
+  return chosen.map(({ name }) => ({ title: name, case: name, figure }))
+}
 
 /** The tables of throughput, latency and CPU time, with one row per load. */
 export function renderLoadTables(medians: Medians, chosen: readonly Load[]): readonly string[] {
-  const rows = (figure: string): readonly Figure[] =>
-    chosen.map(({ name }) => ({ title: name, case: name, figure }))
+  const rows = (figure: string) => loadRows(chosen, figure)
   return [
     medians.table('Operations per second (range)', rows('operationsPerSecond'), {
       showsRange: true,

@@ -1,6 +1,8 @@
 /** Sessions that read and write at a fixed pace, and remember every acknowledged write. */
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { ZooKeeper, ZooKeeperError } from '@quorate/client'
+import { ZooKeeper } from '@quorate/client'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { ignoreConnectionLoss } from '../load/writes.ts'
 
 const sessionCount = 140
 const roundMs = 200
@@ -10,7 +12,7 @@ export const value: string = 'x'.repeat(100)
 const root = '/acknowledged'
 const sessionTimeoutMs = 10_000
 
-export interface Pauses {
+export type Pauses = {
   /** The longest time in which no session had a write acknowledged. */
   readonly ensembleMs: number
   /** The longest time that one session took for a write, including reconnections and retries. */
@@ -67,10 +69,10 @@ export class CheckedLoad {
   }
 
   /** @throws Error if a session has expired, or one of the servers lacks an acknowledged write */
-  async verify(addresses: readonly string[]): Promise<void> {
+  async verify(servers: readonly ServerProcess[]): Promise<void> {
     // These sessions are never renewed, so a call fails if one has expired.
     await Promise.all(this.#sessions.map((zk) => zk.sync()))
-    for (const address of addresses) {
+    for (const { address } of servers) {
       await using zk = new ZooKeeper(address, { deadlineMs: 60_000 })
       const found = new Set(await zk.children(root, { read: 'linearizable' }))
       const lostCount = this.#acknowledged.filter((name) => !found.has(name)).length
@@ -78,7 +80,7 @@ export class CheckedLoad {
     }
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(this.#sessions.map((zk) => zk.close({ deadlineMs: 2_000 })))
   }
 
@@ -94,8 +96,4 @@ export class CheckedLoad {
       }
     }
   }
-}
-
-export function ignoreConnectionLoss(error: unknown): void {
-  if (!(error instanceof ZooKeeperError && error.code === 'ConnectionLoss')) throw error
 }

@@ -1,109 +1,98 @@
-/**
- * Scales an ensemble from 3 to 7 servers and back under load, and then kills its leader. docs/performance.md describes the method.
- *
- *     npm run bench:scaling -- --consensus raft
- */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+/** Scales an ensemble from 3 to 7 servers and back under load, and then kills its leader. docs/performance.md describes the method. */
 import { setTimeout as elapsed } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
-import { Medians } from '../peers/medians.ts'
-import { describeHost, type Measurement, ResultsFile, resultsDirectory } from '../results.ts'
+import { JoinedCluster } from '../../harness/joined-cluster.ts'
+import { quorate } from '../../harness/quorate-server.ts'
+import { until } from '../../harness/wait.ts'
+import { count, parseOptions, positive, someOf } from '../runner/options.ts'
+import { record, type Report } from '../runner/record.ts'
+import { scratchDirectory } from '../runner/scratch.ts'
+import { snapshotEvery } from '../servers/systems.ts'
 import { CheckedLoad } from './checked-load.ts'
-import { ElasticEnsemble } from './elastic-ensemble.ts'
-import { fill, leaderCost, loadShares } from './measurements.ts'
+import { fill, leaderCost, loadShares, timedJoin } from './measurements.ts'
 import { observersMax, renderScalingTable } from './scaling-report.ts'
 
-type Report = (name: string, figures: Measurement['figures']) => void
-
+const options = parseOptions({
+  consensus: someOf(['Zab', 'Raft', 'Paxos'], ['Zab']),
+  nodes: count(100_000),
+  seconds: positive(2),
+})
 /** How long the ensemble keeps its largest size before the shares are measured. */
 const rebalanceMs = 10_000
-const engineNames = new Map(['Zab', 'Raft', 'Paxos'].map((name) => [name.toLowerCase(), name]))
+const settings = [
+  ...snapshotEvery(100_000),
+  'clientPortAddress=127.0.0.1',
+  'quorate.autopilot=true',
+  // Turns on the rebalancing of connections, at ten times its default pace.
+  'quorate.autoscale.observers=0..4',
+  'quorate.autoscale.sustainMs=3000',
+]
 
-const { values } = parseArgs({
-  options: {
-    consensus: { type: 'string', default: 'zab' },
-    nodes: { type: 'string', default: '100000' },
-    seconds: { type: 'string', default: '2' },
-    scratch: { type: 'string', default: tmpdir() },
-    output: { type: 'string' },
-  },
-})
-const engines = values.consensus.split(',')
-const nodeCount = Number(values.nodes)
-const seconds = Number(values.seconds)
-if (!engines.every((engine) => engineNames.has(engine)))
-  throw new Error(`--consensus must list zab, raft or paxos, but is "${values.consensus}".`)
-if (!(Number.isInteger(nodeCount) && nodeCount > 0 && seconds > 0))
-  throw new Error('--nodes must be a positive integer, and --seconds a positive number.')
-
-const results = ResultsFile.create(join(resultsDirectory, 'scaling'), values.output)
-results.append({ type: 'environment', ...describeHost(), commands: {} })
-for (const engine of engines) {
-  const directory = mkdtempSync(join(values.scratch, 'quorate-bench-'))
-  const ensemble = new ElasticEnsemble(directory, engine)
-  const server = engineNames.get(engine)!
-  try {
-    await measure(ensemble, (name, figures) =>
-      results.append({ type: 'measurement', server, repetition: 1, case: name, figures }),
-    )
-  } catch (error) {
-    process.stderr.write(`${ensemble.lastOutput()}\n`)
-    throw error
-  } finally {
-    await ensemble.kill()
-    rmSync(directory, { recursive: true, force: true })
+async function measure(cluster: JoinedCluster, report: Report): Promise<void> {
+  const nodeCount = options.nodes
+  await timedJoin(cluster, '/')
+  const lastNode = await fill(cluster.connectString, nodeCount)
+  while (cluster.members.length < 3)
+    report('idle join', { nodeCount, milliseconds: await timedJoin(cluster, lastNode) })
+  for (const server of cluster.members) {
+    const votes = async () => /leader|follower/.test((await server.state())?.mode ?? '')
+    await until(votes, { what: `autopilot to promote ${server.name}` })
   }
-}
-process.stdout.write(`${renderScalingTable(new Medians(results.lines()))}\n`)
-
-async function measure(ensemble: ElasticEnsemble, report: Report): Promise<void> {
-  await ensemble.add('/')
-  const lastNode = await fill(ensemble.addresses, nodeCount)
-  while (ensemble.members.length < 3)
-    report('idle join', { nodeCount, milliseconds: await ensemble.add(lastNode) })
-  await ensemble.untilAllVote()
-  const load = new CheckedLoad(ensemble.addresses)
-  try {
-    await load.open()
-    await cycle(ensemble, load, lastNode, report)
-    const leader = await ensemble.leader()
-    report('failover', { ...(await load.during(() => leader.crash())) })
-    await load.verify(ensemble.members.map(({ address }) => address))
-    report('verified', { writeCount: load.acknowledgedCount })
-  } finally {
-    await load.close()
-  }
+  await using load = new CheckedLoad(cluster.connectString)
+  await load.open()
+  await growAndShrink(cluster, load, lastNode, report)
+  const leader = await cluster.awaitLeader()
+  report('failover', await load.during(() => leader.kill()))
+  await load.verify(cluster.running)
+  report('verified', { writeCount: load.acknowledgedCount })
 }
 
-async function cycle(
-  ensemble: ElasticEnsemble,
+async function growAndShrink(
+  cluster: JoinedCluster,
   load: CheckedLoad,
   lastNode: string,
   report: Report,
 ): Promise<void> {
   const reportCost = async (): Promise<void> => {
-    const microseconds = await leaderCost(await ensemble.leader(), seconds)
-    report(`cost with ${ensemble.members.length - 3}`, { microseconds })
+    const microseconds = await leaderCost(await cluster.awaitLeader(), options.seconds)
+    report(`cost with ${cluster.running.length - 3}`, { microseconds })
   }
   const reportShares = async (): Promise<void> => {
-    const shares = await loadShares(ensemble.members, load)
+    const shares = await loadShares(cluster.running, load)
     const figures = Object.fromEntries(shares.map((share, index) => [index + 1, share]))
     report(`shares of ${shares.length}`, figures)
   }
   const step = async (action: () => Promise<void>): Promise<void> => {
-    report('cycle', { ...(await load.during(action)) })
+    report('cycle', await load.during(action))
     await reportCost()
   }
+  const join = async () =>
+    report('loaded join', { milliseconds: await timedJoin(cluster, lastNode) })
   await reportShares()
   // Warms up the leader's code.
-  await leaderCost(await ensemble.leader(), seconds)
+  await leaderCost(await cluster.awaitLeader(), options.seconds)
   await reportCost()
-  for (let i = 0; i < observersMax; i++)
-    await step(async () => report('loaded join', { milliseconds: await ensemble.add(lastNode) }))
-  report('cycle', { ...(await load.during(() => elapsed(rebalanceMs))) })
+  for (let i = 0; i < observersMax; i++) await step(join)
+  report('cycle', await load.during(() => elapsed(rebalanceMs)))
   await reportShares()
-  await load.verify(ensemble.members.map(({ address }) => address))
-  for (let i = 0; i < observersMax; i++) await step(() => ensemble.removeNewest())
+  await load.verify(cluster.running)
+  for (let i = 0; i < observersMax; i++) await step(() => removeNewest(cluster))
 }
+
+async function removeNewest({ running, secretFile }: JoinedCluster): Promise<void> {
+  const server = running.at(-1)!
+  const left = await quorate.run(['leave', '--server', server.address, '--secret-file', secretFile])
+  if (left.status !== 0) throw new Error(`quorate leave failed: ${left.errors}`)
+  await until(() => !server.isRunning, { what: `${server.name} to exit` })
+}
+
+await record(options, { folder: 'scaling', render: renderScalingTable }, async (reporter) => {
+  for (const engine of options.consensus) {
+    using directory = scratchDirectory(options)
+    const configuration = [...settings, `quorate.consensus=${engine.toLowerCase()}`]
+    await using cluster = new JoinedCluster({ directory: directory.path, configuration })
+    await measure(cluster, reporter(engine)).catch((error: unknown) => {
+      process.stderr.write(`${cluster.logTails()}\n`)
+      throw error
+    })
+  }
+})

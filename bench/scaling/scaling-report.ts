@@ -1,5 +1,5 @@
-/** The table of `npm run bench:scaling`. */
-import { type Medians, rounded } from '../peers/medians.ts'
+/** The table of the scaling benchmark. */
+import { type Medians, rounded, sum, table } from '../runner/medians.ts'
 
 export const observersMax = 4
 
@@ -47,12 +47,8 @@ export function renderScalingTable(medians: Medians): string {
     ['Added per observer, ± standard error (µs)', fitted],
     [`Extrapolated, not measured: ${extrapolatedObservers} observers (µs)`, extrapolated],
   ]
-  const table = [
-    ['Scaling', ...medians.servers],
-    ['---', ...medians.servers.map(() => '--:')],
-    ...rows.map(([title, cell]) => [title, ...medians.servers.map((server) => cell(server))]),
-  ]
-  return [medians.conditions, '', ...table.map((cells) => `| ${cells.join(' | ')} |`)].join('\n')
+  const cells = rows.map(([title, cell]) => [title, ...medians.servers.map(cell)])
+  return `${medians.conditions}\n\n${table([['Scaling', ...medians.servers], ...cells])}`
 }
 
 function costFigure(observers: number) {
@@ -65,7 +61,7 @@ function costLine(medians: Medians, server: string) {
     medians.values(server, costFigure(x)).map((y) => ({ x, y })),
   ).flat()
   const mean = (term: (point: { x: number; y: number }) => number): number =>
-    points.reduce((sum, point) => sum + term(point), 0) / points.length
+    sum(points.map(term)) / points.length
   const meanX = mean(({ x }) => x)
   const meanY = mean(({ y }) => y)
   const varianceX = mean(({ x }) => (x - meanX) ** 2)

@@ -1,15 +1,16 @@
 /** An ensemble whose tree is several times the memory limit of each server: fill, serve, copy to a new member, restart. */
-import { setTimeout as elapsed } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
-import { Cluster } from '../peers/cluster.ts'
-import { ask, type Contender, figureIn, type Seat } from '../peers/contenders.ts'
-import type { Report } from '../peers/measurements.ts'
-import { ignoreConnectionLoss } from '../scaling/checked-load.ts'
+import { fourLetterWord } from '../../harness/four-letter-words.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { ignoreConnectionLoss, slowestWriteMs } from '../load/writes.ts'
+import { leafPath, timedStart, zkbench } from '../load/zkbench.ts'
+import type { Report } from '../runner/record.ts'
+import type { Figures } from '../runner/results.ts'
+import { type Cluster, withCluster } from '../servers/cluster.ts'
+import { figureIn } from '../servers/systems.ts'
 import { MemoryLimit } from './memory-limit.ts'
 import { onRocksDb, type Part, type Plan } from './plan.ts'
-import { leafPath } from './seed-tree.ts'
 
-const size = 3
 const cacheShare = 0.2
 const writeIntervalMs = 20
 const timeoutSeconds = 900
@@ -17,114 +18,74 @@ const timeoutSeconds = 900
 export const limit: Part = async (plan, reporter) => {
   const { limitMb, treeMb, valueBytes } = plan
   const cacheMb = Math.ceil(limitMb * cacheShare)
-  const unlimited = onRocksDb(cacheMb)
-  const limits = Array.from({ length: size }, (_, i) =>
-    MemoryLimit.create(`server${i + 1}`, limitMb),
-  )
-  const contender: Contender = {
-    ...unlimited,
-    prepare(seat, cluster) {
-      const command = unlimited.prepare(seat, cluster)
-      return limits[seat.id - 1]?.wrap(command) ?? command
-    },
-  }
-  const report = reporter(contender.name, 1)
+  const limits = [1, 2, 3].map((id) => MemoryLimit.create(`server${id}`, limitMb))
+  const system = onRocksDb(cacheMb, { wrapper: (index) => limits[index]?.wrapper ?? [] })
+  const report = reporter(system.name)
   try {
     report('limit', {
       cacheMb,
       treeMb,
       valueBytes,
-      ...(limits.includes(undefined) ? {} : { limitMb }),
+      ...(!limits.includes(undefined) && { limitMb }),
     })
-    await Cluster.with({ ...plan, contender, size }, (cluster) => measure(cluster, plan, report))
+    await withCluster(plan, system, limits.length, (cluster) => measure(cluster, plan, report))
   } finally {
     for (const each of limits) each?.remove()
   }
 }
 
 async function measure(cluster: Cluster, plan: Plan, report: Report): Promise<void> {
-  const { valueBytes } = plan
-  const nodeCount = Math.ceil((plan.treeMb * 2 ** 20) / valueBytes)
-  const probe = { path: leafPath(nodeCount - 1), timeout: timeoutSeconds }
-  const newcomer = cluster.seats.at(-1)!
-  await cluster.start(cluster.seats.slice(0, -1))
-  const leader = await cluster.leader()
-  await using zk = new ZooKeeper(`127.0.0.1:${leader.clientPort}`, {
-    deadlineMs: 60_000,
-  })
+  const { members } = cluster
+  const size = plan.valueBytes
+  const nodeCount = Math.ceil((plan.treeMb * 2 ** 20) / size)
+  await timedStart(cluster, members.slice(0, -1))
+  const leader = await cluster.awaitLeader()
+  await using zk = new ZooKeeper(leader.address, { deadlineMs: 60_000 })
   await zk.create('/pulse', '')
   const firstEpoch = await epochOf(leader)
-  const phase = async (name: string, action: () => Promise<Record<string, number>>) =>
-    report(name, await whileWriting(zk, action))
-
-  await phase('fill', async () => {
-    const fill = await cluster.run('fill', {
-      count: nodeCount,
-      size: valueBytes,
-      random: 1,
-      conns: 8,
-      pipeline: 32,
-    })
-    if (fill['count'] !== nodeCount)
-      throw new Error(`Only ${fill['count']} of ${nodeCount} znodes were created.`)
-    return { nodeCount, perSecond: fill['ops_s']! }
-  })
-  const tree = { tree: 1, nosetup: 1, keys: nodeCount, size: valueBytes }
-  for (const [name, reads] of [
-    ['reads', 100],
-    ['writes', 0],
-  ] as const) {
-    await phase(name, async () => {
-      const load = await cluster.run('load', {
-        ...tree,
-        conns: 20,
-        pipeline: 4,
-        reads,
-        secs: 2 * plan.seconds,
-      })
-      return { perSecond: load['ops_s']!, p99Ms: load['p99']! / 1_000 }
-    })
+  const write = () => zk.set('/pulse', '').catch(ignoreConnectionLoss)
+  /** Reports the figures of `action`, and the slowest write that was made during it. */
+  const phase = async (name: string, action: Promise<Figures>): Promise<void> => {
+    const slowestMs = await slowestWriteMs([write], writeIntervalMs, action)
+    report(name, { ...(await action), slowestWriteMs: slowestMs })
   }
-  await phase('copy', async () => ({
-    milliseconds: (await cluster.start([newcomer], probe))['last_ms']!,
-  }))
-  const peaks = await Promise.all(
-    cluster.seats.map(
-      async (seat) => (await cluster.run('probe', { pids: cluster.pidOf(seat) }))['hwm_kb']!,
-    ),
+  const fill = async (): Promise<Figures> => {
+    const options = { count: nodeCount, size, random: 1, conns: 8, pipeline: 32 }
+    const figures = await zkbench(cluster, 'fill', options)
+    if (figures['count'] !== nodeCount)
+      throw new Error(`Only ${figures['count']} of ${nodeCount} znodes were created.`)
+    return { nodeCount, perSecond: figures['ops_s']! }
+  }
+  const load = async (options: Figures): Promise<Figures> => {
+    const tree = { tree: 1, nosetup: 1, keys: nodeCount, size, pipeline: 4 }
+    const figures = await zkbench(cluster, 'load', { ...tree, ...options })
+    return { perSecond: figures['ops_s']!, p99Ms: figures['p99']! / 1_000 }
+  }
+  const killAndStart = async (server: ServerProcess): Promise<Figures> => {
+    await server.kill()
+    const probe = { path: leafPath(nodeCount - 1), timeout: timeoutSeconds }
+    return { milliseconds: await timedStart(cluster, [server], probe) }
+  }
+
+  await phase('fill', fill())
+  await phase('reads', load({ conns: 20, reads: 100, secs: 2 * plan.seconds }))
+  await phase('writes', load({ conns: 20, reads: 0, secs: 2 * plan.seconds }))
+  await phase('copy', killAndStart(members.at(-1)!))
+  const probes = await Promise.all(
+    members.map(({ pid }) => zkbench(cluster, 'probe', { pids: pid })),
   )
-  const storeBytes = figureIn(await ask(leader, 'mntr'), 'zk_quorate_storage_store_disk_bytes')
-  report('limit', { memoryMb: Math.max(...peaks) / 1_024, storeMb: storeBytes / 2 ** 20 })
-  await phase('restart', async () => {
-    const follower = cluster.seats.find((seat) => seat !== leader)!
-    await cluster.kill([follower])
-    return { milliseconds: (await cluster.start([follower], probe))['last_ms']! }
+  const metrics = await fourLetterWord(leader.port, 'mntr')
+  report('limit', {
+    memoryMb: Math.max(...probes.map((figures) => figures['hwm_kb']!)) / 1_024,
+    storeMb: figureIn(metrics, 'zk_quorate_storage_store_disk_bytes') / 2 ** 20,
   })
+  await phase('restart', killAndStart(members.find((server) => server !== leader)!))
   // Checks values on every server, including the new one and the restarted one.
-  await cluster.run('load', { ...tree, conns: 6, pipeline: 4, reads: 100, secs: 1 })
-  report('limit', { elections: (await epochOf(await cluster.leader())) - firstEpoch })
-}
-
-/** Adds the duration of the slowest write that `zk` makes during `action` to the figures of `action`. */
-async function whileWriting(
-  zk: ZooKeeper,
-  action: () => Promise<Record<string, number>>,
-): Promise<Record<string, number>> {
-  const done = new AbortController()
-  let slowestWriteMs = 0
-  const write = async (): Promise<void> => {
-    while (!done.signal.aborted) {
-      const startMs = performance.now()
-      await zk.set('/pulse', '').catch(ignoreConnectionLoss)
-      slowestWriteMs = Math.max(slowestWriteMs, performance.now() - startMs)
-      await elapsed(writeIntervalMs)
-    }
-  }
-  const [figures] = await Promise.all([action().finally(() => done.abort()), write()])
-  return { ...figures, slowestWriteMs }
+  await load({ conns: 6, reads: 100, secs: 1 })
+  report('limit', { elections: (await epochOf(await cluster.awaitLeader())) - firstEpoch })
 }
 
 /** Each election starts a new epoch, which is the upper half of a zxid. */
-async function epochOf(seat: Seat): Promise<number> {
-  return Math.floor(figureIn(await ask(seat, 'srvr'), 'Zxid:') / 2 ** 32)
+async function epochOf(server: ServerProcess): Promise<number> {
+  return Number((await server.awaitServing()).zxid >> 32n)
 }

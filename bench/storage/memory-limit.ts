@@ -28,15 +28,9 @@ export class MemoryLimit {
     }
   }
 
-  /** A command that runs `command` under the limit, with the same process ID. */
-  wrap(command: readonly string[]): readonly string[] {
-    return [
-      'sh',
-      '-c',
-      'echo $$ > "$0" && exec "$@"',
-      join(this.#directory, 'cgroup.procs'),
-      ...command,
-    ]
+  /** A command that runs its further arguments under the limit, with the same process ID. */
+  get wrapper(): readonly string[] {
+    return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(this.#directory, 'cgroup.procs')]
   }
 
   /** Its processes must have ended. */

@@ -1,47 +1,28 @@
 /** What the parts of the storage benchmark share. */
-import { join } from 'node:path'
-import { type Contender, quorate, type Seat } from '../peers/contenders.ts'
-import type { LoadGenerator } from '../peers/load-generator.ts'
-import type { Report } from '../peers/measurements.ts'
+import type { Reporter } from '../runner/record.ts'
+import { type JavaOptions, quorate, type System, type SystemOptions } from '../servers/systems.ts'
 
-/** bench/README.md describes the options. */
-export interface Plan {
-  readonly nodeCounts: readonly number[]
+/** The options, which bench/README.md describes. */
+export interface Plan extends JavaOptions {
+  readonly nodes: readonly number[]
   readonly cacheMb: number
   readonly limitMb: number
   readonly treeMb: number
   readonly valueBytes: number
-  readonly keyCount: number
+  readonly keys: number
   readonly seconds: number
   readonly repetitions: number
   readonly scratch: string
-  readonly java: string
-  readonly apacheClassPath: string
   readonly etcd: string
   /** The directory of Valkey's programs; empty for the PATH. */
   readonly valkey: string
-  readonly generator: LoadGenerator
 }
 
-export type Part = (
-  plan: Plan,
-  reporter: (server: string, repetition: number) => Report,
-) => Promise<void>
+export type Part = (plan: Plan, reporter: Reporter) => Promise<void>
 
-export const inMemory: Contender = quorate('In memory')
+export const inMemory: System = quorate('In memory')
 
-export function onRocksDb(cacheMb: number): Contender {
-  const contender = quorate('RocksDB')
-  return {
-    ...contender,
-    prepare: (seat, cluster) => [
-      ...contender.prepare(seat, cluster),
-      '--set=quorate.storage=rocksdb',
-      `--set=quorate.storage.cacheMb=${cacheMb}`,
-    ],
-  }
-}
-
-export function dataDirOf(seat: Seat): string {
-  return join(seat.directory, 'data')
+export function onRocksDb(cacheMb: number, options?: SystemOptions): System {
+  const settings = ['quorate.storage=rocksdb', `quorate.storage.cacheMb=${cacheMb}`]
+  return quorate('RocksDB', { ...options, settings })
 }

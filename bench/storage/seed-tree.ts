@@ -4,22 +4,12 @@ import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { JuteWriter } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
-
-const childrenPerParent = 1_000
+import { childrenPerParent, leafPath, parentPath } from '../load/zkbench.ts'
 
 const sliceBytes = 4 * 2 ** 20
 const snapshotName = 'snapshot.1'
 const openAclId = 1
 const allPermissions = 31
-
-/** The path of the leaf with this number. `zkbench fill` uses the same paths. */
-export function leafPath(index: number): string {
-  return `${parentPath(index)}/n${index % childrenPerParent}`
-}
-
-function parentPath(index: number): string {
-  return `/zkb/f/d${Math.floor(index / childrenPerParent)}`
-}
 
 /** Writes the snapshot into `directory`. Each value starts with its leaf's number, which `zkbench load` checks; the rest is random. */
 export function writeSeed(directory: string, nodeCount: number, valueBytes: number): void {

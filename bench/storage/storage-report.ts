@@ -1,9 +1,7 @@
-/** The tables of `npm run bench:storage`, one for each part. */
-import { type Medians, rounded } from '../peers/medians.ts'
+/** The tables of the storage benchmark, one for each part. */
+import { type Medians, ratio, rounded, type Row, table } from '../runner/medians.ts'
 
 export type PartName = 'restart' | 'limit' | 'cached' | 'durable'
-
-type Row = readonly string[]
 
 export const storageTables: Readonly<Record<PartName, (medians: Medians) => string>> = {
   restart: renderRestart,
@@ -41,7 +39,7 @@ function renderRestart(medians: Medians): string {
     }),
   )
   const cacheMb = medians.median('RocksDB', { case: sizes[0]!, figure: 'cacheMb' })
-  return table(
+  return captioned(
     `${medians.conditions} ZooKeeper is restarted once. The cache of RocksDB storage is ${count(cacheMb)} MiB.`,
     [
       ['Restart', ...medians.servers.map((server) => label(medians, server))],
@@ -67,7 +65,7 @@ function renderLimit(medians: Medians): string {
       ? 'The machine could not enforce a memory limit.'
       : `Each server is limited to ${total('limitMb')} MiB.`
   const tree = `The cache is ${total('cacheMb')} MiB, and the tree holds ${total('treeMb')} MiB in values of ${total('valueBytes')} bytes.`
-  return table(`${medians.conditions} ${limit} ${tree}`, [
+  return captioned(`${medians.conditions} ${limit} ${tree}`, [
     ['Larger than memory', 'Result', 'Slowest write (ms)'],
     phase('Fill (creates per second)', 'fill', 'perSecond'),
     phase('Random reads per second', 'reads', 'perSecond'),
@@ -88,7 +86,7 @@ function renderRates(
 ): string {
   const rate = (server: string, name: string) =>
     medians.median(server, { case: name, figure: 'perSecond' })
-  return table(medians.conditions, [
+  return captioned(medians.conditions, [
     [
       heading,
       ...medians.servers.map((server) => label(medians, server)),
@@ -111,15 +109,10 @@ function label(medians: Medians, server: string): string {
   return server === 'In memory' || server === 'RocksDB' ? server : medians.label(server)
 }
 
-function ratio(a: number | undefined, b: number | undefined): number | undefined {
-  return a === undefined || b === undefined ? undefined : a / b
-}
-
 function count(value: number | undefined): string {
   return value?.toLocaleString('en', { maximumFractionDigits: 0 }) ?? '–'
 }
 
-function table(conditions: string, [heading, ...rows]: readonly Row[]): string {
-  const lines = [heading!, heading!.map((_, i) => (i === 0 ? '---' : '--:')), ...rows]
-  return [conditions, '', ...lines.map((cells) => `| ${cells.join(' | ')} |`)].join('\n')
+function captioned(conditions: string, rows: readonly Row[]): string {
+  return `${conditions}\n\n${table(rows)}`
 }

@@ -1,87 +1,74 @@
-/**
- * Compares Quorate with Apache ZooKeeper when clients and peers use mutual TLS. bench/README.md describes the options.
- *
- *     npm run bench:tls -- --apache-classpath CLASSPATH
- */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+/** Compares Quorate with Apache ZooKeeper when clients and peers use mutual TLS. */
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { DevelopmentCa } from '@quorate/server'
-import { compare } from '../peers/comparison.ts'
-import { type Contender, quorate, type Seat, zooKeeper } from '../peers/contenders.ts'
-import { type Measure, measureLoads } from '../peers/measurements.ts'
-import { Medians } from '../peers/medians.ts'
-import { ResultsFile, resultsDirectory } from '../results.ts'
-import { renderTlsTables, tlsLoads } from './tls-report.ts'
+import { freePort } from '../../harness/ports.ts'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { measureLoads, unmixedLoads } from '../load/standard-loads.ts'
+import { count, parseOptions, positive, zeroOrMore } from '../runner/options.ts'
+import { record } from '../runner/record.ts'
+import { scratchDirectory } from '../runner/scratch.ts'
+import { compare, type Measure } from '../servers/cluster.ts'
+import { javaOptions, quorate, type System, zooKeeper } from '../servers/systems.ts'
+import { renderTlsTables } from './tls-report.ts'
 
-const { values } = parseArgs({
-  options: {
-    repetitions: { type: 'string', default: '2' },
-    seconds: { type: 'string', default: '3' },
-    'warm-up': { type: 'string', default: '12' },
-    scratch: { type: 'string', default: tmpdir() },
-    output: { type: 'string' },
-    java: { type: 'string', default: 'java' },
-    'apache-classpath': { type: 'string', default: '/usr/share/java/zookeeper.jar' },
-  },
+const options = parseOptions({
+  repetitions: count(2),
+  seconds: positive(3),
+  warmUp: zeroOrMore(12),
+  ...javaOptions,
 })
 
-const stores = mkdtempSync(join(values.scratch, 'quorate-stores-'))
-const keyStore = join(stores, 'key-store.pem')
-const trustStore = join(stores, 'ca.pem')
+using stores = scratchDirectory(options)
+const keyStore = join(stores.path, 'key-store.pem')
+const trustStore = join(stores.path, 'ca.pem')
+const ca = await DevelopmentCa.create()
+const { key, cert } = await ca.issue({ name: 'bench', hosts: ['127.0.0.1', 'localhost'] })
+writeFileSync(keyStore, key + cert)
+writeFileSync(trustStore, ca.cert)
 
-/** The plaintext client port stays open for the four-letter words. */
-function tlsSettings({ secureClientPort }: Seat): readonly string[] {
-  return [
-    `secureClientPort=${secureClientPort}`,
-    'secureClientPortAddress=127.0.0.1',
-    'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory',
-    'sslQuorum=true',
-    ...['ssl.', 'ssl.quorum.'].flatMap((prefix) => [
-      `${prefix}keyStore.location=${keyStore}`,
-      `${prefix}trustStore.location=${trustStore}`,
-    ]),
-  ]
-}
+const settings = [
+  'secureClientPortAddress=127.0.0.1',
+  'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory',
+  'sslQuorum=true',
+  ...['ssl.', 'ssl.quorum.'].flatMap((prefix) => [
+    `${prefix}keyStore.location=${keyStore}`,
+    `${prefix}trustStore.location=${trustStore}`,
+  ]),
+]
 
-function overTls(contender: Contender): Contender {
+/** The load goes to a secure port. The plaintext client port stays open for the four-letter words. */
+function overTls(system: System): System {
+  const securePortByServer = new Map<ServerProcess, number>()
   return {
-    ...contender,
-    name: `${contender.name} with TLS`,
-    tls: { 'key-store': keyStore, 'trust-store': trustStore },
-    version: async (seat) => `(${await contender.version(seat)})`,
+    ...system,
+    name: `${system.name} with TLS`,
+    async create(size, directory) {
+      const servers = await system.create(size, directory)
+      for (const server of servers) {
+        securePortByServer.set(server, await freePort())
+        server.configure('secureClientPort', String(securePortByServer.get(server)))
+      }
+      return servers
+    },
+    zkbenchOptions: (servers) => ({
+      hosts: servers.map((server) => `127.0.0.1:${securePortByServer.get(server)}`).join(','),
+      'key-store': keyStore,
+      'trust-store': trustStore,
+    }),
+    version: async (server) => `(${await system.version(server)})`,
   }
 }
 
+const systems = [
+  overTls(quorate('Quorate', { settings })),
+  overTls(zooKeeper(options, { settings })),
+  { ...quorate('Quorate without TLS'), version: () => Promise.resolve('') },
+]
 const throughput: Measure = {
   clusterSize: 3,
-  run: (cluster, options, report) => measureLoads(cluster, tlsLoads, options, report),
+  run: (cluster, report) => measureLoads(cluster, unmixedLoads, options, report),
 }
-
-try {
-  const ca = await DevelopmentCa.create()
-  const { key, cert } = await ca.issue({ name: 'bench', hosts: ['127.0.0.1', 'localhost'] })
-  writeFileSync(keyStore, key + cert)
-  writeFileSync(trustStore, ca.cert)
-  const results = ResultsFile.create(join(resultsDirectory, 'tls'), values.output)
-  await compare(
-    {
-      contenders: [
-        overTls(quorate('Quorate', tlsSettings)),
-        overTls(zooKeeper(values.java, values['apache-classpath'], tlsSettings)),
-        { ...quorate('Quorate without TLS'), version: () => Promise.resolve('') },
-      ],
-      measures: [throughput],
-      repetitions: Number(values.repetitions),
-      seconds: Number(values.seconds),
-      warmUpSeconds: Number(values['warm-up']),
-      nodeCount: 0,
-      scratch: values.scratch,
-    },
-    results,
-  )
-  process.stdout.write(`${renderTlsTables(new Medians(results.lines()))}\n`)
-} finally {
-  rmSync(stores, { recursive: true, force: true })
-}
+await record(options, { folder: 'tls', render: renderTlsTables }, (reporter) =>
+  compare(options, systems, [throughput], reporter),
+)

@@ -1,0 +1,101 @@
+/** Compiles and runs the load generator in bench/zkbench. */
+import { execFile } from 'node:child_process'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import type { ServerProcess } from '../../harness/server-process.ts'
+import { toArguments } from '../runner/options.ts'
+import type { Figures } from '../runner/results.ts'
+import { scratchDirectory } from '../runner/scratch.ts'
+import type { Cluster } from '../servers/cluster.ts'
+
+/** The numeric fields of the JSON line that zkbench prints. */
+export type ZkbenchFigures = Readonly<Record<string, number>>
+
+const run = promisify(execFile)
+const runTimeoutMs = 1_800_000
+const faultCounters = ['errors', 'dropped', 'zxid_regress', 'acked_lost']
+
+let compiled: Promise<string> | undefined
+
+/** Compiles at the first call. @returns the path of the executable, which is removed when this process exits */
+function executable(cluster: Cluster): Promise<string> {
+  if (compiled !== undefined) return compiled
+  const path = join(scratchDirectory({ scratch: dirname(cluster.directory) }).path, 'zkbench')
+  const source = join(import.meta.dirname, '../zkbench/main.rs')
+  compiled = run('rustc', ['--edition', '2021', '-O', source, '-o', path]).then(() => path)
+  return compiled
+}
+
+/**
+ * Runs zkbench against the servers that are running.
+ * @throws Error when the run fails, or sees a wrong reply or a lost write
+ */
+export async function zkbench(
+  cluster: Cluster,
+  mode: string,
+  options: Figures = {},
+  signal?: AbortSignal,
+): Promise<ZkbenchFigures> {
+  const { running, system } = cluster
+  const args = toArguments({
+    proto: 'zk',
+    hosts: running.map(({ address }) => address).join(','),
+    pids: running.map(({ pid }) => pid).join(','),
+    ...system.zkbenchOptions?.(running),
+    ...options,
+  })
+  const limits = { timeout: runTimeoutMs, signal }
+  const { stdout } = await run(await executable(cluster), [mode, ...args], limits)
+  const fields = Object.entries(JSON.parse(stdout) as Readonly<Record<string, unknown>>)
+  const figures = Object.fromEntries(
+    fields.filter((field): field is [string, number] => typeof field[1] === 'number'),
+  )
+  if (faultCounters.some((name) => (figures[name] ?? 0) > 0) || figures['first_write_ms'] === -1)
+    throw new Error(`zkbench ${mode} found a fault: ${stdout}`)
+  return figures
+}
+
+/**
+ * Starts the servers, and waits until all running servers answer.
+ * @param probe options of `zkbench probe`, such as the `path` that must be readable
+ * @returns the milliseconds that this took
+ */
+export async function timedStart(
+  cluster: Cluster,
+  servers: readonly ServerProcess[] = cluster.members,
+  probe: Figures = {},
+): Promise<number> {
+  await executable(cluster)
+  const options = { since: String(BigInt(Date.now()) * 1_000_000n), timeout: 120, ...probe }
+  const exited = new AbortController()
+  for (const server of servers) {
+    await server.start()
+    void server.program.exited.then(({ code, signal }) =>
+      exited.abort(new Error(`${server.name} has exited (${signal ?? code})`)),
+    )
+  }
+  const figures = await zkbench(cluster, 'probe', options, exited.signal).catch((error) => {
+    throw exited.signal.aborted ? exited.signal.reason : error
+  })
+  return figures['last_ms']!
+}
+
+/** The figures that results files keep of a run of `zkbench load`. */
+export function rateOf(figures: ZkbenchFigures): Figures {
+  return { perSecond: figures['ops_s']!, otherCpus: figures['sys_other_util']! }
+}
+
+export function cpuUsPerOperation(figures: ZkbenchFigures): number {
+  return (1e6 * figures['srv_cpu_s']!) / figures['ops']!
+}
+
+export const childrenPerParent = 1_000
+
+/** The path of the leaf with this index in the tree of `zkbench fill`. */
+export function leafPath(index: number): string {
+  return `${parentPath(index)}/n${index % childrenPerParent}`
+}
+
+export function parentPath(leafIndex: number): string {
+  return `/zkb/f/d${Math.floor(leafIndex / childrenPerParent)}`
+}

@@ -1,0 +1,78 @@
+/**
+ * The benchmark runner: `npm run bench -- NAME [options]`. It builds the repository, runs the benchmark in a process of its own with the
+ * Node flags that it needs, and regenerates the figures in the docs.
+ */
+import { spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { repositoryRoot } from '../harness/repository.ts'
+
+interface Benchmark {
+  readonly script: string
+  readonly summary: string
+  readonly nodeFlags?: readonly string[]
+  readonly regeneratesDocs?: boolean
+}
+
+const exposesGc = { nodeFlags: ['--expose-gc'] }
+const published = { regeneratesDocs: true }
+
+const benchmarks: Readonly<Record<string, Benchmark>> = {
+  peers: { script: 'peers/main.ts', summary: 'Quorate, ZooKeeper and etcd', ...published },
+  engines: { script: 'engines/main.ts', summary: 'Zab, Raft, Multi-Paxos and etcd', ...published },
+  tls: { script: 'tls/main.ts', summary: 'Quorate and ZooKeeper with TLS', ...published },
+  admin: { script: 'admin/main.ts', summary: 'the cost of the admin server', ...published },
+  scaling: { script: 'scaling/main.ts', summary: 'from 3 to 7 servers and back', ...published },
+  storage: { script: 'storage/main.ts', summary: 'both storage modes', ...published },
+  partitions: { script: 'partitions/main.ts', summary: 'partitioned ensembles', ...published },
+  builds: { script: 'builds/main.ts', summary: 'this build against another checkout' },
+  standalone: { script: 'apache/standalone.ts', summary: 'one server against ZooKeeper' },
+  ensembles: { script: 'apache/ensembles.ts', summary: 'three servers against ZooKeeper' },
+  clients: { script: 'client/clients.ts', summary: 'the client against other Node clients' },
+  pending: { script: 'client/pending.ts', summary: 'memory per pending call', ...exposesGc },
+  cache: { script: 'client/cache.ts', summary: 'a cache of a million nodes', ...exposesGc },
+  consensus: { script: 'in-process/consensus.ts', summary: 'the Zab engine alone', ...exposesGc },
+  outcomes: { script: 'in-process/outcomes.ts', summary: 'recording write outcomes', ...exposesGc },
+  testkit: { script: 'in-process/testkit.ts', summary: 'starting the test kit', ...exposesGc },
+  fsync: { script: 'in-process/fsync.ts', summary: 'the fsync rate of the transaction log' },
+  snapshot: { script: 'in-process/snapshot.ts', summary: 'writing and reading a snapshot' },
+  simulator: {
+    script: 'in-process/simulator.ts',
+    summary: 'the speed of the simulator',
+    // The flags of the workers of `quorate simulate --jobs`.
+    nodeFlags: ['--single-threaded-gc', '--max-semi-space-size=64'],
+  },
+}
+const defaultName = 'standalone'
+
+const usage = `Usage: npm run bench -- NAME [options]
+
+${Object.entries(benchmarks)
+  .map(([name, { summary }]) => `  ${name.padEnd(12)}${summary}`)
+  .join('\n')}
+
+The default is ${defaultName}. "npm run bench -- NAME --help" lists the options of a benchmark.
+`
+
+/** Exits with the command's status if it fails. */
+function run(command: string, args: readonly string[]): void {
+  const { status, error } = spawnSync(command, args, { cwd: repositoryRoot, stdio: 'inherit' })
+  if (error !== undefined) throw error
+  if (status !== 0) process.exit(status ?? 1)
+}
+
+const words = process.argv.slice(2)
+const isNamed = words[0]?.startsWith('-') === false
+const [name, ...args] = isNamed ? (words as [string, ...string[]]) : [defaultName, ...words]
+const wantsHelp = args.includes('--help') || args.includes('-h')
+if (wantsHelp && !isNamed) {
+  process.stdout.write(usage)
+} else if (!Object.hasOwn(benchmarks, name)) {
+  process.stderr.write(`Unknown benchmark "${name}".\n\n${usage}`)
+  process.exitCode = 2
+} else {
+  const { script, nodeFlags = [], regeneratesDocs = false } = benchmarks[name]!
+  if (!wantsHelp) run('npm', ['run', '-s', 'build'])
+  const path = join(import.meta.dirname, script)
+  run(process.execPath, [...nodeFlags, '--conditions=source', path, ...args])
+  if (regeneratesDocs && !wantsHelp) run('npm', ['run', '-s', 'generate'])
+}

@@ -1,0 +1,139 @@
+/** The systems that benchmarks compare: how their servers are configured, and how they are queried. */
+import { join } from 'node:path'
+import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { fourLetterWord } from '../../harness/four-letter-words.ts'
+import { freePort } from '../../harness/ports.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { runChecked } from '../../harness/run-program.ts'
+import { serverKind, ServerProcess } from '../../harness/server-process.ts'
+import type { Figures } from '../runner/results.ts'
+
+export interface System {
+  /** The name in results files and tables. */
+  readonly name: string
+  /** Writes the files of `size` servers under `directory`, and starts none of them. */
+  create(size: number, directory: string): Promise<readonly ServerProcess[]>
+  /** What zkbench needs to reach these servers, unless that is the ZooKeeper protocol on their client ports. */
+  zkbenchOptions?(servers: readonly ServerProcess[]): Figures
+  isLeader(server: ServerProcess): Promise<boolean>
+  version(server: ServerProcess): Promise<string>
+  /** The fsyncs of the server's log since it started. */
+  fsyncCount(server: ServerProcess): Promise<number>
+}
+
+export interface SystemOptions {
+  /** Further lines of zoo.cfg. */
+  readonly settings?: readonly string[]
+  /** A command to put in front of that of the server with this index. It must replace itself with the server. */
+  readonly wrapper?: (index: number) => readonly string[]
+}
+
+export interface JavaOptions {
+  readonly java: string
+  readonly apacheClasspath: string
+}
+
+export const javaOptions: JavaOptions = {
+  java: 'java',
+  apacheClasspath: '/usr/share/java/zookeeper.jar',
+}
+
+/** The timeouts of Apache's example configuration, in place of those that the harness uses for tests. */
+const timeouts = ['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'maxSessionTimeout=40000']
+
+/** These settings also turn purging off, so that snapshots can be counted. */
+export function snapshotEvery(snapCount: number): readonly string[] {
+  return [`snapCount=${snapCount}`, 'forceSync=yes', 'autopurge.purgeInterval=0']
+}
+
+export function quorate(
+  name: string,
+  options: SystemOptions & { readonly checkout?: string } = {},
+): System {
+  const program = join(options.checkout ?? repositoryRoot, 'packages/cli/bin/quorate')
+  const command = [process.execPath, program, 'server']
+  return zooKeeperCompatible(name, command, /quorate-([\d.]+\d)/, options)
+}
+
+/** Runs with the JVM's defaults and the heap size of Apache's start script. The harness's own flags would slow it down. */
+export function zooKeeper(
+  { java, apacheClasspath }: JavaOptions,
+  options: SystemOptions & { readonly heapMb?: number } = {},
+): System {
+  const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
+  const command = [java, `-Xmx${options.heapMb ?? 1_000}m`, '-cp', apacheClasspath, main]
+  return zooKeeperCompatible('ZooKeeper', command, /version: ([\d.]+\d)/, options)
+}
+
+function zooKeeperCompatible(
+  name: string,
+  command: readonly string[],
+  versionPattern: RegExp,
+  { settings = [], wrapper = () => [] }: SystemOptions,
+): System {
+  const configuration = [...timeouts, ...settings]
+  const kindOf = (index: number) => serverKind(name, [...wrapper(index), ...command, '{config}'])
+  return {
+    name,
+    async create(size, directory) {
+      const options = { configuration, directory }
+      if (size === 1) return [new ServerProcess(kindOf(0), { port: await freePort() }, options)]
+      const voters = Array.from({ length: size }, (_, index) => kindOf(index))
+      return (await Ensemble.create({ ...options, voters })).members
+    },
+    isLeader: async (server) => (await server.state())?.mode === 'leader',
+    version: async ({ port }) =>
+      versionPattern.exec(await fourLetterWord(port, 'srvr'))?.[1] ?? 'unknown',
+    fsyncCount: async ({ port }) =>
+      figureIn(await fourLetterWord(port, 'mntr'), 'zk_cnt_fsynctime'),
+  }
+}
+
+const url = (port: number): string => `http://127.0.0.1:${port}`
+
+async function etcdMetric({ port }: ServerProcess, name: string): Promise<number> {
+  return figureIn(await (await fetch(`${url(port)}/metrics`)).text(), name)
+}
+
+export function etcd(program: string): System {
+  return {
+    name: 'etcd',
+    async create(size, directory) {
+      const voters = Array.from({ length: size }, (_, index) => ({
+        name: 'etcd',
+        command: () => ({ command: program, args: etcdArguments(members[index]!, members) }),
+      }))
+      const { members }: Ensemble = await Ensemble.create({ voters, directory })
+      return members
+    },
+    zkbenchOptions: () => ({ proto: 'etcd' }),
+    isLeader: async (server) => (await etcdMetric(server, 'etcd_server_is_leader')) === 1,
+    version: async () =>
+      /Version: (\S+)/.exec(await runChecked([program, '--version']))?.[1] ?? 'unknown',
+    fsyncCount: (server) => etcdMetric(server, 'etcd_disk_wal_fsync_duration_seconds_count'),
+  }
+}
+
+function etcdArguments(member: EnsembleMember, all: readonly EnsembleMember[]): string[] {
+  const peerUrl = ({ settings }: EnsembleMember): string => url(settings.quorumPort)
+  return [
+    `--name=s${member.id}`,
+    `--data-dir=${join(member.directory, 'etcd')}`,
+    `--listen-client-urls=${url(member.port)}`,
+    `--advertise-client-urls=${url(member.port)}`,
+    `--listen-peer-urls=${peerUrl(member)}`,
+    `--initial-advertise-peer-urls=${peerUrl(member)}`,
+    `--initial-cluster=${all.map((each) => `s${each.id}=${peerUrl(each)}`).join(',')}`,
+    // etcd keeps every revision until it is compacted, and the default quota of 2 GiB would stop the writes.
+    '--quota-backend-bytes=8589934592',
+    '--log-level=warn',
+  ]
+}
+
+/** The number after `name` in the reply to a four-letter word, or in Prometheus metrics. */
+export function figureIn(text: string, name: string): number {
+  const value = new RegExp(`^${name}\\s(\\S+)$`, 'm').exec(text)?.[1]
+  if (value === undefined) throw new Error(`the server does not report ${name}`)
+  return Number(value)
+}
