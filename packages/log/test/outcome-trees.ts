@@ -1,4 +1,4 @@
-/** Trees that remember what became of a session's writes. */
+/** Trees that hold the outcomes of a session's writes. */
 import { encode, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { entriesOf } from '../../tree/test/outcomes/outcome-entries.ts'

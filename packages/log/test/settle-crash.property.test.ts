@@ -8,7 +8,7 @@ import { createTxn, directory, randomOf } from './log-builder.ts'
 /** A start that is cut short after so many operations of the disk. */
 const interruption = fc.record({ operations: fc.nat(2), isPowerFailure: fc.boolean() })
 
-test('starts that are cut short while they write a torn tail anew lose nothing that was synced', () => {
+test('interrupted starts that rewrite a torn tail lose nothing that was fsynced', () => {
   fc.assert(
     fc.property(
       fc.record({

@@ -196,12 +196,12 @@ for (const { name, codec, values } of cases) {
   })
 }
 
-test('bytes behind a record are ignored', () => {
+test('bytes after a record are ignored', () => {
   const bytes = encode(pathRecord, { path: '/a' })
   assert.deepEqual(decode(pathRecord, Uint8Array.of(...bytes, 1, 2, 3)), { path: '/a' })
 })
 
-test('a null string where one must stand is refused, a null vector is none', () => {
+test('a required string may not be null, and a null vector reads as empty', () => {
   assert.throws(() => decode(pathRecord, Uint8Array.of(255, 255, 255, 255)), { code: 'JUTE_NULL' })
   assert.deepEqual(decode(getChildrenResponse, Uint8Array.of(255, 255, 255, 255)), { children: [] })
 })
@@ -226,7 +226,7 @@ test('lengths of fixed records are what their constants say', () => {
   assert.equal(encode(txnDigest, { version: 2, treeDigest: 0n }).length, txnDigestLength)
 })
 
-test('a refusal stands behind the capabilities, with outcome terms between them or without', () => {
+test('a refusal follows the capabilities, with or without outcome terms in between', () => {
   const refused = {
     protocolVersion: 0,
     timeOut: 0,

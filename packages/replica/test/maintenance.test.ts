@@ -46,7 +46,7 @@ function isThere(client: TestClient, path: string): boolean {
   return exists(client, path).err === ErrorCode.Ok
 }
 
-test('a container goes when its last child has gone, not before it had one', () => {
+test('a container is deleted after its last child, but not before it has had one', () => {
   const here = world()
   const client = here.connectedClient()
   container(client, '/used')
@@ -59,7 +59,7 @@ test('a container goes when its last child has gone, not before it had one', () 
   assert.deepEqual([isThere(client, '/used'), isThere(client, '/unused')], [false, true])
 })
 
-test('a node is not cleaned while a write to it is under way', () => {
+test('a node is not cleaned while a write to it is in flight', () => {
   const here = world()
   const client = here.connectedClient()
   ttlNode(client, '/short', 1_500)
@@ -73,7 +73,7 @@ test('a node is not cleaned while a write to it is under way', () => {
   assert.equal(isThere(client, '/short'), true)
 })
 
-test('a container that was never used goes after its time, if there is one', () => {
+test('a container that was never used is deleted after the configured interval, if there is one', () => {
   const here = world({ containerMaxNeverUsedIntervalMs: 10_000 })
   const client = here.connectedClient()
   container(client, '/unused')
@@ -84,7 +84,7 @@ test('a container that was never used goes after its time, if there is one', () 
   assert.equal(isThere(client, '/unused'), false)
 })
 
-test('a TTL node goes when it was not changed for its time and has no children', () => {
+test('a TTL node is deleted when it has no children and was not modified for its TTL', () => {
   const here = world()
   const client = here.connectedClient()
   for (const path of ['/quiet', '/changed', '/parent']) ttlNode(client, path, 5_000)
@@ -145,7 +145,7 @@ test('cleaning keeps to its rate', () => {
   assert.equal(left(), 0)
 })
 
-test('snapshots are asked for after so many transactions, one at a time', () => {
+test('snapshots are requested after snapCount transactions, one at a time', () => {
   const here = world({ snapCount: 20 })
   const client = here.connectedClient()
   const writeMany = (count: number): void => {
@@ -196,7 +196,7 @@ test('snapshots are asked for by the size of the log as well', () => {
   assert.equal(client.ask(OpCode.sync, pathRecord, { path: '/' }).err, ErrorCode.Ok)
 })
 
-test('a node that came in the place of a container is not cleaned in its stead', () => {
+test('a node that has replaced a container is not cleaned', () => {
   const server = world({ containerMaxPerMinute: 60 })
   const client = server.connectedClient()
   for (const path of ['/c1', '/c2']) {
@@ -204,7 +204,7 @@ test('a node that came in the place of a container is not cleaned in its stead',
     create(client, `${path}/child`)
     remove(client, `${path}/child`)
   }
-  // Both are found at once, and the second has to wait for its turn.
+  // Both are found in one pass, and the rate limit delays the second.
   server.advance(1_000)
   const waiting = ['/c1', '/c2'].find((path) => isThere(client, path))
   assert.ok(waiting !== undefined)

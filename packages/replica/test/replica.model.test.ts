@@ -1,6 +1,6 @@
 /**
- * Several sessions on a disk that syncs when it likes, against the naive tree: every write has the outcome of its place in the
- * order, every read shows the moment right behind the writes it waited for, and each session gets its answers in order.
+ * Compares several sessions on a disk with random fsync times against the naive tree. Each write has the outcome of its position in
+ * the order, each read shows the state right after the writes it waited for, and each session gets its replies in order.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -153,7 +153,7 @@ class Run {
     if (zxid === 0) this.#answer(seat, 0)
   }
 
-  /** The session ends; another one takes its seat when that is done. */
+  /** The session ends, and a new one replaces it afterwards. */
   #close(index: number): void {
     const seat = this.#seats[index]
     const context = this.#order(seat, (model, at) => {
@@ -185,7 +185,7 @@ class Run {
     if (zxid > 0) this.#isSyncing = true
   }
 
-  /** The disk is done: what was appended before the sync began is applied, one write after the other. */
+  /** Completes the fsync. The writes appended before it began are applied in order. */
   #sync(): void {
     if (!this.#isSyncing) return
     this.world.completeSync()
@@ -206,7 +206,7 @@ class Run {
     assert.deepEqual(replies, [])
   }
 
-  /** Takes from the front what a session must have been told once the write `zxid` is applied. */
+  /** Removes the replies that a session must have received once the write `zxid` is applied. */
   #check(seat: Seat, zxid: number, replies: ReturnType<TestClient['takeReplies']>): void {
     while (seat.expected[0] !== undefined && seat.expected[0].zxid <= zxid) {
       const { xid, check } = seat.expected.shift()!

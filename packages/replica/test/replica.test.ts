@@ -57,7 +57,7 @@ test('a watch event comes before the reply of the write that fires it', () => {
   assert.deepEqual(decode(watcherEvent, replies[0].body), { type: 3, state: 3, path: '/a' })
 })
 
-test('reads behind a write of the same session wait for it, and answers keep their order', () => {
+test('reads after a write of the same session wait for it, and replies keep their order', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   create(client, '/a', { data: utf8Encode('old') })
@@ -135,7 +135,7 @@ test('a multi takes effect as a whole, its later operations seeing the earlier',
   )
 })
 
-test('a session that is not heard of expires with its ephemerals, in one transaction', () => {
+test('a silent session expires with its ephemerals, in one transaction', () => {
   const world = new TestReplica()
   const owner = world.connectedClient()
   const watcher = world.connectedClient()
@@ -158,7 +158,7 @@ test('a session that is not heard of expires with its ephemerals, in one transac
   assert.ok(world.reports.some(({ code }) => code === 'SESSION_EXPIRED'))
 })
 
-test('a session comes back on another connection with its password only', () => {
+test('a session can reconnect only with its password', () => {
   const world = new TestReplica()
   const first = world.client()
   const { sessionId, passwd } = first.connect()

@@ -109,7 +109,7 @@ for (const [name, zxid] of [
   })
 }
 
-test('an image that is none is refused', () => {
+test('an invalid image is refused', () => {
   const whole = fixture('snapshot.a.from-3.9.6')
   const table = new JuteReader(whole, headerLength)
   const { nodes } = parseImage(table)

@@ -29,7 +29,7 @@ test('a killed process leaves what it wrote, but a crash after it takes what was
   assert.deepEqual([...disk.contents(path)], [1])
 })
 
-test('names survive as a prefix of their changes', () => {
+test('a prefix of the directory changes survives a crash', () => {
   const lists = new Set<string>()
   for (let survival = 0; survival < 1; survival += 0.05) {
     const disk = new MemoryDisk({ random: () => survival })
@@ -58,8 +58,8 @@ test('a write that was not synced is torn by sectors, and each is whole or as it
   assert.deepEqual(edges, [100, 512, 1_024, 1_536])
 })
 
-test('a sector that survives holds what earlier writes put there, even if their own turn was lost', () => {
-  // Names, then the first write: nothing; the second one: by sectors, the only one survives.
+test('a surviving sector holds the data of earlier writes, even if those were lost themselves', () => {
+  // The random numbers keep the directory entries, lose the first write, and keep the only sector of the second.
   const numbers = [0, 0, 0.8, 0.1]
   const disk = new MemoryDisk({ random: () => numbers.shift()! })
   disk.install(path, new Uint8Array(4))
@@ -74,7 +74,7 @@ test('the last write may leave a part of a sector, but not of what the cache hel
     [false, 150],
     [true, 300],
   ] as const) {
-    // Names, the first write if there is one: nothing; the last one: half of it.
+    // The random numbers keep the directory entries, lose the first write if there is one, and keep half of the last.
     const numbers = isWrittenBefore ? [0, 0, 0.5, 0.5] : [0, 0.5, 0.5]
     const disk = new MemoryDisk({ random: () => numbers.shift()!, isQueued: true })
     disk.install(path, new Uint8Array(300))
@@ -162,7 +162,7 @@ function write(
   file.close()
 }
 
-test('a file that was cut and grows again has zeros where nothing was written', () => {
+test('a file that was truncated and grows again has zeros where nothing was written', () => {
   const disk = new MemoryDisk()
   write(disk, path, [1, 2, 3, 4, 5, 6, 7, 8], { syncs: true })
   disk.syncDirectory('/d')

@@ -5,7 +5,7 @@ import { type Done, inSteps, rethrow, type Step, StepQueue } from '@quorate/log'
 const failure = new Error('EIO')
 const throwing: Step = () => rethrow(failure)
 
-test('steps end at one that throws, also when the one before it was done late', () => {
+test('steps stop at one that throws, even if the previous one completed asynchronously', () => {
   const held: Done[] = []
   const ends: unknown[] = []
   const holding: Step = (done) => void held.push(done)
@@ -15,7 +15,7 @@ test('steps end at one that throws, also when the one before it was done late', 
   assert.deepEqual([ends, held.length], [[failure], 1])
 })
 
-test('what is thrown when the steps are done is no failure of theirs', () => {
+test('an exception from the final callback is not treated as a failed step', () => {
   let count = 0
   const done = (): void => {
     count++
@@ -25,7 +25,7 @@ test('what is thrown when the steps are done is no failure of theirs', () => {
   assert.equal(count, 1)
 })
 
-test('a queue goes on behind a failure, and calls nobody who waits while a step is left', () => {
+test('a queue continues after a failure, and calls no waiter while a step remains', () => {
   const queue = new StepQueue()
   const held: Done[] = []
   const told: unknown[] = []

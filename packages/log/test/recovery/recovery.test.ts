@@ -95,7 +95,7 @@ test('a snapshot whose name a killed server never synced is durable once it was 
   assert.equal(recovered(disk, options).recovery.snapshotZxid, 5)
 })
 
-test('logs that a killed server was taking away do not come back after a start without them', () => {
+test('logs that a killed server was removing do not reappear after a start without them', () => {
   const disk = new MemoryDisk()
   writeLog(disk, [[1, 2]])
   disk.remove(`${data}/log.1`)
@@ -106,7 +106,7 @@ test('logs that a killed server was taking away do not come back after a start w
   assert.equal(recovered(disk, options).recovery.lastZxid, 0)
 })
 
-test('a torn record at the end is cut off and reported', () => {
+test('a torn record at the end is truncated and reported', () => {
   const disk = new MemoryDisk()
   putSnapshots(disk, 0)
   writeLog(disk, [[1, 2, 3]])
@@ -137,7 +137,7 @@ test('an older snapshot is taken when the log reaches from it to the damaged one
   assert.match(report.reason, /checksum does not match/)
 })
 
-test('a damaged snapshot is not passed over when the log ends before it, or has a hole', () => {
+test('a damaged snapshot is not skipped if the log ends before it or has a gap', () => {
   for (const zxids of [
     [1, 2, 3],
     [4, 5],
@@ -151,7 +151,7 @@ test('a damaged snapshot is not passed over when the log ends before it, or has 
   }
 })
 
-test('a damaged snapshot is not passed over where the log lacks the end of its epoch', () => {
+test('a damaged snapshot is not skipped if the log lacks the end of its epoch', () => {
   const disk = new MemoryDisk()
   const [first, second] = [0x1_0000_0000, 0x2_0000_0000]
   putSnapshots(disk, 0, first + 4, second + 1)
@@ -234,7 +234,7 @@ test('a purge keeps the newest snapshots and the logs since the oldest of them',
   ])
 })
 
-test('a purge goes on over a snapshot that cannot be opened', () => {
+test('a purge continues past a snapshot that cannot be opened', () => {
   const disk = new MemoryDisk()
   putSnapshots(disk, 0, 3, 6, 9, 12)
   const openForRead = disk.openForRead.bind(disk)
@@ -253,7 +253,7 @@ test('a purge goes on over a snapshot that cannot be opened', () => {
   )
 })
 
-test('a purge that a crash takes back in part leaves no gap in the log', () => {
+test('a purge that a crash partly undoes leaves no gap in the log', () => {
   for (let survivors = 0; survivors <= 1; survivors += 0.1) {
     const disk = new MemoryDisk({ random: () => survivors })
     putSnapshots(disk, 0, 3, 10, 11, 12)
@@ -305,7 +305,7 @@ test('a truncation that cannot end at its zxid touches nothing', () => {
   assert.equal(recovered(disk).recovery.lastZxid, 0x2_0000_0001)
 })
 
-test('a log that the disk does not cut is left closed', () => {
+test('a log file whose truncation fails is closed', () => {
   const disk = new MemoryDisk()
   putSnapshots(disk, 0)
   writeLog(disk, [range(1, 3)])

@@ -56,7 +56,7 @@ test('a snapshot from which another section is missing has no outcomes, and its 
   }
 })
 
-test('a loader that wants no outcomes passes them over', () => {
+test('a loader that does not load outcomes skips them', () => {
   const disk = written(treeWithChanges(5))
   const tree = new RecordingTree()
   readSnapshot({ disk, snapshot: listSnapshots(disk, directory)[0], loader: tree })

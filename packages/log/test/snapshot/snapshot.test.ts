@@ -98,7 +98,7 @@ test('a gz snapshot is written through the compressor', () => {
   assert.deepEqual(load(disk).tree.nodes, tree.nodes)
 })
 
-test('a section that is not known is passed over when its seal is right', () => {
+test('an unknown section is skipped if its seal is valid', () => {
   const whole = load(diskWith('snapshot.a', snapshot39))
   const seal = sealOf(new Uint8Array([...snapshot39, ...extension]))
   const extended = new Uint8Array([...snapshot39, ...extension, ...seal])
@@ -107,7 +107,7 @@ test('a section that is not known is passed over when its seal is right', () => 
   assert.throws(() => load(diskWith('snapshot.a', extended)), { code: 'SNAPSHOT_SEAL' })
 })
 
-test('a snapshot cut at any byte is refused, or cut behind a seal as an older one', () => {
+test('a snapshot truncated at any byte is refused, unless it ends after a seal like an older format', () => {
   const whole = load(diskWith('snapshot.a', snapshot39))
   for (let length = 0; length < snapshot39.length; length++) {
     const disk = diskWith('snapshot.a', snapshot39.subarray(0, length))
@@ -255,7 +255,7 @@ function failureOfWriting(disk: MemoryDisk): Error | undefined {
   return failure
 }
 
-test('the check of the first and last bytes tells half a snapshot from a whole one', () => {
+test('checking the first and last bytes distinguishes a partial snapshot from a complete one', () => {
   const cases: readonly [string, Uint8Array, boolean][] = [
     ['snapshot.a', snapshot39, true],
     ['snapshot.a', snapshot39.subarray(0, 500), false],

@@ -16,7 +16,7 @@ import { directory, fixture, readZxids, writeLog } from '../log-builder.ts'
 const path = `${directory}/log.1`
 const formatTime = (timeMs: number): string => new Date(timeMs).toISOString()
 
-test('each transaction of a log is one line in the words of Apache', () => {
+test('each transaction of a log is one line in Apache ZooKeeper’s format', () => {
   assert.deepEqual(lines(), [
     '2026-11-22T13:09:02.742Z session 0x100001bcf630000 cxid 0x0 zxid 0x1 createSession 10000',
     "2026-11-22T13:09:02.757Z session 0x100001bcf630000 cxid 0x1 zxid 0x2 create /s0,v,[31,s{'world,'anyone}],false,1",

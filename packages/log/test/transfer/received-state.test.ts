@@ -33,7 +33,7 @@ test('a spooled state is a snapshot file that loads to what the leader had', () 
   assert.deepEqual(failures, [])
 })
 
-test('bytes that were taken are counted until they are written, and then that is told', () => {
+test('received bytes count as queued until they are written, which is then reported', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const { spool } = newSpool(disk)
   while (disk.completeNext());
@@ -49,7 +49,7 @@ test('bytes that were taken are counted until they are written, and then that is
   assert.deepEqual([spool.queuedBytes, drained], [0, 1])
 })
 
-test('a stream that is given up leaves nothing behind, a write under way or not', () => {
+test('an aborted stream leaves no file, whether or not a write is in flight', () => {
   for (const completed of [0, 1, 2, 3]) {
     const disk = new MemoryDisk({ isQueued: true })
     const { spool, failures } = newSpool(disk)
@@ -65,7 +65,7 @@ test('a stream that is given up leaves nothing behind, a write under way or not'
   }
 })
 
-test('a write that fails after its stream was given up is no failure', () => {
+test('a write that fails after its stream was aborted is not reported', () => {
   const disk = new MemoryDisk({ isQueued: true, failsWrite: () => true })
   const { spool, failures } = newSpool(disk)
   spool.abort()
@@ -73,7 +73,7 @@ test('a write that fails after its stream was given up is no failure', () => {
   assert.deepEqual([failures, disk.list(directory), disk.openCount], [[], [], 0])
 })
 
-test('a stream that is given up after a load has removed the file is no failure', () => {
+test('aborting a stream after a load has removed its file is not a failure', () => {
   const disk = new MemoryDisk()
   const { spool, failures } = newSpool(disk)
   const target = { newLoader: () => new RecordingTree(), replay: () => {} }
@@ -83,7 +83,7 @@ test('a stream that is given up after a load has removed the file is no failure'
   assert.deepEqual(failures, [])
 })
 
-test('a state that the disk has no room for takes none any more when its file is removed', () => {
+test('a snapshot that does not fit on the disk holds no space once its file is removed', () => {
   const disk = new MemoryDisk({ capacityBytes: 40 })
   const { spool, failures } = newSpool(disk)
   const stream = exampleStream()
@@ -92,7 +92,7 @@ test('a state that the disk has no room for takes none any more when its file is
   assert.equal(disk.openCount, 0)
 })
 
-test('a disk that fails is told once, and the stream goes nowhere any more', () => {
+test('a disk failure is reported once, and the rest of the stream is discarded', () => {
   const faults: readonly MemoryDiskOptions[] = [
     { capacityBytes: 40 },
     { failsWrite: (count) => count > 1 },
@@ -187,7 +187,7 @@ test('a snapshot that is revoked during its last sync gets no name', () => {
   assert.deepEqual(disk.list(directory), [])
 })
 
-test('a truncation is impossible when a hole is between the snapshot and the end of the log', () => {
+test('a truncation is impossible if there is a gap between the snapshot and the end of the log', () => {
   for (const [batches, zxid] of [
     [[[1, 2, 5, 6]], 6],
     [[[1, 2, 5, 6]], 2],

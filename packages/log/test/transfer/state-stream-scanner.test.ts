@@ -54,7 +54,7 @@ test('an empty tree is a stream too', () => {
   assert.equal(scanner.scan(writer.bytes, 0, writer.position), writer.position)
 })
 
-test('lengths and counts that cannot be are refused at once', () => {
+test('impossible lengths and counts are refused at once', () => {
   const cases: readonly (readonly [string, (writer: JuteWriter) => void])[] = [
     ['session count', (writer) => writer.writeInt(-2)],
     ['ACL count', (writer) => writeInts(writer, 0, -2)],

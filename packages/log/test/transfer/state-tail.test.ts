@@ -67,7 +67,7 @@ test('a tail becomes the sections of a snapshot file, in whatever parts it comes
   }
 })
 
-test('a stream without a tail is the file that it always was', () => {
+test('a stream without a tail becomes a plain snapshot file', () => {
   const tree = treeWithChanges(changeCount)
   const plain = spooled(streamOf(tree, { hasTail: false }), 7)
   assert.deepEqual(plain.sections, { digest: undefined, lastZxid: undefined })
@@ -82,7 +82,7 @@ test('a tree at the first zxid has no tail', () => {
   assert.deepEqual(streamOf(tree), streamOf(tree, { hasTail: false }))
 })
 
-test('a tail that can not be is refused', () => {
+test('an invalid tail is refused', () => {
   const stream = streamOf(treeWithChanges(changeCount))
   const tailAt = streamOf(treeWithChanges(changeCount), { hasTail: false }).length - 14
   const spoil = (at: number, byte: number): Uint8Array => {

@@ -29,14 +29,14 @@ test('ZOOKEEPER-4541: records that an Apache follower logged twice are read once
   assert.deepEqual(readZxids(logOf([1, 2, 2, 3, 1, 2, 3])), [1, 2, 3])
 })
 
-test('a file that begins with records of the one before it is read behind those', () => {
+test('a file that repeats records of the previous file is read from after them', () => {
   const disk = logOf([1, 2, 3, 4])
   disk.install(`${directory}/log.3`, logOf([3, 4, 5]).contents(`${directory}/log.3`))
   assert.deepEqual(readZxids(disk), [1, 2, 3, 4, 5])
   assert.deepEqual(readZxids(disk, 3), [4, 5])
 })
 
-test('a record that goes back and is no repetition is refused with its place', () => {
+test('a record with a lower zxid that is not a repetition is refused with its offset', () => {
   const disk = logOf([1, 2, 4, 3])
   const offset = headerLength + 3 * recordLength
   assert.throws(() => readZxids(disk), { code: 'LOG_ORDER', file: `${directory}/log.1`, offset })
@@ -61,7 +61,7 @@ function unreadableWrite(lastZxid: Zxid): Uint8Array {
   })
 }
 
-test('the refusal of an unreadable write, which Apache 3.9 logs under a zxid that is taken, is passed over', () => {
+test('the error that Apache 3.9 logs for an unreadable write under a used zxid is skipped', () => {
   const disk = new MemoryDisk()
   const log = new TxnLog(disk, directory)
   log.append(1, createTxn(1))

@@ -35,7 +35,7 @@ test('reading starts in the file that holds the zxid', () => {
   assert.deepEqual(readZxids(disk, 9), [])
 })
 
-test('a hole between files, or behind the zxid asked for, is refused', () => {
+test('a gap between files, or after the requested zxid, is refused', () => {
   const disk = new MemoryDisk()
   writeLog(disk, [[1, 2]])
   writeLog(disk, [[4, 5]])
@@ -64,7 +64,7 @@ test('an empty file is the end of the log, but only as the last one', () => {
   assert.throws(() => readZxids(disk), { code: 'LOG_CUT' })
 })
 
-test('a torn record in an earlier file is accepted when the next file goes on from there', () => {
+test('a torn record in an earlier file is accepted if the next file continues from there', () => {
   const whole = new MemoryDisk()
   writeLog(whole, [[1, 2, 3]])
   const bytes = whole.contents(`${directory}/log.1`)
@@ -80,7 +80,7 @@ test('a torn record in an earlier file is accepted when the next file goes on fr
   assert.throws(() => readFollowed(long, [0x1_0000_0001]), { code: 'LOG_CUT' })
 })
 
-test('ZOOKEEPER-2623: records that are whole but cannot be are refused with their place', () => {
+test('ZOOKEEPER-2623: intact but invalid records are refused with their offset', () => {
   const header = { clientId: 1n as SessionId, cxid: 1, zxid: 2, time: 1 }
   const cases: readonly [string, Uint8Array][] = [
     ['LOG_UNKNOWN_TYPE', encode(txnHeader, { ...header, type: 99 })],
@@ -214,7 +214,7 @@ test('zeros in the place of the first of several records are torn only near the 
   assert.throws(() => readZxids(damage(100)), { code: 'LOG_DAMAGED' })
 })
 
-/** The zxids of a first file and of one with these behind it. */
+/** The zxids read from a first file and from a second one with these records. */
 function readFollowed(first: Uint8Array, zxids: readonly number[]): readonly number[] {
   const disk = new MemoryDisk()
   disk.install(`${directory}/log.1`, first)

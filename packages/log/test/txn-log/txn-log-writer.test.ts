@@ -47,7 +47,7 @@ test('a transaction is durable when the name of its new file is, and not before'
   assert.match(told[2], /cannot write the transaction log \(EIO\)/)
 })
 
-test('a roll between two appends of one sync sends each to its file', () => {
+test('a roll between two appends of one fsync sends each to its file', () => {
   const disk = new MemoryDisk()
   const log = new TxnLog(disk, directory)
   log.append(1, createTxn(1))
@@ -74,7 +74,7 @@ test('a file larger than the limit is followed by another', () => {
   assert.deepEqual(readZxids(disk), range(1, 30))
 })
 
-test('zeros go behind a record that is being written', () => {
+test('preallocated zeros go after a record that is being written', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const log = new TxnLog(disk, directory)
   log.append(1, createTxn(1))
@@ -87,7 +87,7 @@ test('zeros go behind a record that is being written', () => {
   assert.deepEqual(readZxids(disk), [1, 2])
 })
 
-test('zeros are written ahead and cut off when the file is closed', () => {
+test('zeros are preallocated, and truncated when the file is closed', () => {
   const disk = new MemoryDisk()
   const log = new TxnLog(disk, directory)
   log.append(1, createTxn(1))
@@ -99,7 +99,7 @@ test('zeros are written ahead and cut off when the file is closed', () => {
   assert.equal(disk.contents(`${directory}/log.1`).length, 16 + 13 + createTxn(1).length)
 })
 
-test('a write that reaches into zeros under way waits for them', () => {
+test('a write that overlaps a preallocation in flight waits for it', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const log = new TxnLog(disk, directory)
   const acked: number[] = []
@@ -157,7 +157,7 @@ test('what is appended during a sync goes with the next one', () => {
   assert.deepEqual(readZxids(disk), range(1, 900))
 })
 
-test('a failed sync is handed on, and the log takes nothing any more', () => {
+test('a failed fsync is reported, and the log accepts no more records', () => {
   const disk = new MemoryDisk({ failsSync: (count) => count === 2 })
   const log = new TxnLog(disk, directory)
   const outcomes: (string | undefined)[] = []
@@ -198,7 +198,7 @@ test('a zxid that does not grow, and a file that is there already, are refused',
   assert.equal(disk.contents(`${directory}/log.5`).length, 3)
 })
 
-test('a log that failed leaves no file open, whose room nobody would get back', () => {
+test('a failed log leaves no file open, which would hold disk space', () => {
   for (const options of [{ capacityBytes: 1_000 }, { failsSync: (count: number) => count > 1 }]) {
     const disk = new MemoryDisk(options)
     const log = new TxnLog(disk, directory)
@@ -210,7 +210,7 @@ test('a log that failed leaves no file open, whose room nobody would get back', 
   }
 })
 
-test('a log whose zeros cannot be cut off leaves no file open either', () => {
+test('a log whose zeros cannot be truncated leaves no file open either', () => {
   const disk = new MemoryDisk()
   const open = disk.openForWrite.bind(disk)
   disk.openForWrite = (path, options) => ({
@@ -229,7 +229,7 @@ test('a log whose zeros cannot be cut off leaves no file open either', () => {
   assert.equal(disk.openCount, 0)
 })
 
-test('what a disk throws instead of handing it over fails the log as well', () => {
+test('an error that the disk throws instead of passing to done also fails the log', () => {
   const disk = new MemoryDisk()
   const log = new TxnLog(disk, directory, { preallocateBytes: 0 })
   log.append(1, createTxn(1))
@@ -240,7 +240,7 @@ test('what a disk throws instead of handing it over fails the log as well', () =
   assert.equal((log.failure?.cause as { code?: string } | undefined)?.code, 'EBADF')
 })
 
-test('an error of the caller in done stays the caller’s', () => {
+test('an exception from the caller’s done propagates to the caller', () => {
   const log = new TxnLog(new MemoryDisk(), directory)
   log.append(1, createTxn(1))
   const mistake = new Error('a mistake of the caller')

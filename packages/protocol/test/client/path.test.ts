@@ -14,7 +14,7 @@ function isAllowedUnit(unit: number): boolean {
   return !forbiddenRanges.some(([from, to]) => unit >= from && unit <= to)
 }
 
-/** The rules as the facts state them, component by component and code unit by code unit. */
+/** The path rules, applied component by component and code unit by code unit. */
 function isPlainlyValid(path: string): boolean {
   if (path === '/') return true
   if (!path.startsWith('/')) return false
@@ -91,7 +91,7 @@ test('bytes that are no UTF-8 are no path', () => {
   }
 })
 
-test('what is wrong is said', () => {
+test('the problem with a path is described', () => {
   const problems = ['', 'a', '/a/', '/a//b', '/a/./b', '/..', '/\u0001'].map(pathProblem)
   assert.equal(problems.includes(undefined), false)
   assert.equal(new Set(problems).size, 6, 'the two relative components share one clause')

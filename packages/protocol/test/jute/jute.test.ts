@@ -138,7 +138,7 @@ test('the surrogates that a Java client writes as three bytes each are read as t
   assert.equal(reader.remaining, 0)
 })
 
-test('a long that is no safe integer is refused, and taken by those who want all bits', () => {
+test('a long that is not a safe integer is refused, unless it is read as 64 bits', () => {
   for (const hex of [
     '0020000000000000',
     'ffdfffffffffffff',

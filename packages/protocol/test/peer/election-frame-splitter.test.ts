@@ -52,7 +52,7 @@ test('the longest message is taken', () => {
   assert.deepEqual(lengths, [electionFrameLengthMax])
 })
 
-test('a length outside of 1 to 524,288 ends the stream, behind the messages before it', () => {
+test('a length outside of 1 to 524,288 ends the stream after the earlier messages', () => {
   for (const length of ['00000000', 'ffffffff', '00080001', '80000000']) {
     for (const cut of [0, 5, 6, 8, 9]) {
       const bytes = fromHex(`00000001 41 ${length} 00000001 42`)

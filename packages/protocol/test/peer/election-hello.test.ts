@@ -51,7 +51,7 @@ const hellos: readonly ElectionHello[] = [
   { version: 'idOnly', serverId: undefined, addresses: [] },
 ]
 
-test('each form is read as it was written, at every cut, and nothing behind it is taken', () => {
+test('each form is read as it was written wherever it is split, and later bytes are not consumed', () => {
   for (const hello of hellos) {
     const message = encodeElectionHello(hello)
     const stream = Uint8Array.from([...message, 0, 0, 0, 1, 9])
@@ -65,7 +65,7 @@ test('each form is read as it was written, at every cut, and nothing behind it i
   }
 })
 
-test('the version tells one address from several', () => {
+test('the version distinguishes one address from several', () => {
   assert.equal(
     toHex(encodeElectionHello(captured)),
     'ffffffffffff000000000000000000020000000f3132372e302e302e313a3232313332',
@@ -76,7 +76,7 @@ test('the version tells one address from several', () => {
   )
 })
 
-test('addresses that stand for all of a machine are left out', () => {
+test('wildcard addresses are left out', () => {
   const outcome = outcomeOf(withAddresses('0.0.0.0:3888|[::]:3888|a:3888', 'ffffffffffff0001'))
   assert.ok(outcome !== undefined && !isElectionRefusal(outcome))
   assert.deepEqual(outcome.addresses, [{ host: 'a', port: 3888 }])

@@ -56,7 +56,7 @@ test('a whole LearnerInfo is read', () => {
   })
 })
 
-test('a learner without a server id is told by undefined', () => {
+test('a learner without a server id decodes as undefined', () => {
   assert.equal(decodeLearnerInfo(new Uint8Array(40), -1, 20), undefined)
   assert.equal(learnerInfoOf('00000000000000'), undefined)
 })
@@ -71,7 +71,7 @@ test('capabilities trail a LearnerInfo, and its first 20 bytes stay as they are'
   assert.equal(decodeLearnerInfo(plain, 0, plain.length)!.capabilities, undefined)
 })
 
-test('trailing bytes that are not ours are ignored', () => {
+test('unknown trailing bytes are ignored', () => {
   const info = learnerInfoOf('0000000000000004 00010000 0000000200000003 4142434400000001')
   assert.equal(info!.capabilities, undefined)
   assert.equal(info!.serverId, 4)
@@ -113,7 +113,7 @@ test('data that is null or short is refused where it may not be', () => {
   }
 })
 
-test('an ACKEPOCH that is no vote tells −1', () => {
+test('an ACKEPOCH that is not a vote decodes as −1', () => {
   assert.equal(decodeAckEpoch(fromHex('ffffffff'), 0, 4), -1)
 })
 

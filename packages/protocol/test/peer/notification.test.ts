@@ -1,4 +1,4 @@
-/** Notifications of every age, and what is refused without an exception. */
+/** Notifications of every version, and invalid ones that are refused without an exception. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -89,7 +89,7 @@ test('a notification is read as it was written, no vote included', () => {
   )
 })
 
-test('who may not vote sends Long.MIN_VALUE', () => {
+test('a server that may not vote sends Long.MIN_VALUE', () => {
   const payload = encodeNotification({
     state: PeerState.looking,
     leader: noVote,

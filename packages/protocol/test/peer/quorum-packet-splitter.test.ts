@@ -108,7 +108,7 @@ test('packets come out of single bytes', () => {
   assert.deepEqual(found, packets)
 })
 
-test('the bytes behind a packet that is refused more after belong to the caller, at every cut', () => {
+test('if the handler stops after a packet, the later bytes are left to the caller, wherever the stream is split', () => {
   const snap: QuorumPacket = {
     type: PacketType.snap,
     zxid: makeZxid(1, 2),

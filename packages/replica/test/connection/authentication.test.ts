@@ -65,7 +65,7 @@ test('identities add up: the address first, users without their passwords', () =
   assert.deepEqual(whoAmI(client), ['digest amy', 'digest bob', 'digest nocolon', 'ip 10.1.2.3'])
 })
 
-test('what is not accepted is told and ends the connection', () => {
+test('rejected credentials get an error and close the connection', () => {
   for (const [scheme, secret, options] of [
     ['kerberos', utf8Encode('x'), {}],
     ['world', utf8Encode('anyone'), {}],
@@ -97,7 +97,7 @@ test('identities are bounded: each write that is forwarded carries them all', ()
   assert.ok(count > 400 && count < 1_000, `${count} identities`)
 })
 
-test('auth in ACLs may not become longer than a request may be', () => {
+test('expanding auth in an ACL may not exceed the request size limit', () => {
   const world = new TestReplica({ juteMaxBuffer: 100_000 })
   const client = world.connectedClient()
   authenticate(client, `${'u'.repeat(10_000)}:secret`)
@@ -125,7 +125,7 @@ test('auth in ACLs may not make a transaction out of proportion to its request',
   assert.equal(create(client, '/a', { acl, data: new Uint8Array(20_000) }).err, ErrorCode.Ok)
 })
 
-test('what auth becomes counts by its bytes: no transaction is longer than servers of Apache take it', () => {
+test('expanded auth entries count in bytes, so no transaction exceeds what Apache ZooKeeper accepts', () => {
   const juteMaxBuffer = 100_000
   for (const [users, entryCount, dataLength] of [
     [['日'.repeat(5_000)], 19, 0],
@@ -140,7 +140,7 @@ test('what auth becomes counts by its bytes: no transaction is longer than serve
   }
 })
 
-test('so do the numbers of sequential nodes in the same transaction', () => {
+test('the sequence numbers of nodes in the same transaction count towards that limit', () => {
   const juteMaxBuffer = 100_000
   const world = new TestReplica({ juteMaxBuffer })
   const client = world.connectedClient()
@@ -168,14 +168,14 @@ test('an identity lasts as long as its connection', () => {
   assert.equal(setData(again, '/a', 'x').err, ErrorCode.Ok)
 })
 
-test('an identity of a packet counts for the next request in it', () => {
+test('an identity applies to the next request in the same packet', () => {
   const world = new TestReplica()
   const owner = world.connectedClient()
   authenticate(owner, 'bob:secret')
   create(owner, '/a', { acl: bobs })
   const other = world.connectedClient()
   world.isDiskImmediate = false
-  // A write under way, the packet behind it, and the request that needs it: answered in this order.
+  // A write in flight, the auth packet after it, and the request that needs the identity are answered in this order.
   const write = { path: '/a', watch: false }
   other.send(OpCode.create, noRecord, {})
   auth(other, 'digest', utf8Encode('bob:secret'))
@@ -216,7 +216,7 @@ test('addresses are matched as networks', () => {
   assert.equal(exists(inside, '/a').err, ErrorCode.Ok)
 })
 
-test('with enforced schemes everything waits for authentication, and who does not wait is sent away', () => {
+test('with enforced schemes, a request before authentication closes the connection', () => {
   const world = new TestReplica({ enforceAuthSchemes: ['digest', 'sasl'] })
   const hasty = world.connectedClient()
   const refused = exists(hasty, '/')
@@ -232,7 +232,7 @@ test('with enforced schemes everything waits for authentication, and who does no
   assert.equal(create(polite, '/a').err, ErrorCode.Ok)
 })
 
-test('without SASL a token is answered with none, and the client goes on', () => {
+test('without SASL a token gets an empty reply, and the connection stays open', () => {
   const client = new TestReplica().connectedClient()
   const reply = client.ask(OpCode.sasl, saslToken, { token: utf8Encode('hello') })
   assert.deepEqual([reply.zxid, reply.err], [0, ErrorCode.Ok])

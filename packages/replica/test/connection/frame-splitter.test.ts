@@ -13,7 +13,7 @@ function stream(frames: readonly Uint8Array[]): Uint8Array {
   return writer.copy()
 }
 
-/** The stream in pieces that end at these shares of it. */
+/** Splits the stream at these fractions of its length. */
 function pieces(bytes: Uint8Array, shares: readonly number[]): Uint8Array[] {
   const cuts = [0, ...shares.map((share) => Math.floor(share * bytes.length)), bytes.length]
   cuts.sort((a, b) => a - b)
@@ -46,7 +46,7 @@ test('however a stream is cut, the frames are the same', () => {
   )
 })
 
-test('a handler that wants no more gets the rest when it is asked again, with or without new bytes', () => {
+test('a handler that stops gets the remaining frames on the next call, with or without new bytes', () => {
   fc.assert(
     fc.property(frames, shares, fc.infiniteStream(fc.boolean()), (sent, cuts, answers) => {
       const splitter = new FrameSplitter(60)
@@ -78,7 +78,7 @@ test('no more than one frame and one chunk are kept', () => {
   )
 })
 
-test('a length that is not allowed is refused as soon as it is known, not when its bytes have come', () => {
+test('an invalid length is refused before the body of the frame arrives', () => {
   for (const [length, isAllowed] of [
     [-1, false],
     [-0x8000_0000, false],
@@ -115,7 +115,7 @@ function takeInPieces(splitter: FrameSplitter, length: number): WeakRef<ArrayBuf
   return new WeakRef(buffer)
 }
 
-test('the memory of a large frame is let go once it is handed on', async () => {
+test('the memory of a large frame is released once the frame is handled', async () => {
   setFlagsFromString('--expose-gc')
   const collectGarbage = runInNewContext('gc') as () => void
   const splitter = new FrameSplitter(1_000_000)

@@ -86,7 +86,7 @@ test('the frames of a stream are the same wherever it is cut', () => {
   }
 })
 
-test('garbage inside frames is answered or ends the connection; others and the tree go on', () => {
+test('garbage inside frames gets a reply or closes the connection, and affects neither other clients nor the tree', () => {
   const types = [
     1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12, 14, 15, 16, 17, 18, 19, 21, 22, 100, 101, 102, 103, 104, 105,
     106, 107, -11, 0, 10, 13, 20, 23, -1, -10, 500,
@@ -126,7 +126,7 @@ test('garbage inside frames is answered or ends the connection; others and the t
   assert.equal(create(witness, '/after').err, ErrorCode.Ok)
 })
 
-test('garbage as a whole stream ends its connection at the worst', () => {
+test('a stream of garbage at worst closes its own connection', () => {
   const world = new TestReplica()
   fc.assert(
     fc.property(

@@ -33,7 +33,7 @@ function worldWithLargeNode(options: Partial<ReplicaOptions> = {}): TestReplica 
   return world
 }
 
-test('a burst of large reads stops being served until its peer has taken some', () => {
+test('a burst of large reads pauses until the client has read some replies', () => {
   const world = worldWithLargeNode()
   const client = world.connectedClient()
   const burst = new JuteWriter()
@@ -123,7 +123,7 @@ test('a burst of large multiReads is answered over several event-loop iterations
   assert.deepEqual(client.takeErrors(), Array(5).fill(ErrorCode.SystemError))
 })
 
-test('a write behind long answers goes to the disk as soon as its client has taken them', () => {
+test('a write after large replies is logged as soon as the client has read them', () => {
   const world = worldWithLargeNode()
   const client = world.connectedClient()
   const write = (path: string): Uint8Array =>

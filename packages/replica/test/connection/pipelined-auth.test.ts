@@ -14,7 +14,7 @@ import { create, sendCreate, TestReplica } from '../replica-fixture.ts'
 
 const creators = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
 
-test('an identity counts for a write sent behind it, while an earlier write is under way', () => {
+test('an identity applies to a later write while an earlier write is in flight', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   world.isDiskImmediate = false
@@ -38,7 +38,7 @@ test('an identity counts for a write sent behind it, while an earlier write is u
   )
 })
 
-test('behind a refused auth packet nothing is taken', () => {
+test('no request after a refused auth packet is executed', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   world.isDiskImmediate = false
@@ -51,7 +51,7 @@ test('behind a refused auth packet nothing is taken', () => {
   assert.equal(world.tree.nodes.find(utf8Encode('/b'), 0, 2), -1)
 })
 
-test('a failed multi that went through many ACLs of one node is taken back', () => {
+test('a failed multi that set many ACLs on one node is rolled back', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   const ops = Array.from({ length: 40 }, (_, i) => [

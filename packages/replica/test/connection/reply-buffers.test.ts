@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { JuteWriter, purePlatform } from '@quorate/protocol'
 import { ReplyBuffers } from '../../src/connection/reply-buffers.ts'
 
-test('replies that outgrow their buffers stay whole, and go through the same ones each time', () => {
+test('replies that outgrow their buffers stay intact, and the buffers are reused', () => {
   const buffers = new ReplyBuffers()
   const seen = new Set<Uint8Array>()
   for (let round = 1; round <= 10; round++) {

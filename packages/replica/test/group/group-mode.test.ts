@@ -48,7 +48,7 @@ test('the gate sees the claim of a forwarded write, and the preparer only its id
   ])
 })
 
-test('a lane learns of a refused write before the read behind it is answered', () => {
+test('a lane learns of a refused write before the read after it is answered', () => {
   for (const index of [0, 1]) {
     const { world } = dataGroup()
     const client = openLane(world.servers[index], 0)

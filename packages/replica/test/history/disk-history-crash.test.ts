@@ -1,4 +1,4 @@
-/** The machine dies at every operation of a change of the history: what is found is the old one or the new one, never a mixture. */
+/** The machine dies at each operation of a history change. Recovery finds the old history or the new one, never a mixture. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Proposal } from '@quorate/consensus'
@@ -17,12 +17,12 @@ import {
   treeOf,
 } from './disk-history-fixture.ts'
 
-/** Zeros written ahead are of no interest here, and slow in memory. */
+/** Preallocation is irrelevant here, and slow in memory. */
 const quick = { logOptions: { preallocateBytes: 0 } }
 const old = proposals(1, range(1, 12))
 const oldStates = range(0, 12).map((length) => stateOf(treeOf(old.slice(0, length))))
 
-test('a crash at any operation of a truncation leaves the old history down to some place not before the cut', () => {
+test('a crash at any operation of a truncation leaves a prefix of the old history that reaches the truncation point', () => {
   for (const kept of [0, 4, 6, 10]) {
     const zxid = old[kept - 1]?.zxid ?? 0
     const steps = dieEverywhere({
@@ -43,7 +43,7 @@ test('a crash at any operation of a truncation leaves the old history down to so
 
 test('ZOOKEEPER-2872: a crash at any operation of an installation leaves the old history or the new one, whole', () => {
   const replacements: readonly (readonly Proposal[])[] = [
-    // Behind the old history, in the middle of it, at a snapshot of it, and of another leader.
+    // Longer than the old history, shorter, ending at one of its snapshots, and from another leader.
     proposals(1, range(1, 20)),
     old.slice(0, 10),
     old.slice(0, 8),
@@ -76,7 +76,7 @@ test('nothing of the old history is left once a state is installed', () => {
   ])
 })
 
-test('what became of earlier writes comes with a state from a server of ours, and is there after a start', () => {
+test('a snapshot from a Quorate server carries the outcomes of earlier writes, which survive a restart', () => {
   const replacement = treeOf(proposals(2, range(1, 9), 'b'))
   const session = 1n as SessionId
   const known = (tree: Tree): readonly string[] => [
@@ -127,13 +127,13 @@ test('a crash at any operation of a first start, or of the start after it, is su
 
 interface Change {
   change(member: TestHistory, changed: () => void): void
-  /** @param isChanged whether the member was told that the change is done */
+  /** @param isChanged whether the change had been reported as complete */
   check(found: TestHistory, isChanged: boolean): void
 }
 
 /**
- * Makes the change again and again, and dies one operation later each time, until it is done; then with several ways in which
- * the crash treats what was not synced. After it the member starts, dying once more in between. Returns the number of operations.
+ * Repeats the change and crashes one operation later each time, until the change completes. Each crash treats unsynced data in three
+ * ways. The member then restarts, and crashes once more while it does. Returns the number of operations.
  */
 function dieEverywhere(scenario: Change): number {
   for (let at = 0; ; at++) {
@@ -152,7 +152,7 @@ function dieEverywhere(scenario: Change): number {
       disk.left = Infinity
       const found = started(disk, quick)
       scenario.check(found, isChanged)
-      // The log can be continued, and holds what it is given.
+      // The log accepts further transactions and keeps them.
       found.log(proposals(3, [1], 'c'))
       disk.crash()
       assert.equal(stateOf(started(disk, quick).history.tree), stateOf(found.history.tree))
@@ -165,7 +165,7 @@ function dieEverywhere(scenario: Change): number {
 /** Snapshots at 0, 4 and 8, logs from 1, 5 and 9 on, 12 transactions of epoch 1. */
 function memberWithHistory(seed = 0): { member: TestHistory; disk: DyingDisk } {
   const random = randomOf(seed)
-  // The first seed keeps nothing that was not synced, the second all names.
+  // The first seed keeps nothing that was not fsynced, and the second keeps all directory entries.
   const disk = new DyingDisk({ random: () => (seed === 0 ? 1 : seed === 1 ? 0 : random()) })
   const member = started(disk, quick)
   for (const from of [0, 4, 8]) {

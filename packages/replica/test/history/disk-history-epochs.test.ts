@@ -19,7 +19,7 @@ test('an epoch in memory changes when the file is durable, not before', () => {
   assert.equal(readEpoch(disk, folder, 'acceptedEpoch'), 4)
 })
 
-test('a write that a former role left behind is over before the next one begins', () => {
+test('an epoch write from a previous role completes before the next one begins', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const { history } = new TestHistory(disk)
   history.start(() => {})
@@ -33,7 +33,7 @@ test('a write that a former role left behind is over before the next one begins'
   assert.equal(readEpoch(disk, folder, 'acceptedEpoch'), 5)
 })
 
-test('a write that fails leaves the epoch in memory as it was, and is the end', () => {
+test('a failed write leaves the epoch in memory unchanged, and fails the history', () => {
   const syncs = { fail: false }
   const disk = new MemoryDisk({ failsSync: () => syncs.fail })
   const member = started(disk)
@@ -54,7 +54,7 @@ test('ZOOKEEPER-1387: epochs that are missing are those of the last transaction,
   assert.equal(readEpoch(disk, folder, 'acceptedEpoch'), 6)
 })
 
-test('a log of a newer epoch than currentEpoch is what a cut synchronisation leaves, and starts', () => {
+test('a log that is newer than currentEpoch, as after an interrupted synchronisation, is accepted', () => {
   const disk = new MemoryDisk()
   const member = started(disk)
   member.history.writeEpoch('acceptedEpoch', 1, () => {})

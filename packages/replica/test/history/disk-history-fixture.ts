@@ -1,4 +1,4 @@
-/** Histories of transactions with their trees, states as a leader sends them, and a disk that stops at a chosen operation. */
+/** Transaction histories and their trees, snapshot streams as a leader sends them, and disks that fail or stall on demand. */
 import assert from 'node:assert/strict'
 import type { Proposal } from '@quorate/consensus'
 import {
@@ -38,7 +38,7 @@ export const folder: string = `${root}/version-2`
 
 const treeOptions: TreeOptions = { platform: purePlatform, extendedTypesEnabled: true }
 
-/** Creates a node whose name and data tell the transaction from all others. */
+/** A transaction that creates a node whose name and data are unique to it. */
 export function proposal(zxid: Zxid, branch = 'a'): Proposal {
   const body: TxnBody = {
     type: OpCode.create,

@@ -7,7 +7,7 @@ import type { SnapshotImage } from '@quorate/tree'
 import { range } from '../../../log/test/log-builder.ts'
 import { folder, proposal, proposals, started, treeOf } from './disk-history-fixture.ts'
 
-test('the log is read from each of its transactions on, over all of its files', () => {
+test('the log can be read from any of its transactions, across all of its files', () => {
   const member = started(new MemoryDisk())
   const all = [...proposals(1, range(1, 6)), ...proposals(3, range(1, 4))]
   member.log(all.slice(0, 4))
@@ -19,7 +19,7 @@ test('the log is read from each of its transactions on, over all of its files', 
   assert.deepEqual(read(member.history, 0), zxidsOf(all), 'snapshot.0 is what the log goes on from')
 })
 
-/** A log of a hundred long transactions. @returns how many bytes are read for those behind a counter */
+/** A log of a hundred long transactions. @returns how many bytes are read to reach those after a counter */
 function longLog({ countPerSync }: { readonly countPerSync: number }): (counter: number) => number {
   const disk = new MemoryDisk()
   const { history } = started(disk)
@@ -53,17 +53,17 @@ function longLog({ countPerSync }: { readonly countPerSync: number }): (counter:
   }
 }
 
-test('what was synced in front of a transaction is not read for the first learner', () => {
+test('records before a transaction are not read for the first learner if this process wrote them', () => {
   assert.ok(longLog({ countPerSync: 2 })(95) < 4_000_000)
 })
 
-test('what stands in front of a transaction is not read again for the next learner', () => {
+test('records before a transaction are not read again for the next learner', () => {
   const readFrom = longLog({ countPerSync: 100 })
   assert.ok(readFrom(95) > 9_000_000)
   for (const counter of [95, 99, 90]) assert.ok(readFrom(counter) < 4_000_000)
 })
 
-test('what a reader hands out are the bytes that were appended', () => {
+test('a reader returns the bytes that were appended', () => {
   const member = started(new MemoryDisk())
   const all = proposals(1, range(1, 3))
   member.log(all)
@@ -79,13 +79,13 @@ test('a zxid that the history does not hold is not read from', () => {
   for (const after of strangers) assert.equal(member.history.readAfter(after), undefined)
 })
 
-test('the zxid that an epoch begins with is read from when the epoch’s first transaction is there', () => {
+test('reading can start at the first zxid of an epoch if the log has the epoch’s first transaction', () => {
   const member = started(new MemoryDisk())
   member.log([...proposals(1, range(1, 3)), ...proposals(3, range(1, 2))])
   assert.deepEqual(read(member.history, makeZxid(3, 0)), [makeZxid(3, 1), makeZxid(3, 2)])
 })
 
-test('behind a state that a leader sent, the log is read from its zxid on and not from before', () => {
+test('after a snapshot from a leader, the log can be read from its zxid but not from before', () => {
   const member = started(new MemoryDisk())
   member.log(proposals(1, range(1, 3)))
   member.replace(treeOf(proposals(1, range(1, 9))))
@@ -103,7 +103,7 @@ test('what is not durable yet is not read', () => {
   assert.equal(member.history.readAfter(makeZxid(1, 3)), undefined)
 })
 
-test('a hole inside of a log file ends the reading', () => {
+test('a gap inside a log file ends the read', () => {
   const disk = new MemoryDisk()
   started(disk)
   const log = new TxnLog(disk, folder)
@@ -121,8 +121,8 @@ test('a hole inside of a log file ends the reading', () => {
   )
 })
 
-test('where a snapshot holds what the log lacks, nothing is read over the hole, though another epoch goes on there', () => {
-  // So a power failure leaves it, where snapshots are synced and the log is not (forceSync=no, and servers of Apache's).
+test('a read does not cross a gap that only a snapshot covers, even if a new epoch starts there', () => {
+  // A power failure leaves this if snapshots are fsynced and the log is not (forceSync=no, and Apache ZooKeeper).
   const disk = new MemoryDisk()
   started(disk).log(proposals(1, [1, 2]))
   const image = treeOf(proposals(1, range(1, 4))).openImage()
@@ -135,8 +135,8 @@ test('where a snapshot holds what the log lacks, nothing is read over the hole, 
   assert.deepEqual(read(member.history, makeZxid(1, 4)), [makeZxid(2, 1), makeZxid(2, 2)])
 })
 
-test('nothing is read over a state of the start of an epoch, which may hold what the log lacks', () => {
-  // So an Apache server leaves it that was ahead and was sent a state: it keeps the log that it had.
+test('a read does not cross a snapshot at the start of an epoch, which may hold transactions that the log lacks', () => {
+  // An Apache ZooKeeper server that was ahead and received a snapshot leaves this, because it keeps its old log.
   const disk = new MemoryDisk()
   started(disk).log(proposals(1, range(1, 5)))
   const tree = treeOf([...proposals(1, range(1, 3)), ...proposals(2, [1, 2])]).openImage()
@@ -167,7 +167,7 @@ test('a file that is purged while the log is read ends the reading', () => {
   assert.equal(reader.zxid, makeZxid(1, 2))
 })
 
-test('the sizes are those of the newest snapshot and of the log files behind the transaction’s', () => {
+test('the sizes are those of the newest snapshot and of the log files after the one with the transaction', () => {
   const disk = new MemoryDisk()
   const member = started(disk, { logOptions: { preallocateBytes: 0 } })
   member.log(proposals(1, range(1, 4)))
@@ -180,7 +180,7 @@ test('the sizes are those of the newest snapshot and of the log files behind the
   assert.deepEqual(member.history.sizesAfter(makeZxid(1, 4)), { snapshotBytes, logBytes: 0 })
 })
 
-test('a snapshot that somebody else removes while sizes are asked for has none', () => {
+test('a snapshot that another process removes meanwhile has size 0', () => {
   const disk = new MemoryDisk()
   const member = started(disk)
   const openForRead = disk.openForRead.bind(disk)
@@ -192,7 +192,7 @@ test('a snapshot that somebody else removes while sizes are asked for has none',
   assert.deepEqual(member.failures, [])
 })
 
-test('a log is not read from a snapshot that somebody else removes meanwhile', () => {
+test('a read does not start at a snapshot that another process removes meanwhile', () => {
   const disk = new MemoryDisk()
   const member = started(disk)
   member.log(proposals(1, [1, 2]))
@@ -217,13 +217,13 @@ function zxidsOf(all: readonly { readonly zxid: Zxid }[]): Zxid[] {
   return all.map(({ zxid }) => zxid)
 }
 
-test('a zxid is not looked for in more than 64 MiB of which no place is known', () => {
+test('a zxid is not searched for in more than 64 MiB without an indexed offset', () => {
   const { history } = started(new MemoryDisk())
   const long = new Uint8Array(1_048_576)
   for (const { zxid, bytes } of proposals(1, range(1, 68))) {
     long.set(bytes)
     history.append({ zxid, bytes: long })
-    // Where a write begins is known.
+    // The offset at which each write begins is indexed.
     if (zxid >= makeZxid(1, 65)) history.sync(() => {})
   }
   assert.equal(history.readAfter(makeZxid(1, 64)), undefined)

@@ -1,4 +1,4 @@
-/** Whatever a member does and wherever the machine dies: it finds a part of one history, with all in it that was synced. */
+/** Whatever a member does and whenever it crashes, it recovers a prefix of one history that includes everything it fsynced. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
@@ -50,14 +50,14 @@ test('a crash at any moment leaves one history, with all that was synced and not
 class Run {
   readonly #disk: MemoryDisk
   #member!: TestHistory
-  /** All that the member was given, in order. */
+  /** Every transaction that the member was given, in order. */
   #history: Proposal[] = []
-  /** Of these so many were durable. */
+  /** How many of them are durable. */
   #durable = 0
-  /** A truncation or installation under way: what the history may have become, down to how short. */
+  /** A truncation or installation in flight: the history that may result, and its minimum length. */
   #change: { readonly shortest: number; readonly other: Proposal[] | undefined } | undefined
   #isBusy = false
-  /** Makes each transaction another one, so that no two histories are mistaken for each other. */
+  /** Makes each transaction unique, so that no two histories are mistaken for each other. */
   #count = 0
 
   constructor(seed: number) {
@@ -128,7 +128,7 @@ class Run {
     })
   }
 
-  /** A leader's history: so much of this one, and two more transactions or none. */
+  /** A leader's history: a prefix of this one, and two more transactions or none. */
   #install(kept: number): void {
     const other = this.#history.slice(0, kept)
     if (kept % 3 > 0) {
@@ -162,7 +162,7 @@ class Run {
     assert.ok(isStarted)
   }
 
-  /** What was found must be a history that the member may have had; it goes on from there. */
+  /** The recovered history must be one that the member may have had. The run continues from it. */
   #judge(): void {
     const { tree, lastZxid } = this.#member.history
     const shortest = Math.min(this.#durable, this.#change?.shortest ?? Infinity)

@@ -17,7 +17,7 @@ import {
   treeOf,
 } from './disk-history-fixture.ts'
 
-test('a first start leaves an empty snapshot and both epochs behind', () => {
+test('a first start writes an empty snapshot and both epochs', () => {
   const disk = new MemoryDisk()
   const { history } = started(disk)
   disk.crash()
@@ -26,7 +26,7 @@ test('a first start leaves an empty snapshot and both epochs behind', () => {
   assert.equal(stateOf(history.tree), stateOf(treeOf([])))
 })
 
-test('ZOOKEEPER-3644, 3781: a log without a snapshot that is trusted once is whole, and has a snapshot from then on', () => {
+test('ZOOKEEPER-3644, 3781: a log without a snapshot that is trusted once is loaded in full, and gets a snapshot', () => {
   const disk = new MemoryDisk()
   const logged = proposals(1, range(1, 5))
   started(disk).log(logged)
@@ -52,7 +52,7 @@ test('what was synced is there after a crash, with the newest transactions in me
   assert.deepEqual(history.replayed.replayedCount, 30)
 })
 
-test('neither a transaction nor an epoch gets to the disk before the memberships taken so far', () => {
+test('neither a transaction nor an epoch reaches the disk before earlier membership changes', () => {
   const disk = new MemoryDisk()
   const { history, membershipWrites } = started(disk)
   const writes: (() => void)[] = []
@@ -64,7 +64,7 @@ test('neither a transaction nor an epoch gets to the disk before the memberships
   history.append(first)
   history.sync(() => told.push('log'))
   history.writeEpoch('acceptedEpoch', 1, () => told.push('epoch'))
-  // The sync that waits will take this one along.
+  // The waiting fsync also covers this transaction.
   changeMembership()
   history.append(second)
   writes[0]()
@@ -102,7 +102,7 @@ test('a sync asked for during another follows it and covers all appended since',
   assert.deepEqual(loggedZxids(disk), [makeZxid(1, 1), makeZxid(1, 2)])
 })
 
-test('a truncation waits for the sync under way, and what is appended after it goes behind the cut', () => {
+test('a truncation waits for the fsync in flight, and later appends follow the truncation point', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const { history, failures } = new TestHistory(disk)
   const told: string[] = []
@@ -148,7 +148,7 @@ test('ZOOKEEPER-1154, 1156, 1489: a truncation to each zxid ends there, whatever
   }
 })
 
-test('a truncation that cannot be done changes nothing, and the log goes on', () => {
+test('an impossible truncation changes nothing, and the log stays usable', () => {
   const disk = new MemoryDisk()
   const member = started(disk)
   const state = proposals(1, range(1, 5))
@@ -167,7 +167,7 @@ test('a truncation that cannot be done changes nothing, and the log goes on', ()
   assert.equal(stateOf(history.tree), stateOf(treeOf([...state, ...more, ...last])))
 })
 
-test('the truncation of a log whose only record is cut leaves room for a file of the same name', () => {
+test('after a log file loses its only record to a truncation, a file of the same name can be created', () => {
   const disk = new MemoryDisk()
   const member = started(disk)
   member.log(proposals(1, [1]))
@@ -183,7 +183,7 @@ test('the truncation of a log whose only record is cut leaves room for a file of
   assert.deepEqual(loggedZxids(disk), [makeZxid(1, 1), makeZxid(1, 2)])
 })
 
-test('what was appended and never synced is cut off from, and kept up to there', () => {
+test('records that were never fsynced are kept up to the truncation point', () => {
   const disk = new MemoryDisk()
   const { history } = started(disk)
   const appended = proposals(1, [1, 2, 3])
@@ -197,7 +197,7 @@ test('what was appended and never synced is cut off from, and kept up to there',
   assert.deepEqual(history.recent, appended.slice(0, 2))
 })
 
-test('a transaction that would leave a hole in the log is refused', () => {
+test('a transaction that would leave a gap in the log is refused', () => {
   for (const zxid of [makeZxid(1, 3), makeZxid(2, 2), makeZxid(1, 1)]) {
     const member = started(new MemoryDisk())
     member.log(proposals(1, [1]))
@@ -207,7 +207,7 @@ test('a transaction that would leave a hole in the log is refused', () => {
   }
 })
 
-test('the log is closed when a state that comes in cannot be kept: its room is taken while it is open', () => {
+test('the log is closed if a received snapshot cannot be stored, because an open file holds disk space', () => {
   const syncs = { fail: false }
   const disk = new MemoryDisk({ failsSync: () => syncs.fail })
   const member = started(disk)
@@ -219,7 +219,7 @@ test('the log is closed when a state that comes in cannot be kept: its room is t
   assert.equal(disk.openCount, 0)
 })
 
-test('after a failed sync the member is told once, and nothing is called any more', () => {
+test('a failed fsync is reported once, and no callback runs afterwards', () => {
   const disk = new MemoryDisk({ failsSync: (count) => count >= 4 })
   const member = started(disk)
   let calls = 0
@@ -234,7 +234,7 @@ test('after a failed sync the member is told once, and nothing is called any mor
   assert.equal(member.failures.length, 1)
 })
 
-test('ZOOKEEPER-3701: a disk that fails in a truncation is the end', () => {
+test('ZOOKEEPER-3701: a disk error during a truncation fails the history', () => {
   const syncs = { fail: false }
   const disk = new MemoryDisk({ failsSync: () => syncs.fail })
   const member = started(disk)
@@ -244,7 +244,7 @@ test('ZOOKEEPER-3701: a disk that fails in a truncation is the end', () => {
   assert.equal(member.failures.length, 1)
 })
 
-test('the snapshot being written is given up before the history changes', () => {
+test('the snapshot being written is aborted before the history changes', () => {
   const member = started(new MemoryDisk())
   member.log(proposals(1, [1, 2]))
   member.history.truncate(makeZxid(1, 1), () => {})
@@ -252,7 +252,7 @@ test('the snapshot being written is given up before the history changes', () => 
   assert.equal(member.abortCount, 2)
 })
 
-test('the observer hears of each step in its order', () => {
+test('the observer is notified of each step in order', () => {
   const disk = new MemoryDisk()
   const told: string[] = []
   const observer = {
@@ -277,7 +277,7 @@ test('the observer hears of each step in its order', () => {
   ])
 })
 
-test('images of a tree are opened one after the other, and who cancels is passed over', () => {
+test('images of a tree are opened one at a time, and cancelled requests are skipped', () => {
   const { history } = started(new MemoryDisk())
   const opened: string[] = []
   let first: { close(): void } | undefined
@@ -295,7 +295,7 @@ test('images of a tree are opened one after the other, and who cancels is passed
   assert.deepEqual(opened, ['third', 'fourth'])
 })
 
-test('who waits for an image when the state is loaded anew gets one of the new state', () => {
+test('a request for an image that waits during a reload gets an image of the new state', () => {
   const member = started(new MemoryDisk())
   member.log(proposals(1, [1, 2]))
   let old: { writeNext(writer: JuteWriter, length: number): boolean; close(): void } | undefined
@@ -324,7 +324,7 @@ function aclOf(tree: Tree, { zxid }: Proposal): readonly Acl[] {
   return tree.acl(tree.nodes.find(path, 0, path.length))
 }
 
-test('ZOOKEEPER-4846: a state whose nodes lack their ACLs is taken, and their transactions put that right, also after a restart', () => {
+test('ZOOKEEPER-4846: a snapshot whose nodes lack their ACLs is accepted, and their transactions restore the ACLs, also after a restart', () => {
   const disk = new MemoryDisk()
   const logged = proposals(1, [1, 2])
   const member = started(disk)
@@ -345,7 +345,7 @@ test('ZOOKEEPER-4846: a state whose nodes lack their ACLs is taken, and their tr
   }
 })
 
-test('a history that fails amid a sync says when the last write has reached its log', () => {
+test('a history that fails during an fsync reports when the last write has reached its log', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const { history, failures } = new TestHistory(disk)
   history.start(() => {})

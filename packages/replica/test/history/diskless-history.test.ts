@@ -17,7 +17,7 @@ import {
 
 const logged = proposals(1, range(1, 20))
 
-/** A history without a disk over one that holds {@link logged}, and all bytes of that disk. */
+/** Starts a diskless history on a disk that holds {@link logged}. */
 function fixture(disk = new MemoryDisk()) {
   if (disk.list(folder).length === 0) started(disk).log(logged)
   const failures: Error[] = []
@@ -42,8 +42,8 @@ function fixture(disk = new MemoryDisk()) {
   return { disk, history, failures, causes, aborted: () => abortCount }
 }
 
-test('it begins on a disk that does not even take again what it has', () => {
-  // So a full one is where each write takes new blocks, as with btrfs and ZFS.
+test('it starts on a disk that refuses even to overwrite existing data', () => {
+  // A full copy-on-write file system, such as btrfs or ZFS, behaves like this.
   const disk = new MemoryDisk()
   started(disk).log(logged)
   const open = disk.openForWrite.bind(disk)
@@ -56,7 +56,7 @@ test('it begins on a disk that does not even take again what it has', () => {
   assert.equal(stateOf(history.tree), stateOf(treeOf(logged)))
 })
 
-test('it begins with what is on the disk, and what is logged, synced and accepted after it stays in memory', () => {
+test('it starts from the disk, and keeps later transactions and epochs in memory', () => {
   const { disk, history, failures, causes } = fixture()
   assert.equal(stateOf(history.tree), stateOf(treeOf(logged)))
   assert.deepEqual(history.recent, logged.slice(-7))
@@ -82,7 +82,7 @@ test('it begins with what is on the disk, and what is logged, synced and accepte
   assert.deepEqual([back.acceptedEpoch, back.currentEpoch], [1, 0])
 })
 
-test('it is not cut: the leader is asked for a whole state, which is taken in parts and never written', () => {
+test('it refuses a truncation, and receives a snapshot in parts without writing it', () => {
   const { disk, history, failures, causes, aborted } = fixture()
   const before = contentsOf(disk)
   let isCut: boolean | undefined
@@ -106,7 +106,7 @@ test('it is not cut: the leader is asked for a whole state, which is taken in pa
   assert.deepEqual(failures, [])
 })
 
-test('a state that is cut off leaves the one before', () => {
+test('an incomplete snapshot leaves the previous state', () => {
   const { history, failures } = fixture()
   const stream = streamOf(treeOf(logged))
   const receiver = history.receiveState(makeZxid(1, 20))

@@ -12,7 +12,7 @@ function setData(zxid: number, data: Uint8Array): Uint8Array {
   return encode(txn, { header, body, digest: undefined })
 }
 
-test('a history of large transactions leaves no more of them in memory than learners are sent from there', () => {
+test('loading large transactions keeps no more in memory than a leader would send from memory', () => {
   const loader = new HistoryLoader(treeOptions, { recentCountMax: 500, keepsAll: false })
   const data = new Uint8Array(1_000_000)
   for (let zxid = 1; zxid <= 100; zxid++) {

@@ -48,7 +48,7 @@ function lagging(historyChanges: (snapshots: PeriodicSnapshots) => void = () => 
   for (const one of all.slice(2)) member.history.append(one)
   member.history.sync(() => {})
   for (const one of all.slice(2)) {
-    // A quorum of others has them.
+    // A quorum of other servers has logged them.
     member.history.apply(one)
     snapshots.txnApplied(one.bytes.length)
   }
@@ -56,8 +56,8 @@ function lagging(historyChanges: (snapshots: PeriodicSnapshots) => void = () => 
   return { slow, member, snapshots }
 }
 
-test('no snapshot is there before the log has all that it holds', () => {
-  // After a power failure the log went on behind the snapshot, with a hole that nobody could see where another epoch began there.
+test('a snapshot is not written before the log has all of its transactions', () => {
+  // Otherwise a power failure leaves a gap in the log before the snapshot, which is undetectable if a new epoch starts there.
   const { slow } = lagging()
   slow.crash()
   slow.isSlow = false
@@ -71,7 +71,7 @@ test('a snapshot is written as soon as the log has caught up', () => {
   assert.ok(slow.list(folder).includes('snapshot.100000004'))
 })
 
-test('a snapshot that waits for the log is given up with the history that it is of', () => {
+test('a snapshot that waits for the log is aborted when its history changes', () => {
   const { slow, member, snapshots } = lagging()
   snapshots.abort()
   slow.catchUp()
@@ -84,10 +84,10 @@ test('a snapshot that waits for the log is given up with the history that it is 
   assert.ok(isOpen, 'its image is closed')
 })
 
-test('no snapshot brings back what is being dropped, though one is due before the tree has gone', () => {
+test('a snapshot that becomes due during a history change does not bring back dropped transactions', () => {
   const { slow, member, snapshots } = lagging((history) => {
     history.abort()
-    // A turn that ends before the log is closed.
+    // An event-loop iteration ends before the log is closed.
     history.takeDue()
   })
   for (const { zxid, bytes } of proposals(1, range(5, 8))) {

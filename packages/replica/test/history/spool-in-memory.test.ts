@@ -4,7 +4,7 @@ import { SpoolInMemory } from '../../src/history/spool-in-memory.ts'
 
 const mebibyte = 1_048_576
 
-test('what is written across chunks is read again, from any place', () => {
+test('data written across chunks can be read from any offset', () => {
   const spool = new SpoolInMemory()
   const bytes = Uint8Array.from({ length: 2 * mebibyte + 77 }, (_, at) => at % 251)
   let doneCount = 0

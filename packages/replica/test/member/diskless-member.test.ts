@@ -43,7 +43,7 @@ test('a voter without a disk serves reads, passes writes on and keeps sessions, 
   assert.equal(exists(machine.connectedClient(), '/through').err, ErrorCode.Ok)
 })
 
-test('a voter without a disk is in no quorum: with it alone another one neither commits nor leads', () => {
+test('a voter without a disk counts towards no quorum, so it and one other server neither commit nor elect', () => {
   const world = new MemberWorld(3)
   const leader = world.establish()
   const [machine, other] = world.machines.filter((it) => it !== leader)
@@ -60,12 +60,12 @@ test('a voter without a disk is in no quorum: with it alone another one neither 
   assert.equal(machine.member.state, 'observing')
 })
 
-test('what only a voter without a disk was told of is no obstacle: it takes a whole state over what it had', () => {
+test('a voter without a disk replaces its uncommitted transactions with a snapshot', () => {
   const world = new MemberWorld(3)
   const leader = world.establish()
   const [machine, other] = world.machines.filter((it) => it !== leader)
   const client = leader.connectedClient()
-  // Proposed to one of them only, and committed by nobody.
+  // Only the leader logs this write, and it is never committed.
   other.crash()
   machine.crash()
   assert.throws(() => create(client, '/lost'))

@@ -53,7 +53,7 @@ test('a sync is pending at the leader until a quorum has confirmed it', () => {
   assert.equal(leader.member.pendingSyncCount, 0)
 })
 
-/** These bytes, whatever they mean. */
+/** A codec that writes these raw bytes. */
 function recordOf(bytes: readonly number[]): Codec<undefined> {
   return {
     encode: (writer) => writer.writeBytes(Uint8Array.from(bytes)),
@@ -92,8 +92,8 @@ test('every member shows the membership in its node', () => {
   }
 })
 
-test('a server that does not know yet that the last membership is in force keeps it in its state', () => {
-  // With the one before in its place it forgot the last one, should the next be proposed to it and then be lost.
+test('a server keeps the latest membership in its tree even if it does not know that it is active', () => {
+  // If it stored the previous one there, a later proposal that is lost would make it forget the latest.
   const world = new MemberWorld(3, { isReadOnlyModeEnabled: true, reconfigEnabled: true })
   const leader = world.establish()
   const follower = world.machines.find((it) => it !== leader)!
@@ -107,7 +107,7 @@ test('a server that does not know yet that the last membership is in force keeps
   const { committed: last } = follower.memberships
   assert.ok(last.version > before.version)
   for (const machine of world.machines) machine.crash()
-  // It was killed before it had written that down.
+  // The follower was killed before it had written its configuration file.
   follower.disk.install(committedPath, utf8Encode(before.text))
   follower.start()
   world.runUntil(() => follower.member.state === 'read-only')
@@ -125,7 +125,7 @@ test('when the process of the leader ends, another one serves within a few ms', 
   assert.ok(first.member.isServing && second.member.isServing)
 })
 
-test('when the leader is lost the others cut their clients off, elect another, and keep sessions and their nodes', () => {
+test('when the leader is lost, the others disconnect their clients, elect a new one, and keep sessions and ephemerals', () => {
   const world = new MemberWorld(3)
   const leader = world.establish()
   const follower = world.machines.find((it) => it !== leader)!
@@ -144,7 +144,7 @@ test('when the leader is lost the others cut their clients off, elect another, a
   assert.equal(exists(leader.connectedClient(), '/mine').err, ErrorCode.Ok)
 })
 
-test('a member alone serves nobody, but reads after two seconds if that is wanted', () => {
+test('a member without a quorum serves no clients, or only reads after two seconds in read-only mode', () => {
   for (const isReadOnlyModeEnabled of [false, true]) {
     const world = new MemberWorld(3, { isReadOnlyModeEnabled })
     world.establish()
@@ -168,8 +168,8 @@ test('a member alone serves nobody, but reads after two seconds if that is wante
   }
 })
 
-test('ZOOKEEPER-3526: who has served read-only leads with the history that it had, and cuts nobody off', () => {
-  // What a read-only server did for its sessions counted as the newest of its history, and learners were cut back to there.
+test('ZOOKEEPER-3526: a server that has served read-only leads with its earlier history, and truncates no learner', () => {
+  // In that bug, the sessions of a read-only server counted as its newest history, and learners were truncated to it.
   const world = new MemberWorld(3, { isReadOnlyModeEnabled: true })
   world.establish()
   const [behind, level, last] = world.machines
@@ -204,7 +204,7 @@ test('ZOOKEEPER-3526: who has served read-only leads with the history that it ha
   assert.equal(exists(behind.connectedClient(), '/b').err, ErrorCode.Ok)
 })
 
-test('ZOOKEEPER-4306: a session with more than a megabyte of ephemeral paths ends, for who hears of it, who catches up and who recovers', () => {
+test('ZOOKEEPER-4306: closing a session with over a megabyte of ephemeral paths works on following, catching-up and recovering servers', () => {
   const world = new MemberWorld(3)
   const leader = world.establish()
   const [follower, late] = world.machines.filter((it) => it !== leader)
@@ -246,7 +246,7 @@ test('ZOOKEEPER-4306: a session with more than a megabyte of ephemeral paths end
   assert.ok(longest > 900_000 && longest < juteMaxBufferDefault, 'a server of Apache reads it too')
 })
 
-test('members take snapshots, from which and from the log behind they start again', () => {
+test('members take snapshots, and restart from a snapshot and the log after it', () => {
   const world = new MemberWorld(3, { snapCount: 10 })
   const leader = world.establish()
   const client = leader.connectedClient()
@@ -258,7 +258,7 @@ test('members take snapshots, from which and from the log behind they start agai
   assert.equal(exists(next.connectedClient(), '/n39').err, ErrorCode.Ok)
 })
 
-test('a member that stops has made durable what it logged, and serves nobody', () => {
+test('a member that stops has fsynced its log, and serves no clients', () => {
   const world = new MemberWorld(1)
   const leader = world.establish()
   const client = leader.connectedClient()
@@ -270,15 +270,15 @@ test('a member that stops has made durable what it logged, and serves nobody', (
   assert.throws(() => leader.connectedClient(), /nobody serves/)
 })
 
-test('a member that loses its leader while its history is cut shows nothing before that is done', () => {
-  // Clients that put up with reads only were served an empty tree, for as long as there was no leader.
+test('a member that loses its leader during a truncation serves nothing until the truncation is complete', () => {
+  // Otherwise read-only clients would see an empty tree for as long as there is no leader.
   const world = new MemberWorld(3, { isReadOnlyModeEnabled: true })
   const leader = world.establish()
   const others = world.machines.filter((it) => it !== leader)
   const client = leader.connectedClient()
   create(client, '/a')
   world.run(50)
-  // It alone has logged another one when all of them lose their power.
+  // Only the leader has logged one more transaction when all servers lose power.
   for (const machine of others) machine.crash()
   sendCreate(client, '/lost')
   leader.crash()
@@ -291,7 +291,7 @@ test('a member that loses its leader while its history is cut shows nothing befo
     syncs.shift()?.()
     world.run(5)
   }
-  // The file is cut, and what is left of it is loaded.
+  // The log file is truncated, and the remainder is loaded.
   syncs.shift()?.()
   for (const machine of others) machine.crash()
   world.run(3_000)

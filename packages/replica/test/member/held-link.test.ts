@@ -50,7 +50,7 @@ for (const asked of ['leader', 'follower'] as const)
       assert.equal(client.isClosed, removed === 'leader')
     })
 
-test('what waits behind that answer is bounded', () => {
+test('the output that waits after a held reconfig reply is bounded', () => {
   const { leader, third } = established()
   const client = leader.connectedClient()
   const path = '/large'

@@ -176,7 +176,7 @@ for (const isStored of [false, true]) {
         const count = types.filter((type) => type === OpCode.delete).length
         assert.ok(count >= 1 && count <= 17)
         deleted += count
-        // It sorts before the place where the steps have got to.
+        // It sorts before the position that the deletion has reached.
         if (round === 5) world.create(['/t/-late'])
         if (round % 2 === 0) world.flush()
       }

@@ -67,7 +67,7 @@ test('results of all kinds have their headers and bodies', () => {
   assert.match(hex(body), new RegExp(`^${expected}$`))
 })
 
-test('a failure is told for every operation, changes nothing and uses a zxid', () => {
+test('a failed multi reports an error for every operation, changes nothing and uses a zxid', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   create(client, '/a')
@@ -92,7 +92,7 @@ test('an empty multi is answered with the terminator', () => {
   assert.equal(hex(multi(client, [], OpCode.multiRead).body), end)
 })
 
-test('reads in a multi, unknown flags and operations that none holds fail the request as a whole', () => {
+test('reads in a multi, unknown flags and unsupported operations fail the whole request', () => {
   const client = new TestReplica().connectedClient()
   create(client, '/a')
   const wrong: readonly (readonly MultiOp[])[] = [
@@ -161,7 +161,7 @@ test('each read of a multiRead answers for itself, and leaves no watch', () => {
   assert.equal(world.replica.view().watchCount, 0)
 })
 
-test('sequential names and stats inside a multi are those of their moment', () => {
+test('sequential names and stats inside a multi reflect the state at their operation', () => {
   const client = new TestReplica().connectedClient()
   create(client, '/q')
   const { body } = multi(client, [
@@ -182,7 +182,7 @@ test('sequential names and stats inside a multi are those of their moment', () =
   assert.ok(last.type === 5 && last.stat.cversion === 3 && last.stat.numChildren === 1)
 })
 
-test('a single write after a failed multi goes its way', () => {
+test('a single write after a failed multi succeeds', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   world.isDiskImmediate = false

@@ -1,4 +1,4 @@
-/** Which of several things that are wrong with a request is told: the order is part of the protocol. */
+/** Which error a request with several faults gets. The order of the checks is part of the protocol. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -94,7 +94,7 @@ test('create: flags, path, ACL, parent, permission, syntax, existence, ephemeral
   assert.equal(decode(pathRecord, sequential.body).path, '/open/0000000000')
 })
 
-test('create: a null id is no error in the scheme auth alone, where nobody looks at it', () => {
+test('create: a null id is accepted only in the auth scheme, which ignores it', () => {
   const client = prepared()
   const noId = null as unknown as string
   const owned = [{ perms: 31, id: { scheme: 'auth', id: noId } }]
@@ -271,7 +271,7 @@ test('counting and ephemerals', () => {
   assert.deepEqual(ephemerals('/none'), [])
 })
 
-test('watch requests: numbers that mean nothing are −5, watches that are not there −121', () => {
+test('watch requests: invalid types get −5, and missing watches −121', () => {
   const client = prepared()
   const add = (mode: number): number =>
     client.ask(OpCode.addWatch, addWatchRequest, { path: '/nowhere', mode }).err
@@ -302,7 +302,7 @@ test('reconfig is refused on a standalone server', () => {
   }
 })
 
-test('null paths and bodies that are cut short are −5, and the connection goes on', () => {
+test('null paths and truncated bodies get −5, and the connection stays open', () => {
   const client = prepared()
   for (const type of [1, 2, 3, 4, 5, 6, 7, 8, 12, 14, 15, 17, 18, 19, 21, 22, 104, 106]) {
     for (const body of [[], [255, 255, 255, 255], [0, 0, 0, 9, 47]]) {

@@ -46,7 +46,7 @@ function scene(options: Partial<ReplicaOptions> = {}) {
       ended: { id, passwd: sessionPassword(id) },
       ...request,
     })
-  /** The state of a write. With `paths`, the asker claims that the write created them. */
+  /** The state of a write. With `paths`, the querying client claims that the write created them. */
   const stateOf = (xid: number, paths?: readonly string[]): number => {
     const proofs = paths && [createdPathsProof(paths)]
     return decode(outcomesResponse, ask({ questions: [{ xid, after: 0 }], proofs }).body)[0].state

@@ -1,4 +1,4 @@
-/** What waits for what, and that nothing waits without bound. */
+/** The order in which requests wait for each other, and the bounds on everything that waits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -31,7 +31,7 @@ import {
 
 const data = Uint8Array.of(1)
 
-test('writes behind a closeSession in one packet leave no ephemeral without a session', () => {
+test('writes after a closeSession in one packet leave no ephemeral without a session', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   client.sendRaw(
@@ -105,7 +105,7 @@ test('answers keep the order of the requests while the disk is slow', () => {
   assert.equal(second[3].err, ErrorCode.MarshallingError)
 })
 
-test('a ping behind a write is answered after it', () => {
+test('a ping after a write is answered after it', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   world.isDiskImmediate = false
@@ -116,7 +116,7 @@ test('a ping behind a write is answered after it', () => {
   assert.deepEqual(client.takeXids(), [write, Xid.ping])
 })
 
-test('others’ reads do not wait, and see nothing that is not on disk', () => {
+test('reads of other sessions do not wait, and see nothing that is not on disk', () => {
   const world = new TestReplica()
   const [writer, reader] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
@@ -142,7 +142,7 @@ test('a sync with nothing before it is answered at once, with any path', () => {
   assert.equal(world.txns.length, before)
 })
 
-test('one sync covers all writes of its time', () => {
+test('one fsync covers all writes that have arrived by then', () => {
   const world = new TestReplica()
   const clients = [world.connectedClient(), world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
@@ -159,7 +159,7 @@ test('one sync covers all writes of its time', () => {
   )
 })
 
-test('a connection with too many writes under way is not read until they are fewer', () => {
+test('a connection with too many writes in flight is not read until there are fewer', () => {
   const world = new TestReplica({ globalOutstandingLimit: 5 })
   const [busy, idle] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
@@ -172,7 +172,7 @@ test('a connection with too many writes under way is not read until they are few
   assert.equal(busy.isPaused, false)
 })
 
-test('reads that wait behind a write are bounded as well', () => {
+test('reads that wait for a write are bounded as well', () => {
   const world = new TestReplica({ globalOutstandingLimit: 5 })
   const client = world.connectedClient()
   world.isDiskImmediate = false
@@ -184,7 +184,7 @@ test('reads that wait behind a write are bounded as well', () => {
   assert.equal(client.isPaused, false)
 })
 
-test('a peer that does not read its replies is first not read, then cut off', () => {
+test('a client that does not read its replies is first paused, then disconnected', () => {
   const world = new TestReplica({ queuedReplyBytesMax: 1_000, queuedBytesMax: 20_000 })
   const [slow, writer] = [world.connectedClient(), world.connectedClient()]
   create(writer, '/a')
@@ -204,14 +204,14 @@ test('a peer that does not read its replies is first not read, then cut off', ()
   assert.equal(slow.isPaused, true)
   assert.equal(slow.isClosed, false)
   assert.ok(slow.queuedBytes < 1_200, `${slow.queuedBytes} bytes are queued`)
-  // Events go on, whether it reads or not.
+  // Watch events are sent whether or not the client reads.
   for (let i = 0; i < 1_000 && !slow.isClosed; i++) setData(writer, '/a', `${i}`)
   assert.equal(slow.isClosed, true)
   assert.ok(slow.queuedBytes < 21_000, `${slow.queuedBytes} bytes are queued`)
   assert.ok(world.reports.some(({ code }) => code === 'PEER_DOES_NOT_READ'))
 })
 
-test('a session that asks for its ephemerals again and again lets others go between', () => {
+test('a session that repeatedly asks for its ephemerals does not starve other sessions', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   const ask = (): Uint8Array => client.frame(OpCode.getEphemerals, pathRecord, { path: '/' })
@@ -235,7 +235,7 @@ test('a session that asks for its ephemerals again and again lets others go betw
   assert.deepEqual([counts[1], counts[3]], [1, 0])
 })
 
-test('who has left the most unread is cut off when all together have left too much', () => {
+test('at the total limit of unread output, the client with the most is disconnected', () => {
   const world = new TestReplica({ queuedReplyBytesMax: 1_000, queuedBytesTotalMax: 15_000 })
   const writer = world.connectedClient()
   create(writer, '/a')
@@ -255,7 +255,7 @@ test('who has left the most unread is cut off when all together have left too mu
     slow.map(({ isClosed }) => isClosed),
     [false, false, true],
   )
-  // What the others have taken meanwhile counts no more.
+  // Output that the other clients have read meanwhile no longer counts.
   slow[1].queuedBytes = 1_500
   for (let i = 0; i < 20; i++) setData(writer, '/a', `${i}`)
   assert.deepEqual(
@@ -264,7 +264,7 @@ test('who has left the most unread is cut off when all together have left too mu
   )
 })
 
-test('large answers between two writes are sent as their peer takes them', () => {
+test('large replies between two writes are sent as the client reads them', () => {
   const large = new Uint8Array(500_000)
   const read = { path: '/l', watch: false }
   const readOne = (client: TestClient): Uint8Array =>
@@ -305,7 +305,7 @@ test('large answers between two writes are sent as their peer takes them', () =>
   }
 })
 
-test('a peer that reads again is read again', () => {
+test('a paused connection resumes when its client reads again', () => {
   const world = new TestReplica({ queuedReplyBytesMax: 100 })
   const client = world.connectedClient()
   client.isStuck = true
@@ -316,7 +316,7 @@ test('a peer that reads again is read again', () => {
   assert.equal(client.isClosed, false)
 })
 
-test('a connection that ends with writes under way takes nobody along', () => {
+test('a connection that closes with writes in flight does not affect others', () => {
   const world = new TestReplica({ globalOutstandingLimit: 2 })
   const [gone, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false

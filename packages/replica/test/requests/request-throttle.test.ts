@@ -1,4 +1,4 @@
-/** Who has requests under way waits while there are too many, or too large ones. */
+/** A connection with requests in flight is paused while the server has too many, or too large ones. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -35,7 +35,7 @@ function createFrames(client: TestClient, prefix: string, count: number): Uint8A
   return joined(...Array.from({ length: count }, (_, i) => createFrame(client, `${prefix}${i}`)))
 }
 
-/** Ends syncs until nothing is under way; returns how many it took. */
+/** Completes fsyncs until nothing is in flight, and returns their number. */
 function completeSyncs(world: TestReplica): number {
   for (let count = 0; ; count++) {
     if (world.replica.view().outstandingCount === 0) return count
@@ -43,7 +43,7 @@ function completeSyncs(world: TestReplica): number {
   }
 }
 
-test('of one packet no more requests are taken than may be under way', () => {
+test('no more requests of one packet are accepted than may be in flight', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 3 })
   const client = world.connectedClient()
   const txnsBefore = world.txns.length
@@ -58,7 +58,7 @@ test('of one packet no more requests are taken than may be under way', () => {
   assert.equal(world.replica.counters()['request_throttle_wait_count'], 3)
 })
 
-test('requests that wait behind a write count as well', () => {
+test('requests that wait for a write count as well', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 3 })
   const client = world.connectedClient()
   world.isDiskImmediate = false
@@ -69,7 +69,7 @@ test('requests that wait behind a write count as well', () => {
   assert.equal(client.takeXids().length, 7)
 })
 
-test('questions about earlier writes count as well', () => {
+test('outcome queries count as well', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 3 })
   const client = world.client()
   client.connect({ capabilities: Capability.outcomes })
@@ -88,7 +88,7 @@ test('questions about earlier writes count as well', () => {
   }
 })
 
-test('who has nothing under way is read, whatever the others do', () => {
+test('a connection with nothing in flight is read, whatever the others do', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 2 })
   const [busy, reader, writer] = [
     world.connectedClient(),
@@ -127,7 +127,7 @@ test('connections that wait take turns', () => {
   )
 })
 
-test('a connection that ends while it waits takes its waiting requests along', () => {
+test('a connection that closes while paused drops its waiting requests', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 2 })
   const [gone, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
@@ -153,7 +153,7 @@ test('globalOutstandingLimit still counts where it is the lower one', () => {
   assert.equal(client.takeXids().length, 5)
 })
 
-test('few large writes are too many as well, until they are carried out', () => {
+test('a few large writes also reach the limit, until they are applied', () => {
   const world = new TestReplica({ outstandingBytesMax: 10_000 })
   const [client, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
@@ -169,7 +169,7 @@ test('few large writes are too many as well, until they are carried out', () => 
   assert.deepEqual([client.takeXids().length, client.isPaused], [2, false])
 })
 
-test('of one packet no more is taken when its writes have become too large', () => {
+test('the rest of a packet waits once its writes exceed the size limit', () => {
   const world = new TestReplica({ outstandingBytesMax: 10_000 })
   const client = world.connectedClient()
   authenticate(client, `${'long'.repeat(1_000)}:secret`)
@@ -186,7 +186,7 @@ test('of one packet no more is taken when its writes have become too large', () 
   assert.deepEqual([client.takeXids().length, client.isPaused], [10, false])
 })
 
-test('what waits behind a write counts by its length, and no more when its connection ends', () => {
+test('requests that wait for a write count by their size, until their connection closes', () => {
   const world = new TestReplica({ outstandingBytesMax: 10_000 })
   const [gone, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
@@ -199,8 +199,8 @@ test('what waits behind a write counts by its length, and no more when its conne
   assert.equal(other.isPaused, false)
 })
 
-test('what waits only for its peer to take replies keeps nobody else waiting', () => {
-  // Whoever wrote was not read on, until that peer's session expired.
+test('requests that wait only for their client to read do not pause other connections', () => {
+  // Otherwise every writer would stay paused until that client's session expired.
   const world = new TestReplica({ globalOutstandingLimit: 10, queuedReplyBytesMax: 10_000 })
   const [slow, other] = [world.connectedClient(), world.connectedClient()]
   create(slow, '/large', { data: new Uint8Array(500_000) })
@@ -221,7 +221,7 @@ test('what waits only for its peer to take replies keeps nobody else waiting', (
   assert.deepEqual([slow.takeXids().length, slow.isPaused], [31, false])
 })
 
-test('nor do long requests that wait only for that', () => {
+test('long requests that wait only for their client to read do not pause others either', () => {
   const world = new TestReplica({ outstandingBytesMax: 20_000, queuedReplyBytesMax: 10_000 })
   const [slow, other] = [world.connectedClient(), world.connectedClient()]
   create(slow, '/large', { data: new Uint8Array(600_000) })
@@ -239,7 +239,7 @@ test('nor do long requests that wait only for that', () => {
   assert.equal(other.isPaused, false)
 })
 
-test('a client that may have no session now is closed without an answer', () => {
+test('a client that the session throttle refuses is disconnected without a reply', () => {
   const attempts: string[] = []
   let isAdmitted = true
   const world = new TestReplica({
@@ -292,7 +292,7 @@ test('a session does not expire because the server does not read its pings', () 
   assert.equal(client.isClosed, true)
 })
 
-test('a session lives while its client takes a long answer, however slowly, and no longer', () => {
+test('a session stays alive while its client reads a long reply, however slowly, and no longer', () => {
   const world = new TestReplica({ queuedReplyBytesMax: 10_000 })
   const client = world.client()
   client.connect({ timeOut: 4_000 })
@@ -309,7 +309,7 @@ test('a session lives while its client takes a long answer, however slowly, and 
   assert.equal(client.isClosed, true)
 })
 
-test('who waits goes on as soon as another connection takes its requests along', () => {
+test('a paused connection resumes as soon as another one closes and drops its requests', () => {
   const world = new TestReplica({ globalOutstandingLimit: 5 })
   const [gone, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
@@ -325,7 +325,7 @@ test('who waits goes on as soon as another connection takes its requests along',
 test('what waits on a connection that is closing does not count', () => {
   const world = new TestReplica({ globalOutstandingLimit: 5 })
   const [closing, other] = [world.connectedClient(), world.connectedClient()]
-  // Its peer takes nothing, so its end does not come.
+  // Its client reads nothing, so the close does not complete.
   closing.close = () => undefined
   world.isDiskImmediate = false
   const reads = Array.from({ length: 10 }, () => readFrame(closing, '/'))
@@ -336,7 +336,7 @@ test('what waits on a connection that is closing does not count', () => {
   assert.equal(other.isPaused, false)
 })
 
-test('a long burst that is let in one by one does not go deep into the stack', () => {
+test('a long burst that is admitted one request at a time does not recurse deeply', () => {
   const world = new TestReplica({ requestThrottleMaxRequests: 1 })
   const client = world.connectedClient()
   client.sendRaw(createFrames(client, '/n', 5_000))

@@ -20,7 +20,7 @@ function answers(client: TestClient): [number, number][] {
   return client.takeReplies().map(({ xid, err }) => [xid, err])
 }
 
-test('a read that waited behind a write for too long is refused, and leaves no watch', () => {
+test('a read that waited too long for a write is refused, and leaves no watch', () => {
   const world = new TestReplica({ throttledOpWaitMs: 100 })
   const client = world.connectedClient()
   world.isDiskImmediate = false
@@ -53,12 +53,12 @@ test('pings, authentication and the end of the session are never refused', () =>
     [write, Ok],
     [Xid.ping, Ok],
     [authentication, Ok],
-    // It was taken when it came: only the answer had to wait.
+    // It took effect on arrival, and only its reply waited.
     [sync, Ok],
   ])
 })
 
-test('writes that wait for their turn to be taken count from when they came', () => {
+test('the waiting time of a throttled write counts from its arrival', () => {
   const world = new TestReplica({ throttledOpWaitMs: 100, requestThrottleMaxRequests: 1 })
   const client = world.connectedClient()
   world.isDiskImmediate = false
@@ -89,7 +89,7 @@ test('writes that wait for their turn to be taken count from when they came', ()
   assert.equal(create(other, '/b').err, Ok)
 })
 
-test('a refused write is answered behind the writes before it', () => {
+test('a refused write is answered after the writes before it', () => {
   const world = new TestReplica({ throttledOpWaitMs: 100, requestThrottleMaxRequests: 2 })
   const [client, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false

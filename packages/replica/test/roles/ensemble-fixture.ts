@@ -243,7 +243,7 @@ export class TestEnsemble {
     }
   }
 
-  /** The leader pings, and learners answer with the sessions they have heard of. */
+  /** The leader pings, and the learners report their active sessions. */
   ping(): Map<SessionId, number> {
     const touches = new Map<SessionId, number>()
     for (const server of this.servers)

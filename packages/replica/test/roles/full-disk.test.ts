@@ -1,4 +1,4 @@
-/** A server alone whose log takes nothing. */
+/** A standalone server whose log cannot be written. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -52,13 +52,13 @@ test('a server whose disk is full serves reads to everybody, and refuses writes'
   assert.deepEqual(server.txns, [])
 })
 
-test('a sync there is answered at once, as nothing changes', () => {
+test('a server whose disk is full answers a sync at once, because nothing changes', () => {
   const { server } = fullServer()
   const client = server.connectedClient()
   assert.equal(client.ask(OpCode.sync, pathRecord, { path: '/a' }).err, ErrorCode.Ok)
 })
 
-test('its sessions go on however long it takes, and new ones expire when they are not heard of', () => {
+test('on a full disk, existing sessions never expire, and new ones expire when they are silent', () => {
   const { server, sessionId } = fullServer()
   const fresh = server.connectedClient()
   for (let i = 0; i < 60; i++) server.advance(1_000)
@@ -70,7 +70,7 @@ test('its sessions go on however long it takes, and new ones expire when they ar
   assert.deepEqual([answer.sessionId, stranger.isClosed], [0n, true])
 })
 
-test('a session that a transaction tells of can not be closed there, and its nodes stay', () => {
+test('on a full disk, a global session cannot be closed, and its nodes stay', () => {
   const { server, sessionId } = fullServer()
   const client = comeBack(server, sessionId)
   assert.equal(client.ask(OpCode.closeSession, noRecord, {}).err, NotReadOnly)

@@ -135,7 +135,7 @@ test('a linearizable read through a session that has moved closes the connection
   assert.deepEqual([client.takeReplies(), client.isClosed], [[], true])
 })
 
-test('what is no read of znodes, or no request at all, is refused', () => {
+test('a linearizable read that wraps no valid read of znodes is refused', () => {
   const world = new TestEnsemble()
   const client = readerOf(world.leading)
   const ask = (type: number): number => {
@@ -148,7 +148,7 @@ test('what is no read of znodes, or no request at all, is refused', () => {
   assert.equal(client.ask(OpCode.linearizableRead, noRecord, {}).err, ErrorCode.MarshallingError)
 })
 
-test('a client that did not announce it is told that the operation is unknown, and gets no longer answer', () => {
+test('a client that did not announce the capability gets an unknown-operation error and a plain connect response', () => {
   const world = new TestEnsemble()
   const plain = world.servers[1].connectedClient()
   send(plain, '/a')
@@ -172,7 +172,7 @@ test('a client that did not announce it is told that the operation is unknown, a
   )
 })
 
-test('bytes behind a ConnectRequest that are no capabilities of ours are none', () => {
+test('bytes after a ConnectRequest that are not Quorate’s capabilities are ignored', () => {
   const request = {
     protocolVersion: 0,
     lastZxidSeen: 0,

@@ -43,8 +43,8 @@ test('a local session expires on its own server, and is unknown on any other', (
   }
 })
 
-test('a local session that its client has ended does not come back with what it sends behind that', () => {
-  // It was said to expire with each tick from then on.
+test('a closed local session is not revived by requests sent after the close', () => {
+  // Otherwise it would be reported as expired at every later tick.
   for (const at of [0, 1]) {
     const world = new TestEnsemble(local)
     const server = world.servers[at]
@@ -70,7 +70,7 @@ test('a local session may not own a node', () => {
   }
 })
 
-test('a refusal behind a write shows no older state than the answer to that', () => {
+test('a refusal after a write shows no older zxid than the reply to that write', () => {
   for (const at of [0, 1]) {
     const world = new TestEnsemble(local)
     const client = world.servers[at].connectedClient()
@@ -85,7 +85,7 @@ test('a refusal behind a write shows no older state than the answer to that', ()
   }
 })
 
-test('a local session that creates an ephemeral, alone or in a multi, is made known to everybody first', () => {
+test('a local session that creates an ephemeral, alone or in a multi, is first upgraded to a global one', () => {
   for (const at of [0, 1]) {
     const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
     const client = world.servers[at].connectedClient()
@@ -122,7 +122,7 @@ test('an upgraded session is kept alive by its server’s touches', () => {
   assert.ok(client.isClosed)
 })
 
-test('a local session is shown apart from those that transactions tell of, which only the leader lets expire', () => {
+test('local sessions are listed separately from global ones, which only the leader expires', () => {
   const world = new TestEnsemble(local)
   const ids = [0, 1].map((at) => world.servers[at].connectedClient().connection.sessionId)
   const [ofLeader, ofLearner] = [0, 1].map((at) => world.servers[at].service.sessionsView())
@@ -132,7 +132,7 @@ test('a local session is shown apart from those that transactions tell of, which
   assert.equal(ofLearner?.sessionIdsByExpiryMs, undefined)
 })
 
-test('everybody’s sessions are shown with their timeouts by all', () => {
+test('every server lists the global sessions with their timeouts', () => {
   const world = new TestEnsemble()
   const { sessionId } = world.servers[1].connectedClient({ timeOut: 6_000 }).connection
   for (const at of [0, 1]) {
@@ -143,8 +143,8 @@ test('everybody’s sessions are shown with their timeouts by all', () => {
   }
 })
 
-test('who comes with a session that everybody knows by now is not told what was said of it before', () => {
-  // The leader refuses only what a quorum has confirmed, and says at once that a session is alive: one answer overtook the other.
+test('a client whose session has become global does not receive an earlier refusal', () => {
+  // A refusal waits for a quorum's confirmation and an acceptance does not, so the acceptance could overtake the refusal.
   const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
   const [, home, away] = world.servers
   const { sessionId } = home.connectedClient().connection
@@ -163,7 +163,7 @@ test('who comes with a session that everybody knows by now is not told what was 
   assert.equal(second.connection.session?.id, sessionId)
 })
 
-test('who moves on with a longer timeout while its session becomes everybody’s has that after a failover, too', () => {
+test('a longer timeout from a reconnect during the upgrade to a global session survives a failover', () => {
   const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
   const [, home, away] = world.servers
   const client = home.connectedClient({ timeOut: 4_000 })
@@ -179,8 +179,8 @@ test('who moves on with a longer timeout while its session becomes everybody’s
   assert.equal(exists(away.connectedClient(session), '/mine').err, ErrorCode.Ok)
 })
 
-test('a session that has expired writes nothing more, also where servers have sessions of their own', () => {
-  // The leader took it for one that its server has for itself: a client that had lost its lock could still write.
+test('an expired session cannot write, even with local sessions enabled', () => {
+  // If the leader mistook it for a local session, a client that had lost its lock could still write.
   const world = new TestEnsemble({ ...local, localSessionsUpgradingEnabled: true })
   const [, home] = world.servers
   const client = home.connectedClient({ timeOut: 6_000 })

@@ -52,7 +52,7 @@ function sendQuestion(client: TestClient, questions: readonly OutcomeQuestion[])
   sendAs(client, questionXid, OpCode.outcomes, outcomesRequest, { questions })
 }
 
-/** As another session of the client that had `session`. */
+/** Sends the query from a new session of the client that had `session`. */
 function sendQuestionOf(
   client: TestClient,
   session: SessionId,
@@ -100,7 +100,7 @@ function askFor(client: TestClient, xids: readonly number[]): readonly OutcomeAn
   return answer
 }
 
-/** Lets the session expire while the asker's goes on. */
+/** Lets the session expire while the querying session stays alive. */
 function expire(world: TestEnsemble, session: SessionId, asker: TestClient): void {
   const { sessionId } = asker.connection
   for (let i = 0; i < 30; i++) {
@@ -189,7 +189,7 @@ for (const { name, to, isLeaderApache } of ways) {
     assert.equal(create(again, '/late').err, ErrorCode.Ok, 'nobody had made it')
   })
 
-  test(`through ${name} a question waits for writes that are proposed and not decided`, () => {
+  test(`through ${name} a query waits for writes that are proposed and not decided`, () => {
     const world = new TestEnsemble({ isLeaderApache })
     const client = world.servers[2].connectedClient()
     world.isCommitting = false
@@ -204,8 +204,8 @@ for (const { name, to, isLeaderApache } of ways) {
     assert.deepEqual([answer[0].state, answer[0].err], [OutcomeState.applied, ErrorCode.Ok])
   })
 
-  test(`through ${name} a question is not answered behind one that was asked elsewhere`, () => {
-    // The write between the two was called never applied, and done twice.
+  test(`through ${name} a query is not answered by the fence of a query through another server`, () => {
+    // Otherwise the write between the two would be reported as never applied, and be retried.
     for (const from of [0, 2]) {
       const world = new TestEnsemble({ isLeaderApache })
       const client = world.servers[from].connectedClient({ capabilities })
@@ -243,7 +243,7 @@ for (const { name, to, isLeaderApache } of ways) {
 }
 
 for (const { name, to, isLeaderApache } of ways) {
-  test(`through ${name} another session learns of a session that has expired, and proves by its password whose it was`, () => {
+  test(`through ${name} another session can query an expired session with that session’s password`, () => {
     const world = new TestEnsemble({ isLeaderApache })
     const lost = world.servers[2].connectedClient()
     const session = lost.connection.sessionId
@@ -257,7 +257,7 @@ for (const { name, to, isLeaderApache } of ways) {
     assert.equal(stateOf(asker, session, xid + 1), OutcomeState.neverApplied)
   })
 
-  test(`through ${name} nothing of a session that lives is said never to be applied`, () => {
+  test(`through ${name} no write of another live session is reported as never applied`, () => {
     const world = new TestEnsemble({ isLeaderApache })
     const lost = world.servers[2].connectedClient()
     const session = lost.connection.sessionId
@@ -288,7 +288,7 @@ for (const { name, to, isLeaderApache } of ways) {
     assert.equal(create(asker, '/late').err, ErrorCode.Ok, 'nobody had made it')
   })
 
-  test(`through ${name} a question about an expired session waits for what is not decided`, () => {
+  test(`through ${name} a query about an expired session waits for undecided writes`, () => {
     const world = new TestEnsemble({ isLeaderApache })
     const lost = world.servers[2].connectedClient()
     const session = lost.connection.sessionId
@@ -306,7 +306,7 @@ for (const { name, to, isLeaderApache } of ways) {
   })
 }
 
-test('where servers may have sessions of their own nobody knows that one of another server is over', () => {
+test('with local sessions, a session of another server is never known to have ended', () => {
   const world = new TestEnsemble({
     localSessionsEnabled: true,
     localSessionsUpgradingEnabled: true,
@@ -319,7 +319,7 @@ test('where servers may have sessions of their own nobody knows that one of anot
   }
 })
 
-test('the leader knows its own sessions, and which of them are over', () => {
+test('the leader knows which of its own local sessions have ended', () => {
   const world = new TestEnsemble({
     localSessionsEnabled: true,
     localSessionsUpgradingEnabled: true,
@@ -332,7 +332,7 @@ test('the leader knows its own sessions, and which of them are over', () => {
   for (const asker of askers) assert.equal(stateOf(asker, session, 1), OutcomeState.neverApplied)
 })
 
-test('questions keep their place in the order of replies, and leave no outcome themselves', () => {
+test('queries keep their place in the order of replies, and leave no outcome themselves', () => {
   const world = new TestEnsemble()
   const client = world.servers[1].connectedClient({ capabilities })
   world.isCommitting = false
@@ -348,7 +348,7 @@ test('questions keep their place in the order of replies, and leave no outcome t
   for (const { tree } of world.servers) assert.equal(tree.outcomes.count, 2)
 })
 
-test('behind an observer master of Apache’s nothing is called never applied', () => {
+test('through an Apache observer master, no write is reported as never applied', () => {
   const world = new TestEnsemble({ isLeaderApache: true, isMasterApache: true })
   const client = world.servers[2].connectedClient()
   const { xid } = create(client, '/there')
@@ -361,8 +361,8 @@ test('behind an observer master of Apache’s nothing is called never applied', 
   )
 })
 
-test('a question through an observer that the session has left, as its master says, is not answered', () => {
-  // Its fence was replaced like any late write: what is called never applied behind it could still come by the other way.
+test('a query through an observer is not answered once its master reports that the session has moved', () => {
+  // The master replaced its fence like any late write, so a write reported as never applied could still arrive by the other route.
   const world = new TestEnsemble()
   const [, observer] = world.servers
   const client = observer.connectedClient({ capabilities })
@@ -387,7 +387,7 @@ test('all servers know the same outcomes', () => {
   assert.deepEqual(known[2], known[0])
 })
 
-test('a client is told what it has to keep to only if it announced the questions', () => {
+test('a client receives the outcome terms only if it announced the capability', () => {
   const world = new TestEnsemble()
   const first = world.servers[1].connectedClient({ capabilities })
   create(first, '/a')
@@ -406,13 +406,13 @@ test('a client is told what it has to keep to only if it announced the questions
   assert.deepEqual(plain.takeErrors(), [ErrorCode.Unimplemented])
 })
 
-test('a question that can not be read is refused', () => {
+test('a malformed query is refused', () => {
   const client = new TestEnsemble().leading.connectedClient({ capabilities })
   assert.equal(client.ask(OpCode.outcomes, noRecord, {}).err, ErrorCode.MarshallingError)
   assert.deepEqual(askFor(client, []), [])
 })
 
-test('an answer is bounded, however often a question names a long result', () => {
+test('a reply is bounded, however often a query names a long result', () => {
   const client = new TestEnsemble().leading.connectedClient({ capabilities })
   const ops = Array.from({ length: 3_000 }, (_, number) => {
     return { type: OpCode.create2, path: `/${number}`, ...createDefaults } as const
@@ -427,8 +427,8 @@ test('an answer is bounded, however often a question names a long result', () =>
   assert.equal(answers.at(-1)!.state, OutcomeState.unknown)
 })
 
-test('nothing is looked up for a client that does not take its answers any more', () => {
-  // Thousands of questions about long results kept a server busy for seconds after it had cut their client off.
+test('no outcome is looked up for a client that has stopped reading its replies', () => {
+  // Otherwise thousands of queries for long results would keep the server busy for seconds after it disconnected the client.
   const world = new TestEnsemble({ queuedReplyBytesMax: 1_000, queuedBytesMax: 100_000 })
   const client = world.leading.connectedClient({ capabilities })
   const ops = Array.from({ length: 300 }, (_, number) => {

@@ -22,7 +22,7 @@ function isolated(): { readonly server: TestServer; readonly before: TestClient 
   return { server, before }
 }
 
-test('a read-only server takes only clients that put up with it, and tells them', () => {
+test('a read-only server accepts only clients that allow read-only mode, and sets the flag in its response', () => {
   const { server } = isolated()
   const strict = server.client()
   strict.sendConnect()

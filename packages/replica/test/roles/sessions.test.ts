@@ -58,12 +58,12 @@ test('a session that moves leaves its old server: a write there closes the conne
   }
 })
 
-test('who is told that a session is elsewhere closes its connection, and shows nothing of what becomes of its writes', () => {
+test('a server that learns that a session has moved closes its connection, and sends no result of its writes', () => {
   const world = new TestEnsemble()
   const [, observer] = world.servers
   const [old, other] = [observer.connectedClient(), observer.connectedClient()]
   world.isLeaderHeard = false
-  // As the delete of the root, which a master sends in the place of a write.
+  // Like the delete of the root that an observer master sends in place of a write.
   old.send(OpCode.delete, pathVersionRequest, { path: '/', version: -1 })
   observer.learner!.sessionMoved(old.connection.sessionId)
   world.isLeaderHeard = true
@@ -85,7 +85,7 @@ test('only the server that a session came to last can close it', () => {
   assert.equal(exists(world.leading.connectedClient(), '/mine').err, ErrorCode.NoNode)
 })
 
-test('who comes back to a learner does not look at the requests of all others that are under way', () => {
+test('a reconnect to a learner does not scan the requests in flight of other sessions', () => {
   const world = new TestEnsemble()
   const [, server] = world.servers
   const away = Array.from({ length: 20 }, () => world.leading.connectedClient())
@@ -124,7 +124,7 @@ test('a session that nobody knows, or with a wrong password, is refused by a lea
 })
 
 test('a leader refuses a session only when a quorum has confirmed that it leads', () => {
-  // One that was replaced does not know the sessions of its successor, and told their clients that they were over.
+  // A deposed leader does not know its successor's sessions, and would report them to their clients as expired.
   const world = new TestEnsemble()
   const follower = world.servers[1]
   world.isConfirming = world.isLeaderHeard = false
@@ -136,7 +136,7 @@ test('a leader refuses a session only when a quorum has confirmed that it leads'
   assert.equal(follower.fromLeader.length, 1)
 })
 
-test('a session that comes back on the same learner takes the place of its old connection, with the new time', () => {
+test('a session that reconnects to the same learner replaces its old connection, with the new timeout', () => {
   const world = new TestEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient()
@@ -161,7 +161,7 @@ test('a write on the old connection is not forwarded while the leader is asked f
   const first = askForIt()
   sendCreate(old, '/late')
   const second = askForIt()
-  // The answer to the first comes some turns earlier.
+  // The reply to the first arrives a few event-loop iterations earlier.
   follower.fromLeader.shift()!()
   sendCreate(first, '/late')
   world.isLeaderHeard = true
@@ -171,7 +171,7 @@ test('a write on the old connection is not forwarded while the leader is asked f
   assert.equal(second.connection.session?.id, sessionId)
 })
 
-test('a session of a learner lives as long as the learner hears of it, and then expires with its ephemerals', () => {
+test('a session on a learner lives while the learner receives its traffic, and then expires with its ephemerals', () => {
   const world = new TestEnsemble()
   const client = world.servers[1].connectedClient({ timeOut: 6_000 })
   create(client, '/mine', ephemeral)
@@ -189,8 +189,8 @@ test('a session of a learner lives as long as the learner hears of it, and then 
   assert.equal(exists(world.servers[2].connectedClient(), '/mine').err, ErrorCode.NoNode)
 })
 
-test('a connection that its session has left for another server is closed when nothing comes on it any more', () => {
-  // Its client's end was lost without a word: it stayed, with its watches and as one of its address, while the session lived.
+test('a silent connection whose session has moved to another server is closed', () => {
+  // If the client's close is lost, the connection would otherwise keep its watches and count against its address's limit.
   for (const [from, to] of [
     [1, 2],
     [0, 1],
@@ -209,8 +209,8 @@ test('a connection that its session has left for another server is closed when n
   }
 })
 
-test('a session that has moved keeps the time that it was given last, whatever its old server still tells', () => {
-  // It expired by the shorter time that it had there, while its client kept to the longer one.
+test('a session that has moved keeps its latest timeout, whatever its old server still reports', () => {
+  // Otherwise it would expire after the old, shorter timeout while its client relies on the longer one.
   const world = new TestEnsemble()
   const old = world.servers[2].connectedClient({ timeOut: 4_000 })
   const now = comeBack(world.servers[1], old.connection.sessionId, 30_000)
@@ -221,7 +221,7 @@ test('a session that has moved keeps the time that it was given last, whatever i
   assert.ok(now.isClosed)
 })
 
-test('after a pause of the leader sessions that learners may have heard of have their full time', () => {
+test('after a pause of the leader, sessions that may be active on learners get their full timeout', () => {
   const world = new TestEnsemble()
   const client = world.servers[1].connectedClient({ timeOut: 6_000 })
   world.advance(1_000)
@@ -231,7 +231,7 @@ test('after a pause of the leader sessions that learners may have heard of have 
   assert.ok(client.isClosed)
 })
 
-test('at a failover clients are cut off, come back with their sessions and find their ephemerals', () => {
+test('at a failover clients are disconnected, reconnect with their sessions and find their ephemerals', () => {
   const world = new TestEnsemble()
   const [first, second, third] = world.servers
   const client = third.connectedClient()
@@ -253,8 +253,8 @@ test('at a failover clients are cut off, come back with their sessions and find 
   assert.equal(exists(back, '/mine').err, ErrorCode.Ok)
 })
 
-test('at a failover a session has the time that it was given last, not the one that it began with', () => {
-  // Who had taken it over with a longer timeout came back in time, and it was over.
+test('after a failover a session has its latest timeout, not its initial one', () => {
+  // Otherwise a client that took it over with a longer timeout could reconnect in time and find it expired.
   const world = new TestEnsemble()
   const { sessionId } = world.servers[1].connectedClient({ timeOut: 4_000 }).connection
   for (const at of [2, 0]) {
@@ -277,8 +277,8 @@ test('requests of a session that has expired meanwhile fail', () => {
   assert.equal(exists(world.leading.connectedClient(), '/late').err, ErrorCode.NoNode)
 })
 
-test('the end of a session is not taken for the answer to a request of the number 0', () => {
-  // As the leader's own transactions have. Some clients begin with it, and took a lock whose node was never made.
+test('the close of a session is not mistaken for the reply to a request with xid 0', () => {
+  // The leader's own transactions have cxid 0. A client that starts at xid 0 could otherwise hold a lock whose node was never created.
   const world = new TestEnsemble()
   const client = world.servers[1].connectedClient({ timeOut: 4_000 })
   world.isCommitting = false
@@ -291,7 +291,7 @@ test('the end of a session is not taken for the answer to a request of the numbe
   assert.ok(client.isClosed)
 })
 
-test('who has seen the start of the epoch is served by all servers of the term, who has seen more is not', () => {
+test('every server of a term accepts a client that has seen the start of the epoch, but not one that has seen more', () => {
   const world = new TestEnsemble()
   for (const server of world.servers) {
     assert.ok(server.client().connect({ lastZxidSeen: 0x1_0000_0000 }).timeOut > 0)
@@ -301,7 +301,7 @@ test('who has seen the start of the epoch is served by all servers of the term, 
   }
 })
 
-test('a leader is asked for a session behind what was forwarded of it before', () => {
+test('a learner revalidates a session after the requests that it forwarded for it earlier', () => {
   const world = new TestEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient()
@@ -316,21 +316,21 @@ test('a leader is asked for a session behind what was forwarded of it before', (
   assert.equal(client.connection.session?.id, sessionId)
 })
 
-/** The server hears only later that a connection which it has closed is gone: its peer is, and takes nothing more. */
+/** Delays the server's notice that a connection it has closed is gone, as if the client had vanished. */
 function vanish(client: TestClient): void {
   client.close = () => {
     client.isClosed = true
   }
 }
 
-test('a session that comes back with a longer time keeps that while its last connection is on its way out', () => {
+test('a session that reconnects with a longer timeout keeps it while its old connection is closing', () => {
   const world = new TestEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient({ timeOut: 4_000 })
   vanish(old)
   const now = comeBack(follower, old.connection.sessionId, 30_000)
   world.ping()
-  // Its server reads no more of it for a while, and says that it was heard of.
+  // The server pauses the connection for a while, and reports the session as active.
   world.isConfirming = false
   now.send(OpCode.sync, pathRecord, { path: '/' })
   sendCreate(now, '/a')
@@ -342,7 +342,7 @@ test('a session that comes back with a longer time keeps that while its last con
   assert.ok(!now.isClosed)
 })
 
-test('a session does not live on by a connection that was closed while a request waited there', () => {
+test('a connection that was closed while a request waited does not keep its session alive', () => {
   for (const at of [0, 1]) {
     const world = new TestEnsemble()
     const server = world.servers[at]
@@ -352,7 +352,7 @@ test('a session does not live on by a connection that was closed while a request
     world.isConfirming = false
     client.send(OpCode.sync, pathRecord, { path: '/' })
     sendCreate(client, '/a')
-    // It goes elsewhere, and its machine fails.
+    // The client moves to another server, and then its machine fails.
     const gone = comeBack(world.servers[2], client.connection.sessionId, 4_000)
     if (at === 0) client.connection.close()
     else server.learner!.sessionMoved(client.connection.sessionId)
@@ -365,7 +365,7 @@ test('a session does not live on by a connection that was closed while a request
   }
 })
 
-test('a client that has gone on to another server while its last one had to wait keeps its session there', () => {
+test('a client that moved to another server while its previous one waited for the leader keeps its session', () => {
   const world = new TestEnsemble()
   const [, left, server] = world.servers
   const old = left.connectedClient()
@@ -380,11 +380,11 @@ test('a client that has gone on to another server while its last one had to wait
   left.isHeard = true
   world.settle()
   assert.equal(create(now, '/new').err, ErrorCode.Ok)
-  // Nobody is left behind who would take the next answer.
+  // No stale request remains that would consume the next reply.
   assert.equal(comeBack(left, sessionId).isClosed, false)
 })
 
-test('a session that comes back with a longer time keeps that though its server still tells the one before', () => {
+test('a session that reconnects with a longer timeout keeps it although its server still reports the previous one', () => {
   const world = new TestEnsemble()
   const [, follower] = world.servers
   const old = follower.connectedClient({ timeOut: 4_000 })
@@ -398,13 +398,13 @@ test('a session that comes back with a longer time keeps that though its server 
   world.isLeaderHeard = true
   world.settle()
   assert.equal(now.connection.sessionTimeoutMs, 30_000)
-  // The server fails before it tells anything else.
+  // The server fails before it reports anything else.
   world.advance(1_000, 20)
   assert.ok(!now.isClosed)
 })
 
-test('a leader is not told of the shorter time that a closed connection had, whose requests were too many', () => {
-  // One of Apache's lets the session expire by what it was told last.
+test('a learner does not report the shorter timeout of a closed connection that was throttled', () => {
+  // An Apache ZooKeeper leader expires the session by the timeout that was reported last.
   const world = new TestEnsemble({ globalOutstandingLimit: 1 })
   const [, follower] = world.servers
   const old = follower.connectedClient({ timeOut: 4_000 })

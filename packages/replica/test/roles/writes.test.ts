@@ -42,7 +42,7 @@ test('a write through a learner is answered with the stat of its transaction, an
     assert.equal(exists(server.connectedClient(), '/a').err, ErrorCode.Ok)
 })
 
-test('pipelined requests of one session are answered in order, reads behind the writes before them', () => {
+test('pipelined requests of one session are answered in order, reads after the writes before them', () => {
   const world = new TestEnsemble()
   const client = world.servers[1].connectedClient()
   world.isCommitting = false
@@ -69,7 +69,7 @@ test('pipelined requests of one session are answered in order, reads behind the 
   )
 })
 
-test('a learner forwards no more than so many bytes, until they are committed', () => {
+test('a learner limits the bytes that it has forwarded and that are not yet committed', () => {
   const world = new TestEnsemble({ outstandingBytesMax: 10_000 })
   const [, follower] = world.servers
   const client = follower.connectedClient()
@@ -85,7 +85,7 @@ test('a learner forwards no more than so many bytes, until they are committed', 
   assert.deepEqual([client.takeReplies().length, client.isPaused], [2, false])
 })
 
-test('the identities that a learner hands on with each request count, too', () => {
+test('the identities that a learner forwards with each request count towards that limit', () => {
   const world = new TestEnsemble({ outstandingBytesMax: 10_000 })
   const [, follower] = world.servers
   const client = follower.connectedClient()
@@ -122,7 +122,7 @@ test('a write waits for the sync before it, which a leader that is not confirmed
   }
 })
 
-test('a sync through a learner is answered behind everything that was submitted before it', () => {
+test('a sync through a learner is answered after everything that was submitted before it', () => {
   const world = new TestEnsemble()
   const writer = world.leading.connectedClient()
   const client = world.servers[1].connectedClient()
@@ -171,7 +171,7 @@ test('a multi through a learner has the results of all its operations', () => {
   assert.equal(exists(client, '/a').err, ErrorCode.Ok)
 })
 
-test('watches on a follower tell of changes made elsewhere, before the change is seen', () => {
+test('watches on a follower report changes made elsewhere before a read shows them', () => {
   const world = new TestEnsemble()
   const watcher = world.servers[1].connectedClient()
   exists(watcher, '/a', true)
@@ -205,7 +205,7 @@ test('a reconfiguration is planned, then checked for permission, and shows the n
   assert.equal(err, ErrorCode.ReconfigDisabled)
 })
 
-test('writes that a leader of before 3.5 drops are refused in their turn, and the session goes on', () => {
+test('writes that a leader before 3.5 would drop are refused in order, and the session stays alive', () => {
   const world = new TestEnsemble({ isLeaderApache: true, isLeaderBefore35: true })
   const client = world.servers[1].connectedClient()
   const request = { path: '/b', ...createDefaults }

@@ -7,7 +7,7 @@ function sessionIds(): SessionIds {
   return new SessionIds({ serverId: 1, wallMs: 1_700_000_000_000 })
 }
 
-test('a new id is none that a session of the loaded tree has', () => {
+test('a new id differs from those of the sessions in the loaded tree', () => {
   const first = sessionIds().next(() => false)
   const taken = new Set([0n, 1n, 3n].map((offset) => (first + offset) as SessionId))
   const ids = sessionIds()

@@ -58,7 +58,7 @@ test('the answer has the readOnly byte exactly when the request had it', () => {
   })
 })
 
-test('who can take it is told why there is no such session', () => {
+test('a client that announces the capability learns why its session was refused', () => {
   const world = new TestReplica()
   const closed = world.client()
   const expired = world.client()
@@ -82,7 +82,7 @@ test('who can take it is told why there is no such session', () => {
   }
 })
 
-test('the session’s time is clamped, and its password derived', () => {
+test('the session timeout is clamped, and the password derived', () => {
   const world = new TestReplica()
   for (const [timeOut, granted] of [
     [0, 4_000],
@@ -106,7 +106,7 @@ test('a new session takes any password', () => {
     )
 })
 
-test('a client that has seen more than this server is sent away without an answer', () => {
+test('a client that has seen a later zxid than this server is disconnected without a reply', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   create(client, '/a')
@@ -119,7 +119,7 @@ test('a client that has seen more than this server is sent away without an answe
   assert.equal(equal.isClosed, false)
 })
 
-test('a session that comes back gets the newly asked time', () => {
+test('a session that reconnects gets the timeout that it now asks for', () => {
   const world = new TestReplica()
   const first = world.client()
   const { sessionId, passwd } = first.connect({ timeOut: 30_000 })
@@ -134,7 +134,7 @@ test('a session that comes back gets the newly asked time', () => {
   assert.equal(world.txns.length, before + 1)
 })
 
-test('requests behind the ConnectRequest in one packet are answered after it', () => {
+test('requests after the ConnectRequest in one packet are answered after it', () => {
   const world = new TestReplica()
   const client = world.client()
   const hello = encode(connectRequest, { ...request, readOnly: false })
@@ -154,7 +154,7 @@ test('requests behind the ConnectRequest in one packet are answered after it', (
   )
 })
 
-test('the answer to a new session waits for the disk, and a little of what comes meanwhile is read and answered after it', () => {
+test('the connect response waits for the disk, and a bounded amount of early input is answered after it', () => {
   const world = new TestReplica()
   world.isDiskImmediate = false
   const client = world.client()
@@ -190,7 +190,7 @@ test('a client that is gone before its session exists leaves one that expires', 
   assert.equal(world.tree.timeoutMsBySession.size, 0)
 })
 
-test('any request keeps a session alive, silence ends it between its time and a tick more', () => {
+test('any request keeps a session alive, and silence expires it within a tick after its timeout', () => {
   const world = new TestReplica()
   const [quiet, lively] = [world.client(), world.client()]
   for (const client of [quiet, lively]) client.connect({ timeOut: 4_000 })
@@ -204,7 +204,7 @@ test('any request keeps a session alive, silence ends it between its time and a 
   assert.equal(lively.isClosed, false)
 })
 
-test('sessions of a loaded tree have their full time, owners of ephemerals without one lose these', () => {
+test('sessions of a loaded tree get their full timeout, and ephemerals without a session are deleted', () => {
   const before = new TestReplica()
   const client = before.client()
   const { sessionId, passwd } = client.connect()
@@ -239,7 +239,7 @@ test('a closed session cannot come back', () => {
   assert.equal(world.client().connect({ sessionId, passwd: passwd! }).timeOut, 0)
 })
 
-test('sessions that expire together do so over several turns, between which others are served', () => {
+test('sessions that expire together do so over several event-loop iterations, between which clients are served', () => {
   const world = new TestReplica()
   for (let i = 0; i < 1_200; i++) world.client().connect({ timeOut: 4_000 })
   const before = world.txns.length

@@ -71,7 +71,7 @@ test("the previous owner's write is not the answer to a closeSession", () => {
   assert.deepEqual(next.takeErrors(), [ErrorCode.Ok])
 })
 
-test("the new owner is never told the error of the previous owner's late write", () => {
+test("the new owner never receives the error of the previous owner's late write", () => {
   const world = new TestEnsemble()
   const [, near, far] = world.servers
   const previous = far.connectedClient()

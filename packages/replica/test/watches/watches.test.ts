@@ -40,7 +40,7 @@ function pair(): readonly [watcher: TestClient, writer: TestClient, world: TestR
   return [world.connectedClient(), world.connectedClient(), world]
 }
 
-test('standard watches tell once: data, children, creation, deletion', () => {
+test('standard watches fire once: data, children, creation, deletion', () => {
   const [watcher, writer] = pair()
   exists(watcher, '/a', true)
   watcher.takeFrames()
@@ -65,7 +65,7 @@ test('standard watches tell once: data, children, creation, deletion', () => {
   )
 })
 
-test('persistent watches stay; recursive ones tell of everything below but no children', () => {
+test('persistent watches stay, and recursive ones fire for all descendants but not for child changes', () => {
   const [watcher, writer] = pair()
   create(writer, '/p')
   create(writer, '/r')
@@ -123,7 +123,7 @@ test('a session’s end deletes in one transaction, each ephemeral with its even
   assert.deepEqual(takeEvents(watcher).toSorted(), ['2 /e1', '2 /e2', '4 /', '4 /'])
 })
 
-test('setACL, failed writes and reads tell nobody; a watch is only left by a read that succeeds', () => {
+test('setACL, failed writes and reads fire no watch, and only a successful read sets one', () => {
   const [watcher, writer] = pair()
   create(writer, '/a')
   read(watcher, OpCode.getData, '/a')
@@ -136,7 +136,7 @@ test('setACL, failed writes and reads tell nobody; a watch is only left by a rea
   assert.deepEqual(takeEvents(watcher), [])
 })
 
-test('who may not read a node is not told of it, and its one-shot watch is gone all the same', () => {
+test('a client that may not read a node gets no event, and still loses its one-shot watch', () => {
   const world = new TestReplica()
   const [stranger, owner] = [world.connectedClient(), world.connectedClient()]
   authenticate(owner, 'bob:secret')
@@ -158,7 +158,7 @@ test('who may not read a node is not told of it, and its one-shot watch is gone 
   assert.deepEqual(takeEvents(stranger), [], 'the last ACL of a deleted node counts')
 })
 
-test('setWatches tells what was missed, list by list, then answers; the rest is watched', () => {
+test('setWatches sends the missed events list by list, then replies, and restores the other watches', () => {
   const [client, writer, world] = pair()
   for (const path of ['/same', '/changed', '/grown']) create(writer, path)
   const relativeZxid = world.replica.lastZxid
@@ -225,7 +225,7 @@ test('watches go with their connection', () => {
   assert.deepEqual(watcher.takeFrames(), [])
 })
 
-test('watches are counted without a look at each, and listed only when the list is gone through', (t) => {
+test('watches are counted without a scan, and listed lazily', (t) => {
   const [watcher, , { replica, tree }] = pair()
   exists(watcher, '/a', true)
   const byPath = t.mock.method(tree.watches, 'dataWatchersByPath')

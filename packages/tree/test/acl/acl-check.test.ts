@@ -238,7 +238,7 @@ function keyOf({ perms, id }: Acl): string {
 }
 
 describe('maskDigests', () => {
-  it('hides what stands behind the first colon of a digest', () => {
+  it('hides everything after the first colon of a digest', () => {
     const acl = [
       entry(31, 'digest', 'bob:ha:sh'),
       entry(1, 'sasl', 'a:b'),

@@ -18,7 +18,7 @@ function digestAcl(user: string): readonly Acl[] {
   return [{ perms: Perms.all, id: { scheme: 'digest', id: `${user}:hash` } }]
 }
 
-/** More lists than the table keeps for nobody. */
+/** More lists than the table keeps unreferenced. */
 function internMany(table: AclTable, prefix: string): readonly number[] {
   return Array.from({ length: 100 }, (_, i) => table.intern(digestAcl(`${prefix}${i}`)))
 }
@@ -83,7 +83,7 @@ describe('AclTable', () => {
     assert.notEqual(table.openPerms(table.intern([])) & Perms.admin, 0)
   })
 
-  it('knows which lists a request gets as they stand', () => {
+  it('knows which requested lists need no changes', () => {
     const table = new AclTable()
     const isFinal = (acl: readonly Acl[]) => table.isFinal(table.intern(acl))
     assert.equal(isFinal([...readAcl, ...digestAcl('bob')]), true)
@@ -109,7 +109,7 @@ describe('AclTable', () => {
     assert.throws(() => table.get(id), /not in the table/)
   })
 
-  it('keeps few lists that nobody refers to, the youngest', () => {
+  it('keeps only the newest few unreferenced lists', () => {
     const table = new AclTable()
     const ids = internMany(table, 'a')
     assert.equal(table.size, 32)
@@ -144,7 +144,7 @@ describe('AclTable', () => {
     assert.throws(() => table.release(id), /more often/)
   })
 
-  it('comes back from a snapshot and goes on behind its highest id', () => {
+  it('is restored from a snapshot and continues after its highest id', () => {
     const table = new AclTable()
     table.load(7, digestAcl('bob'))
     table.load(3, readAcl)

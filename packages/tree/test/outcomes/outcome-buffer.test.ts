@@ -1,4 +1,4 @@
-/** Outcomes are noted first, and given to their sessions later: nobody may see a difference. */
+/** Outcomes are buffered before they move to their sessions. No query may see a difference. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { JuteWriter } from '@quorate/protocol'
@@ -14,7 +14,7 @@ interface Write {
   readonly body: Uint8Array
 }
 
-/** A table, and the results of requests as a server writes them: they stay where they are as long as the table has not given them away. */
+/** A table, and results as a server writes them: they stay in place while the table buffers them. */
 class Recorder {
   readonly table = new OutcomeTable()
   readonly #bodies = new JuteWriter()
@@ -35,7 +35,7 @@ class Recorder {
   }
 }
 
-/** Two tables with the same writes: one has to give each to its session at once, the other when it is compared. */
+/** Two tables with the same writes. One empties its buffer after each write, the other only when they are compared. */
 class Twins {
   readonly #late = new Recorder()
   readonly #early = new Recorder()
@@ -46,7 +46,7 @@ class Twins {
   write(session: number, timeMs: number, length: number): void {
     const zxid = ++this.#zxid
     const body = Uint8Array.from({ length }, (_, i) => (zxid + i * 7) & 0xff)
-    // Of each tenth nobody will ask: it is the servers' own.
+    // Every tenth write is a server's own, and has no outcome.
     const write = { session, cxid: zxid % 10 === 0 ? 0 : zxid, zxid, timeMs, body }
     this.#late.record(write)
     this.#early.record(write)
@@ -68,7 +68,7 @@ class Twins {
     const expected = entriesOf(table)
     const image = table.openImage()
     this.#readImage = () => {
-      // By now all that came since has to go to its sessions.
+      // Empties the buffer of everything that was added since.
       assert.ok(table.count >= 0)
       const entries = readEntries(image)
       image.close()
@@ -106,11 +106,11 @@ test('a table that is asked late knows the same as one that is asked after each 
   )
 })
 
-test('it knows the same when there is not room for all', () => {
+test('buffering makes no difference at the size limit either', () => {
   const twins = new Twins()
   for (let i = 0; i < 1_000; i++) twins.write(i % 3, 0, 50_000)
   twins.assertSame()
-  // One that replaces all it had, between others each of which is new, so that the oldest have to go for it.
+  // One session replaces all of its entries, between new sessions for which the oldest are evicted.
   for (let i = 0; i < 600; i++) {
     twins.write(0, 0, 100)
     twins.write(3 + i, 0, 1_500)
@@ -118,7 +118,7 @@ test('it knows the same when there is not room for all', () => {
   twins.assertSame()
 })
 
-test('results that are nobody’s are not kept behind one that is somebody’s', () => {
+test('results without an outcome do not accumulate after a buffered one', () => {
   const recorder = new Recorder()
   const write = { session: 1, timeMs: 0, body: new Uint8Array(1_000) }
   recorder.record({ ...write, cxid: 1, zxid: 1 })

@@ -87,7 +87,7 @@ describe('OutcomeTable', () => {
     }
   })
 
-  test('nor was a transaction() of such a session, which an Apache leader refuses by its operations', () => {
+  test('a multi of a session that had moved was never applied, although an Apache leader fails it per operation', () => {
     const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
     tree.createSystemNodes()
     const txns = [ErrorCode.SessionMoved, ErrorCode.RuntimeInconsistency].map((err) => ({
@@ -116,14 +116,14 @@ describe('OutcomeTable', () => {
     )
   })
 
-  test('a write that it would know of and does not was never applied', () => {
+  test('a write that is missing from a complete record was never applied', () => {
     const table = new OutcomeTable()
     record(table, { cxid: 1, zxid: 5 })
     assert.equal(typeOf(table, 2), 'neverApplied')
     assert.equal(table.find(two, 1, 0).type, 'neverApplied')
   })
 
-  test('an entry from before the write was sent is of another write with its number', () => {
+  test('an entry from before the write was sent belongs to another write with the same cxid', () => {
     const table = new OutcomeTable()
     record(table, { cxid: 1, zxid: 5 })
     assert.equal(typeOf(table, 1, 4), 'applied')
@@ -143,7 +143,7 @@ describe('OutcomeTable', () => {
     assert.equal(table.count, outcomesPerSession + 1)
   })
 
-  test('requests of the servers themselves take no room', () => {
+  test('the servers’ own requests use no space', () => {
     const table = new OutcomeTable()
     for (const cxid of [0, -600]) record(table, { cxid, zxid: 10 - cxid })
     assert.equal(table.count, 0)
@@ -175,7 +175,7 @@ describe('OutcomeTable', () => {
     for (const cxid of [1, 2, 3, 4]) assert.equal(typeOf(table, cxid), 'applied')
   })
 
-  test('all together take no more than they may, and the oldest go first', () => {
+  test('the total size is bounded, and the oldest outcomes are evicted first', () => {
     const table = new OutcomeTable()
     const body = bytesOf(262_144)
     const count = outcomeBytesMax / body.length
@@ -214,7 +214,7 @@ describe('OutcomeTable', () => {
     assert.equal(reloaded(table).find(one, 1, 0).type, 'unknown')
   })
 
-  test('of what was before a state without a table nothing is known, until the digest is right', () => {
+  test('after a snapshot without a table, outcomes are unknown until the digest matches', () => {
     const table = new OutcomeTable()
     table.beginWithout(50)
     assert.equal(typeOf(table, 1, 49), 'unknown')

@@ -1,4 +1,4 @@
-/** What the leader prepares takes as long as it does itself, however much is in flight beside it. */
+/** The time to prepare a request does not depend on how many others are in flight. */
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { ErrorCode, OpCode, openAcl, utf8Encode } from '@quorate/protocol'
@@ -31,7 +31,7 @@ function countLooks(t: TestContext): () => number {
   return () => count
 }
 
-test('the ends of many sessions at once do not look at each other', (t) => {
+test('closing many sessions at once does not scan the other closes', (t) => {
   const leader = new Leader()
   let zxid = 0
   for (let session = 1; session <= 100; session++)

@@ -29,7 +29,7 @@ class SharedBuffer {
   }
 }
 
-test('a multi that is taken back leaves no node, whatever became of the buffers its names were in', () => {
+test('a multi that is rolled back leaves no node, even if the buffers of its names are reused', () => {
   const state = new TreeState(purePlatform, true)
   const changes = new PendingChanges(state)
   const buffer = new SharedBuffer()
@@ -45,7 +45,7 @@ test('a multi that is taken back leaves no node, whatever became of the buffers 
   assert.deepEqual([changes.digest.high, changes.digest.low], [0, 0])
 })
 
-test('an ACL that only a taken-back multi used is given up', () => {
+test('an ACL that only a rolled-back multi used is released', () => {
   const state = new TreeState(purePlatform, true)
   const changes = new PendingChanges(state)
   const buffer = new SharedBuffer()
@@ -61,7 +61,7 @@ test('an ACL that only a taken-back multi used is given up', () => {
   assert.ok(state.acls.size <= 32, `${state.acls.size} lists are kept`)
 })
 
-test('the ACLs of what is in flight when a term ends are given up with the next one', () => {
+test('the ACLs of proposals in flight at the end of a term are released in the next term', () => {
   const tree = freshTree()
   const identities = [{ scheme: 'ip', id: '127.0.0.1' }]
   for (let term = 1; term <= 100; term++) {
@@ -70,7 +70,7 @@ test('the ACLs of what is in flight when a term ends are given up with the next 
       const context = { session: 1n, zxid: 2 * term + counter, timeMs: 1_000, identities }
       leader.prepare({ type, path: '/a', acl: acl(term) }, context)
     }
-    // What the log has is applied behind the term.
+    // The logged transactions are applied after the term has ended.
     for (const { bytes } of leader.inFlight) tree.apply(bytes, 0, bytes.length)
   }
   const image = tree.openImage()
@@ -81,7 +81,7 @@ test('the ACLs of what is in flight when a term ends are given up with the next 
   assert.ok(acls.length < 40, `${acls.length} lists are kept`)
 })
 
-test('names of a megabyte do not stay behind in what is used again', () => {
+test('reused objects do not retain megabyte-sized names', () => {
   const state = new TreeState(purePlatform, true)
   const changes = new PendingChanges(state)
   const long = new Uint8Array(1_000_000).fill(0x61)

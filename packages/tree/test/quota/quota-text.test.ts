@@ -17,7 +17,7 @@ describe('parseQuotaText', () => {
     assert.deepEqual(parsed(''), [-1, -1, undefined, undefined])
   })
 
-  it('reads hard limits behind the stray =', () => {
+  it('reads hard limits after the stray =', () => {
     assert.deepEqual(parsed('count=-1,bytes=-1=;byteHardLimit=9;countHardLimit=8'), [-1, -1, 8, 9])
     assert.deepEqual(parsed('count=1,bytes=2=;countHardLimit=-1'), [1, 2, -1, undefined])
   })
@@ -53,7 +53,7 @@ describe('formatQuotaText', () => {
     assert.equal(formatQuotaText({ count: 5, bytes: -1 }), 'count=5,bytes=-1')
   })
 
-  it('writes hard limits behind a stray =, in the order of their names', () => {
+  it('writes hard limits after a stray =, in the order of their names', () => {
     const both: QuotaText = { count: 1, bytes: 2, countHardLimit: 3, byteHardLimit: 4 }
     assert.equal(formatQuotaText(both), 'count=1,bytes=2=;byteHardLimit=4;countHardLimit=3')
     assert.equal(

@@ -107,7 +107,7 @@ describe('QuotaTable', () => {
     assert.equal(table.addUse(node, 0, node.length, { count: 1, bytes: 3 }), undefined)
   })
 
-  it('keeps the use when limits change, and takes unreadable ones for none', () => {
+  it('keeps the usage when limits change, and treats unreadable limits as none', () => {
     const table = tableOf('/a')
     table.setUse(utf8Encode('/a'), { count: 2, bytes: 4 })
     table.setLimits(utf8Encode('/a'), parseQuotaText('count='))
@@ -168,7 +168,7 @@ describe('wouldExceed', () => {
     assert.equal(wouldExceed(quotaOf(hard, undefined), growth), false)
   })
 
-  it('takes a hard limit of 0 at its word', () => {
+  it('enforces a hard limit of 0', () => {
     const quota = quotaOf('count=-1,bytes=-1=;countHardLimit=0', { count: 0, bytes: 0 })
     assert.equal(wouldExceed(quota, { count: 1, bytes: 0 }), true)
   })
@@ -180,7 +180,7 @@ function quotaWith(use: QuotaUse): Quota {
 }
 
 describe('isAboveSoftLimit', () => {
-  it('speaks of growth above a limit, never of shrinking', () => {
+  it('reports growth above a limit, but never shrinking', () => {
     const grown = { count: 1, bytes: 0 }
     assert.equal(isAboveSoftLimit(quotaWith({ count: 2, bytes: 0 }), grown), false)
     assert.equal(isAboveSoftLimit(quotaWith({ count: 3, bytes: 0 }), grown), true)

@@ -5,7 +5,7 @@ import { SessionEnds } from '../../src/sessions/session-ends.ts'
 
 const idOf = (number: number): SessionId => BigInt(number) as SessionId
 
-test('what a client closes has a number, and what a leader expires has none', () => {
+test('a session that its client closes records a cxid, and an expired one does not', () => {
   const ends = new SessionEnds()
   ends.record(idOf(1), 7)
   ends.record(idOf(2), 0)

@@ -36,7 +36,7 @@ test('a state of before ZooKeeper 3.5 gets the node of the membership', () => {
   assert.deepEqual(tree.membership(), text)
 })
 
-test('digests count from the first that fits, or from when it is served, in a state that may be written meanwhile', () => {
+test('after a fuzzy snapshot, digest mismatches are reported from the first match or once the tree is served', () => {
   const leader = new Leader()
   const txns = [1, 2, 3, 4, 5].map((zxid) => {
     const context = { session: 1n, zxid, timeMs: zxid, identities: [] }

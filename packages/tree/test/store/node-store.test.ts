@@ -131,7 +131,7 @@ test('the store is a tree of plain objects', () => {
   )
 })
 
-test('a number that is used again brings nothing of its former node along', () => {
+test('a reused node number keeps nothing of its former node', () => {
   const fixture = new Fixture()
   fixture.create('/old')
   fixture.setData('/old', utf8Encode('data'))

@@ -10,7 +10,7 @@ function hashOf(path: string): number {
   return pathHash(bytes, 0, bytes.length)
 }
 
-test('who does not know where the hash starts cannot make paths with the same one', () => {
+test('colliding paths cannot be constructed without knowing the seed', () => {
   const [path, twin] = ['/9wlfa', '/qqdha']
   assert.equal(hashOf(path), hashOf(twin))
   seedPathHash(0x1234_5678)

@@ -6,7 +6,7 @@ import { type Watcher, WatchTable } from '../../src/watches/watch-table.ts'
 
 const { nodeCreated, nodeDeleted, nodeDataChanged, nodeChildrenChanged } = EventType
 
-/** Writes down what it is told, as "name type path". */
+/** Records its events as "name type path". */
 class Recorder implements Watcher {
   readonly name: string
   readonly #journal: string[]
@@ -49,7 +49,7 @@ class Fixture {
     return this.table.remove(bytes, 0, bytes.length, this.watchers[watcher], type)
   }
 
-  /** What was told to whom. */
+  /** The events that each watcher has received. */
   trigger(trigger: Trigger, path: string): string[] {
     const frame = utf8Encode(`>${path}<`)
     const count = this.table[trigger](frame, 1, frame.length - 1, 7, 3)
@@ -65,7 +65,7 @@ class Fixture {
 }
 
 describe('WatchTable', () => {
-  it('tells a data watch once, of creation, change or deletion', () => {
+  it('fires a data watch once, on creation, change or deletion', () => {
     const cases = { nodeCreated, nodeDeleted, nodeDataChanged } as const
     for (const [trigger, type] of Object.entries(cases)) {
       const f = new Fixture()
@@ -77,7 +77,7 @@ describe('WatchTable', () => {
     }
   })
 
-  it('tells a child watch of changed children, and of the deletion of the node', () => {
+  it('fires a child watch on changed children, and on the deletion of the node', () => {
     const f = new Fixture()
     f.add('addChild', '/n')
     f.add('addChild', '/m')
@@ -87,7 +87,7 @@ describe('WatchTable', () => {
     assert.equal(f.table.watchCount, 0)
   })
 
-  it('tells a deletion once to a connection with data and child watches, data watchers first', () => {
+  it('reports a deletion once to a connection with data and child watches, data watchers first', () => {
     const f = new Fixture()
     f.add('addChild', '/n', 1)
     f.add('addChild', '/n', 0)
@@ -96,7 +96,7 @@ describe('WatchTable', () => {
     assert.equal(f.table.watchCount, 0)
   })
 
-  it('keeps a persistent watch and tells it of everything on its own path', () => {
+  it('keeps a persistent watch, and fires it for every event on its own path', () => {
     const f = new Fixture()
     f.add('addPersistent', '/n')
     for (let round = 0; round < 2; round++) {
@@ -108,7 +108,7 @@ describe('WatchTable', () => {
     assert.equal(f.table.watchCount, 2)
   })
 
-  it('tells a recursive watch of all below it, but not of changed children', () => {
+  it('fires a recursive watch for all descendants, but not for changed children', () => {
     const f = new Fixture()
     f.add('addPersistentRecursive', '/n')
     assert.deepEqual(f.trigger('nodeCreated', '/n'), [`a ${nodeCreated} /n`])
@@ -126,7 +126,7 @@ describe('WatchTable', () => {
     assert.deepEqual(f.trigger('nodeDataChanged', '/'), [`a ${nodeDataChanged} /`])
   })
 
-  it('tells a connection once in a step, whatever its watches', () => {
+  it('notifies a connection once per event, whatever its watches', () => {
     const f = new Fixture()
     f.add('addData', '/n/x')
     f.add('addPersistent', '/n/x')
@@ -149,7 +149,7 @@ describe('WatchTable', () => {
     assert.equal(f.trigger('nodeDataChanged', '/n').length, 1)
   })
 
-  it('tells the watchers of a path in the order of registration', () => {
+  it('notifies the watchers of a path in the order of registration', () => {
     const f = new Fixture()
     f.add('addData', '/n', 2)
     f.add('addData', '/n', 0)
@@ -203,7 +203,7 @@ describe('WatchTable', () => {
     ])
   })
 
-  it('hands on the zxid and the ACL', () => {
+  it('passes on the zxid and the ACL', () => {
     const table = new WatchTable()
     const path = utf8Encode('/n')
     let told: readonly [Zxid, number] | undefined
@@ -212,7 +212,7 @@ describe('WatchTable', () => {
     assert.deepEqual(told, [0x1_0000_0005, 9])
   })
 
-  it('allows a watcher to register again, and to remove others, while it is told', () => {
+  it('allows a watcher to register again, and to remove others, while it is notified', () => {
     const f = new Fixture()
     f.add('addData', '/n', 0)
     f.add('addData', '/n', 1)
@@ -388,7 +388,7 @@ describe('WatchTable against a model', () => {
     { weight: 1, arbitrary: fc.record({ kind: fc.constant('removeAll' as const), watcher }) },
   )
 
-  it('tells the same watchers and keeps the same watches', () => {
+  it('notifies the same watchers and keeps the same watches', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const f = new Fixture()
