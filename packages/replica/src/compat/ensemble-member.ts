@@ -47,7 +47,7 @@ export interface EnsembleMemberOptions {
   readonly zab: ZabOptions
   /** How long a peer may take to identify itself on the election port. */
   readonly electionHandshakeTimeoutMs: number
-  /** Whether peers are told all addresses of this server, and not just the first (`multiAddress.enabled`). */
+  /** Whether peers are sent all addresses of this server, and not just the first (`multiAddress.enabled`). */
   readonly saysAllAddresses: boolean
   /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
   readonly isReadOnlyModeEnabled: boolean

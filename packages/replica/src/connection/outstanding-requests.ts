@@ -26,7 +26,7 @@ export interface DeferredRequest {
 export interface SaslReply {
   readonly err: number
   readonly token: Uint8Array | null
-  /** Why the client was refused. It is for the log, and the client is not told. */
+  /** Why the client was refused. It is logged, but not sent to the client. */
   readonly failure?: string
 }
 

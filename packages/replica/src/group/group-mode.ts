@@ -2,7 +2,7 @@
  * The port through which a replica becomes one group of a partitioned ensemble. In group mode:
  *
  * 1. Clients reach the replica through lanes, which are connections from a gateway.
- * 2. Generations fence a session's old connections, so the leader ignores which server a write came through.
+ * 2. Writes from a session's old connections are refused by their generation, so the leader ignores which server a write came through.
  * 3. Only the root group tracks sessions. In a data group a session id merely owns ephemerals.
  */
 import type { GroupService } from './group-service.ts'

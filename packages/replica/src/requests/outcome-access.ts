@@ -1,10 +1,10 @@
 /**
- * Decides which recorded results the asker of one outcome query may see. A password that can be computed does not show that the asker sent
- * the writes, and the result of a create names a node.
+ * Decides which recorded results the client of one outcome query may see. A password that can be computed does not show that this client
+ * sent the writes, and the result of a create names a node.
  *
- * 1. A created path is revealed to an asker that may list every node above it, or that proves that it knows the path.
- * 2. A proof omits sequence numbers. While the parent exists, a number is revealed only to an asker that may list it or create in it.
- * 3. The result of a reconfiguration is revealed to an asker that may read or change the configuration.
+ * 1. A created path is revealed to a client that may list every node above it, or that proves that it knows the path.
+ * 2. A proof omits sequence numbers. While the parent exists, a number is revealed only to a client that may list it or create in it.
+ * 3. The result of a reconfiguration is revealed to a client that may read or change the configuration.
  */
 import {
   bytesEqual,
@@ -34,7 +34,7 @@ export class OutcomeAccess {
   /** One verdict per write, so that repeated questions neither cost more nor try more proofs. */
   readonly #verdictByZxid = new Map<Zxid, boolean>()
 
-  /** @param permits whether the asker has one of the permissions on a node */
+  /** @param permits whether the querying client has one of the permissions on a node */
   constructor(tree: Tree, permits: (node: number, perms: number) => boolean) {
     this.#tree = tree
     this.#permits = permits

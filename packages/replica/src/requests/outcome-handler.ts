@@ -1,10 +1,11 @@
 /**
  * Reports to a client the outcomes of writes whose replies were lost.
  *
- * 1. A query is answered after a fence. By then, each earlier write of the session has been applied here or will never be applied
- *    anywhere. So if the outcome table is certain that it has no such write, the write was never applied and may be sent again.
+ * 1. A query is answered after a fence: a transaction of the session that changes nothing. Once the fence is applied, each earlier write
+ *    of the session has been applied here or will never be applied anywhere. So if the outcome table is certain that it has no such
+ *    write, the write was never applied and may be sent again.
  * 2. A client asks about an ended session through another session, and proves ownership with the ended session's password.
- * 3. Unless passwords are secret, a result that the asker may not see is reported as unknown; see `outcome-access.ts`.
+ * 3. Unless passwords are secret, a result that the querying client may not see is reported as unknown; see `outcome-access.ts`.
  */
 import {
   type EndedSession,
@@ -103,7 +104,7 @@ export class OutcomeHandler {
     })
   }
 
-  /** Undefined if the asker may see every result. */
+  /** Undefined if the querying client may see every result. */
   #accessOf({ identities }: OrderedRequest): OutcomeAccess | undefined {
     const { skipAcl, anySaslUserId } = this.#options
     if (skipAcl || this.#passwords.areSecret || isSuper(identities)) return undefined

@@ -1,6 +1,6 @@
 /**
- * Turns a deleteSubtree request into an ordinary multi, from the local tree. The leader checks that multi like any other, so a step that
- * was planned on an outdated tree fails and changes nothing.
+ * Turns a deleteSubtree request into an ordinary multi, from the local tree. Each request is one step of a recursive delete, and the
+ * client repeats it. The leader checks the multi like any other, so a step that was planned on an outdated tree fails and changes nothing.
  *
  * 1. A step deletes at most the requested number of nodes, and its multi is at most half as long as a request may be, unless it deletes
  *    only one node.

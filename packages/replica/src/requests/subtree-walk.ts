@@ -17,7 +17,7 @@ export function* childrenFirst(top: number, childrenOf: ChildrenOf): Generator<n
 
 /**
  * Lists children by name, for a stored tree. Below each ancestor of `resumeAt` it starts at the child that leads there, and wraps around
- * only if children are left. A scan from the first name would pass over the deletion markers of all earlier steps.
+ * only if children are left. A scan from the first name would have to skip the deletion markers of all earlier steps.
  */
 export function childrenByName(znodes: NodeReader, resumeAt: Uint8Array | undefined): ChildrenOf {
   return function* (node) {

@@ -33,7 +33,7 @@ interface InFlight {
   readonly zxid: Zxid
   readonly write: Write
   readonly contentCrc: number
-  /** Set for a fence, and called after its delivery. */
+  /** Set for a fence (see `write.ts`), and called after its delivery. */
   readonly fenced?: () => void
 }
 

@@ -4,7 +4,10 @@ import type { Identity, TxnResult } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { Session, SessionHalves } from '../sessions/session-tracker.ts'
 
-/** The cxid of a fence that is sent on behalf of an ended session. No client uses this cxid. */
+/**
+ * A fence is a transaction that changes nothing. Once it is committed, no earlier write of its session can still be applied. This is the
+ * cxid of a fence for an ended session. No client uses it.
+ */
 export const endedFenceCxid = -600
 
 /**
@@ -16,8 +19,8 @@ export function fenceCxid(xid: number): number {
 }
 
 /**
- * The cxids of takeover fences, below those of all other fences. Each server has its own range, so that a learner never mistakes the
- * fence of the session's previous owner for its own.
+ * The cxids of the fences that follow a reconnect, below those of all other fences. Each server has its own range, so that a learner never
+ * mistakes the fence of the session's previous owner for its own.
  * @param count differs for each such fence that the server has in flight
  */
 export function takeoverFenceCxid(serverId: number, count: number): number {

@@ -6,8 +6,8 @@
  *    compared only with the oldest waiting request.
  * 2. A request that the leader could not decode is never forwarded, because an Apache ZooKeeper leader might never answer it.
  * 3. A transaction names only a session and a cxid, and a client that takes a session over may number its requests from 1 again. So the
- *    first request after a reconnect is forwarded after a fence. The previous owner's accepted writes are delivered before that fence and
- *    match nothing; its later ones fail with SessionMoved, which is never passed to a client.
+ *    first request after a reconnect is forwarded after a fence, a transaction that changes nothing. The previous owner's accepted
+ *    writes are delivered before that fence and match nothing; its later ones fail with SessionMoved, which no client is sent.
  */
 import type { ForwardedRequest, LearnerHost, LearnerTerm, Proposal } from '@quorate/consensus'
 import {

@@ -17,7 +17,7 @@ export interface SessionExpiryHost {
 }
 
 export class SessionExpiry {
-  /** Whether more sessions may be due, so that `run` must be called again in the next event-loop iteration. */
+  /** Whether more sessions may have expired, so that `run` must be called again in the next event-loop iteration. */
   isUnfinished = false
   readonly #sessions: SessionTracker
   readonly #host: SessionExpiryHost

@@ -2,17 +2,17 @@
  * The outcomes of each session's latest writes, for clients that lost their connection before the reply arrived.
  *
  * 1. The table depends only on the transactions, so all servers have the same table at the same zxid. A server that started from a snapshot
- *    without a table (from Apache ZooKeeper) has fewer entries, and its floor records that.
+ *    without a table (from Apache ZooKeeper) has fewer entries.
  * 2. It keeps the last {@link outcomesPerSession} outcomes of each session, open or closed, until {@link outcomeAgeSeconds} after the
  *    session's last write. Above {@link outcomeBytesMax} in total, a writing session is trimmed down to {@link outcomeCountMin} entries. If
  *    that is not enough, the sessions that wrote least recently are dropped.
- * 3. It knows the zxid after which it is complete, so a write that is missing from that range was never applied.
+ * 3. It knows its floor, the zxid after which it is complete, so a write that is missing from that range was never applied.
  *
  * New outcomes are buffered. They move to their sessions when the buffer is full, a second has passed, or the table is read, so
  * the buffering is not observable.
  *
- * Time comes from transaction timestamps, which come from the leaders' wall clocks. One step counts as at most a second, and the first step
- * of an epoch is ignored, so a clock change never expires all outcomes at once.
+ * Time comes from transaction timestamps, which come from the leaders' wall clocks. Each advance counts as at most a second, and the
+ * first one of an epoch is ignored, so a clock change never expires all outcomes at once.
  */
 import {
   epochOf,
@@ -90,6 +90,7 @@ export class OutcomeTable {
   /** Whether results match the leader's. False during replay over a fuzzy snapshot, which has effects of later transactions. */
   #isExact = true
 
+  /** The table is complete only for transactions after this zxid. */
   get floor(): Zxid {
     this.#settle()
     return this.#floor

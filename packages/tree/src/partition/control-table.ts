@@ -122,7 +122,7 @@ export class ControlTable implements ControlView {
     this.lastResult = JSON.parse(txn.result)
   }
 
-  /** Tells the listeners what {@link apply} has changed. */
+  /** Notifies the listeners of what {@link apply} has changed. */
   announce(): void {
     const changes = this.#unannounced
     this.#unannounced = []

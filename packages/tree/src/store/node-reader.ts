@@ -1,7 +1,7 @@
 /**
  * Read access to the znodes of a tree, whether it is held in memory or in a store.
  *
- * A node is identified by a handle. A handle is valid until the next transaction is applied or the turn ends
+ * A node is identified by a handle. A handle is valid until the next transaction is applied or the event-loop iteration ends
  * (`TreeStorage.endTurn`); keep the path to refer to a node for longer. On a stored tree, any method that finds or lists nodes may read
  * the store, and throws TreeError TREE_STORE_FAILED if that fails.
  */
@@ -156,12 +156,12 @@ export class NodeReader {
     return this.#lists.names(node, after, limit)
   }
 
-  /** The children, in no particular order. A stored tree keeps them all in memory until the turn ends. */
+  /** The children, in no particular order. A stored tree keeps them all in memory until the event-loop iteration ends. */
   children(node: number): Iterable<number> {
     return this.#lists.children(node)
   }
 
-  /** The nodes below this one, parents first. A stored tree keeps them all in memory until the turn ends. */
+  /** The nodes below this one, parents first. A stored tree keeps them all in memory until the event-loop iteration ends. */
   descendants(node: number): IterableIterator<number> {
     return descendantsOf(this.#lists, node)
   }
@@ -184,7 +184,7 @@ export class NodeReader {
     return this.#owners.cleanableCount(kind)
   }
 
-  /** A stored tree keeps them all in memory until the turn ends; use {@link cleanablePage} there. */
+  /** A stored tree keeps them all in memory until the event-loop iteration ends; use {@link cleanablePage} there. */
   cleanableNodes(kind: CleanableKind): Iterable<number> {
     return this.#owners.allCleanable(kind)
   }

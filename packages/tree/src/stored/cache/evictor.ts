@@ -4,7 +4,7 @@ import type { MergedChildLists } from './merged-child-lists.ts'
 import { type NodeCache, slotBytes } from './node-cache.ts'
 import { SlotField, SlotFlag } from './slot-states.ts'
 
-/** The records that one call may visit. This bounds the cost of a turn in which nothing can be evicted. */
+/** The records that one call may visit. This bounds the cost of an event-loop iteration in which nothing can be evicted. */
 const stepsPerCall = 256
 /** Growth since the previous call allows more. */
 const stepsPerByte = 16 / slotBytes

@@ -64,7 +64,7 @@ export class MergedChildLists implements ChildLists {
     if (vector.length > this.#vectorBytesMax) this.#oversized.push(node)
   }
 
-  /** Drops the lists that are too long to outlast a turn. */
+  /** Drops the lists that are too long to outlast an event-loop iteration. */
   forgetOversized(): void {
     while (this.#oversized.length > 0) this.forget(this.#oversized.pop()!)
   }

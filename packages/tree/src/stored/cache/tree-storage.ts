@@ -59,7 +59,7 @@ export interface CacheCounters {
   readonly flushedBytes: number
 }
 
-/** Freezing encodes all changes in one turn, so this bounds that pause. */
+/** Freezing encodes all changes in one event-loop iteration, so this bounds that pause. */
 const flushBytesMax = 8 << 20
 /** An encoded batch, with an array for each key and value, takes about this many times the memory of its records. */
 const batchMemoryFactor = 3
@@ -185,8 +185,8 @@ export class TreeStorage {
   }
 
   /**
-   * Caches a child list that the caller has assembled from pages, for `NodeReader.writeChildren`. It is kept at least until the turn ends
-   * or the children change.
+   * Caches a child list that the caller has assembled from pages, for `NodeReader.writeChildren`. It is kept at least until the event-loop
+   * iteration ends or the children change.
    * @param vector the count and the names of all current children, encoded; the caller must not modify it afterwards
    */
   keepChildren(node: number, vector: Uint8Array): void {
