@@ -1,6 +1,7 @@
 /** A standalone replica whose disk completes immediately, and clients that record the frames they receive. */
 import assert from 'node:assert/strict'
 import {
+  type Acl,
   authPacket,
   buffer,
   type Codec,
@@ -17,11 +18,13 @@ import {
   JuteWriter,
   OpCode,
   openAcl,
+  pathRecord,
   pathVersionRequest,
   pathWatchRequest,
   replyHeader,
   type ReplyHeader,
   type SessionId,
+  setAclRequest,
   setDataRequest,
   utf8Encode,
   watcherEvent,
@@ -169,6 +172,10 @@ export class TestClient implements ClientLink {
 
   takeXids(): number[] {
     return this.takeReplies().map(({ xid }) => xid)
+  }
+
+  takeXidsAndErrors(): [xid: number, err: number][] {
+    return this.takeReplies().map(({ xid, err }) => [xid, err])
   }
 
   takeErrors(): number[] {
@@ -321,8 +328,12 @@ export function sendCreate(
   return client.send(OpCode.create, createRequest, { path, ...createDefaults, ...more })
 }
 
-export function createFrame(client: TestClient, path: string): Uint8Array {
-  return client.frame(OpCode.create, createRequest, { path, ...createDefaults })
+export function createFrame(
+  client: TestClient,
+  path: string,
+  more: Partial<CreateRequest> = {},
+): Uint8Array {
+  return client.frame(OpCode.create, createRequest, { path, ...createDefaults, ...more })
 }
 
 export const createDefaults: Omit<CreateRequest, 'path'> = {
@@ -349,6 +360,18 @@ export function setData(client: TestClient, path: string, data: string, version 
 
 export function sendSetData(client: TestClient, path: string, data: string): number {
   return client.send(OpCode.setData, setDataRequest, { path, data: utf8Encode(data), version: -1 })
+}
+
+export function setAcl(client: TestClient, path: string, acl: readonly Acl[], version = -1): Reply {
+  return client.ask(OpCode.setACL, setAclRequest, { path, acl, version })
+}
+
+export function sendSync(client: TestClient, path = '/'): number {
+  return client.send(OpCode.sync, pathRecord, { path })
+}
+
+export function closeSession(client: TestClient): Reply {
+  return client.ask(OpCode.closeSession, noRecord, {})
 }
 
 export function ping(client: TestClient): void {

@@ -15,13 +15,12 @@ import {
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
-  setDataRequest,
   stat,
   utf8Decode,
   utf8Encode,
   watcherEvent,
 } from '@quorate/protocol'
-import { create, sendSetData, TestReplica } from './replica-fixture.ts'
+import { closeSession, create, exists, sendSetData, TestReplica } from './replica-fixture.ts'
 
 test('a created node can be read back, with the stat of its transaction', () => {
   const world = new TestReplica()
@@ -64,23 +63,13 @@ test('reads after a write of the same session wait for it, and replies keep thei
   world.isDiskImmediate = false
   const write = sendSetData(client, '/a', 'new')
   const read = client.send(OpCode.getData, pathWatchRequest, { path: '/a', watch: false })
-  const missing = client.send(OpCode.setData, setDataRequest, {
-    path: '/b',
-    data: null,
-    version: -1,
-  })
+  const missing = sendSetData(client, '/b', '')
   assert.deepEqual(client.takeReplies(), [], 'nothing is answered before the sync')
   const other = world.client()
   world.completeSync()
-  assert.deepEqual(
-    client.takeReplies().map((reply) => reply.xid),
-    [write, read],
-  )
+  assert.deepEqual(client.takeXids(), [write, read])
   world.completeSync()
-  assert.deepEqual(
-    client.takeReplies().map(({ xid, err }) => [xid, err]),
-    [[missing, ErrorCode.NoNode]],
-  )
+  assert.deepEqual(client.takeXidsAndErrors(), [[missing, ErrorCode.NoNode]])
   assert.equal(other.isClosed, false)
 })
 
@@ -124,10 +113,7 @@ test('a multi takes effect as a whole, its later operations seeing the earlier',
     { type: -1, err: ErrorCode.BadVersion },
     { type: -1, err: ErrorCode.RuntimeInconsistency },
   ])
-  assert.equal(
-    client.ask(OpCode.exists, pathWatchRequest, { path: '/c', watch: false }).err,
-    ErrorCode.NoNode,
-  )
+  assert.equal(exists(client, '/c').err, ErrorCode.NoNode)
   assert.equal(
     create(client, '/c').err,
     ErrorCode.Ok,
@@ -151,10 +137,7 @@ test('a silent session expires with its ephemerals, in one transaction', () => {
   assert.equal(owner.isClosed, true)
   assert.equal(watcher.isClosed, false)
   assert.equal(world.txns.length, before + 1)
-  assert.equal(
-    watcher.ask(OpCode.exists, pathWatchRequest, { path: '/e1', watch: false }).err,
-    ErrorCode.NoNode,
-  )
+  assert.equal(exists(watcher, '/e1').err, ErrorCode.NoNode)
   assert.ok(world.reports.some(({ code }) => code === 'SESSION_EXPIRED'))
 })
 
@@ -170,7 +153,7 @@ test('a session can reconnect only with its password', () => {
   const second = world.client()
   assert.equal(second.connect({ sessionId, passwd: passwd! }).sessionId, sessionId)
   assert.equal(first.isClosed, true)
-  const found = second.ask(OpCode.exists, pathWatchRequest, { path: '/e', watch: false })
+  const found = exists(second, '/e')
   assert.equal(decode(stat, found.body).ephemeralOwner, sessionId)
 })
 
@@ -178,7 +161,7 @@ test('closeSession is answered, deletes the ephemerals and closes the connection
   const world = new TestReplica()
   const client = world.connectedClient()
   create(client, '/e', { flags: 1 })
-  const reply = client.ask(OpCode.closeSession, { encode() {}, decode: () => ({}) }, {})
+  const reply = closeSession(client)
   assert.equal(reply.err, ErrorCode.Ok)
   assert.equal(client.isClosed, true)
   assert.equal(world.tree.nodes.find(utf8Encode('/e'), 0, 2), -1)

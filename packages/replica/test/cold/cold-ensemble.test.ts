@@ -1,9 +1,9 @@
 /** Three members that keep their trees in stores and cache nothing, while the reads of one store are held. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, OpCode, pathRecord } from '@quorate/protocol'
+import { ErrorCode } from '@quorate/protocol'
 import { type MemberMachine, MemberWorld } from '../member/member-world.ts'
-import { exists, sendSetData, setData } from '../replica-fixture.ts'
+import { exists, sendSetData, sendSync, setData } from '../replica-fixture.ts'
 import { createAll, HeldStore } from './held-store.ts'
 
 const session = { timeOut: 40_000 }
@@ -37,7 +37,7 @@ test('a follower whose reads are held keeps following, and then applies in log o
   const { lastZxid } = follower.member
   storeOf(follower).isHeld = true
   for (const path of ['/a', '/', '/b']) assert.equal(setData(writer, path, 'y').err, ErrorCode.Ok)
-  const sync = syncer.send(OpCode.sync, pathRecord, { path: '/' })
+  const sync = sendSync(syncer)
   world.run(10_000)
   assert.deepEqual([follower.member.state, follower.member.lastZxid], ['following', lastZxid])
   assert.equal(exists(reader, '/').err, ErrorCode.Ok)
@@ -70,7 +70,7 @@ test('a forwarded cold write holds back only the later requests of its follower'
   const [slow, other] = followers.map((it) => it.connectedClient(session))
   storeOf(leader).isHeld = true
   const xids = [sendSetData(slow, '/a', 'y'), sendSetData(slow, '/', 'y')]
-  xids.push(slow.send(OpCode.sync, pathRecord, { path: '/' }))
+  xids.push(sendSync(slow))
   world.run(10_000)
   assert.equal(setData(other, '/', 'other').err, ErrorCode.Ok)
   assert.equal(setData(leader.connectedClient(session), '/', 'own').err, ErrorCode.Ok)

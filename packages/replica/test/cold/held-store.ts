@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { createRequest, type CreateRequest, OpCode } from '@quorate/protocol'
 import type { ReplicaOptions } from '@quorate/replica'
 import { MemoryStoreDirectory, type StoreOperation, Tree } from '@quorate/tree'
-import { createDefaults, joined, type TestClient, TestReplica } from '../replica-fixture.ts'
 import { checkedTreeOptions } from '../../../tree/test/test-storage.ts'
+import { createDefaults, joined, type TestClient, TestReplica } from '../replica-fixture.ts'
 
 export class HeldStore {
   isHeld = false

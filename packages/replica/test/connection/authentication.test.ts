@@ -75,11 +75,7 @@ test('rejected credentials get an error and close the connection', () => {
   ] as const) {
     const client = new TestReplica(options).connectedClient()
     auth(client, scheme, secret)
-    assert.deepEqual(
-      client.takeReplies().map(({ xid, err }) => [xid, err]),
-      [[Xid.auth, ErrorCode.AuthFailed]],
-      scheme,
-    )
+    assert.deepEqual(client.takeXidsAndErrors(), [[Xid.auth, ErrorCode.AuthFailed]], scheme)
     assert.equal(client.isClosed, true)
   }
 })

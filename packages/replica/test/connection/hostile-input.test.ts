@@ -1,24 +1,9 @@
 /** Bytes that no client should send: they end their own connection at most, and never the server. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  connectRequest,
-  createRequest,
-  encode,
-  ErrorCode,
-  OpCode,
-  type SessionId,
-} from '@quorate/protocol'
+import { connectRequest, encode, ErrorCode, OpCode, type SessionId } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import {
-  create,
-  createDefaults,
-  createFrame,
-  exists,
-  joined,
-  noRecord,
-  TestReplica,
-} from '../replica-fixture.ts'
+import { create, createFrame, exists, joined, noRecord, TestReplica } from '../replica-fixture.ts'
 
 test('a frame that is negative, empty or too large ends the connection without a reply', () => {
   const world = new TestReplica({ juteMaxBuffer: 1_000 })
@@ -37,7 +22,7 @@ test('a frame that is negative, empty or too large ends the connection without a
   }
   const client = world.connectedClient()
   const data = new Uint8Array(1_000 - 8 - 10 - 31 - 1)
-  const frame = client.frame(OpCode.create, createRequest, { path: '/a', ...createDefaults, data })
+  const frame = createFrame(client, '/a', { data })
   assert.ok(frame.length <= 1_004)
   client.sendRaw(frame)
   assert.equal(client.takeReplies()[0].err, ErrorCode.Ok)
@@ -76,7 +61,7 @@ test('the frames of a stream are the same wherever it is cut', () => {
   const bytes = joined(
     createFrame(asker, '/a'),
     asker.frame(OpCode.whoAmI, noRecord, {}),
-    asker.frame(OpCode.create, createRequest, { path: '/a/b', ...createDefaults, flags: 1 }),
+    createFrame(asker, '/a/b', { flags: 1 }),
   )
   for (let cut = 1; cut < bytes.length; cut++) {
     const client = new TestReplica().connectedClient()

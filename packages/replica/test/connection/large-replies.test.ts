@@ -4,11 +4,8 @@ import {
   addWatchRequest,
   Capability,
   type Codec,
-  createRequest,
   ErrorCode,
-  JuteWriter,
   multiRequest,
-  openAcl,
   OpCode,
   pathWatchRequest,
   setDataRequest,
@@ -16,7 +13,7 @@ import {
 import type { ReplicaOptions } from '@quorate/replica'
 import {
   create,
-  createDefaults,
+  createFrame,
   joined,
   type Reply,
   setData,
@@ -29,26 +26,17 @@ const large = new Uint8Array(1_000_000)
 function worldWithLargeNode(options: Partial<ReplicaOptions> = {}): TestReplica {
   const world = new TestReplica(options)
   const client = world.connectedClient()
-  client.ask(OpCode.create, createRequest, { path: '/l', data: large, acl: openAcl, flags: 0 })
+  create(client, '/l', { data: large })
   return world
 }
 
 test('a burst of large reads pauses until the client has read some replies', () => {
   const world = worldWithLargeNode()
   const client = world.connectedClient()
-  const burst = new JuteWriter()
-  for (let i = 0; i < 300; i++) {
-    const at = burst.reserve(4)
-    burst.writeInt(i + 1)
-    burst.writeInt(OpCode.getData)
-    pathWatchRequest.encode(burst, { path: '/l', watch: false })
-    const end = burst.position
-    burst.position = at
-    burst.writeInt(end - at - 4)
-    burst.position = end
-  }
+  const read = (): Uint8Array =>
+    client.frame(OpCode.getData, pathWatchRequest, { path: '/l', watch: false })
   client.isStuck = true
-  world.receive(client, burst.copy())
+  client.sendRaw(joined(...Array.from({ length: 300 }, read)))
   assert.equal(client.isClosed, false, 'a client that is merely slow is not cut off')
   assert.ok(client.queuedBytes < 8_000_000, `${client.queuedBytes} bytes wait for the peer`)
   let answered = client.takeReplies().length
@@ -126,8 +114,7 @@ test('a burst of large multiReads is answered over several event-loop iterations
 test('a write after large replies is logged as soon as the client has read them', () => {
   const world = worldWithLargeNode()
   const client = world.connectedClient()
-  const write = (path: string): Uint8Array =>
-    client.frame(OpCode.create, createRequest, { path, ...createDefaults })
+  const write = (path: string): Uint8Array => createFrame(client, path)
   const reads = Array.from({ length: 8 }, () =>
     client.frame(OpCode.getData, pathWatchRequest, { path: '/l', watch: false }),
   )

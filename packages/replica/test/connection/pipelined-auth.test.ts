@@ -1,15 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  authPacket,
-  createRequest,
-  ErrorCode,
-  multiRequest,
-  openAcl,
-  OpCode,
-  Perms,
-  utf8Encode,
-} from '@quorate/protocol'
+import { authPacket, ErrorCode, multiRequest, OpCode, Perms, utf8Encode } from '@quorate/protocol'
 import { create, sendCreate, TestReplica } from '../replica-fixture.ts'
 
 const creators = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
@@ -28,23 +19,20 @@ test('an identity applies to a later write while an earlier write is in flight',
   assert.deepEqual(client.takeReplies(), [], 'the answers wait for their turn')
   world.completeSync()
   world.completeSync()
-  assert.deepEqual(
-    client.takeReplies().map(({ xid, err }) => [xid, err]),
-    [
-      [first, ErrorCode.Ok],
-      [auth, ErrorCode.Ok],
-      [second, ErrorCode.Ok],
-    ],
-  )
+  assert.deepEqual(client.takeXidsAndErrors(), [
+    [first, ErrorCode.Ok],
+    [auth, ErrorCode.Ok],
+    [second, ErrorCode.Ok],
+  ])
 })
 
 test('no request after a refused auth packet is executed', () => {
   const world = new TestReplica()
   const client = world.connectedClient()
   world.isDiskImmediate = false
-  client.send(OpCode.create, createRequest, { path: '/a', data: null, acl: openAcl, flags: 0 })
+  sendCreate(client, '/a', { data: null })
   client.send(OpCode.auth, authPacket, { type: 0, scheme: 'nonsense', auth: null })
-  client.send(OpCode.create, createRequest, { path: '/b', data: null, acl: openAcl, flags: 0 })
+  sendCreate(client, '/b', { data: null })
   world.completeSync()
   assert.deepEqual(client.takeErrors(), [ErrorCode.Ok, ErrorCode.AuthFailed])
   assert.equal(client.isClosed, true)

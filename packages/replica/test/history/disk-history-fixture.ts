@@ -30,8 +30,8 @@ import {
 } from '@quorate/protocol'
 import { DiskHistory, type DiskHistoryOptions } from '@quorate/replica'
 import { Tree, type TreeOptions } from '@quorate/tree'
-import { type GatedImage, HistoryImageGate } from '../../src/history/history-image-gate.ts'
 import type { SimulatedDisk } from '../../../simulator/src/disk/simulated-disk.ts'
+import { type GatedImage, HistoryImageGate } from '../../src/history/history-image-gate.ts'
 
 export const root = '/member'
 export const folder: string = `${root}/version-2`

@@ -4,8 +4,8 @@ import { type Disk, MemoryDisk, SnapshotWriter, writeSnapshot } from '@quorate/l
 import { makeZxid } from '@quorate/protocol'
 import { replicaDefaults } from '@quorate/replica'
 import type { SnapshotImage } from '@quorate/tree'
-import { PeriodicSnapshots } from '../../src/history/periodic-snapshots.ts'
 import { range } from '../../../log/test/log-builder.ts'
+import { PeriodicSnapshots } from '../../src/history/periodic-snapshots.ts'
 import { folder, holdSyncs, proposals, started, type TestHistory } from './disk-history-fixture.ts'
 
 /** A disk on which the fsyncs of the log can be delayed. */

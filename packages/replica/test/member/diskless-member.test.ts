@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CreateMode, ErrorCode, sessionPassword } from '@quorate/protocol'
+import { contentsOf } from '../history/disk-history-fixture.ts'
 import { create, exists } from '../replica-fixture.ts'
 import { type MemberMachine, MemberWorld } from './member-world.ts'
-import { contentsOf } from '../history/disk-history-fixture.ts'
 
 function startWithoutDisk(machine: MemberMachine): void {
   machine.crash()

@@ -18,9 +18,9 @@ import {
   utf8Encode,
 } from '@quorate/protocol'
 import { committedPath } from '../../../simulator/src/server/simulated-memberships.ts'
-import { create, createDefaults, exists, noRecord, sendCreate } from '../replica-fixture.ts'
-import { MemberWorld } from './member-world.ts'
 import { holdSyncs } from '../history/disk-history-fixture.ts'
+import { closeSession, create, createDefaults, exists, sendCreate } from '../replica-fixture.ts'
+import { MemberWorld } from './member-world.ts'
 
 test('members elect a leader, and every one of them serves reads and writes', () => {
   const world = new MemberWorld(3)
@@ -184,7 +184,7 @@ test('ZOOKEEPER-3526: a server that has served read-only leads with its earlier 
   for (let count = 0; count < 3; count++) {
     const reader = last.connectedClient({ readOnly: true })
     assert.equal(exists(reader, '/b').err, ErrorCode.Ok)
-    assert.equal(reader.ask(OpCode.closeSession, noRecord, {}).err, ErrorCode.Ok)
+    assert.equal(closeSession(reader).err, ErrorCode.Ok)
   }
   last.reports.length = 0
   for (const machine of [behind, level]) {
@@ -223,7 +223,7 @@ test('ZOOKEEPER-4306: closing a session with over a megabyte of ephemeral paths 
   world.run(100)
   late.crash()
   assert.equal(leader.member.tree.ephemeralCount, 5_000)
-  assert.equal(client.ask(OpCode.closeSession, noRecord, {}).err, ErrorCode.Ok)
+  assert.equal(closeSession(client).err, ErrorCode.Ok)
   late.start()
   world.establish()
   world.run(100)

@@ -19,6 +19,7 @@ import {
   txnType,
 } from '@quorate/protocol'
 import { MemoryStoreDirectory, Tree } from '@quorate/tree'
+import { checkedTreeOptions } from '../../../tree/test/test-storage.ts'
 import { blockingReadsPerTurnMax } from '../../src/cold/cold-reads.ts'
 import type { ReplicaOptions } from '../../src/replica-options.ts'
 import { wholeStepReadsMax } from '../../src/requests/subtree-steps.ts'
@@ -34,7 +35,6 @@ import {
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
-import { checkedTreeOptions } from '../../../tree/test/test-storage.ts'
 
 const capabilities = Capability.childPages | Capability.subtreeDeletes
 

@@ -1,15 +1,8 @@
 /** ACL entries with a null scheme or id. The expected codes were recorded from Apache ZooKeeper 3.8.0. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  type Acl,
-  ErrorCode,
-  multiRequest,
-  OpCode,
-  readInt32,
-  setAclRequest,
-} from '@quorate/protocol'
-import { authenticate, create, type TestClient } from '../replica-fixture.ts'
+import { type Acl, ErrorCode, multiRequest, OpCode, readInt32 } from '@quorate/protocol'
+import { authenticate, create, setAcl, type TestClient } from '../replica-fixture.ts'
 import { TestEnsemble } from '../roles/ensemble-fixture.ts'
 
 const { InvalidACL: invalid, MarshallingError: malformed } = ErrorCode
@@ -42,10 +35,6 @@ function aclOf(text: string): readonly Acl[] {
   })
 }
 
-function setAcl(client: TestClient, path: string, acl: readonly Acl[]): number {
-  return client.ask(OpCode.setACL, setAclRequest, { path, acl, version: -1 }).err
-}
-
 /** The error of a multi that checks a node, creates one and checks again, or the errors of its operations. */
 function multiErrors(client: TestClient, checked: string, acl: readonly Acl[]): number | number[] {
   const check = { type: OpCode.check, path: checked, version: -1 }
@@ -65,8 +54,8 @@ for (const [role, index] of [
       assert.deepEqual(
         [
           create(client, '/a', { acl }).err,
-          setAcl(client, '/', acl),
-          setAcl(client, '/missing', acl),
+          setAcl(client, '/', acl).err,
+          setAcl(client, '/missing', acl).err,
           multiErrors(client, '/', acl),
           multiErrors(client, '/missing', acl),
         ],
@@ -80,5 +69,5 @@ test('an authenticated client may send the auth scheme with a null id in setACL'
   const client = new TestEnsemble().leading.connectedClient()
   authenticate(client, 'user:password')
   create(client, '/a')
-  assert.equal(setAcl(client, '/a', aclOf('auth:?')), ErrorCode.Ok)
+  assert.equal(setAcl(client, '/a', aclOf('auth:?')).err, ErrorCode.Ok)
 })

@@ -28,6 +28,7 @@ import {
   authenticate,
   create,
   createDefaults,
+  setAcl,
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
@@ -52,8 +53,8 @@ function prepared(options: ConstructorParameters<typeof TestReplica>[0] = {}): T
   ] as const)
     assert.equal(create(client, path, { flags }).err, ErrorCode.Ok, path)
   client.ask(OpCode.setData, setDataRequest, { path: '/v', data, version: 0 })
-  client.ask(OpCode.setACL, setAclRequest, { path: '/locked/in', acl: nobody, version: -1 })
-  client.ask(OpCode.setACL, setAclRequest, { path: '/locked', acl: nobody, version: -1 })
+  setAcl(client, '/locked/in', nobody)
+  setAcl(client, '/locked', nobody)
   return client
 }
 

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
   addWatchRequest,
-  createRequest,
   decode,
   ErrorCode,
   getChildrenResponse,
@@ -17,13 +16,14 @@ import {
 } from '@quorate/protocol'
 import {
   create,
-  createDefaults,
+  createFrame,
   exists,
   joined,
   noRecord,
   type Reply,
   sendCreate,
   sendExists,
+  sendSync,
   setData,
   type TestClient,
   TestReplica,
@@ -37,7 +37,7 @@ test('writes after a closeSession in one packet leave no ephemeral without a ses
   client.sendRaw(
     joined(
       client.frame(OpCode.closeSession, noRecord, {}),
-      client.frame(OpCode.create, createRequest, { path: '/e', ...createDefaults, flags: 1 }),
+      createFrame(client, '/e', { flags: 1 }),
     ),
   )
   assert.equal(client.isClosed, true)
@@ -59,10 +59,7 @@ test('writes of a session that is expiring fail, and its ephemerals go', () => {
   world.completeSync()
   assert.equal(client.isClosed, true)
   assert.deepEqual(
-    client
-      .takeReplies()
-      .map(({ xid }) => xid)
-      .filter((xid) => xid !== late),
+    client.takeXids().filter((xid) => xid !== late),
     [],
   )
   const other = world.connectedClient()
@@ -80,7 +77,7 @@ test('answers keep the order of the requests while the disk is slow', () => {
     sendExists(client, '/a'),
     sendCreate(client, '/a/b'),
     client.send(OpCode.getChildren, pathWatchRequest, { path: '/a', watch: false }),
-    client.send(OpCode.sync, pathRecord, { path: '/' }),
+    sendSync(client),
     client.send(OpCode.setData, noRecord, {}),
     client.send(OpCode.whoAmI, noRecord, {}),
     sendCreate(client, '/a/c'),
@@ -122,7 +119,7 @@ test('reads of other sessions do not wait, and see nothing that is not on disk',
   world.isDiskImmediate = false
   sendCreate(writer, '/a')
   assert.equal(exists(reader, '/a').err, ErrorCode.NoNode)
-  const sync = reader.send(OpCode.sync, pathRecord, { path: '/a' })
+  const sync = sendSync(reader, '/a')
   assert.deepEqual(reader.takeReplies(), [], 'the sync waits for the write of the other')
   world.completeSync()
   const [synced] = reader.takeReplies()
@@ -188,17 +185,7 @@ test('a client that does not read its replies is first paused, then disconnected
   const world = new TestReplica({ queuedReplyBytesMax: 1_000, queuedBytesMax: 20_000 })
   const [slow, writer] = [world.connectedClient(), world.connectedClient()]
   create(writer, '/a')
-  slow.ask(
-    106,
-    {
-      encode: (out) => {
-        out.writeString('/a')
-        out.writeInt(0)
-      },
-      decode: () => ({}),
-    },
-    {},
-  )
+  slow.ask(OpCode.addWatch, addWatchRequest, { path: '/a', mode: 0 })
   slow.isStuck = true
   for (let i = 0; i < 40 && !slow.isPaused; i++) sendExists(slow, '/')
   assert.equal(slow.isPaused, true)
@@ -225,7 +212,7 @@ test('a session that repeatedly asks for its ephemerals does not starve other se
   assert.equal(client.isPaused, false)
   client.sendRaw(
     joined(
-      client.frame(OpCode.create, createRequest, { path: '/e', ...createDefaults, flags: 1 }),
+      createFrame(client, '/e', { flags: 1 }),
       ask(),
       client.frame(OpCode.delete, pathVersionRequest, { path: '/e', version: -1 }),
       ask(),

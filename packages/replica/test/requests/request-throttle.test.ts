@@ -23,6 +23,7 @@ import {
   exists,
   joined,
   noRecord,
+  sendCreate,
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
@@ -158,8 +159,7 @@ test('a few large writes also reach the limit, until they are applied', () => {
   const [client, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
   const data = new Uint8Array(6_000)
-  const sendLarge = (path: string): number =>
-    client.send(OpCode.create, createRequest, { path, ...createDefaults, data })
+  const sendLarge = (path: string): number => sendCreate(client, path, { data })
   sendLarge('/a')
   assert.equal(client.isPaused, false)
   sendLarge('/b')

@@ -13,6 +13,7 @@ import {
 } from '@quorate/protocol'
 import type { ReplicaOptions, SaslOptions } from '../../src/replica-options.ts'
 import {
+  closeSession,
   create,
   createDefaults,
   exists,
@@ -146,6 +147,6 @@ test('an exchange is released when it completes, fails or loses its connection',
   const client = world.connectedClient()
   send(client, '')
   assert.deepEqual(counts, { started: 3, disposed: 2 })
-  client.ask(OpCode.closeSession, noRecord, {})
+  closeSession(client)
   assert.deepEqual(counts, { started: 3, disposed: 3 })
 })

@@ -1,7 +1,7 @@
 /** throttled_op_wait_time: what waited for too long is refused with ThrottledOp and not carried out. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { authPacket, ErrorCode, OpCode, pathRecord, utf8Encode, Xid } from '@quorate/protocol'
+import { authPacket, ErrorCode, OpCode, utf8Encode, Xid } from '@quorate/protocol'
 import {
   create,
   createFrame,
@@ -10,15 +10,11 @@ import {
   noRecord,
   sendCreate,
   sendExists,
-  type TestClient,
+  sendSync,
   TestReplica,
 } from '../replica-fixture.ts'
 
 const { Ok, ThrottledOp } = ErrorCode
-
-function answers(client: TestClient): [number, number][] {
-  return client.takeReplies().map(({ xid, err }) => [xid, err])
-}
 
 test('a read that waited too long for a write is refused, and leaves no watch', () => {
   const world = new TestReplica({ throttledOpWaitMs: 100 })
@@ -29,7 +25,7 @@ test('a read that waited too long for a write is refused, and leaves no watch', 
   const late = sendExists(client, '/a', true)
   world.advance(100)
   world.completeSync()
-  assert.deepEqual(answers(client), [
+  assert.deepEqual(client.takeXidsAndErrors(), [
     [write, Ok],
     [early, ThrottledOp],
     [late, Ok],
@@ -46,10 +42,10 @@ test('pings, authentication and the end of the session are never refused', () =>
   client.sendFrame(Uint8Array.of(255, 255, 255, 254, 0, 0, 0, OpCode.ping))
   const auth = { type: 0, scheme: 'digest', auth: utf8Encode('user:password') }
   const authentication = client.send(OpCode.auth, authPacket, auth)
-  const sync = client.send(OpCode.sync, pathRecord, { path: '/' })
+  const sync = sendSync(client)
   world.advance(1_000)
   world.completeSync()
-  assert.deepEqual(answers(client), [
+  assert.deepEqual(client.takeXidsAndErrors(), [
     [write, Ok],
     [Xid.ping, Ok],
     [authentication, Ok],
@@ -75,7 +71,7 @@ test('the waiting time of a throttled write counts from its arrival', () => {
   world.completeSync()
   assert.equal(world.txns.length - txnsBefore, 1, 'the closeSession alone is logged')
   world.completeSync()
-  assert.deepEqual(answers(client), [
+  assert.deepEqual(client.takeXidsAndErrors(), [
     [1, Ok],
     [2, ThrottledOp],
     [3, ThrottledOp],
@@ -98,13 +94,17 @@ test('a refused write is answered after the writes before it', () => {
   world.advance(101)
   world.completeSync()
   assert.equal(other.connection.outstandingCount, 2)
-  assert.deepEqual(answers(other), [], 'its first write is under way, and the refusal waits for it')
+  assert.deepEqual(
+    other.takeXidsAndErrors(),
+    [],
+    'its first write is under way, and the refusal waits for it',
+  )
   world.completeSync()
-  assert.deepEqual(answers(other), [
+  assert.deepEqual(other.takeXidsAndErrors(), [
     [1, Ok],
     [2, ThrottledOp],
   ])
-  assert.deepEqual(answers(client), [
+  assert.deepEqual(client.takeXidsAndErrors(), [
     [1, Ok],
     [2, Ok],
   ])
@@ -117,7 +117,7 @@ test('without a limit nothing is refused for having waited', () => {
   const [write, read] = [sendCreate(client, '/a'), sendExists(client, '/a', true)]
   world.advance(3_000)
   world.completeSync()
-  assert.deepEqual(answers(client), [
+  assert.deepEqual(client.takeXidsAndErrors(), [
     [write, Ok],
     [read, Ok],
   ])

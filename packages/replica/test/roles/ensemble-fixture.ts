@@ -13,14 +13,14 @@ import type {
 import { type ConnectRequest, makeZxid, type SessionId, type Zxid } from '@quorate/protocol'
 import type { ReplicaOptions, ReplicaReport } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
+import { freshTree } from '../../../tree/test/tree-fixture.ts'
 import { ClientService, serviceMemory, type ServicePorts } from '../../src/client-service.ts'
+import type { Authority, AuthorityParts } from '../../src/roles/authority.ts'
 import { LeaderAuthority } from '../../src/roles/leader-authority.ts'
 import { LearnerAuthority } from '../../src/roles/learner-authority.ts'
 import { ReadOnlyAuthority } from '../../src/roles/read-only-authority.ts'
 import { SessionIds } from '../../src/sessions/session-ids.ts'
 import { type ClientWorld, TestClient, testOptions } from '../replica-fixture.ts'
-import { freshTree } from '../../../tree/test/tree-fixture.ts'
-import type { Authority, AuthorityParts } from '../../src/roles/authority.ts'
 
 /** One server: its tree outlives its terms. */
 export class TestServer implements ClientWorld, ServicePorts, Learner {

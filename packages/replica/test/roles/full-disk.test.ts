@@ -10,9 +10,9 @@ import {
   type SessionId,
 } from '@quorate/protocol'
 import {
+  closeSession,
   create,
   exists,
-  noRecord,
   remove,
   setData,
   type TestClient,
@@ -73,10 +73,10 @@ test('on a full disk, existing sessions never expire, and new ones expire when t
 test('on a full disk, a global session cannot be closed, and its nodes stay', () => {
   const { server, sessionId } = fullServer()
   const client = comeBack(server, sessionId)
-  assert.equal(client.ask(OpCode.closeSession, noRecord, {}).err, NotReadOnly)
+  assert.equal(closeSession(client).err, NotReadOnly)
   assert.ok(client.isClosed)
   assert.equal(exists(comeBack(server, sessionId), '/ephemeral').err, ErrorCode.Ok)
   const fresh = server.connectedClient()
-  assert.equal(fresh.ask(OpCode.closeSession, noRecord, {}).err, ErrorCode.Ok)
+  assert.equal(closeSession(fresh).err, ErrorCode.Ok)
   assert.ok(fresh.isClosed)
 })

@@ -8,7 +8,7 @@ import {
   openAcl,
   sessionPassword,
 } from '@quorate/protocol'
-import { create, exists, noRecord, ping, sendCreate } from '../replica-fixture.ts'
+import { closeSession, create, exists, noRecord, ping, sendCreate } from '../replica-fixture.ts'
 import { TestEnsemble } from './ensemble-fixture.ts'
 
 const ephemeral = { flags: CreateMode.ephemeral }
@@ -22,7 +22,7 @@ test('a local session costs no transaction, writes, and is answered when it clos
     assert.equal(tree.lastZxid, 0)
     assert.equal(create(client, '/a').err, ErrorCode.Ok)
     const { lastZxid } = tree
-    assert.equal(client.ask(OpCode.closeSession, noRecord, {}).err, ErrorCode.Ok)
+    assert.equal(closeSession(client).err, ErrorCode.Ok)
     assert.ok(client.isClosed)
     assert.equal(tree.lastZxid, lastZxid)
   }
@@ -103,7 +103,7 @@ test('a local session that creates an ephemeral, alone or in a multi, is first u
     const moved = world.servers[2].client()
     moved.connect({ sessionId, passwd: sessionPassword(sessionId) })
     assert.equal(exists(moved, '/mine').err, ErrorCode.Ok)
-    assert.equal(moved.ask(OpCode.closeSession, noRecord, {}).err, ErrorCode.Ok)
+    assert.equal(closeSession(moved).err, ErrorCode.Ok)
     assert.equal(exists(other, '/mine').err, ErrorCode.NoNode)
   }
 })

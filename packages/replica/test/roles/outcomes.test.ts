@@ -27,6 +27,7 @@ import {
 import { outcomeBytesMax, outcomesPerSession } from '@quorate/tree'
 import { entriesOf } from '../../../tree/test/outcomes/outcome-entries.ts'
 import {
+  closeSession,
   create,
   createDefaults,
   noRecord,
@@ -328,7 +329,7 @@ test('the leader knows which of its own local sessions have ended', () => {
   const session = local.connection.sessionId
   const askers = world.servers.map((server) => server.connectedClient({ capabilities }))
   for (const asker of askers) assert.equal(stateOf(asker, session, 1), OutcomeState.undecided)
-  local.ask(OpCode.closeSession, noRecord, {})
+  closeSession(local)
   for (const asker of askers) assert.equal(stateOf(asker, session, 1), OutcomeState.neverApplied)
 })
 
@@ -341,10 +342,7 @@ test('queries keep their place in the order of replies, and leave no outcome the
   const after = sendCreate(client, '/b')
   world.isCommitting = true
   world.settle()
-  assert.deepEqual(
-    client.takeReplies().map((reply) => reply.xid),
-    [xid, questionXid, after],
-  )
+  assert.deepEqual(client.takeXids(), [xid, questionXid, after])
   for (const { tree } of world.servers) assert.equal(tree.outcomes.count, 2)
 })
 

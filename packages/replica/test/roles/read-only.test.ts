@@ -10,7 +10,7 @@ import {
   pathVersionRequest,
   sessionPassword,
 } from '@quorate/protocol'
-import { create, exists, noRecord, setData, type TestClient } from '../replica-fixture.ts'
+import { closeSession, create, exists, setData, type TestClient } from '../replica-fixture.ts'
 import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
 
 function isolated(): { readonly server: TestServer; readonly before: TestClient } {
@@ -47,7 +47,7 @@ test('a read-only server answers reads, and refuses what would need a leader', (
   const check = { path: '/a', version: -1 }
   assert.equal(client.ask(OpCode.check, pathVersionRequest, check).err, NotReadOnly)
   assert.equal(exists(client, '/a').err, ErrorCode.Ok)
-  assert.equal(client.ask(OpCode.closeSession, noRecord, {}).err, ErrorCode.Ok)
+  assert.equal(closeSession(client).err, ErrorCode.Ok)
   assert.ok(client.isClosed)
 })
 

@@ -6,18 +6,19 @@ import {
   encode,
   ErrorCode,
   OpCode,
-  pathRecord,
   pathVersionRequest,
   type SessionId,
   sessionPassword,
 } from '@quorate/protocol'
 import {
+  closeSession,
   create,
   createDefaults,
   exists,
   noRecord,
   ping,
   sendCreate,
+  sendSync,
   type TestClient,
 } from '../replica-fixture.ts'
 import { TestEnsemble, type TestServer } from './ensemble-fixture.ts'
@@ -80,7 +81,7 @@ test('only the server that a session came to last can close it', () => {
   old.send(OpCode.closeSession, noRecord, {})
   assert.deepEqual([old.takeReplies(), old.isClosed], [[], true])
   assert.equal(exists(now, '/mine').err, ErrorCode.Ok)
-  assert.equal(now.ask(OpCode.closeSession, noRecord, {}).err, ErrorCode.Ok)
+  assert.equal(closeSession(now).err, ErrorCode.Ok)
   assert.ok(now.isClosed)
   assert.equal(exists(world.leading.connectedClient(), '/mine').err, ErrorCode.NoNode)
 })
@@ -332,7 +333,7 @@ test('a session that reconnects with a longer timeout keeps it while its old con
   world.ping()
   // The server pauses the connection for a while, and reports the session as active.
   world.isConfirming = false
-  now.send(OpCode.sync, pathRecord, { path: '/' })
+  sendSync(now)
   sendCreate(now, '/a')
   world.ping()
   world.isConfirming = true
@@ -350,7 +351,7 @@ test('a connection that was closed while a request waited does not keep its sess
     create(client, '/mine', ephemeral)
     vanish(client)
     world.isConfirming = false
-    client.send(OpCode.sync, pathRecord, { path: '/' })
+    sendSync(client)
     sendCreate(client, '/a')
     // The client moves to another server, and then its machine fails.
     const gone = comeBack(world.servers[2], client.connection.sessionId, 4_000)
@@ -413,8 +414,8 @@ test('a learner does not report the shorter timeout of a closed connection that 
   vanish(old)
   world.isConfirming = false
   for (const client of [old, busy]) {
-    client.send(OpCode.sync, pathRecord, { path: '/' })
-    client.send(OpCode.sync, pathRecord, { path: '/' })
+    sendSync(client)
+    sendSync(client)
   }
   const now = comeBack(follower, sessionId, 30_000)
   assert.ok(old.isClosed && !now.isClosed)

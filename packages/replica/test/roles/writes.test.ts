@@ -25,6 +25,7 @@ import {
   noRecord,
   sendCreate,
   sendExists,
+  sendSync,
   setData,
   takeEvents,
 } from '../replica-fixture.ts'
@@ -50,7 +51,7 @@ test('pipelined requests of one session are answered in order, reads after the w
     sendCreate(client, '/a'),
     sendExists(client, '/a'),
     client.send(OpCode.setData, setDataRequest, { path: '/a', data: null, version: 7 }),
-    client.send(OpCode.sync, pathRecord, { path: '/a' }),
+    sendSync(client, '/a'),
     client.send(OpCode.delete, pathVersionRequest, { path: '/a', version: -1 }),
     sendExists(client, '/a'),
   ]
@@ -77,7 +78,7 @@ test('a learner limits the bytes that it has forwarded and that are not yet comm
   const data = new Uint8Array(6_000)
   for (const path of ['/a', '/b']) {
     assert.equal(client.isPaused, false)
-    client.send(OpCode.create, createRequest, { path, ...createDefaults, data })
+    sendCreate(client, path, { data })
   }
   assert.equal(client.isPaused, true)
   world.isCommitting = true
@@ -106,7 +107,7 @@ test('a write waits for the sync before it, which a leader that is not confirmed
     const world = new TestEnsemble()
     const client = world.servers[at].connectedClient()
     world.isConfirming = false
-    const synced = client.send(OpCode.sync, pathRecord, { path: '/here' })
+    const synced = sendSync(client, '/here')
     const created = sendCreate(client, '/a')
     const found = sendExists(client, '/a')
     assert.deepEqual(client.takeReplies(), [], 'a leader that is not confirmed answers no sync')
@@ -128,7 +129,7 @@ test('a sync through a learner is answered after everything that was submitted b
   const client = world.servers[1].connectedClient()
   world.isCommitting = false
   sendCreate(writer, '/a')
-  client.send(OpCode.sync, pathRecord, { path: '/' })
+  sendSync(client)
   sendExists(client, '/a')
   assert.deepEqual(client.takeReplies(), [])
   world.isCommitting = true
@@ -218,7 +219,7 @@ test('writes that a leader before 3.5 would drop are refused in order, and the s
   world.settle()
   const { Ok, Unimplemented } = ErrorCode
   assert.deepEqual(
-    client.takeReplies().map(({ xid, err }) => [xid, err]),
+    client.takeXidsAndErrors(),
     xids.map((xid, i) => [xid, [Ok, Unimplemented, Unimplemented, Ok][i]]),
   )
   assert.ok(world.forwarded.every(({ type }) => type <= OpCode.multi))

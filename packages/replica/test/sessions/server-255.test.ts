@@ -16,16 +16,16 @@ import {
   utf8Encode,
 } from '@quorate/protocol'
 import { absent, Tree } from '@quorate/tree'
+import { emptyTree } from '../../../tree/test/tree-fixture.ts'
 import {
+  closeSession,
   create,
   createDefaults,
   exists,
-  noRecord,
   remove,
   TestReplica,
 } from '../replica-fixture.ts'
 import { TestEnsemble } from '../roles/ensemble-fixture.ts'
-import { emptyTree } from '../../../tree/test/tree-fixture.ts'
 
 const fixture = new URL('../fixtures/server-255/', import.meta.url)
 const liveSession = 0xff00_0009_2818_0001n as SessionId
@@ -103,7 +103,7 @@ test('a live session continues, owns its nodes, and deletes them when it closes'
   assert.equal(readSessionId(exists(client, '/live').body, 44), liveSession)
   create(client, '/new', { flags: 1 })
   assert.equal(create(client, '/new/child').err, ErrorCode.NoChildrenForEphemerals)
-  client.ask(OpCode.closeSession, noRecord, {})
+  closeSession(client)
   const other = world.connectedClient()
   for (const path of ['/live', '/live-in-log', '/new'])
     assert.equal(exists(other, path).err, ErrorCode.NoNode)

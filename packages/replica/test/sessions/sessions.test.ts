@@ -15,6 +15,7 @@ import {
   stat,
 } from '@quorate/protocol'
 import {
+  closeSession,
   create,
   exists,
   joined,
@@ -64,7 +65,7 @@ test('a client that announces the capability learns why its session was refused'
   const expired = world.client()
   const closedId = closed.connect().sessionId
   const expiredId = expired.connect({ timeOut: 4_000 }).sessionId
-  closed.ask(OpCode.closeSession, noRecord, {})
+  closeSession(closed)
   world.advance(6_001)
   assert.ok(expired.isClosed)
   const unknownId = 77n as SessionId
@@ -234,7 +235,7 @@ test('a closed session cannot come back', () => {
   const world = new TestReplica()
   const client = world.client()
   const { sessionId, passwd } = client.connect()
-  const reply = client.ask(OpCode.closeSession, noRecord, {})
+  const reply = closeSession(client)
   assert.deepEqual([reply.err, reply.zxid], [ErrorCode.Ok, world.replica.lastZxid])
   assert.equal(world.client().connect({ sessionId, passwd: passwd! }).timeOut, 0)
 })

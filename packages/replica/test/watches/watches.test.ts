@@ -10,17 +10,17 @@ import {
   openAcl,
   pathWatchRequest,
   Perms,
-  setAclRequest,
   setWatches2Request,
   setWatchesRequest,
   Xid,
 } from '@quorate/protocol'
 import {
   authenticate,
+  closeSession,
   create,
   exists,
-  noRecord,
   remove,
+  setAcl,
   setData,
   takeEvents,
   type TestClient,
@@ -119,7 +119,7 @@ test('a session’s end deletes in one transaction, each ephemeral with its even
   for (const path of ['/e1', '/e2']) create(owner, path, { flags: 1 })
   addWatch(watcher, '/', 0)
   addWatch(watcher, '/', 1)
-  owner.ask(OpCode.closeSession, noRecord, {})
+  closeSession(owner)
   assert.deepEqual(takeEvents(watcher).toSorted(), ['2 /e1', '2 /e2', '4 /', '4 /'])
 })
 
@@ -129,7 +129,7 @@ test('setACL, failed writes and reads fire no watch, and only a successful read 
   read(watcher, OpCode.getData, '/a')
   for (const type of [OpCode.getData, OpCode.getChildren])
     watcher.ask(type, pathWatchRequest, { path: '/later', watch: true })
-  writer.ask(OpCode.setACL, setAclRequest, { path: '/a', acl: openAcl, version: -1 })
+  setAcl(writer, '/a', openAcl)
   setData(writer, '/a', 'x', 9)
   remove(writer, '/a', 9)
   create(writer, '/later')
@@ -147,11 +147,11 @@ test('a client that may not read a node gets no event, and still loses its one-s
     client.takeFrames()
   }
   const own: readonly Acl[] = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
-  owner.ask(OpCode.setACL, setAclRequest, { path: '/a', acl: own, version: -1 })
+  setAcl(owner, '/a', own)
   setData(owner, '/a', 'secret')
   create(owner, '/a/b', { acl: own })
   assert.deepEqual(takeEvents(stranger), [])
-  owner.ask(OpCode.setACL, setAclRequest, { path: '/a', acl: openAcl, version: -1 })
+  setAcl(owner, '/a', openAcl)
   setData(owner, '/a', 'open again')
   assert.deepEqual(takeEvents(stranger), ['3 /a'], 'the recursive one; the standard one is spent')
   remove(owner, '/a/b')

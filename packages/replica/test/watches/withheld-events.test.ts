@@ -9,7 +9,6 @@ import {
   openAcl,
   OpCode,
   Perms,
-  setAclRequest,
   type SetWatches2Request,
   setWatches2Request,
   utf8Encode,
@@ -20,6 +19,7 @@ import {
   authenticate,
   create,
   remove,
+  setAcl,
   setData,
   takeEvents,
   type TestClient,
@@ -95,7 +95,7 @@ test('checkWatches does not reveal whether an unreadable node has changed', () =
 test('a restored watch on an unreadable node fires once the node is readable', () => {
   const { owner, client, restore } = protectedTree()
   restore(missed)
-  owner.ask(OpCode.setACL, setAclRequest, { path: '/a', acl: openAcl, version: -1 })
+  setAcl(owner, '/a', openAcl)
   setData(owner, '/a', 'open')
   assert.deepEqual(takeEvents(client), ['3 /a'])
 })
