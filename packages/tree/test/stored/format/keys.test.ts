@@ -18,12 +18,12 @@ const names = fc.array(name, { maxLength: 3 })
 
 const pathOf = (parts: readonly string[]): Uint8Array => utf8Encode(`/${parts.join('/')}`)
 const keyOf = (parts: readonly string[]): Uint8Array => nodeKey(pathOf(parts))
+const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
 const isIn = ({ start, end }: KeyRange, key: Uint8Array): boolean =>
   compareKeys(start, key) <= 0 && compareKeys(key, end) < 0
 
 test('a long parent path or name is abbreviated by its SHA-256', () => {
   const [parent, last] = ['p'.repeat(600), 'n'.repeat(300)]
-  const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
   const parts = [
     utf8Encode('#'),
     hash(`/${parent}`),
