@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { median, renderComparison } from '../../bench/comparison-table.ts'
-import type { Measurement } from '../../bench/results.ts'
+import { renderStandalone } from '../../bench/apache/apache-report.ts'
+import { median, Medians } from '../../bench/runner/medians.ts'
+import type { Measurement } from '../../bench/runner/results.ts'
 
 function rate(server: string, repetition: number, operationsPerSecond: number): Measurement {
   return {
@@ -29,14 +30,14 @@ test('a row has both medians and the ratio of them, not the median of ratios', (
     rate('quorate', 3, 40_000),
   ]
   assert.match(
-    renderComparison(lines),
+    renderStandalone(new Medians(lines)),
     /^\| reads 50 × 1 \| 20,000 \| 30,000 \| 1\.50 \| 1\.00 \| 1,500 \| 1,500 \|$/m,
   )
 })
 
 test('what was not measured is a dash', () => {
   assert.match(
-    renderComparison([rate('apache', 1, 10_000)]),
+    renderStandalone(new Medians([rate('apache', 1, 10_000)])),
     /^\| reads 50 × 1 \| 10,000 \| – \| – \| – \| 1,500 \| – \|$/m,
   )
 })

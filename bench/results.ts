@@ -1,1 +1,0 @@
-export type { Measurement } from './runner/results.ts'
