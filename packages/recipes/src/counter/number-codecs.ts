@@ -30,7 +30,7 @@ export const int64Codec: ValueCodec<number> = {
   },
   decode(bytes) {
     const value = viewOf(bytes, 8).getBigInt64(0)
-    if (BigInt.asIntN(54, value) !== value)
+    if (!Number.isSafeInteger(Number(value)))
       throw new RangeError(
         `The counter's value ${value} is too large for a JavaScript number to hold exactly.`,
       )

@@ -67,6 +67,11 @@ describe('an atomic number', () => {
     await assert.rejects(counter(zk, path).increment(), { code: 'InvalidValue', path })
   })
 
+  it('refuses a stored long of −2^53, which it could not write back', limits, async () => {
+    await zk.create(path, Buffer.from('ffe0000000000000', 'hex'), { codec: 'bytes' })
+    await assert.rejects(atomicLong(zk, path).get(), { code: 'InvalidValue', path })
+  })
+
   it('refuses to count where numbers are not exact', limits, async () => {
     for (const [i, make] of [counter, atomicLong].entries()) {
       const one = make(zk, `${path}-${i}`, { initial: 2 ** 53 - 2 })
