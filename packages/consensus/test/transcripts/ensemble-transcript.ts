@@ -38,7 +38,7 @@ import { zxidText } from '../world/memory-history.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { MessageTrace } from './message-trace.ts'
 import { PacketTrace } from './packet-trace.ts'
-import { type Command, pairIn, TranscriptPlayer, valuesIn, zxidIn } from './transcript.ts'
+import { type Command, pairIn, TranscriptPlayer, valuesIn, zxidIn, zxidsIn } from './transcript.ts'
 import { textTransaction } from '../world/transactions.ts'
 import { membershipOf, serverLine } from '../world/memberships.ts'
 import type { MemoryServer } from '../world/memory-server.ts'
@@ -163,8 +163,7 @@ export class EnsembleTranscript extends TranscriptPlayer {
   #history([id, ...words]: readonly string[]): void {
     const values = valuesIn(words)
     const { history } = this.#at(id)
-    const zxids = (values.get('log') ?? '').split(',').filter((text) => text !== '')
-    const log = zxids.flatMap(zxidsIn).map(proposalOf)
+    const log = zxidsIn(values.get('log') ?? '').map(proposalOf)
     const snapshotZxid = zxidIn(values.get('snapshot') ?? '0:0')
     const currentEpoch = Number(values.get('epoch') ?? 0)
     const acceptedEpoch = Number(values.get('accepted') ?? currentEpoch)
@@ -274,14 +273,6 @@ function serverLines(text: string): string {
       ),
     )
     .join(',')
-}
-
-/** `1:1` or `1:1-1:4`. */
-function zxidsIn(text: string): readonly Zxid[] {
-  const [first, last] = text.split('-').map(zxidIn)
-  const zxids: Zxid[] = []
-  for (let zxid = first; zxid <= (last ?? first); zxid++) zxids.push(zxid)
-  return zxids
 }
 
 function proposalOf(zxid: Zxid): Proposal {

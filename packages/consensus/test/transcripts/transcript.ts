@@ -75,3 +75,11 @@ export function zxidIn(text: string): Zxid {
   const [epoch, counter] = text.split(':').map(Number)
   return makeZxid(epoch, counter)
 }
+
+/** Parses zxids and ranges that are separated by commas or spaces, such as `1:1-1:3,2:1`. */
+export function zxidsIn(text: string): readonly Zxid[] {
+  return (text.match(/[^ ,]+/g) ?? []).flatMap((range) => {
+    const [first, last = first] = range.split('-').map(zxidIn)
+    return Array.from({ length: last - first + 1 }, (_, at) => first + at)
+  })
+}

@@ -66,7 +66,11 @@ export class MemoryHistory implements ZabHistory {
     return this.log.at(-1)?.zxid ?? this.snapshotZxid
   }
 
-  /** What a crash leaves. */
+  get appliedZxids(): Zxid[] {
+    return this.applied.map(({ zxid }) => zxid)
+  }
+
+  /** The last zxid that would survive a crash. */
   get durableZxid(): Zxid {
     return this.#disk.log.at(-1)?.zxid ?? this.#disk.snapshotZxid
   }

@@ -1,6 +1,6 @@
 /** Transactions for tests. They are complete records, because an engine may read a transaction's header. */
 import type { Proposal } from '@quorate/consensus'
-import { encode, OpCode, type SessionId, txn, type Zxid } from '@quorate/protocol'
+import { encode, makeZxid, OpCode, type SessionId, txn, type Zxid } from '@quorate/protocol'
 import { textTransaction } from '../../../testkit/src/consensus-compliance/text-transaction.ts'
 
 export {
@@ -8,8 +8,16 @@ export {
   textTransaction,
 } from '../../../testkit/src/consensus-compliance/text-transaction.ts'
 
+/** Zxids, named after their epoch and counter. */
+export const [z11, z12, z13, z14, z15] = [1, 2, 3, 4, 5].map((counter) => makeZxid(1, counter))
+export const [z20, z21, z22, z23] = [0, 1, 2, 3].map((counter) => makeZxid(2, counter))
+export const [z30, z31] = [0, 1].map((counter) => makeZxid(3, counter))
+
 /** The epoch files of a server that has been in sync in epoch 1. */
 export const inEpoch1 = { currentEpoch: 1, acceptedEpoch: 1 }
+
+/** The disk of such a server whose log holds only 1:1. */
+export const diskAt11 = { ...inEpoch1, log: [txnOf(z11)] }
 
 export function txnOf(zxid: Zxid): Proposal {
   return { zxid, bytes: textTransaction(zxid, `t${zxid}`) }

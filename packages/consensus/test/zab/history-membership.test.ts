@@ -6,7 +6,7 @@ import { alignMembershipWithHistory } from '../../src/zab/history-membership.ts'
 import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
 import { MemoryHistory } from '../world/memory-history.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
-import { inEpoch1, txnOf } from '../world/transactions.ts'
+import { diskAt11 } from '../world/transactions.ts'
 
 function lastSeenAfter(lastZxid: number, lastSeen: Membership, text?: string): Membership {
   const memberships = new MemoryMemberships(membershipOf({ voters: [1, 2, 3] }), lastSeen)
@@ -47,7 +47,7 @@ test('an ensemble that was stopped and given other server lines does not go back
   const servers = world.addAll([1, 2, 3, 4, 5], after, { reconfigEnabled: true })
   for (const { id, history } of servers) {
     if (id > 3) continue
-    history.plant({ ...inEpoch1, log: [txnOf(makeZxid(1, 1))] })
+    history.plant(diskAt11)
     history.membershipText = before
   }
   world.serve(servers)

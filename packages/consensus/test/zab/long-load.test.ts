@@ -3,9 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
 import { acceptEpoch, follow, RoleFixture } from './role-fixture.ts'
-import { inEpoch1, txnOf } from '../world/transactions.ts'
+import { inEpoch1, txnOf, z11, z12 } from '../world/transactions.ts'
 
-const [z11, z12] = [makeZxid(1, 1), makeZxid(1, 2)]
 const initMs = 2_000
 
 test('a leader waits for a voter that reports its load, and drops it when the reports stop', () => {

@@ -1,12 +1,10 @@
 /** A synchronisation may take longer than initLimit as long as something moves: neither side gives the other up. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { encodeAckEpoch, JuteWriter, makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
+import { encodeAckEpoch, JuteWriter, PacketType, PeerCapability } from '@quorate/protocol'
 import { acceptEpoch, follow, introduce, RoleFixture, type ScriptedPeer } from './role-fixture.ts'
-import { inEpoch1, textTransaction, txnOf } from '../world/transactions.ts'
+import { diskAt11, inEpoch1, textTransaction, txnOf, z11, z12, z20 } from '../world/transactions.ts'
 
-const [z11, z12] = [makeZxid(1, 1), makeZxid(1, 2)]
-const z20 = makeZxid(2, 0)
 /** Of initLimit and syncLimit. */
 const [initMs, syncMs] = [2_000, 1_000]
 
@@ -15,7 +13,7 @@ function pingsOf(peer: ScriptedPeer): readonly string[] {
 }
 
 function following(): { readonly fixture: RoleFixture; readonly leader: ScriptedPeer } {
-  const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.learn()
   acceptEpoch(fixture, leader, z20)
   return { fixture, leader }
@@ -63,7 +61,7 @@ describe('a leader', () => {
       fixture.history.isImageLate = true
       const leader = fixture.lead()
       const peer = fixture.connect(leader)
-      introduce(fixture, peer, { id: 2, ...behind, ...(capabilities && { capabilities }) })
+      introduce(fixture, peer, { id: 2, ...behind, capabilities })
       fixture.completeAll()
       peer.send(PacketType.ackEpoch, 0, encodeAckEpoch(0))
       assert.equal(fixture.complete(), 'writes currentEpoch 2')
@@ -179,7 +177,6 @@ describe('a learner', () => {
     const { fixture, leader } = following()
     leader.send(PacketType.diff, z11)
     leader.send(PacketType.newLeader, z20)
-    fixture.endTurn()
     fixture.completeAll()
     fixture.run(initMs - 100)
     assert.equal(fixture.isOver, false)

@@ -10,9 +10,7 @@ import {
 } from '@quorate/protocol'
 import type { Leader } from '../../src/zab/leader/leader.ts'
 import { follow, RoleFixture, type ScriptedPeer } from './role-fixture.ts'
-import { inEpoch1, txnOf } from '../world/transactions.ts'
-
-const disk = { ...inEpoch1, log: [txnOf(makeZxid(1, 1))] }
+import { diskAt11 } from '../world/transactions.ts'
 
 function introduce(peer: ScriptedPeer, serverId: number, configVersion = 0): void {
   const info = {
@@ -40,7 +38,7 @@ function connectMany(fixture: RoleFixture, leader: Leader, count: number): reado
 }
 
 test('a packet of more than a kilobyte is refused before the learner is in sync, and taken afterwards', () => {
-  const fixture = new RoleFixture({ disk })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
   const stranger = fixture.connect(leader)
   announce(stranger, PacketType.followerInfo, 1_025)
@@ -55,7 +53,7 @@ test('a packet of more than a kilobyte is refused before the learner is in sync,
 })
 
 test('a learner whose membership is newer than the leader’s is disconnected, and one with the same is not', () => {
-  const fixture = new RoleFixture({ disk })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
   const [newer, same] = connectMany(fixture, leader, 2) as [ScriptedPeer, ScriptedPeer]
   introduce(newer, 4, 1)
@@ -65,7 +63,7 @@ test('a learner whose membership is newer than the leader’s is disconnected, a
 })
 
 test('identities are no part of an introduction', () => {
-  const fixture = new RoleFixture({ disk })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const peer = fixture.connect(fixture.lead())
   const writer = new JuteWriter(64)
   writeQuorumPacket(writer, PacketType.followerInfo, 0, new Uint8Array(20))
@@ -77,7 +75,7 @@ test('identities are no part of an introduction', () => {
 })
 
 test('the oldest of many silent connections are closed, and identified ones stay', () => {
-  const fixture = new RoleFixture({ disk })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
   const introduced = fixture.connect(leader)
   introduce(introduced, 3)
@@ -88,7 +86,7 @@ test('the oldest of many silent connections are closed, and identified ones stay
 })
 
 test('a peer that does not identify itself in time is disconnected, even if bytes trickle in', () => {
-  const fixture = new RoleFixture({ disk, options: { initLimit: 5, tickTimeMs: 200 } })
+  const fixture = new RoleFixture({ disk: diskAt11, options: { initLimit: 5, tickTimeMs: 200 } })
   const leader = fixture.lead()
   const follower = follow(fixture, leader, { id: 2, lastZxid: makeZxid(1, 1), epoch: 1 })
   follower.send(PacketType.ack, makeZxid(2, 0))
@@ -103,7 +101,7 @@ test('a peer that does not identify itself in time is disconnected, even if byte
 })
 
 test('only so many learners may be in no membership', () => {
-  const fixture = new RoleFixture({ disk })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
   const peers = connectMany(fixture, leader, 60)
   peers.forEach((peer, i) => introduce(peer, 100 + i))

@@ -4,19 +4,12 @@ import { test } from 'node:test'
 import type { ZabOptions } from '@quorate/consensus'
 import { makeZxid, PeerState } from '@quorate/protocol'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
-import { inEpoch1, textOf, txnOf } from '../world/transactions.ts'
+import { diskAt11, inEpoch1, textOf, txnOf, z11, z12, z13 } from '../world/transactions.ts'
 import { membershipOf } from '../world/memberships.ts'
-import type { MemoryServer } from '../world/memory-server.ts'
-
-const [z11, z12, z13] = [1, 2, 3].map((counter) => makeZxid(1, counter))
 
 function ensembleOf(voters: readonly number[], options?: Partial<ZabOptions>) {
   const world = new MemoryEnsemble()
   return { world, servers: world.addAll(voters, membershipOf({ voters }), options) }
-}
-
-function zxidsOf({ history }: MemoryServer): readonly number[] {
-  return history.applied.map(({ zxid }) => zxid)
 }
 
 test('ZOOKEEPER-2845: memory has what the log has when a server votes and is synchronised', () => {
@@ -28,10 +21,10 @@ test('ZOOKEEPER-2845: memory has what the log has when a server votes and is syn
   world.hold(1, 3)
   const zxid = world.server(3).submit('a')
   world.runUntil(() => world.server(1).history.durableZxid === zxid)
-  assert.deepEqual(zxidsOf(world.server(1)), [])
+  assert.deepEqual(world.server(1).history.appliedZxids, [])
   world.server(3).crash()
   world.runUntil(() => world.server(1).term !== undefined)
-  for (const id of [1, 2]) assert.deepEqual(zxidsOf(world.server(id)), [zxid])
+  for (const id of [1, 2]) assert.deepEqual(world.server(id).history.appliedZxids, [zxid])
 })
 
 test('ZOOKEEPER-4541, 4712: no role begins before the disk is done with the last one', () => {
@@ -50,7 +43,7 @@ test('ZOOKEEPER-4541, 4712: no role begins before the disk is done with the last
   slow.completeNext()
   slow.isDiskHeld = false
   world.runUntil(() => slow.term !== undefined)
-  assert.deepEqual(zxidsOf(slow), [z11])
+  assert.deepEqual(slow.history.appliedZxids, [z11])
 })
 
 test('ZOOKEEPER-1653, 4269: a server whose history is later than its epoch starts', () => {
@@ -59,7 +52,7 @@ test('ZOOKEEPER-1653, 4269: a server whose history is later than its epoch start
   const ahead = world.server(1).history
   ahead.plant({ ...inEpoch1, acceptedEpoch: 2, log: [txnOf(z11), txnOf(makeZxid(2, 1))] })
   world.serve(servers)
-  for (const server of servers) assert.deepEqual(zxidsOf(server), [z11, makeZxid(2, 1)])
+  for (const server of servers) assert.deepEqual(server.history.appliedZxids, [z11, makeZxid(2, 1)])
 })
 
 test('ZOOKEEPER-4643: a server with a late epoch and a short history does not truncate what was committed', () => {
@@ -68,7 +61,7 @@ test('ZOOKEEPER-4643: a server with a late epoch and a short history does not tr
     const { world, servers } = ensembleOf([1, 2, 3])
     for (const id of [2, 3])
       world.server(id).history.plant({ ...inEpoch1, log: [z11, z12, z13].map(txnOf) })
-    world.server(1).history.plant({ ...inEpoch1, log: [txnOf(z11)] })
+    world.server(1).history.plant(diskAt11)
     for (const id of [2, 3]) world.server(id).start()
     world.runUntil(() => world.server(3).term !== undefined)
     const late = world.server(1)
@@ -82,7 +75,8 @@ test('ZOOKEEPER-4643: a server with a late epoch and a short history does not tr
     late.isDiskHeld = false
     for (const id of [1, 2]) world.server(id).start()
     world.runUntil(() => [1, 2].every((id) => world.server(id).term !== undefined))
-    for (const id of [1, 2]) assert.deepEqual(zxidsOf(world.server(id)), [z11, z12, z13])
+    for (const id of [1, 2])
+      assert.deepEqual(world.server(id).history.appliedZxids, [z11, z12, z13])
   }
 })
 
@@ -98,7 +92,7 @@ test('ZOOKEEPER-4352, 4925: a learner that is sent a history with a gap asks for
   world.runUntil(() => first.term !== undefined && second.term !== undefined)
   late.start()
   world.runUntil(() => late.term !== undefined)
-  assert.deepEqual(zxidsOf(late), [z11, z13])
+  assert.deepEqual(late.history.appliedZxids, [z11, z13])
 })
 
 test('ZOOKEEPER-4352, 4925: a leader with a gap serves, too, when it needs the learner that was sent the gap', () => {
@@ -108,7 +102,7 @@ test('ZOOKEEPER-4352, 4925: a leader with a gap serves, too, when it needs the l
   first.history.plant({ ...inEpoch1, log: [z11, z13].map(txnOf) })
   for (const server of [first, late]) server.start()
   world.runUntil(() => late.term !== undefined)
-  assert.deepEqual(zxidsOf(late), [z11, z13])
+  assert.deepEqual(late.history.appliedZxids, [z11, z13])
 })
 
 test('ZOOKEEPER-1277: a counter that is used up begins another epoch, and nothing is lost', () => {
@@ -145,21 +139,21 @@ test('a server that alone knows of a proposed membership joins those who do not'
     standaloneEnabled: false,
   })
   const alone = world.server(3)
-  alone.history.plant({ ...inEpoch1, log: [txnOf(z11)] })
+  alone.history.plant(diskAt11)
   alone.lastSeen = membershipOf({ voters: [3, 4, 5], version: z11 })
   for (const id of [1, 2]) world.server(id).start()
   world.runUntil(() => world.leader !== undefined)
   alone.start()
   world.runUntilServing(servers)
   assert.equal(alone.lastSeen.text, world.leader!.committed.text)
-  assert.deepEqual(zxidsOf(alone), [])
+  assert.deepEqual(alone.history.appliedZxids, [])
 })
 
 test('a membership whose transaction is not in the history does not count', () => {
   // It was proposed, and truncated or lost in a crash; servers that it adds would be waited for.
   const { world, servers } = ensembleOf([1], { reconfigEnabled: true, standaloneEnabled: false })
   const [server] = servers
-  server.history.plant({ ...inEpoch1, log: [txnOf(z11)] })
+  server.history.plant(diskAt11)
   server.lastSeen = membershipOf({ voters: [1, 2, 3], version: z12 })
   server.start()
   world.runUntil(() => server.term !== undefined)

@@ -1,4 +1,5 @@
 /** One role of the engine by itself, with a disk and peers that the test controls step by step. */
+import assert from 'node:assert/strict'
 import {
   type Appointment,
   type Dialling,
@@ -32,6 +33,7 @@ import { type MemoryDisk, MemoryHistory } from '../world/memory-history.ts'
 import { membershipOf, MemoryMemberships } from '../world/memberships.ts'
 import { VirtualTime } from '../world/virtual-time.ts'
 import { FakeLink } from '../world/fake-link.ts'
+import { diskAt11, txnOf, z11, z20 } from '../world/transactions.ts'
 
 export interface RoleFixtureOptions {
   readonly disk?: Partial<MemoryDisk>
@@ -56,6 +58,15 @@ export class ScriptedPeer extends FakeLink {
     this.sendRaw(writer.copy())
   }
 
+  propose(zxid: Zxid): void {
+    this.send(PacketType.proposal, zxid, txnOf(zxid).bytes)
+  }
+
+  sendCommitted(zxid: Zxid): void {
+    this.propose(zxid)
+    this.send(PacketType.commit, zxid)
+  }
+
   sendRaw(bytes: Uint8Array): void {
     this.listener?.received(bytes, 0, bytes.length)
   }
@@ -69,7 +80,7 @@ export class RoleFixture extends VirtualTime {
   readonly operations: { readonly what: string; readonly run: () => void }[] = []
   readonly reports: string[] = []
   readonly delivered: Zxid[] = []
-  /** Sessions that the learner was told are at another server. */
+  /** Sessions that the learner has reported as moved. */
   readonly moved: SessionId[] = []
   isServing = false
   learnerTerm: LearnerTerm | undefined
@@ -183,7 +194,9 @@ export class RoleFixture extends VirtualTime {
     return operation.what
   }
 
+  /** Ends the event-loop iteration, and completes all disk operations. @returns what they were */
   completeAll(): readonly string[] {
+    this.endTurn()
     const done: string[] = []
     while (this.operations.length > 0) done.push(this.complete())
     return done
@@ -257,22 +270,43 @@ export function acceptEpoch(
 ): void {
   const info = encodeLeaderInfo({ protocolVersion: 0x1_00_00, capabilities })
   leader.send(PacketType.leaderInfo, epochZxid, info)
-  fixture.endTurn()
   fixture.completeAll()
 }
 
-/** Plays a leader with the same history as the learner, from the accepted epoch until the learner serves. */
-export function serveLearner(
-  fixture: RoleFixture,
-  leader: ScriptedPeer,
-  { lastZxid, epochZxid }: { readonly lastZxid: Zxid; readonly epochZxid: Zxid },
-): void {
-  leader.send(PacketType.diff, lastZxid)
-  leader.send(PacketType.newLeader, epochZxid)
-  fixture.endTurn()
+/** Plays a leader whose history ends at 1:1 like the learner's, from the accepted epoch 2 until the learner serves. */
+export function serveLearner(fixture: RoleFixture, leader: ScriptedPeer): void {
+  leader.send(PacketType.diff, z11)
+  leader.send(PacketType.newLeader, z20)
   fixture.completeAll()
   leader.send(PacketType.upToDate, -1)
   fixture.endTurn()
+  assert.ok(fixture.isServing)
+}
+
+/** A learner that has 1:1 and serves in epoch 2, under a leader or master with these capabilities. */
+export function servingLearner(
+  capabilities: number | undefined,
+  options: Partial<ZabOptions> = {},
+  isObserver = false,
+) {
+  const fixture = new RoleFixture({ disk: diskAt11, options })
+  const leader = fixture.learn(isObserver)
+  acceptEpoch(fixture, leader, z20, capabilities)
+  serveLearner(fixture, leader)
+  leader.packets.length = 0
+  return { fixture, leader }
+}
+
+/** The stream of a SNAP with these transactions, in the format of `MemoryHistory`. */
+export function snapshotOf(zxids: readonly Zxid[]): Uint8Array {
+  const writer = new JuteWriter(64)
+  writer.writeInt(zxids.length)
+  for (const zxid of zxids) {
+    writer.writeLong(zxid)
+    writer.writeBuffer(txnOf(zxid).bytes)
+  }
+  writer.writeString('BenWasHere')
+  return writer.copy()
 }
 
 export interface ScriptedLearner {
@@ -280,7 +314,7 @@ export interface ScriptedLearner {
   readonly lastZxid: Zxid
   readonly epoch: number
   /** Set for a Quorate server. */
-  readonly capabilities?: number
+  readonly capabilities?: number | undefined
 }
 
 /** As a follower: FOLLOWERINFO. */
@@ -309,7 +343,6 @@ export function follow(
   introduce(fixture, peer, learner)
   fixture.completeAll()
   peer.send(PacketType.ackEpoch, learner.lastZxid, encodeAckEpoch(learner.epoch))
-  fixture.endTurn()
   fixture.completeAll()
   return peer
 }

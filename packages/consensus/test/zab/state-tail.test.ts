@@ -1,22 +1,15 @@
 /** Which learners get the tail that follows the snapshot of a SNAP. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid, PeerCapability } from '@quorate/protocol'
+import { PeerCapability } from '@quorate/protocol'
 import { follow, RoleFixture } from './role-fixture.ts'
-import { inEpoch1, txnOf } from '../world/transactions.ts'
-
-const z11 = makeZxid(1, 1)
+import { inEpoch1, txnOf, z11 } from '../world/transactions.ts'
 
 /** How often a leader of epoch 2 asks its history for the tail of the snapshot that a learner gets. */
 function tailsFor(capabilities: number | undefined): number {
   const disk = { ...inEpoch1, snapshot: [txnOf(z11)], snapshotZxid: z11 }
   const fixture = new RoleFixture({ disk })
-  const peer = follow(fixture, fixture.lead(), {
-    id: 2,
-    lastZxid: 0,
-    epoch: 0,
-    ...(capabilities !== undefined && { capabilities }),
-  })
+  const peer = follow(fixture, fixture.lead(), { id: 2, lastZxid: 0, epoch: 0, capabilities })
   assert.ok(peer.packets.includes('(the state: 1 transactions)'))
   return fixture.history.tailCount
 }

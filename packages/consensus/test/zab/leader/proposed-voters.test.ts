@@ -2,13 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseMembership } from '@quorate/consensus'
-import { makeZxid } from '@quorate/protocol'
 import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
 import { membershipOf } from '../../world/memberships.ts'
-import { inEpoch1, txnOf } from '../../world/transactions.ts'
+import { inEpoch1, txnOf, z11, z12, z13 } from '../../world/transactions.ts'
 import type { MemoryServer } from '../../world/memory-server.ts'
-
-const [z11, z12, z13] = [1, 2, 3].map((counter) => makeZxid(1, counter))
 
 /** Servers whose logs end with these transactions; a server that has 1:2 knows the proposed membership. */
 function ensembleOf(

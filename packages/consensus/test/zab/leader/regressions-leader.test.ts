@@ -3,15 +3,23 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeZxid, PacketType } from '@quorate/protocol'
 import { follow, RoleFixture } from '../role-fixture.ts'
-import { inEpoch1, txnOf } from '../../world/transactions.ts'
+import {
+  diskAt11,
+  inEpoch1,
+  txnOf,
+  z11,
+  z12,
+  z13,
+  z14,
+  z15,
+  z20,
+} from '../../world/transactions.ts'
 
-const [z11, z12, z13, z14, z15] = [1, 2, 3, 4, 5].map((counter) => makeZxid(1, counter))
-const z20 = makeZxid(2, 0)
 const packetsFrom = (first: string, packets: readonly string[]): readonly string[] =>
   packets.slice(packets.findIndex((packet) => packet.startsWith(first)))
 
 test('ZOOKEEPER-335, 1081: a leader announces its epoch only after storing it', () => {
-  const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
   const peer = fixture.connect(leader)
   peer.send(
@@ -98,10 +106,8 @@ test('ZOOKEEPER-3531, 3575: a learner that reads nothing delays no other server'
   const stuck = fixture.connect(leader)
   stuck.queuedBytes = 10_000_000
   stuck.send(PacketType.followerInfo, 0, new Uint8Array([0, 0, 0, 0, 0, 0, 0, 2, 0, 1, 0, 0]))
-  fixture.endTurn()
   fixture.completeAll()
   stuck.send(PacketType.ackEpoch, 0, Uint8Array.of(0, 0, 0, 0))
-  fixture.endTurn()
   fixture.completeAll()
   const other = follow(fixture, leader, { id: 3, lastZxid: z11, epoch: 1 })
   other.send(PacketType.ack, z20)
@@ -112,7 +118,7 @@ test('ZOOKEEPER-3531, 3575: a learner that reads nothing delays no other server'
 })
 
 test('ZOOKEEPER-4685: NEWLEADER is followed by its ACK, or the connection ends', () => {
-  const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
   const peer = follow(fixture, leader, { id: 2, lastZxid: z11, epoch: 1 })
   peer.send(PacketType.ping, 0)
@@ -121,12 +127,11 @@ test('ZOOKEEPER-4685: NEWLEADER is followed by its ACK, or the connection ends',
 
 test('ZOOKEEPER-4685: an Apache follower that acknowledges proposals before NEWLEADER is kept, and not yet in sync', () => {
   // Its log thread overtakes. The connection was closed for it, and under load no follower came in.
-  const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
   const peer = follow(fixture, leader, { id: 2, lastZxid: z11, epoch: 1 })
   peer.send(PacketType.ack, z11)
   fixture.completeAll()
-  fixture.endTurn()
   assert.equal(peer.isClosed, false)
   assert.equal(fixture.isServing, false)
   peer.send(PacketType.ack, z20)
@@ -136,7 +141,7 @@ test('ZOOKEEPER-4685: an Apache follower that acknowledges proposals before NEWL
 
 test('ZOOKEEPER-4394: an Apache follower gets uncommitted proposals after NEWLEADER', () => {
   // There it forgot proposals that had come before, and broke down at the first COMMIT, each time it came.
-  const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.lead()
   follow(fixture, leader, { id: 2, lastZxid: z11, epoch: 1 }).send(PacketType.ack, z20)
   fixture.endTurn()
@@ -146,12 +151,7 @@ test('ZOOKEEPER-4394: an Apache follower gets uncommitted proposals after NEWLEA
     [undefined, ['DIFF 1:1', 'NEWLEADER 2:0', `PROPOSAL 2:1 t${z21}`]],
     [0, ['DIFF 1:1', `PROPOSAL 2:1 t${z21}`, 'NEWLEADER 2:0']],
   ] as const) {
-    const learner = { id: 3, lastZxid: z11, epoch: 1 }
-    const peer = follow(
-      fixture,
-      leader,
-      capabilities === undefined ? learner : { ...learner, capabilities },
-    )
+    const peer = follow(fixture, leader, { id: 3, lastZxid: z11, epoch: 1, capabilities })
     assert.deepEqual(
       packetsFrom('DIFF', peer.packets).map((packet) => packet.replace(/ version.*/, '')),
       expected,

@@ -5,6 +5,8 @@ import { makeZxid, type Zxid } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { ProposalWindow } from '../../../src/parts/proposal-window.ts'
 import { planSync, type SyncPlan, type SyncSituation } from '../../../src/zab/leader/sync-plan.ts'
+import { z13, z14, z20, z21, z30 } from '../../world/transactions.ts'
+import { zxidsIn } from '../../transcripts/transcript.ts'
 
 function proposalsOf(zxids: readonly Zxid[]): readonly Proposal[] {
   return zxids.map((zxid) => ({ zxid, bytes: new Uint8Array(0) }))
@@ -31,20 +33,6 @@ function planOf(
     ...more,
   })
 }
-
-/** `1:1-1:3 2:1` */
-function zxidsIn(text: string): readonly Zxid[] {
-  return text.split(' ').flatMap((range) => {
-    const [first, last] = range.split('-').map((zxid) => {
-      const [epoch, counter] = zxid.split(':').map(Number)
-      return makeZxid(epoch, counter)
-    })
-    return Array.from({ length: (last ?? first) - first + 1 }, (_, i) => first + i)
-  })
-}
-
-const [z13, z14, z20, z30] = zxidsIn('1:3-1:4 2:0 3:0')
-const z21 = makeZxid(2, 1)
 
 test('a learner that does not check the truncation point, and is ahead by an epoch, gets a snapshot', () => {
   const window = windowOf(zxidsIn('1:1-1:4'), 4)

@@ -1,29 +1,17 @@
 /** A snapshot that arrives faster than the learner's disk takes it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteWriter, makeZxid, PacketType } from '@quorate/protocol'
-import { acceptEpoch, RoleFixture } from '../role-fixture.ts'
-import { txnOf } from '../../world/transactions.ts'
-
-const txn = txnOf(makeZxid(1, 1))
-const epochZxid = makeZxid(2, 0)
-
-function snapshotStream(): Uint8Array {
-  const writer = new JuteWriter(64)
-  writer.writeInt(1)
-  writer.writeLong(txn.zxid)
-  writer.writeBuffer(txn.bytes)
-  writer.writeString('BenWasHere')
-  return writer.copy()
-}
+import { PacketType } from '@quorate/protocol'
+import { acceptEpoch, RoleFixture, snapshotOf } from '../role-fixture.ts'
+import { txnOf, z11, z20 } from '../../world/transactions.ts'
 
 test('a learner reads no more of a SNAP while megabytes wait for its disk, and then continues', () => {
   const fixture = new RoleFixture()
   const leader = fixture.learn()
-  acceptEpoch(fixture, leader, epochZxid)
-  leader.send(PacketType.snap, txn.zxid)
+  acceptEpoch(fixture, leader, z20)
+  leader.send(PacketType.snap, z11)
   const receiver = fixture.history.receiver!
-  const stream = snapshotStream()
+  const stream = snapshotOf([z11])
 
   receiver.queuedBytes = 4 * 1_048_576
   leader.sendRaw(stream.subarray(0, 8))
@@ -46,10 +34,9 @@ test('a learner reads no more of a SNAP while megabytes wait for its disk, and t
   receiver.queuedBytes = 0
   receiver.onDrained!()
   assert.deepEqual(fixture.completeAll(), ['installs the state at 1:1'])
-  assert.deepEqual(fixture.history.applied, [txn])
+  assert.deepEqual(fixture.history.applied, [txnOf(z11)])
 
-  leader.send(PacketType.newLeader, epochZxid)
-  fixture.endTurn()
+  leader.send(PacketType.newLeader, z20)
   fixture.completeAll()
   leader.send(PacketType.upToDate, -1)
   fixture.endTurn()

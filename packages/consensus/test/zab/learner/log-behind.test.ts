@@ -1,7 +1,7 @@
 /** Servers whose own disk is far behind what the others have committed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { makeZxid, PacketType } from '@quorate/protocol'
+import { PacketType } from '@quorate/protocol'
 import {
   acceptEpoch,
   follow,
@@ -9,42 +9,35 @@ import {
   type ScriptedPeer,
   serveLearner,
 } from '../role-fixture.ts'
-import { inEpoch1, textTransaction, txnOf } from '../../world/transactions.ts'
+import { diskAt11, textTransaction, txnOf, z11, z20 } from '../../world/transactions.ts'
 
-const lastZxid = makeZxid(1, 1)
-const epochZxid = makeZxid(2, 0)
-const disk = { ...inEpoch1, log: [txnOf(lastZxid)] }
 const megabyte = 'x'.repeat(1_000_000)
 
 function observer(): { readonly fixture: RoleFixture; readonly leader: ScriptedPeer } {
-  const fixture = new RoleFixture({ disk, options: { learnerQueueBytesMax: 12_000_000 } })
+  const fixture = new RoleFixture({ disk: diskAt11, options: { learnerQueueBytesMax: 12_000_000 } })
   const leader = fixture.learn(true)
-  acceptEpoch(fixture, leader, epochZxid)
+  acceptEpoch(fixture, leader, z20)
   return { fixture, leader }
 }
 
 function inform(fixture: RoleFixture, leader: ScriptedPeer, counter: number): void {
-  leader.send(
-    PacketType.inform,
-    epochZxid + counter,
-    textTransaction(epochZxid + counter, megabyte),
-  )
+  leader.send(PacketType.inform, z20 + counter, textTransaction(z20 + counter, megabyte))
   fixture.endTurn()
 }
 
 test('a learner that catches up takes no more while megabytes wait for its disk', () => {
   const { fixture, leader } = observer()
-  leader.send(PacketType.diff, lastZxid)
+  leader.send(PacketType.diff, z11)
   for (let counter = 1; counter <= 30; counter++) inform(fixture, leader, counter)
-  assert.equal(fixture.history.lastZxid, epochZxid + 9)
+  assert.equal(fixture.history.lastZxid, z20 + 9)
   fixture.completeAll()
-  assert.equal(fixture.history.durableZxid, epochZxid + 30)
+  assert.equal(fixture.history.durableZxid, z20 + 30)
   assert.equal(fixture.history.applied.length, 31)
 })
 
 test('an observer serves while its disk keeps up, and leaves when too much waits for it', () => {
   const { fixture, leader } = observer()
-  serveLearner(fixture, leader, { lastZxid, epochZxid })
+  serveLearner(fixture, leader)
   for (let counter = 1; counter <= 31; counter++) {
     inform(fixture, leader, counter)
     if (counter <= 20) fixture.completeAll()
@@ -55,10 +48,10 @@ test('an observer serves while its disk keeps up, and leaves when too much waits
 })
 
 test('a leader begins no DIFF from a log that ends before its window begins', () => {
-  const fixture = new RoleFixture({ disk, options: { commitLogCount: 1 } })
+  const fixture = new RoleFixture({ disk: diskAt11, options: { commitLogCount: 1 } })
   const leader = fixture.lead()
-  const followers = [2, 3].map((id) => follow(fixture, leader, { id, lastZxid, epoch: 1 }))
-  for (const peer of followers) peer.send(PacketType.ack, epochZxid)
+  const followers = [2, 3].map((id) => follow(fixture, leader, { id, lastZxid: z11, epoch: 1 }))
+  for (const peer of followers) peer.send(PacketType.ack, z20)
   for (let count = 0; count < 5; count++) {
     const zxid = fixture.term!.nextZxid()
     fixture.term!.submit(txnOf(zxid))
@@ -68,6 +61,6 @@ test('a leader begins no DIFF from a log that ends before its window begins', ()
   assert.equal(fixture.delivered.length, 5)
   // Its sync never ends.
   fixture.operations.length = 0
-  const { packets, isClosed } = follow(fixture, leader, { id: 3, lastZxid, epoch: 1 })
+  const { packets, isClosed } = follow(fixture, leader, { id: 3, lastZxid: z11, epoch: 1 })
   assert.deepEqual([packets[1], isClosed], ['SNAP 2:5', false])
 })

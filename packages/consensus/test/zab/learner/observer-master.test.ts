@@ -6,7 +6,6 @@ import {
   encodeAckEpoch,
   encodeLearnerInfo,
   JuteWriter,
-  makeZxid,
   OpCode,
   PacketType,
   PeerCapability,
@@ -16,29 +15,19 @@ import {
   writeRequestPacket,
   type Zxid,
 } from '@quorate/protocol'
-import { acceptEpoch, RoleFixture, type ScriptedPeer, serveLearner } from '../role-fixture.ts'
+import {
+  acceptEpoch,
+  RoleFixture,
+  type ScriptedPeer,
+  serveLearner,
+  servingLearner,
+} from '../role-fixture.ts'
 import { MemoryEnsemble } from '../../world/memory-ensemble.ts'
 import { membershipOf } from '../../world/memberships.ts'
-import { inEpoch1, txnOf } from '../../world/transactions.ts'
+import { diskAt11, inEpoch1, txnOf, z11, z20, z21, z30, z31 } from '../../world/transactions.ts'
 
 const options = { hasObserverMasters: true }
-const [z11, z20, z21, z30, z31] = [
-  makeZxid(1, 1),
-  makeZxid(2, 0),
-  makeZxid(2, 1),
-  makeZxid(3, 0),
-  makeZxid(3, 1),
-]
-
-/** A follower with 1:1 that serves in epoch 2. */
-function followerInSync(): { fixture: RoleFixture; leader: ScriptedPeer } {
-  const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] }, options })
-  const leader = fixture.learn()
-  acceptEpoch(fixture, leader, z20)
-  serveLearner(fixture, leader, { lastZxid: z11, epochZxid: z20 })
-  leader.packets.length = 0
-  return { fixture, leader }
-}
+const observerOptions = { ...options, serverId: 4 }
 
 function introduce(
   fixture: RoleFixture,
@@ -66,7 +55,7 @@ function observerInSync(fixture: RoleFixture, serverId = 4, capabilities?: numbe
 }
 
 test('an observer is brought to the follower’s own history, and served at once', () => {
-  const { fixture } = followerInSync()
+  const { fixture } = servingLearner(undefined, options)
   const observer = introduce(fixture, PacketType.observerInfo, z11)
   observer.send(PacketType.ack, z20)
   fixture.endTurn()
@@ -79,10 +68,9 @@ test('an observer is brought to the follower’s own history, and served at once
 })
 
 test('an observer hears of what is committed only', () => {
-  const { fixture, leader } = followerInSync()
+  const { fixture, leader } = servingLearner(undefined, options)
   const observer = observerInSync(fixture)
-  leader.send(PacketType.proposal, z21, txnOf(z21).bytes)
-  fixture.endTurn()
+  leader.propose(z21)
   fixture.completeAll()
   assert.deepEqual(observer.packets, [])
   leader.send(PacketType.commit, z21)
@@ -92,19 +80,19 @@ test('an observer hears of what is committed only', () => {
 })
 
 test('only observers are served', () => {
-  const { fixture } = followerInSync()
+  const { fixture } = servingLearner(undefined, options)
   const voter = introduce(fixture, PacketType.followerInfo, z11, 2)
   assert.ok(voter.isClosed)
   assert.deepEqual(voter.packets, [])
 })
 
 test('an observer whose history is of a later epoch is disconnected, because there is another leader', () => {
-  const { fixture } = followerInSync()
+  const { fixture } = servingLearner(undefined, options)
   assert.ok(introduce(fixture, PacketType.observerInfo, z31).isClosed)
 })
 
 test('an answer for an observer that has left goes to no other server', () => {
-  const { fixture, leader } = followerInSync()
+  const { fixture, leader } = servingLearner(undefined, options)
   const [gone, there] = [observerInSync(fixture, 4), observerInSync(fixture, 5)]
   const writer = new JuteWriter(64)
   const body = new Uint8Array(0)
@@ -129,7 +117,7 @@ test('a Quorate observer learns that a session has moved before the substituted 
     [PeerCapability.fencesMoves, ['SESSIONMOVED session 7']],
     [undefined, []],
   ] as const) {
-    const { fixture, leader } = followerInSync()
+    const { fixture, leader } = servingLearner(undefined, options)
     const [old, now] = [observerInSync(fixture, 4, capabilities), observerInSync(fixture, 5)]
     const session = 7n as SessionId
     now.send(PacketType.revalidate, -1, encode(revalidationRequest, { session, timeoutMs: 1_000 }))
@@ -145,18 +133,18 @@ test('a Quorate observer learns that a session has moved before the substituted 
 })
 
 test('an observer tells its replica that a session has moved', () => {
-  const disk = { ...inEpoch1, log: [txnOf(z11)] }
-  const fixture = new RoleFixture({ disk, options: { ...options, serverId: 4 } })
-  const master = fixture.learn(true)
-  acceptEpoch(fixture, master, z20, PeerCapability.fencesMoves)
-  serveLearner(fixture, master, { lastZxid: z11, epochZxid: z20 })
+  const { fixture, leader: master } = servingLearner(
+    PeerCapability.fencesMoves,
+    observerOptions,
+    true,
+  )
   master.send(PacketType.sessionMoved, -1, encode(sessionId, 7n as SessionId))
   assert.deepEqual(fixture.moved, [7n])
   assert.equal(fixture.end, undefined)
 })
 
 test('an observer tries the next master when one rejects it, and finally the leader', () => {
-  const fixture = new RoleFixture({ disk: inEpoch1, options: { ...options, serverId: 4 } })
+  const fixture = new RoleFixture({ disk: inEpoch1, options: observerOptions })
   fixture.learn(true)
   for (let count = 0; count < 16; count++) {
     fixture.peers.at(-1)!.listener?.closed('closed by the peer')
@@ -167,7 +155,7 @@ test('an observer tries the next master when one rejects it, and finally the lea
 })
 
 test('a master that keeps an observer waiting until its leader is lost is followed by the leader, which may need it', () => {
-  const fixture = new RoleFixture({ disk: inEpoch1, options: { ...options, serverId: 4 } })
+  const fixture = new RoleFixture({ disk: inEpoch1, options: observerOptions })
   const master = fixture.learn(true)
   fixture.run(1_000)
   master.listener?.closed('closed by the peer')
@@ -177,8 +165,8 @@ test('a master that keeps an observer waiting until its leader is lost is follow
 
 /** An observer with the id 4 that its leader serves in epoch 2, as none of the masters 1 and 2 answered. */
 function observerAtLeader(): { fixture: RoleFixture; leader: ScriptedPeer } {
-  const disk = { ...inEpoch1, log: [txnOf(z11)] }
-  const fixture = new RoleFixture({ disk, options: { ...options, serverId: 4 } })
+  const disk = diskAt11
+  const fixture = new RoleFixture({ disk, options: observerOptions })
   fixture.learn(true)
   for (let count = 0; count < 15; count++) {
     fixture.peers.at(-1)!.listener?.closed('closed by the peer')
@@ -186,8 +174,7 @@ function observerAtLeader(): { fixture: RoleFixture; leader: ScriptedPeer } {
   }
   const leader = fixture.peers.at(-1)!
   acceptEpoch(fixture, leader, z20)
-  serveLearner(fixture, leader, { lastZxid: z11, epochZxid: z20 })
-  assert.ok(fixture.isServing)
+  serveLearner(fixture, leader)
   fixture.dialled.length = 0
   return { fixture, leader }
 }
@@ -204,16 +191,12 @@ function untilDialled(fixture: RoleFixture, leader: ScriptedPeer): number {
 
 test('an observer knows whether writes of sessions that have moved are kept back', () => {
   assert.equal(observerAtLeader().fixture.learnerTerm?.fencesMoves, true)
-  for (const [capabilities, isSo] of [
+  for (const [capabilities, expected] of [
     [undefined, false],
     [PeerCapability.fencesMoves, true],
   ] as const) {
-    const disk = { ...inEpoch1, log: [txnOf(z11)] }
-    const fixture = new RoleFixture({ disk, options: { ...options, serverId: 4 } })
-    const master = fixture.learn(true)
-    acceptEpoch(fixture, master, z20, capabilities)
-    serveLearner(fixture, master, { lastZxid: z11, epochZxid: z20 })
-    assert.equal(fixture.learnerTerm?.fencesMoves, isSo)
+    const { fixture } = servingLearner(capabilities, observerOptions, true)
+    assert.equal(fixture.learnerTerm?.fencesMoves, expected)
   }
 })
 
@@ -251,7 +234,7 @@ test('it stays with its leader while no master serves it, or only one that follo
 
 test('an observer leaves a master whose epoch is behind what it has accepted', () => {
   const disk = { currentEpoch: 2, acceptedEpoch: 3, log: [txnOf(z11)] }
-  const fixture = new RoleFixture({ disk, options: { ...options, serverId: 4 } })
+  const fixture = new RoleFixture({ disk, options: observerOptions })
   const master = fixture.learn(true)
   master.send(PacketType.leaderInfo, z20, Uint8Array.of(0, 1, 0, 0))
   fixture.run(10)
@@ -262,7 +245,7 @@ test('an observer leaves a master whose epoch is behind what it has accepted', (
 
 test('the leader itself may be of such an epoch: an accepted epoch binds votes, and an observer has none', () => {
   const disk = { currentEpoch: 2, acceptedEpoch: 3, log: [txnOf(z11)] }
-  const fixture = new RoleFixture({ voters: [3], disk, options: { ...options, serverId: 4 } })
+  const fixture = new RoleFixture({ voters: [3], disk, options: observerOptions })
   const leader = fixture.learn(true)
   leader.send(PacketType.leaderInfo, z20, Uint8Array.of(0, 1, 0, 0))
   fixture.endTurn()
@@ -271,7 +254,7 @@ test('the leader itself may be of such an epoch: an accepted epoch binds votes, 
 })
 
 test('a follower that loses its leader disconnects its observers', () => {
-  const { fixture, leader } = followerInSync()
+  const { fixture, leader } = servingLearner(undefined, options)
   const observer = observerInSync(fixture)
   leader.listener?.closed('broken')
   assert.equal(fixture.end?.code, 'LEADER_LOST')
@@ -279,7 +262,7 @@ test('a follower that loses its leader disconnects its observers', () => {
 })
 
 test('a silent observer is dismissed after syncLimit', () => {
-  const { fixture, leader } = followerInSync()
+  const { fixture, leader } = servingLearner(undefined, options)
   const observer = observerInSync(fixture)
   for (let count = 0; count < 11; count++) {
     leader.send(PacketType.ping, z30)

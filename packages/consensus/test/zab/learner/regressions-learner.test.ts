@@ -1,18 +1,23 @@
 /** What went wrong in learners of Apache ZooKeeper, by the number of the issue, and why it can't here. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { JuteError, JuteWriter, makeZxid, PacketType, utf8Encode } from '@quorate/protocol'
-import { acceptEpoch, RoleFixture } from '../role-fixture.ts'
-import { inEpoch1, txnOf } from '../../world/transactions.ts'
-
-const [z11, z12, z13, z14] = [1, 2, 3, 4].map((counter) => makeZxid(1, counter))
-const [z20, z21, z22] = [0, 1, 2].map((counter) => makeZxid(2, counter))
+import { JuteError, makeZxid, PacketType, utf8Encode } from '@quorate/protocol'
+import { acceptEpoch, RoleFixture, snapshotOf } from '../role-fixture.ts'
+import {
+  diskAt11,
+  inEpoch1,
+  txnOf,
+  z11,
+  z12,
+  z13,
+  z14,
+  z20,
+  z21,
+  z22,
+} from '../../world/transactions.ts'
 
 /** A learner that has 1:1, and has accepted epoch 2. */
-function learnerOf(
-  zxids: readonly number[] = [z11],
-  isObserver = false,
-): { fixture: RoleFixture; leader: ReturnType<RoleFixture['learn']> } {
+function learnerOf(zxids: readonly number[] = [z11], isObserver = false) {
   const fixture = new RoleFixture({ disk: { ...inEpoch1, log: zxids.map(txnOf) } })
   const leader = fixture.learn(isObserver)
   acceptEpoch(fixture, leader, z20)
@@ -20,28 +25,9 @@ function learnerOf(
   return { fixture, leader }
 }
 
-function propose(
-  leader: { send(type: number, zxid: number, data: Uint8Array): void },
-  zxid: number,
-): void {
-  leader.send(PacketType.proposal, zxid, txnOf(zxid).bytes)
-}
-
-/** A state of these transactions, as the snapshot of a history in memory is. */
-function stateOf(zxids: readonly number[]): Uint8Array {
-  const writer = new JuteWriter(64)
-  writer.writeInt(zxids.length)
-  for (const zxid of zxids) {
-    writer.writeLong(zxid)
-    writer.writeBuffer(txnOf(zxid).bytes)
-  }
-  writer.writeString('BenWasHere')
-  return writer.copy()
-}
-
 test('ZOOKEEPER-335, 1081: an epoch is on disk as accepted before the leader hears of it', () => {
   // Two leaders used one epoch, as a follower had forgotten that it had accepted it.
-  const fixture = new RoleFixture({ disk: { ...inEpoch1, log: [txnOf(z11)] } })
+  const fixture = new RoleFixture({ disk: diskAt11 })
   const leader = fixture.learn()
   leader.send(PacketType.leaderInfo, z20, Uint8Array.of(0, 1, 0, 0))
   fixture.endTurn()
@@ -86,32 +72,26 @@ test('ZOOKEEPER-1551: an observer keeps what it receives between its snapshot an
   // INFORM was ignored until the observer served, and its state lacked those transactions for ever.
   const { fixture, leader } = learnerOf([z11], true)
   leader.send(PacketType.snap, z12)
-  leader.sendRaw(stateOf([z11, z12]))
+  leader.sendRaw(snapshotOf([z11, z12]))
   fixture.completeAll()
   leader.send(PacketType.inform, z13, txnOf(z13).bytes)
   leader.send(PacketType.newLeader, z20)
-  fixture.endTurn()
   fixture.completeAll()
   leader.send(PacketType.inform, z21, txnOf(z21).bytes)
   leader.send(PacketType.upToDate, -1)
   fixture.endTurn()
   assert.ok(fixture.isServing)
-  assert.deepEqual(
-    fixture.history.applied.map(({ zxid }) => zxid),
-    [z11, z12, z13, z21],
-  )
+  assert.deepEqual(fixture.history.appliedZxids, [z11, z12, z13, z21])
 })
 
 test('ZOOKEEPER-3104: a learner that got a snapshot has the later transactions on disk before it acknowledges', () => {
   // NEWLEADER came before the queued transactions, which were not on the follower's disk when it acknowledged.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.snap, z12)
-  leader.sendRaw(stateOf([z11, z12]))
+  leader.sendRaw(snapshotOf([z11, z12]))
   fixture.completeAll()
-  propose(leader, z13)
-  leader.send(PacketType.commit, z13)
+  leader.sendCommitted(z13)
   leader.send(PacketType.newLeader, z20)
-  fixture.endTurn()
   assert.deepEqual(fixture.completeAll(), ['syncs the log to 1:3', 'writes currentEpoch 2'])
   assert.deepEqual(leader.packets, ['ACK 2:0'])
   fixture.history.crash()
@@ -123,10 +103,7 @@ test('ZOOKEEPER-3023, 3911, 4643, 4646, 4785: history, then currentEpoch, then t
   // or a server with a late epoch and a short history had them truncated everywhere.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z13)
-  for (const zxid of [z12, z13]) {
-    propose(leader, zxid)
-    leader.send(PacketType.commit, zxid)
-  }
+  for (const zxid of [z12, z13]) leader.sendCommitted(zxid)
   leader.send(PacketType.newLeader, z20)
   fixture.endTurn()
   assert.equal(fixture.complete(), 'syncs the log to 1:3')
@@ -141,13 +118,11 @@ test('ZOOKEEPER-4685: no proposal is acknowledged before NEWLEADER is', () => {
   // The log's thread overtook the other one, and the leader closed the connection at an ACK that it did not expect.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z11)
-  propose(leader, z21)
-  fixture.endTurn()
+  leader.propose(z21)
   fixture.completeAll()
   assert.equal(fixture.history.durableZxid, z21)
   assert.deepEqual(leader.packets, [])
   leader.send(PacketType.newLeader, z20)
-  fixture.endTurn()
   fixture.completeAll()
   assert.deepEqual(leader.packets, ['ACK 2:0', 'ACK 2:1'])
 })
@@ -156,13 +131,11 @@ test('ZOOKEEPER-4394: a COMMIT between the ACK of NEWLEADER and UPTODATE finds i
   // Its proposal had left the queue: a null pointer, and the synchronisation restarted for ever.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z11)
-  propose(leader, z21)
+  leader.propose(z21)
   leader.send(PacketType.newLeader, z20)
-  fixture.endTurn()
   fixture.completeAll()
   leader.send(PacketType.commit, z21)
-  propose(leader, z22)
-  leader.send(PacketType.commit, z22)
+  leader.sendCommitted(z22)
   leader.send(PacketType.upToDate, -1)
   fixture.endTurn()
   assert.equal(fixture.end, undefined)
@@ -180,14 +153,14 @@ test('ZOOKEEPER-4925: a proposal that leaves out another ends the connection, an
   for (const [last, zxid] of gaps) {
     const { fixture, leader } = learnerOf([last])
     leader.send(PacketType.diff, last)
-    propose(leader, zxid)
+    leader.propose(zxid)
     assert.ok(leader.isClosed)
     assert.equal(fixture.history.lastZxid, last)
     const again = fixture.peers.at(-1)!
     acceptEpoch(fixture, again, z20)
     assert.equal(again.packets.at(-1), 'ACKEPOCH epoch -1')
     again.send(PacketType.diff, last)
-    propose(again, zxid)
+    again.propose(zxid)
     assert.equal(fixture.end?.code, 'PROPOSAL_GAP')
     assert.equal(fixture.history.lastZxid, last)
   }
@@ -196,10 +169,7 @@ test('ZOOKEEPER-4925: a proposal that leaves out another ends the connection, an
 test('ZOOKEEPER-4925: what was applied during the synchronisation is in the window that others are served from', () => {
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z13)
-  for (const zxid of [z12, z13]) {
-    propose(leader, zxid)
-    leader.send(PacketType.commit, zxid)
-  }
+  for (const zxid of [z12, z13]) leader.sendCommitted(zxid)
   assert.deepEqual(
     fixture.window.deliveredAfter(z11).map(({ zxid }) => zxid),
     [z12, z13],
@@ -210,13 +180,10 @@ test('a COMMIT of what was not proposed next ends the connection', () => {
   for (const zxid of [z13, makeZxid(2, 9)]) {
     const { fixture, leader } = learnerOf()
     leader.send(PacketType.diff, z13)
-    propose(leader, z12)
+    leader.propose(z12)
     leader.send(PacketType.commit, zxid)
     assert.equal(fixture.end?.code, 'COMMIT_OUT_OF_ORDER')
-    assert.deepEqual(
-      fixture.history.applied.map((it) => it.zxid),
-      [z11],
-    )
+    assert.deepEqual(fixture.history.appliedZxids, [z11])
   }
 })
 
@@ -235,41 +202,33 @@ test('ZOOKEEPER-1549: a learner that cannot truncate asks for a snapshot', () =>
   acceptEpoch(fixture, second, z20)
   assert.equal(second.packets.at(-1), 'ACKEPOCH epoch -1')
   second.send(PacketType.snap, z12)
-  second.sendRaw(stateOf([z11, z12]))
+  second.sendRaw(snapshotOf([z11, z12]))
   fixture.completeAll()
   second.send(PacketType.newLeader, z20)
-  fixture.endTurn()
   fixture.completeAll()
   assert.equal(second.packets.at(-1), 'ACK 2:0')
-  assert.deepEqual(
-    fixture.history.applied.map(({ zxid }) => zxid),
-    [z11, z12],
-  )
+  assert.deepEqual(fixture.history.appliedZxids, [z11, z12])
 })
 
 test('ZOOKEEPER-3642: a snapshot that breaks off changes nothing', () => {
   // The half of a tree stayed in memory, and the next synchronisation was a DIFF on top of it.
   const { fixture, leader } = learnerOf([z11, z12])
   leader.send(PacketType.snap, z14)
-  const state = stateOf([z13, z14])
+  const state = snapshotOf([z13, z14])
   leader.sendRaw(state.subarray(0, state.length - 3))
   leader.listener?.closed('broken')
   assert.equal(fixture.end?.code, 'LEADER_LOST')
   assert.deepEqual(fixture.operations, [])
   assert.equal(fixture.history.lastZxid, z12)
   assert.equal(fixture.window.lastZxid, z12)
-  assert.deepEqual(
-    fixture.history.applied.map(({ zxid }) => zxid),
-    [z11, z12],
-  )
+  assert.deepEqual(fixture.history.appliedZxids, [z11, z12])
 })
 
 test('ZOOKEEPER-5094: after an interrupted truncation, memory and log hold the same transactions', () => {
   // Memory had transactions after the truncation point that neither log nor snapshot had; the next synchronisation skipped them.
   const { fixture, leader } = learnerOf([z11, z12, z13])
   leader.send(PacketType.trunc, z11)
-  propose(leader, z21)
-  leader.send(PacketType.commit, z21)
+  leader.sendCommitted(z21)
   fixture.endTurn()
   assert.equal(fixture.history.lastZxid, z13)
   assert.equal(fixture.complete(), 'cuts the log behind 1:1')
@@ -294,10 +253,8 @@ test('ZOOKEEPER-1465, 2678: a DIFF is logged, and no snapshot is written', () =>
   // Learners wrote a snapshot at every synchronisation, which took longer than initLimit on large data.
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z12)
-  propose(leader, z12)
-  leader.send(PacketType.commit, z12)
+  leader.sendCommitted(z12)
   leader.send(PacketType.newLeader, z20)
-  fixture.endTurn()
   assert.deepEqual(fixture.completeAll(), ['syncs the log to 1:2', 'writes currentEpoch 2'])
 })
 
@@ -317,9 +274,8 @@ test('ZOOKEEPER-3575, 4074: a learner continues and then leaves a leader that re
   const { fixture, leader } = learnerOf()
   leader.queuedBytes = 10_000_000
   leader.send(PacketType.diff, z12)
-  propose(leader, z12)
+  leader.propose(z12)
   leader.send(PacketType.newLeader, z20)
-  fixture.endTurn()
   assert.deepEqual(fixture.completeAll(), ['syncs the log to 1:2', 'writes currentEpoch 2'])
   fixture.run(10_000)
   assert.equal(fixture.end?.code, 'LEADER_SILENT')
@@ -328,7 +284,7 @@ test('ZOOKEEPER-3575, 4074: a learner continues and then leaves a leader that re
 test('a leader that is silent is left, but not while this server’s own disk works', () => {
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z12)
-  propose(leader, z12)
+  leader.propose(z12)
   leader.send(PacketType.newLeader, z20)
   fixture.endTurn()
   fixture.run(10_000)
@@ -341,7 +297,7 @@ test('a leader that is silent is left, but not while this server’s own disk wo
 test('a committed transaction that can’t be applied ends the server, and is not taken for a broken connection', () => {
   const { fixture, leader } = learnerOf()
   leader.send(PacketType.diff, z11)
-  propose(leader, z12)
+  leader.propose(z12)
   fixture.history.apply = () => {
     throw new JuteError('JUTE_UNKNOWN_TYPE', 'a transaction of a later version')
   }
@@ -372,7 +328,6 @@ test('a leader that sends NEWLEADER without a membership is one of before 3.5', 
     const { fixture, leader } = learnerOf([z11])
     leader.send(PacketType.diff, z11)
     leader.send(PacketType.newLeader, z20, data)
-    fixture.endTurn()
     fixture.completeAll()
     leader.send(PacketType.upToDate, -1)
     fixture.endTurn()

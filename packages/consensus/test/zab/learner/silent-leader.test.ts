@@ -1,32 +1,15 @@
 /** How soon a learner gives up a leader that has gone silent, and how soon a leader steps down when no follower answers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encodeLeaderInfo, makeZxid, PacketType, PeerCapability } from '@quorate/protocol'
-import { follow, RoleFixture, serveLearner } from '../role-fixture.ts'
-import { inEpoch1, txnOf } from '../../world/transactions.ts'
+import { PacketType, PeerCapability } from '@quorate/protocol'
+import { follow, RoleFixture, servingLearner } from '../role-fixture.ts'
+import { diskAt11, z11, z20 } from '../../world/transactions.ts'
 
-const z11 = makeZxid(1, 1)
-const z20 = makeZxid(2, 0)
 const tickMs = 200
 const syncTicks = 5
 
-/** A follower that serves under a leader with these capabilities. */
-function serving(
-  capabilities: number | undefined,
-  silentLeaderLimit: number,
-): { fixture: RoleFixture; leader: ReturnType<RoleFixture['learn']> } {
-  const fixture = new RoleFixture({
-    disk: { ...inEpoch1, log: [txnOf(z11)] },
-    options: { syncLimit: syncTicks, silentLeaderLimit },
-  })
-  const leader = fixture.learn()
-  const info = encodeLeaderInfo({ protocolVersion: 0x10000, capabilities })
-  leader.send(PacketType.leaderInfo, z20, info)
-  fixture.endTurn()
-  fixture.completeAll()
-  serveLearner(fixture, leader, { lastZxid: z11, epochZxid: z20 })
-  assert.ok(fixture.isServing)
-  return { fixture, leader }
+function serving(capabilities: number | undefined, silentLeaderLimit: number) {
+  return servingLearner(capabilities, { syncLimit: syncTicks, silentLeaderLimit })
 }
 
 function msUntilLeft(fixture: RoleFixture): number {
@@ -96,10 +79,7 @@ test('any other leader is given syncLimit, and so is this one where that is aske
 
 for (const offsetMs of [0, 7, tickMs / 2 + 7])
   test(`a leader that is partitioned ${offsetMs} ms after a tick stops serving when syncLimit is over`, () => {
-    const fixture = new RoleFixture({
-      disk: { ...inEpoch1, log: [txnOf(z11)] },
-      options: { syncLimit: syncTicks },
-    })
+    const fixture = new RoleFixture({ disk: diskAt11, options: { syncLimit: syncTicks } })
     const leader = fixture.lead()
     const peer = follow(fixture, leader, { id: 2, lastZxid: z11, epoch: 1 })
     peer.send(PacketType.ack, z20)
