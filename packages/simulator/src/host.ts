@@ -60,6 +60,11 @@ export class Host implements Gate {
     return this.#isUp
   }
 
+  /** The host that owns the sockets. It differs only for a thread. */
+  get process(): Host {
+    return this
+  }
+
   get isPaused(): boolean {
     return this.#isPaused
   }

@@ -77,7 +77,7 @@ export async function runRequest(request: RunRequest, trace?: LineSink): Promise
   const simulate =
     request.crashesSteps === true
       ? (await import('./partitions/step-crash-run.ts')).simulateStepCrash
-      : (await import('./partitions/partition-run.ts')).simulatePartitions
+      : (await import('./partitions/partitioned-fleet.ts')).simulatePartitions
   return simulate({ ...simulationDefaults, ...options, seed: request.seed })
 }
 

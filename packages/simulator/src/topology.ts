@@ -22,19 +22,21 @@ const voterCounts = [1, 3, 3, 3, 3, 5]
 const observerCounts = [0, 0, 1, 1, 2]
 const spareCounts = [0, 0, 1, 1, 2]
 
-export function drawTopology(random: Prng, wish: TopologyOptions): Topology {
+export function drawTopology(random: Prng, options: TopologyOptions): Topology {
   const drawn = {
     voterCount: random.pick(voterCounts),
     observerCount: random.pick(observerCounts),
     spareCount: random.pick(spareCounts),
   }
-  if (wish.isStandalone === true)
-    return { isStandalone: true, voterCount: 1, observerCount: 0, spareCount: 0 }
+  const groups = options.groups === undefined ? {} : { groups: options.groups }
+  if (options.isStandalone === true)
+    return { ...groups, isStandalone: true, voterCount: 1, observerCount: 0, spareCount: 0 }
   return {
+    ...groups,
     isStandalone: false,
-    voterCount: wish.voterCount ?? drawn.voterCount,
-    observerCount: wish.observerCount ?? drawn.observerCount,
-    spareCount: wish.spareCount ?? drawn.spareCount,
+    voterCount: options.voterCount ?? drawn.voterCount,
+    observerCount: options.observerCount ?? drawn.observerCount,
+    spareCount: options.spareCount ?? drawn.spareCount,
   }
 }
 

@@ -15,7 +15,7 @@ export interface World {
   /** Passes an observation to the checkers. */
   observe(observation: Observation): void
   /** Counts a server's log entry by its code (and its kind, if it has one). */
-  reported(code: string): void
+  reported(code: string, count?: number): void
 }
 
 export const usPerMs = 1_000

@@ -7,6 +7,7 @@ import type { AutopilotEnsemble } from './autopilot-ensemble.ts'
 import { Churn } from './churn.ts'
 
 export class AutopilotFleet extends EnsembleFleet {
+  readonly endsLoadEarly = true
   readonly #ensemble: AutopilotEnsemble
   readonly #churn: Churn
 

@@ -60,6 +60,7 @@ const latenessMs = 5_000
 export class CalledClient {
   readonly #client: string
   readonly #servers: readonly string[]
+  readonly #hasOutcomes: boolean
   readonly #calls = new Map<number, Call>()
   readonly #askedByXid = new Map<number, Call>()
   /** Writes that were in flight on an earlier connection. */
@@ -77,7 +78,8 @@ export class CalledClient {
   /** A read-only server created the session. Other servers do not know it, so it can be lost without any server reporting its expiry. */
   #isProvisional = false
   #isConnected = false
-  #isReadOnly = false
+  /** Whether the server of the latest connection records the outcomes of writes. A read-only server does not. */
+  #recordsOutcomes = true
   #isRefused = false
   #isOver = false
   #overAtUs = 0
@@ -90,7 +92,8 @@ export class CalledClient {
   #heardAtUs: number
   #lostAtUs: number | undefined
 
-  constructor({ client, servers, timeoutMs }: ClientOpened, atUs: number) {
+  constructor({ client, servers, timeoutMs }: ClientOpened, atUs: number, hasOutcomes: boolean) {
+    this.#hasOutcomes = hasOutcomes
     this.#client = client
     this.#servers = servers
     this.#timeoutMs = timeoutMs
@@ -131,7 +134,7 @@ export class CalledClient {
   connected({ timeoutMs, isReadOnly = false }: Connected, atUs: number): void {
     // After expiry, the client opens another session to query the outcomes of its last writes. The caller is not notified of it.
     if (this.#isOver) return
-    this.#isReadOnly = isReadOnly
+    this.#recordsOutcomes = this.#hasOutcomes && !isReadOnly
     this.#isProvisional = isReadOnly && (this.#isProvisional || !this.#hasSession)
     this.#timeoutMs = timeoutMs
     this.#hasSession = true
@@ -158,8 +161,7 @@ export class CalledClient {
     for (const [xid, call] of this.#askedByXid) {
       if (!isWrite(call.called.operation) || call.isSettled) continue
       this.#lostByXid.set(xid, call)
-      // A read-only server does not record outcomes.
-      if (this.#isReadOnly) call.isInDoubt = true
+      if (!this.#recordsOutcomes) call.isInDoubt = true
     }
     this.#askedByXid.clear()
     if (!this.#isClosing && !this.#isOver) this.#owe({ type: 'state', state: 'disconnected' }, atUs)
@@ -429,8 +431,8 @@ export class CalledClient {
       case 'ConnectionLoss':
         if (isAsked) return 'its connection is still open'
         if (isInDoubt || !this.#hasSession || this.#isClosing) return undefined
-        // A read-only server reports no outcomes, so the client also fails a write that it was just about to send there.
-        if (this.#isReadOnly && applied === 'no' && atUs === this.#lostAtUs) return undefined
+        // If the server records no outcomes, the client also fails a write that it was just about to send there.
+        if (!this.#recordsOutcomes && applied === 'no' && atUs === this.#lostAtUs) return undefined
         if (lossCount >= lossesMax || (isOvertaken && !wasAsked)) return undefined
         return wasAsked ? 'the next server can be asked' : 'it can be sent on the next connection'
       case 'SessionExpired':

@@ -39,7 +39,13 @@ export class ClientPromises implements Checker {
     'ended',
   ]
   readonly #clients = new Map<string, CalledClient>()
+  readonly #hasOutcomes: boolean
   #lookAtUs = 0
+
+  /** @param hasOutcomes whether the servers report the outcomes of interrupted writes. Partitioned servers do not. */
+  constructor(hasOutcomes = true) {
+    this.#hasOutcomes = hasOutcomes
+  }
 
   observe(observation: Observation, atUs: number): string | undefined {
     const waiting = this.#waiting(atUs)
@@ -48,7 +54,7 @@ export class ClientPromises implements Checker {
     if (!('client' in observation)) return undefined
     if (observation.type === 'clientOpened') {
       const open = this.#open(observation.client)
-      this.#clients.set(observation.client, new CalledClient(observation, atUs))
+      this.#clients.set(observation.client, new CalledClient(observation, atUs, this.#hasOutcomes))
       return open
     }
     if (observation.type === 'clientEnded') this.#clients.delete(observation.client)

@@ -93,7 +93,30 @@ export function standardCheckers(options: {
     new QuotaLimits(history),
     new Memberships(history, consensus),
     new RecoveredState(committed),
-    new FencingTokens(history),
+    ...recipeCheckers(committed),
+    new Linearizability(history),
+    new FailureTolerance(history),
+    new Liveness(options.livenessBoundMs),
+  ]
+}
+
+/** What must be on which disks depends on the engine's rules for elections and reconfiguration. */
+export function durabilityCheckers(
+  history: TxnHistory,
+  consensus: ConsensusName,
+): readonly Checker[] {
+  if (consensus === 'zab') return [new CommitQuorum(history), new EpochsOnDisk(history)]
+  return [
+    new SingleChangeQuorum(history, consensus),
+    new HardStates(history, consensus),
+    new DurableMessages(history, consensus),
+    new LeaderCompleteness(history),
+  ]
+}
+
+export function recipeCheckers(committed: CommittedTree): readonly Checker[] {
+  return [
+    new FencingTokens(committed.history),
     new LockExclusion(committed),
     new LockLeftovers(committed),
     new SharedData(committed),
@@ -102,19 +125,5 @@ export function standardCheckers(options: {
     new PartitionShares(committed, { path: partitionPath, items: partitionItems }),
     new ConfigVersions(committed, { path: configPath, first: settingText(firstSetting) }),
     new BarrierPassages(committed, { root: doubleBarrierRoot }),
-    new Linearizability(history),
-    new FailureTolerance(history),
-    new Liveness(options.livenessBoundMs),
-  ]
-}
-
-/** What must be on which disks depends on the engine's rules for elections and reconfiguration. */
-function durabilityCheckers(history: TxnHistory, consensus: ConsensusName): readonly Checker[] {
-  if (consensus === 'zab') return [new CommitQuorum(history), new EpochsOnDisk(history)]
-  return [
-    new SingleChangeQuorum(history, consensus),
-    new HardStates(history, consensus),
-    new DurableMessages(history, consensus),
-    new LeaderCompleteness(history),
   ]
 }

@@ -16,7 +16,7 @@ export interface FaultTargets {
   readonly ensemble: Ensemble | undefined
   readonly clients: readonly ClientProcess[]
   /** The servers that lead a group of a partitioned ensemble, once for each group. */
-  readonly groupLeaders?: () => readonly Machine[]
+  readonly groupLeaders?: Fleet['groupLeaders'] | undefined
 }
 
 /** The servers are looked up for each fault, because machines may come and go. */
@@ -27,6 +27,7 @@ export function faultTargets(
   return {
     ...others,
     ensemble: fleet.ensemble,
+    groupLeaders: fleet.groupLeaders,
     get servers() {
       return fleet.machines
     },

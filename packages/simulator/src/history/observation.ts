@@ -16,6 +16,7 @@
 import type { HardState } from '@quorate/consensus'
 import type { EventType, SessionId, Txn, Zxid } from '@quorate/protocol'
 import type { Answer, Operation } from '../client/operation.ts'
+import type { Commit } from '../partitions/model/combined-history.ts'
 import type { JoinObservation } from './join-observation.ts'
 import type { MemberObservation } from './member-observation.ts'
 import type { StoreChanged } from './store-observation.ts'
@@ -438,7 +439,14 @@ export interface DataClientEnded {
   readonly client: string
 }
 
+/** A group of a partitioned ensemble has committed a transaction. The combined history has not applied it yet. */
+export interface Committing {
+  readonly type: 'committing'
+  readonly commit: Commit
+}
+
 export type Observation =
+  | Committing
   | Arrived
   | Connected
   | Refused

@@ -31,9 +31,10 @@ const twinLifeMostUs = 600_000
 
 export class Network {
   readonly conditions: NetworkConditions = { ...calmConditions }
+  /** Sees what is sent on the connections that are opened from now on. */
+  tap: WireTap | undefined
   readonly #world: World
   readonly #random: Prng
-  readonly #tap: WireTap | undefined
   readonly #hosts = new Map<string, Host>()
   readonly #listeners = new Map<string, { readonly life: number; readonly accept: Accept }>()
   readonly #links = new Map<string, Map<string, Link>>()
@@ -43,7 +44,7 @@ export class Network {
   #connectionCount = 0
 
   constructor(world: World, tap?: WireTap) {
-    this.#tap = tap
+    this.tap = tap
     this.#world = world
     this.#random = world.random.fork('network')
   }
@@ -229,7 +230,7 @@ export class Network {
       world: this.#world,
       random: this.#random,
       conditions: this.conditions,
-      tap: this.#tap,
+      tap: this.tap,
     })
   }
 

@@ -22,9 +22,10 @@ export class PeerMessageTap {
     this.#world = world
   }
 
-  sent(sender: Endpoint, bytes: Uint8Array): void {
+  /** @param port what the connection carries, if several kinds share one port */
+  sent(sender: Endpoint, bytes: Uint8Array, port: string = sender.port): void {
     // What a leader sends on the quorum port promises nothing, and may contain a raw snapshot.
-    if (sender.port !== 'election' && !(sender.port === 'quorum' && sender.isDialler)) return
+    if (port !== 'election' && !(port === 'quorum' && sender.isDialler)) return
     const stream = this.#streamOf(sender)
     stream.splitter.push(bytes, 0, bytes.length, (type, zxid, data, start, end, authinfo) => {
       this.#take(sender, stream, { type, zxid, bytes: data, start, end, authinfo })

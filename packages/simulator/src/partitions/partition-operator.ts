@@ -1,31 +1,36 @@
 /**
- * Acts during the load bursts of a partitioned run: moves units, delays replicas, changes leaders, reconnects clients and ends sessions.
+ * Acts during the load bursts of a partitioned run: moves units, delays replicas, changes leaders and the membership, reconnects clients
+ * and ends sessions.
  */
 import type { GroupId } from '@quorate/partition'
+import { ErrorCode } from '@quorate/protocol'
+import { superCredentials } from '../client/super-user.ts'
 import type { Prng } from '../prng.ts'
 import { usPerMs } from '../world.ts'
-import type { PartitionBed } from './bed/partition-bed.ts'
 import type { ScriptedClient } from './bed/scripted-client.ts'
+import { workloadUnits } from './model/units.ts'
+import type { PartitionedEnsemble } from './partitioned-ensemble.ts'
 import { lastingUnits, passingUnits } from './workload/areas.ts'
 import type { Burst, Bursts } from './workload/bursts.ts'
 
 export class PartitionOperator {
-  readonly #bed: PartitionBed
+  readonly #ensemble: PartitionedEnsemble
   readonly #random: Prng
   readonly #clients: readonly ScriptedClient[]
   #burst: Burst | undefined
 
   /** @param clients the clients that the operator may reconnect, and whose sessions it may end */
-  constructor(bed: PartitionBed, clients: readonly ScriptedClient[]) {
-    this.#bed = bed
+  constructor(ensemble: PartitionedEnsemble, clients: readonly ScriptedClient[]) {
+    this.#ensemble = ensemble
     this.#clients = clients
-    this.#random = bed.world.random.fork('operator')
+    this.#random = ensemble.runner.world.random.fork('operator')
   }
 
   async run(bursts: Bursts): Promise<void> {
     const random = this.#random
     const actions = [
       { what: 'moves a unit', countMax: random.pick([2, 4, 6]), act: () => this.#move() },
+      { what: 'moves a unit of real clients', countMax: 2, act: () => this.#moveWorkload() },
       { what: 'delays a replica', countMax: random.pick([6, 12, 20]), act: () => this.#lag() },
       { what: 'delays a link', countMax: random.pick([0, 4, 10]), act: () => this.#stall() },
       { what: 'reconnects', countMax: random.pick([0, 2, 5]), act: () => this.#reconnect() },
@@ -33,22 +38,58 @@ export class PartitionOperator {
       { what: 'changes a leader', countMax: random.pick([0, 1, 1]), act: () => this.#elect() },
     ]
     const plan = (delayMostMs: number, { what, act }: (typeof actions)[number]): void => {
-      this.#bed.scheduler.after(random.below(delayMostMs * usPerMs), 'operator', what, act)
+      this.#ensemble.runner.scheduler.after(
+        random.below(delayMostMs * usPerMs),
+        'operator',
+        what,
+        act,
+      )
     }
     // The steps of moves and closes are short, so actions at random times would rarely fall between them.
     const stepChance = random.pick([0, 0.05, 0.15])
     const observer = (): void => {
       if (random.chance(stepChance)) plan(3, random.pick(actions.slice(0, -1)))
     }
-    this.#bed.stepObservers.add(observer)
+    this.#ensemble.stepObservers.add(observer)
     while ((this.#burst = await bursts.next()) !== undefined) {
       const { durationMs } = this.#burst
       for (const action of actions)
         for (let left = random.between(0, action.countMax); left > 0; left--)
           plan(durationMs, action)
-      await this.#bed.sleep(durationMs)
+      await this.#ensemble.runner.sleep(durationMs)
     }
-    this.#bed.stepObservers.delete(observer)
+    this.#ensemble.stepObservers.delete(observer)
+  }
+
+  /**
+   * Changes the root group's membership by one server. A server joins as a voter or an observer. It leaves in two steps, as the manual
+   * advises: it becomes an observer, and is removed when the balancer has moved its replicas away.
+   */
+  async reconfigure(client: ScriptedClient): Promise<void> {
+    const ensemble = this.#ensemble
+    const random = this.#random
+    await client.ask({ type: 'auth', credentials: superCredentials })
+    const { reconfiguration, leader } = ensemble.root
+    const membership = leader?.membership
+    if (membership === undefined || !reconfiguration.mayChange()) return
+    const { version, memberById, quorums } = membership
+    const spares = reconfiguration.servers.filter(({ serverId }) => !memberById.has(serverId))
+    const { serverId, addresses, clientAddress } = random.pick([
+      ...spares,
+      ...reconfiguration.servers,
+    ])
+    const isVoter = quorums.isVoter(serverId)
+    if (isVoter && quorums.voterIds.length <= 3) return
+    const isHost = [...ensemble.history.groupRecords.values()].some(({ hosts }) =>
+      hosts.includes(serverId),
+    )
+    const role = isVoter || random.chance(0.2) ? 'observer' : 'participant'
+    const isLeaving = memberById.has(serverId) && !isVoter && !isHost && random.chance(0.5)
+    const change = isLeaving
+      ? { leaving: String(serverId) }
+      : { joining: `${addresses}:${role};${clientAddress}` }
+    const { err } = await client.ask({ type: 'reconfig', version, ...change })
+    if (err === ErrorCode.Ok) ensemble.runner.world.reported('PARTITIONS reconfigurations')
   }
 
   #move(): void {
@@ -56,22 +97,35 @@ export class PartitionOperator {
     const busy = this.#burst?.areas.filter((area) => lastingUnits.includes(area))
     if (busy === undefined) return
     const unit = random.pick(random.chance(0.85) ? busy : [...lastingUnits, ...passingUnits])
-    this.#bed.requestMove(unit, this.#pickGroup(), random.pick(this.#bed.servers))
+    random.pick(this.#ensemble.machines).requestMove(unit, this.#pickGroup())
+  }
+
+  #moveWorkload(): void {
+    const { history, machines } = this.#ensemble
+    const units = workloadUnits.filter((unit) => history.tree.nodes.has(unit))
+    if (this.#burst === undefined || units.length === 0) return
+    this.#random.pick(machines).requestMove(this.#random.pick(units), this.#pickGroup())
   }
 
   /** A busy replica falls behind, for less than any timeout. Mistakes in the order across groups show only then. */
   #lag(): void {
-    const bed = this.#bed
+    const ensemble = this.#ensemble
     const random = this.#random
     const area = this.#burst && random.pick(this.#burst.areas)
-    const record = area === undefined ? undefined : bed.history.unitRecords.get(area)
+    const record = area === undefined ? undefined : ensemble.history.unitRecords.get(area)
     const group = random.pick([record?.group ?? 0, record?.move?.to ?? record?.group ?? 0])
-    bed.lag(random.pick(bed.servers), random.chance(0.2) ? 0 : group, random.between(10, 60))
+    ensemble.lag(
+      random.pick(ensemble.machines),
+      random.chance(0.2) ? 0 : group,
+      random.between(10, 60),
+    )
   }
 
   /** Also delays acknowledgements, forwarded writes and channels. */
   #stall(): void {
-    const connections = this.#bed.network.connections.filter(({ port }) => port === 'quorum')
+    const connections = this.#ensemble.runner.network.connections.filter(
+      ({ port }) => port === 'quorum',
+    )
     if (connections.length === 0) return
     const near = this.#random.pick(connections)
     const end = this.#random.chance(0.5) ? near : near.peer
@@ -88,12 +142,12 @@ export class PartitionOperator {
   #endSession(): void {
     if (this.#clients.length === 0) return
     const { session } = this.#random.pick(this.#clients)
-    if (session !== undefined) this.#bed.endSession(session)
+    if (session !== undefined) this.#ensemble.endSession(session)
   }
 
   #elect(): void {
     const group = this.#pickGroup()
-    const leader = this.#bed.leaderOf(group)
+    const leader = this.#ensemble.leaderOf(group)
     const transfer = (): void => {
       leader?.replicas.get(group)?.replica?.transferLeadership()
     }
@@ -101,6 +155,6 @@ export class PartitionOperator {
   }
 
   #pickGroup(): GroupId {
-    return this.#random.pick([0, ...this.#bed.history.groupRecords.keys()])
+    return this.#random.pick(this.#ensemble.groupIds)
   }
 }

@@ -10,7 +10,6 @@ import type { Prng } from '../prng.ts'
 import type { SimulationOptions, SimulationResult } from '../simulation.ts'
 import { PartitionBed } from './bed/partition-bed.ts'
 import type { ScriptedClient } from './bed/scripted-client.ts'
-import { leftoverSessions } from './bed/unsettled.ts'
 import type { PartitionServer } from './servers/partition-server.ts'
 import { create } from './workload/areas.ts'
 
@@ -77,7 +76,7 @@ class StepCrashRun {
         await client.ask({ type: 'closeSession' })
         client.process.kill(false)
       }
-      await bed.until(() => leftoverSessions(bed.history))
+      await bed.until(() => bed.history.leftoverSession())
       await bed.settle()
     })
   }

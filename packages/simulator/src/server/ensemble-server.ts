@@ -3,13 +3,13 @@ import type { ConsensusName, Membership, Role } from '@quorate/consensus'
 import { utf8Decode, type Zxid } from '@quorate/protocol'
 import type { EnsembleMemberOptions, MemberDriver } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
-import type { Network } from '../network/network.ts'
-import { usPerMs, type World } from '../world.ts'
+import type { Host } from '../host.ts'
+import { usPerMs } from '../world.ts'
 import { memberOptions } from './ensemble-member-factory.ts'
 import type { EnsembleSettings } from './ensemble-settings.ts'
 import type { KnownTxns } from './known-txns.ts'
 import { HardStateWatcher } from './hard-state-watcher.ts'
-import { codeOf, Machine } from './machine.ts'
+import { codeOf, Machine, type MachineParts } from './machine.ts'
 import {
   type LoadCause,
   type Member,
@@ -43,6 +43,8 @@ export interface EnsembleOperator {
 export class EnsembleServer extends Machine implements MemberListener {
   /** A server that joins has another ID for each of its identities. */
   serverId: number
+  /** Whether the server keeps serving from memory while its disk is full. */
+  protected readonly canRunDiskless: boolean = true
   readonly #operator: EnsembleOperator
   readonly #hardState: HardStateWatcher
   #driver: SimulatedMemberDriver | undefined
@@ -63,14 +65,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   #cutInSyncAfter = 0
   #cutInSync: (() => void) | undefined
 
-  constructor(
-    serverId: number,
-    parts: {
-      readonly world: World
-      readonly network: Network
-      readonly operator: EnsembleOperator
-    },
-  ) {
+  constructor(serverId: number, parts: MachineParts & { readonly operator: EnsembleOperator }) {
     super(parts.operator.nameOf(serverId), parts)
     this.serverId = serverId
     this.#operator = parts.operator
@@ -172,7 +167,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   }
 
   /** Ends the process and empties the disk. */
-  protected wipe(): void {
+  wipe(): void {
     this.#endWithoutDisk()
     this.#clearDisk()
   }
@@ -249,7 +244,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     // Only a tree in memory can be served without the disk.
     const isFull = codeOf(error) === 'ENOSPC' && !this.#isDiskless && !this.storage.usesStore
     super.failed(error)
-    this.#isDiskless = isFull
+    this.#isDiskless = isFull && this.canRunDiskless
   }
 
   synced(zxid: Zxid): void {
@@ -291,6 +286,20 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.startMember(this.#operator.initialMembership(this), () => {})
   }
 
+  /** The host on which the next member runs its timers. */
+  protected memberHost(): Host {
+    return this.host
+  }
+
+  protected createMember(driver: SimulatedMemberDriver, options: EnsembleMemberOptions): Member {
+    return this.#operator.createMember(driver, options)
+  }
+
+  /** Called when the member has recovered. */
+  protected serve(driver: SimulatedMemberDriver): void {
+    driver.listen()
+  }
+
   /** @param initialText the membership to use when the disk has none */
   protected startMember(
     initialText: string,
@@ -313,7 +322,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     const driver = new SimulatedMemberDriver({
       world,
       network,
-      host,
+      host: this.memberHost(),
       disk,
       memberships,
       knownTxns,
@@ -322,14 +331,14 @@ export class EnsembleServer extends Machine implements MemberListener {
       viewTree: (tree) => this.storage.view(tree),
       nameOf: (serverId) => this.nameOf(serverId),
       listener: this,
-      createMember: (port) => this.#operator.createMember(port, this.#memberOptions()),
+      createMember: (port) => this.createMember(port, this.#memberOptions()),
     })
     this.#driver = driver
     this.#armSync()
     driver.start(() => {
       this.recovered()
       this.#tellEpochOnDisk()
-      driver.listen()
+      this.serve(driver)
       listening(driver)
     })
     if (this.#isDiskless) this.#lookForRoom()

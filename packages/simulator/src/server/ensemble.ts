@@ -39,6 +39,8 @@ export interface EnsembleOptions {
   readonly createMember: EnsembleOperator['createMember']
   /** Settings that the seed does not choose. */
   readonly fixedSettings?: Partial<EnsembleSettings>
+  /** The other groups on the same machines, which must agree to the loss of a disk and to the server's return. */
+  readonly otherGroups?: Pick<Ensemble, 'mayLoseDisk' | 'mayReturn'>
   /** The default is an {@link EnsembleServer} with this ID. */
   readonly createServer?: (number: number, operator: Ensemble) => EnsembleServer
 }
@@ -142,6 +144,7 @@ export class Ensemble implements EnsembleOperator {
   mayLoseDisk(server: EnsembleServer): boolean {
     const sinceChangeUs = this.#world.scheduler.nowUs - this.#changeAskedAtUs
     if (this.#isSomeoneDoubtful || sinceChangeUs < changeMostUs) return false
+    if (this.#options.otherGroups?.mayLoseDisk(server) === false) return false
     const memberships = this.leader?.memberships ?? []
     return (
       memberships.length > 0 &&
@@ -173,6 +176,7 @@ export class Ensemble implements EnsembleOperator {
     const { tickTimeMs, initLimit } = this.#options
     const waitUs = 3 * initLimit * tickTimeMs * usPerMs
     if (this.#world.scheduler.nowUs < lostAtUs + waitUs) return false
+    if (this.#options.otherGroups?.mayReturn(server) === false) return false
     const memberships = this.leader?.memberships ?? []
     return (
       memberships.length > 0 &&

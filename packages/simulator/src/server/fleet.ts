@@ -1,66 +1,44 @@
-/** The servers of a run: a standalone server or an ensemble. */
-import type { Network } from '../network/network.ts'
-import type { Topology } from '../topology.ts'
-import type { World } from '../world.ts'
-import { Ensemble, type EnsembleOptions } from './ensemble.ts'
+/** The servers of a run: a standalone server or an ensemble. Autopilot and partitioning extend it. */
+import type { ClientProcess } from '../client/client-process.ts'
+import type { Workload } from '../workload/workload.ts'
+import type { Ensemble } from './ensemble.ts'
 import type { Machine } from './machine.ts'
-import { type DriverFactory, StandaloneServer } from './standalone-server.ts'
 
 export interface Fleet {
   readonly machines: readonly Machine[]
   readonly ensemble: Ensemble | undefined
   /** The host names that clients are given. */
   readonly clientHosts: readonly string[]
+  /** Clients that the topology adds to those of the run. */
+  readonly clients?: readonly ClientProcess[]
+  /** Replaces the standard workloads. */
+  readonly workload?: Workload
+  /** Whether the load ends as soon as every client has been served after the faults, to save time. */
+  readonly endsLoadEarly?: boolean
+  /** Whether the faults may begin. By default they begin at once. */
+  readonly isPrepared?: () => boolean
+  /** The servers that lead a group of a partitioned ensemble, once for each group. */
+  readonly groupLeaders?: () => readonly Machine[]
   /** Whether all members are serving and have reached the same zxid. */
   isSettled(): boolean
   /** Called when the fault phase ends. */
   faultsEnded?(): void
-  /** Why the ensemble has not reached autopilot's target, or undefined if it has. */
+  /** What the topology has yet to reach before it is settled. */
   unmetTarget?(): string | undefined
-  /** Reports each server's local sessions to the checkers. */
-  tellLocalSessions(): void
+  /** Reports to the checkers what the final restart would erase, such as local sessions. */
+  reportBeforeRestart?(): void
   /** Reports each server's final state to the checkers. */
-  settle(): void
+  settle?(): void
 }
 
-export function createFleet(
-  world: World,
-  network: Network,
-  parts: {
-    readonly topology: Topology
-    readonly createDriver: DriverFactory
-    readonly ensemble: Omit<EnsembleOptions, 'voterCount' | 'observerCount' | 'spareCount'>
-  },
-): Fleet {
-  const { topology } = parts
-  return topology.isStandalone
-    ? new LoneFleet(
-        new StandaloneServer('server1', { world, network, createDriver: parts.createDriver }),
-      )
-    : new EnsembleFleet(new Ensemble(world, network, { ...parts.ensemble, ...topology }))
-}
-
-class LoneFleet implements Fleet {
-  readonly machines: readonly Machine[]
-  readonly ensemble: undefined = undefined
-  readonly clientHosts: readonly string[]
-  readonly #server: StandaloneServer
-
-  constructor(server: StandaloneServer) {
-    this.#server = server
-    this.machines = [server]
-    this.clientHosts = [server.host.name]
+/** A standalone server reports its state whenever it has recovered. */
+export function standaloneFleet(server: Machine): Fleet {
+  return {
+    machines: [server],
+    ensemble: undefined,
+    clientHosts: [server.host.name],
+    isSettled: () => server.isServing,
   }
-
-  isSettled(): boolean {
-    return this.#server.isServing
-  }
-
-  /** A standalone server has no local sessions. */
-  tellLocalSessions(): void {}
-
-  /** The server already reported its state when it recovered. */
-  settle(): void {}
 }
 
 export class EnsembleFleet implements Fleet {
@@ -90,7 +68,7 @@ export class EnsembleFleet implements Fleet {
     )
   }
 
-  tellLocalSessions(): void {
+  reportBeforeRestart(): void {
     for (const server of this.ensemble.servers) server.tellLocalSessions()
   }
 

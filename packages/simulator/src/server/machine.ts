@@ -20,6 +20,13 @@ const veryLongDownMostMs = 5_000
 
 export type Phase = 'down' | 'recovering' | 'serving'
 
+export interface MachineParts {
+  readonly world: World
+  readonly network: Network
+  /** The machine whose process this one is a thread of. They share the host and the disk's faults, but not its contents. */
+  readonly parent?: Machine
+}
+
 export abstract class Machine {
   readonly host: Host
   readonly disk: SimulatedDisk
@@ -32,13 +39,14 @@ export abstract class Machine {
   #crashInSnapshotAfter = 0
   #isOff = false
 
-  constructor(name: string, parts: { readonly world: World; readonly network: Network }) {
+  constructor(name: string, parts: MachineParts) {
     this.world = parts.world
     this.network = parts.network
     this.random = parts.world.random.fork(`server ${name}`)
-    this.host = new Host(name, parts.world.scheduler)
-    this.disk = new SimulatedDisk(this.host, parts.world)
+    this.host = parts.parent?.host ?? new Host(name, parts.world.scheduler)
+    this.disk = new SimulatedDisk(this.host, parts.world, parts.parent?.disk.conditions)
     this.storage = new MachineStorage(parts.world, this.host, this.disk)
+    if (parts.parent !== undefined) return
     this.network.addHost(this.host)
     if ((parts.world.storage ?? 'memory') !== 'memory')
       this.host.onUncaught = (error) => this.#uncaught(error)
@@ -110,7 +118,7 @@ export abstract class Machine {
     if (this.#isOff || !this.isDown) return
     if (!this.mayStart()) {
       this.host.powerOn()
-      this.#startLater()
+      this.startLater()
       return
     }
     this.host.powerOn()
@@ -125,10 +133,7 @@ export abstract class Machine {
   end(losesPower: boolean, losesDisk = false): void {
     if (this.phase === 'down') return
     this.phase = 'down'
-    this.network.processEnded(this.host, losesPower)
-    this.host.endProcess(losesPower)
-    if (losesPower) this.disk.losePower()
-    else this.disk.endProcess()
+    this.kill(losesPower)
     this.storage.store.crash()
     this.world.observe({
       type: 'serverEnded',
@@ -136,7 +141,7 @@ export abstract class Machine {
       losesPower,
       losesDisk,
     })
-    this.#startLater()
+    this.startLater()
   }
 
   snapshotStarted(): void {
@@ -166,6 +171,14 @@ export abstract class Machine {
     this.end(false)
   }
 
+  /** Drops the connections, timers and disk operations of the process. */
+  protected kill(losesPower: boolean): void {
+    this.network.processEnded(this.host, losesPower)
+    this.host.endProcess(losesPower)
+    if (losesPower) this.disk.losePower()
+    else this.disk.endProcess()
+  }
+
   protected recovered(): void {
     this.disk.interruptNothing('process.crash-in-recovery')
     this.phase = 'serving'
@@ -188,7 +201,7 @@ export abstract class Machine {
   }
 
   /** Schedules a restart. It usually comes soon, but sometimes so late that the server has fallen far behind. */
-  #startLater(): void {
+  protected startLater(): void {
     const { random } = this
     const isLong = random.chance(longDownChance)
     const isVeryLong = random.chance(veryLongDownChance)

@@ -112,7 +112,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
 
   acceptClients(): void {
     const { network, host } = this.#parts
-    network.listen(host, (endpoint) => this.#acceptClient(endpoint), 'client')
+    network.listen(host.process, (endpoint) => this.#acceptClient(endpoint), 'client')
   }
 
   after(delayMs: number, run: () => void): Appointment {

@@ -32,7 +32,7 @@ export interface Member extends DrivenReplica {
 
 export interface MemberDriverParts extends TermDriverParts {
   readonly memberships: SimulatedMemberships
-  readonly createMember: (driver: MemberDriver) => Member
+  readonly createMember: (driver: SimulatedMemberDriver) => Member
 }
 
 export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
@@ -42,6 +42,8 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
   readonly memberships: SimulatedMemberships
   readonly membershipWrites: StepQueue
   readonly member: Member
+  /** A partitioned server replaces it, because its failure tolerance covers all groups. */
+  afterTick: () => void = () => this.#reportTolerance()
   readonly #parts: MemberDriverParts
   readonly #enter = (event: () => void): void => event()
 
@@ -62,6 +64,10 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
   /** The ports are open from now on. */
   override listen(): void {
     super.listen()
+    this.acceptPeers()
+  }
+
+  acceptPeers(): void {
     const { network, host } = this.#parts
     const peers = {
       quorum: (link: PeerLink) => this.member.learnerConnected(link),
@@ -70,7 +76,7 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
     }
     for (const port of ['quorum', 'observers', 'election'] as const)
       network.listen(
-        host,
+        host.process,
         (endpoint) => attach(endpoint, peers[port](new EndpointLink(endpoint)), this.#enter),
         port,
       )
@@ -90,6 +96,10 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
 
   protected override ticked(): void {
     super.ticked()
+    this.afterTick()
+  }
+
+  #reportTolerance(): void {
     const { member, memberships } = this
     if (!(member instanceof ServerReplica) || !member.isServing || member.state !== 'leading')
       return
@@ -105,7 +115,7 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
   #dial(serverId: number, port: Port, listener: DialListener): Dialling {
     const { host, network, nameOf } = this.#parts
     return new PeerDial(
-      { host, network, target: nameOf(serverId), port, enter: this.#enter },
+      { host: host.process, network, target: nameOf(serverId), port, enter: this.#enter },
       listener,
     )
   }

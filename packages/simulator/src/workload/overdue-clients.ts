@@ -1,9 +1,12 @@
 /** Finds the clients that the liveness checker is still waiting for after half of its bound, so that they can be made to send a request. */
+import type { Checker } from '../checkers/checker.ts'
 import { Liveness } from '../checkers/consensus/liveness.ts'
 import type { Observation } from '../history/observation.ts'
 import type { Scheduler } from '../scheduler.ts'
 
-export class OverdueClients {
+export class OverdueClients implements Checker {
+  readonly name = 'overdue-clients'
+  readonly reads: Checker['reads'] = ['replied', 'faultsEnded']
   readonly #scheduler: Scheduler
   readonly #liveness: Liveness
 
@@ -12,9 +15,8 @@ export class OverdueClients {
     this.#liveness = new Liveness(livenessBoundMs / 2)
   }
 
-  observe(observation: Observation): void {
-    if (observation.type === 'replied' || observation.type === 'faultsEnded')
-      this.#liveness.observe(observation, this.#scheduler.nowUs)
+  observe(observation: Observation, atUs: number): undefined {
+    this.#liveness.observe(observation, atUs)
   }
 
   /** Whether every client has had its answer since the last fault. */

@@ -12,19 +12,18 @@ import {
 import type { Answer, Operation } from '../../src/client/operation.ts'
 import { parentOf } from '../../src/history/txn-steps.ts'
 import { PartitionCheckers } from '../../src/partitions/checkers/partition-checkers.ts'
+import { Runner } from '../../src/runner.ts'
 
 export const session = 7n as SessionId
 const otherSession = 8n as SessionId
 
 /** It starts with `/units/a` in group 1 and `/units/b` in group 2. Each has the child `x`, whose data is "0". */
 export class WrittenHistory {
-  /** The checker that found the first violation. */
-  violated: string | undefined
-  readonly #checkers = new PartitionCheckers({
+  readonly #runner = new Runner({ seed: 1 })
+  readonly #checkers = new PartitionCheckers(this.#runner, {
     consensus: 'zab',
+    isStandalone: false,
     isQuiet: false,
-    violate: (checker) => (this.violated ??= checker),
-    committing() {},
   })
   readonly #zxidByGroup = new Map<number, number>()
   #connection = 0
@@ -39,6 +38,11 @@ export class WrittenHistory {
       this.create(0, path)
     this.move('/units/a', 0, 1)
     this.move('/units/b', 0, 2)
+  }
+
+  /** The checker that found the first violation. */
+  get violated(): string | undefined {
+    return this.#runner.violation?.checker
   }
 
   move(unit: string, from: number, to: number, zxidOffset: number = 100 * to): void {
@@ -96,28 +100,28 @@ export class WrittenHistory {
 
   send(operation: Operation, id: SessionId = session): void {
     const xid = ++this.#xid
-    this.#checkers.observeClient({ type: 'invoked', ...this.#moment(id), xid, operation }, 0)
+    this.#runner.world.observe({ type: 'invoked', ...this.#moment(id), xid, operation })
   }
 
   reply(operation: Operation, answer: Answer = {}, id: SessionId = session): void {
     const reply = { xid: this.#xid, zxid: 0, err: ErrorCode.Ok, operation, answer }
-    this.#checkers.observeClient({ type: 'replied', ...this.#moment(id), ...reply }, 0)
+    this.#runner.world.observe({ type: 'replied', ...this.#moment(id), ...reply })
   }
 
   event(event: EventType, path: string): void {
     const moment = this.#moment(session)
-    this.#checkers.observeClient({ type: 'notified', ...moment, event, path, zxid: 0 }, 0)
+    this.#runner.world.observe({ type: 'notified', ...moment, event, path, zxid: 0 })
   }
 
   reconnect(): void {
-    this.#checkers.observeClient({ type: 'disconnected', ...this.#moment(session) }, 0)
+    this.#runner.world.observe({ type: 'disconnected', ...this.#moment(session) })
     this.#connection++
     this.#connect(session)
   }
 
   #connect(id: SessionId): void {
     const moment = this.#moment(id)
-    this.#checkers.observeClient({ type: 'connected', ...moment, server: 's', timeoutMs: 1 }, 0)
+    this.#runner.world.observe({ type: 'connected', ...moment, server: 's', timeoutMs: 1 })
   }
 
   #moment(id: SessionId): { client: string; session: SessionId; connection: number } {
@@ -128,8 +132,6 @@ export class WrittenHistory {
     const zxid = (this.#zxidByGroup.get(group) ?? 0) + 1
     this.#zxidByGroup.set(group, zxid)
     const header = { clientId, cxid: this.#xid, zxid, time: 0, type: body.type }
-    const txn = { header, body, digest: undefined }
-    const applied = { server: 's', isReplay: false, zxid, txn, bytes: new Uint8Array(0) }
-    this.#checkers.observeGroup(group, { type: 'applied', ...applied }, 0)
+    this.#checkers.commit(group, { header, body, digest: undefined })
   }
 }

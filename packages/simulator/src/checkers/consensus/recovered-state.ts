@@ -19,6 +19,7 @@ export class RecoveredState implements Checker {
   readonly name = 'recovered-state'
   readonly reads: Checker['reads'] = [...committingTypes, 'digestMismatched', 'digest', 'settled']
   readonly #committed: CommittedTree
+  readonly #hasModel: boolean
   readonly #cursor: CommittedCursor
   readonly #tree: Tree
   readonly #digests = new Map<Zxid, string>()
@@ -26,7 +27,9 @@ export class RecoveredState implements Checker {
   readonly #early = new Map<Zxid, { readonly server: string; readonly digest: string }>()
   #mismatchZxid: number | undefined
 
-  constructor(committed: CommittedTree) {
+  /** @param hasModel false for one group of a partitioned tree, whose nodes `stored-copies` compares in place of rule 2 */
+  constructor(committed: CommittedTree, hasModel = true) {
+    this.#hasModel = hasModel
     this.#committed = committed
     this.#cursor = new CommittedCursor(committed.history)
     this.#tree = new Tree({
@@ -91,9 +94,9 @@ export class RecoveredState implements Checker {
 
   #compare(server: string, view: TreeView): string | undefined {
     const { lastZxid, digest } = view
-    const model = this.#committed.now
+    const model = this.#hasModel ? this.#committed.now : undefined
     const problem =
-      lastZxid === model.lastZxid
+      lastZxid === model?.lastZxid
         ? (nodesProblem(model.nodes, view.nodes) ??
           timeoutsProblem(model.timeoutMsBySession, view.timeoutMsBySession))
         : undefined

@@ -4,15 +4,17 @@ import { partitionDefaults, type PartitionSettings, UnitPatterns } from '@quorat
 import type { DiskConditions } from '../../disk/simulated-disk.ts'
 import type { LineSink } from '../../event-log.ts'
 import type { Prng } from '../../prng.ts'
-import { drawSettings, type EnsembleSettings } from '../../server/ensemble-settings.ts'
+import type { EnsembleSettings } from '../../server/ensemble-settings.ts'
 import type { StorageChoice } from '../../store/storage-choice.ts'
+import type { Topology } from '../../topology.ts'
 import { unitPatternTexts } from '../model/units.ts'
-import { serverName } from '../servers/replica-process.ts'
 
 export interface BedOptions {
   readonly seed: number
   readonly voterCount: number
   readonly observerCount: number
+  /** Servers that a reconfiguration may add. */
+  readonly spareCount?: number
   readonly isStandalone: boolean
   /** The number of data groups. */
   readonly groups: number | 'auto'
@@ -44,15 +46,21 @@ export const bedDefaults: BedOptions = {
   trace: undefined,
 }
 
+export function topologyOf(options: BedOptions): Topology {
+  const { isStandalone, voterCount, observerCount, spareCount = 0, groups } = options
+  return isStandalone
+    ? { isStandalone, voterCount: 1, observerCount: 0, spareCount: 0, groups }
+    : { isStandalone, voterCount, observerCount, spareCount, groups }
+}
+
 export function partitionSettingsOf({ groups, partitions }: BedOptions): PartitionSettings {
   const patterns = new UnitPatterns(unitPatternTexts)
   return { ...partitionDefaults, checkpointIntervalMs: 300, ...partitions, patterns, groups }
 }
 
-/** It draws the settings of an unpartitioned run, without the features that partitioning excludes. */
-export function ensembleSettingsOf(options: BedOptions, random: Prng): EnsembleSettings {
+/** The settings that the seed does not choose as in an unpartitioned run, mostly features that partitioning excludes. */
+export function fixedSettingsOf(options: BedOptions, random: Prng): Partial<EnsembleSettings> {
   return {
-    ...drawSettings(random, options.consensus),
     isReadOnlyModeEnabled: false,
     localSessions: 'none',
     hasGroups: false,
@@ -61,13 +69,4 @@ export function ensembleSettingsOf(options: BedOptions, random: Prng): EnsembleS
     ...(options.isQuiet && { leaderDiskLagMs: 0, zxidCounterMax: 0xffff_fffe }),
     ...options.settings,
   }
-}
-
-export function membershipOf({ voterCount, observerCount }: BedOptions): string {
-  const lines = Array.from({ length: voterCount + observerCount }, (_, at) => {
-    const name = serverName(at + 1)
-    const role = at < voterCount ? 'participant' : 'observer'
-    return `server.${at + 1}=${name}:2888:3888:${role};${name}:2181`
-  })
-  return [...lines, 'version=0'].join('\n')
 }

@@ -1,10 +1,12 @@
 /** A client whose requests a script chooses and awaits. */
 import { CreateMode, ErrorCode, type SessionId } from '@quorate/protocol'
 import { type Answer, describe, type Operation } from '../../client/operation.ts'
-import type { SimulatedClient } from '../../client/simulated-client.ts'
+import type { ClientSettings } from '../../client/client-process.ts'
+import { SimulatedClient } from '../../client/simulated-client.ts'
 import type { Notified, Observation } from '../../history/observation.ts'
+import { Host } from '../../host.ts'
+import type { Runner } from '../../runner.ts'
 import { usPerMs } from '../../world.ts'
-import type { ScriptRunner } from './script-runner.ts'
 
 export interface Reply {
   /** `ConnectionLoss` if the connection ended first. */
@@ -29,14 +31,24 @@ export class ScriptedClient {
   server: string | undefined
   connectionCount = 0
   lostConnectionCount = 0
-  readonly #runner: ScriptRunner
+  readonly #runner: Runner
   readonly #unsent: { readonly operation: Operation; readonly answered: (reply: Reply) => void }[] =
     []
   readonly #waitingByXid = new Map<number, (reply: Reply) => void>()
   #notified: (() => void) | undefined
 
-  constructor(process: SimulatedClient, runner: ScriptRunner) {
-    this.process = process
+  constructor(name: string, runner: Runner, settings: ClientSettings) {
+    const { world, network } = runner
+    const host = new Host(name, runner.scheduler)
+    network.addHost(host)
+    const observe = (observation: Observation): void => {
+      world.observe(observation)
+      this.#observe(observation)
+    }
+    const workload = { next: () => undefined, answered() {} }
+    const parts = { world: { ...world, observe }, network, settings, workload }
+    this.process = new SimulatedClient(host, parts)
+    this.process.stop()
     this.#runner = runner
   }
 
@@ -93,7 +105,7 @@ export class ScriptedClient {
       if (err !== ErrorCode.Ok && err !== ErrorCode.NodeExists) await this.insist(requests[at]!)
   }
 
-  observe(observation: Observation): void {
+  #observe(observation: Observation): void {
     if (observation.type === 'connected') {
       this.connectionCount++
       this.session = observation.session

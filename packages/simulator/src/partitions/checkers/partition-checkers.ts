@@ -1,114 +1,145 @@
-/** All checkers of a partitioned run. It passes observations to them, and merges the groups' commits into the combined history. */
+/**
+ * Sets up the checkers of a partitioned run, at three levels:
+ *
+ * 1. Each group has the standard checkers of replication, which see only that group's replicas.
+ * 2. The groups' commits are merged into one history, against which the rules of partitioning are checked.
+ * 3. The standard checkers of clients and recipes read that history as if one ensemble had committed it: see {@link SingleLogView}.
+ */
 import type { ConsensusName } from '@quorate/consensus'
 import type { GroupId } from '@quorate/partition'
-import { type Checker, isRead } from '../../checkers/checker.ts'
+import type { Txn } from '@quorate/protocol'
+import { CheckerSet } from '../../checkers/checker-set.ts'
+import { ClientPromises } from '../../checkers/client-promises.ts'
 import { FailureTolerance } from '../../checkers/consensus/failure-tolerance.ts'
 import { LeaderEpochs } from '../../checkers/consensus/leader-epochs.ts'
+import { Memberships } from '../../checkers/consensus/memberships.ts'
+import { RecoveredState } from '../../checkers/consensus/recovered-state.ts'
 import { ServerFailures } from '../../checkers/consensus/server-failures.ts'
 import { StoredTransactions } from '../../checkers/consensus/stored-transactions.ts'
 import { TotalOrder } from '../../checkers/consensus/total-order.ts'
+import { ZxidOrder } from '../../checkers/consensus/zxid-order.ts'
+import { MultiAtomicity } from '../../checkers/multi-atomicity.ts'
 import { ReplyOrder } from '../../checkers/reply-order.ts'
+import { durabilityCheckers } from '../../checkers/standard-checkers.ts'
+import { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation } from '../../history/observation.ts'
-import { CommittedCursor, TxnHistory } from '../../history/txn-history.ts'
-import { CombinedHistory, type Commit } from '../model/combined-history.ts'
+import { CommittedCursor, formatZxid, TxnHistory } from '../../history/txn-history.ts'
+import type { Runner } from '../../runner.ts'
+import type { World } from '../../world.ts'
+import { CombinedHistory, describeCommit } from '../model/combined-history.ts'
+import { CommitText, milestonesOf } from '../model/commit-milestones.ts'
 import { CrossGroupOrder } from './clients/cross-group-order.ts'
 import { GroupIsolation } from './clients/group-isolation.ts'
-import { describeCommit, type PartitionChecker } from './partition-checker.ts'
-import { ReplicaDigests } from './groups/replica-digests.ts'
-import { RisingTokens } from './groups/rising-tokens.ts'
 import { SessionFencing } from './clients/session-fencing.ts'
 import { SessionViews } from './clients/session-views.ts'
-import { UnitOwnership } from './groups/unit-ownership.ts'
 import { WatchEvents } from './clients/watch-events.ts'
+import { RisingTokens } from './groups/rising-tokens.ts'
+import { storedCopies } from './groups/stored-copies.ts'
+import { UnitOwnership } from './groups/unit-ownership.ts'
+import { SingleLogView } from './single-log-view.ts'
 
-export interface CheckerParts {
+interface CheckerOptions {
   readonly consensus: ConsensusName
+  readonly isStandalone: boolean
   /** Whether the run has no faults, so that a lost connection needs an explanation. */
   readonly isQuiet: boolean
-  readonly violate: (checker: string, message: string) => void
-  /** Called before the history applies the commit. */
-  readonly committing: (commit: Commit) => void
-}
-
-interface GroupCheckers {
-  readonly checkers: readonly Checker[]
-  readonly tolerance: FailureTolerance
-  readonly cursor: CommittedCursor
 }
 
 export class PartitionCheckers {
   readonly history: CombinedHistory = new CombinedHistory()
-  readonly #parts: CheckerParts
-  readonly #checkers: readonly PartitionChecker[]
-  readonly #isolation: GroupIsolation | undefined
-  readonly #checkersByGroup = new Map<GroupId, GroupCheckers>()
+  readonly singleLog: SingleLogView
+  readonly #runner: Runner
+  readonly #options: CheckerOptions
+  readonly #isolation = new GroupIsolation(this.history)
+  readonly #toleranceByGroup = new Map<GroupId, FailureTolerance>()
 
-  constructor(parts: CheckerParts) {
+  constructor(runner: Runner, options: CheckerOptions) {
     const { history } = this
     const views = new SessionViews()
-    this.#parts = parts
-    this.#isolation = parts.isQuiet ? new GroupIsolation(history) : undefined
-    this.#checkers = [
+    this.#runner = runner
+    this.#options = options
+    this.singleLog = new SingleLogView(runner, history, views)
+    runner.checkers.add([
       new UnitOwnership(history),
       new RisingTokens(),
       new SessionFencing(history),
       new ReplyOrder(),
       new CrossGroupOrder(history, views),
       new WatchEvents(history, views),
-      ...(this.#isolation === undefined ? [] : [this.#isolation]),
-    ]
+      ...(options.isQuiet ? [this.#isolation] : []),
+      new ClientPromises(false),
+      new ZxidOrder(),
+      this.singleLog,
+    ])
   }
 
-  observeClient(observation: Observation, atUs: number): void {
-    for (const checker of this.#checkers) {
-      const message = checker.observe?.(observation, atUs)
-      if (message !== undefined) this.#parts.violate(checker.name, message)
+  /** The world of one group's replicas, whose observations go to a new set of checkers. */
+  createWorld(group: GroupId): World {
+    const runner = this.#runner
+    const history = new TxnHistory()
+    const cursor = new CommittedCursor(history)
+    const checkers = this.#createCheckers(group, history)
+    const observe = (observation: Observation): void => {
+      const { nowUs } = runner.scheduler
+      if (observation.type === 'termEnded') this.#isolation.termEnded(group, nowUs)
+      if (observation.type === 'termStarted') this.#isolation.termStarted(group, nowUs)
+      const seen = this.#options.isStandalone ? asStandalone(observation) : observation
+      if (seen === undefined) return
+      runner.observe(seen, checkers)
+      // The root group's leader expires the sessions.
+      if (group === 0 && seen.type === 'termStarted') this.singleLog.observe(seen, nowUs)
+      for (let next = cursor.next(); next !== undefined; next = cursor.next())
+        this.commit(group, next.txn)
     }
+    return { ...runner.world, random: runner.world.random.fork(`group ${group}`), observe }
   }
 
-  observeGroup(group: GroupId, observation: Observation, atUs: number): void {
-    const { checkers, cursor } = this.#checkersByGroup.get(group) ?? this.#addGroup(group)
-    if (observation.type === 'termEnded') this.#isolation?.termEnded(group, atUs)
-    if (observation.type === 'termStarted') this.#isolation?.termStarted(group, atUs)
-    for (const checker of checkers) {
-      const message = isRead(checker, observation) ? checker.observe(observation, atUs) : undefined
-      if (message !== undefined) this.#parts.violate(checker.name, `group ${group}: ${message}`)
-    }
-    for (let next = cursor.next(); next !== undefined; next = cursor.next())
-      this.#commit(this.history.describe(group, next.txn))
-  }
-
-  #commit(commit: Commit): void {
-    this.#parts.committing(commit)
-    for (const checker of this.#checkers) {
-      const message = checker.committing?.(commit)
-      if (message !== undefined) this.#parts.violate(checker.name, message)
-    }
+  /** Checks a transaction that a group has committed, and adds it to the combined history. */
+  commit(group: GroupId, txn: Txn): void {
+    const { world, scheduler } = this.#runner
+    const commit = this.history.describe(group, txn)
+    const [zxid, text] = [formatZxid(txn.header.zxid), new CommitText(commit)]
+    scheduler.note(`group${group}`, 'commits index % (%): %', commit.index, zxid, text)
+    for (const name of milestonesOf(this.history, commit)) world.reported(`PARTITIONS ${name}`)
+    world.observe({ type: 'committing', commit })
     const problem = this.history.apply(commit)
-    if (problem !== undefined)
-      this.#parts.violate('combined-tree', `${describeCommit(commit)} ${problem}`)
+    if (problem === undefined) this.singleLog.append(commit, txn)
+    else this.#runner.violate('combined-tree', `${describeCommit(commit)} ${problem}`)
+  }
+
+  #createCheckers(group: GroupId, history: TxnHistory): CheckerSet {
+    const { consensus } = this.#options
+    const tolerance = new FailureTolerance(history, () =>
+      group === 0 ? this.#groupsWithUnits() : [],
+    )
+    this.#toleranceByGroup.set(group, tolerance)
+    return new CheckerSet((name, text) =>
+      this.#runner.violate(name, `group ${group}: ${text}`),
+    ).add([
+      new ServerFailures(),
+      new LeaderEpochs(),
+      new TotalOrder(history, consensus),
+      ...durabilityCheckers(history, consensus),
+      new StoredTransactions(history),
+      new Memberships(history, consensus),
+      storedCopies(this.history, group),
+      new RecoveredState(new CommittedTree(history), false),
+      new MultiAtomicity(),
+      tolerance,
+    ])
   }
 
   #groupsWithUnits(): (readonly [GroupId, FailureTolerance])[] {
     const owners = new Set(Array.from(this.history.unitRecords.values(), ({ group }) => group))
-    return [...this.#checkersByGroup].flatMap(([group, { tolerance }]) =>
-      group !== 0 && owners.has(group) ? [[group, tolerance] as const] : [],
-    )
+    return [...this.#toleranceByGroup].filter(([group]) => group !== 0 && owners.has(group))
   }
+}
 
-  #addGroup(group: GroupId): GroupCheckers {
-    const history = new TxnHistory()
-    const tolerance = new FailureTolerance(history, () => this.#groupsWithUnits())
-    const checkers = [
-      new ServerFailures(),
-      new LeaderEpochs(),
-      new TotalOrder(history, this.#parts.consensus),
-      new StoredTransactions(history),
-      new ReplicaDigests(),
-      tolerance,
-    ]
-    const added = { checkers, tolerance, cursor: new CommittedCursor(history) }
-    this.#checkersByGroup.set(group, added)
-    return added
-  }
+/** The checkers know a standalone server by its reports: it recovers, and has neither terms nor a membership. */
+function asStandalone(observation: Observation): Observation | undefined {
+  const { type } = observation
+  if (type === 'loaded')
+    return { type: 'recovered', server: observation.server, view: observation.view }
+  const isOfMember = type === 'termStarted' || type === 'termEnded' || type === 'membershipChanged'
+  return isOfMember ? undefined : observation
 }

@@ -10,6 +10,7 @@ import {
   type UnitRecord,
 } from '@quorate/partition'
 import { formatSessionId, OpCode, type SessionId, type Txn, type TxnBody } from '@quorate/protocol'
+import { formatZxid } from '../../history/txn-history.ts'
 import { effectiveBodies } from '../../history/txn-steps.ts'
 import { CombinedTree, type Moment } from './combined-tree.ts'
 import { type ControlEffects, controlEffectsOf } from './control-effects.ts'
@@ -26,16 +27,22 @@ export interface Commit extends Moment {
 
 export type NodeWrite = Extract<TxnBody, { readonly path: string }>
 
+export function describeCommit({ group, header }: Commit): string {
+  return `transaction ${formatZxid(header.zxid)} of group ${group}`
+}
+
 export class CombinedHistory {
   readonly tree: CombinedTree = new CombinedTree()
   /** The placement map, as the root group has committed it. */
   readonly unitRecords: Map<string, UnitRecord> = new Map()
   readonly groupRecords: Map<GroupId, GroupRecord> = new Map()
-  /** The records that groups hold of sessions, each as a description. */
-  readonly sessionRecords: Set<string> = new Set()
+  /** The records that groups hold of sessions, by description. */
+  readonly sessionRecords: Map<string, SessionId> = new Map()
   readonly openSessions: Set<SessionId> = new Set()
   /** Open sessions whose stepwise close has begun. */
   readonly closingSessions: Set<SessionId> = new Set()
+  /** The number of transactions that each group has committed. */
+  readonly commitCounts: Map<GroupId, number> = new Map()
   readonly #copiesByUnit = new Map<string, Map<GroupId, CopyRecord>>()
   readonly #offsetByGroup = new Map<GroupId, number>()
   readonly #commitsBySession = new Map<SessionId, Map<number, Commit>>()
@@ -63,6 +70,32 @@ export class CombinedHistory {
 
   generationOf(session: SessionId): number {
     return this.#generationBySession.get(session) ?? 0
+  }
+
+  /** Describes a move, a close or a change of replicas that is in progress. */
+  unfinishedWork(): string | undefined {
+    for (const [unit, { move }] of this.unitRecords)
+      if (move !== undefined) return `the move of ${unit} is not finished: ${JSON.stringify(move)}`
+    for (const session of this.closingSessions)
+      return `the close of session ${formatSessionId(session)} is not finished`
+    for (const [unit, copies] of this.#copiesByUnit)
+      for (const [group, { state }] of copies) {
+        const owner = this.ownerOf(unit)
+        if (owner === group ? state !== 'active' : group !== 0 || state !== 'released')
+          return `group ${group} has a ${state} copy of ${unit}, which belongs to group ${owner}`
+      }
+    for (const { id, change } of this.groupRecords.values())
+      if (change !== undefined) return `group ${id} is changing replicas: ${JSON.stringify(change)}`
+    return undefined
+  }
+
+  /** Describes a session that is open although it is not one of those given, or a record of a session that has ended. */
+  leftoverSession(live: readonly SessionId[] = []): string | undefined {
+    for (const session of this.openSessions)
+      if (!live.includes(session)) return `session ${formatSessionId(session)} is open`
+    for (const [record, session] of this.sessionRecords)
+      if (!this.openSessions.has(session)) return `the record of ${record} remains`
+    return undefined
   }
 
   /** The transaction in which a request took effect. */
@@ -105,6 +138,7 @@ export class CombinedHistory {
   apply(commit: Commit): string | undefined {
     const { header, writes, control, group } = commit
     this.#index = commit.index
+    this.commitCounts.set(group, (this.commitCounts.get(group) ?? 0) + 1)
     if (group === 0 && header.type === OpCode.createSession) this.openSessions.add(header.clientId)
     if (group === 0 && header.type === OpCode.closeSession) {
       this.openSessions.delete(header.clientId)
@@ -126,8 +160,7 @@ export class CombinedHistory {
     this.#offsetByGroup.set(group, control.zxidOffset)
     for (const [session, record] of control.sessions) {
       const description = `session ${formatSessionId(session)} in group ${group}`
-      if (record === undefined) this.sessionRecords.delete(description)
-      else this.sessionRecords.add(description)
+      put(this.sessionRecords, description, record && session)
       if (group === 0) put(this.#generationBySession, session, record?.generation)
       if (record?.closingAt !== undefined) this.closingSessions.add(session)
     }

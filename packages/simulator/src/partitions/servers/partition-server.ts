@@ -1,55 +1,33 @@
-/** A machine whose process is a `PartitionNode`. Each group has a disk of its own there; faults affect all of them alike. */
-import type { ConsensusName, DialListener, Dialling, PeerLink } from '@quorate/consensus'
+/** A member of the root group whose process is a `PartitionNode`: it also runs the gateway and replicas of data groups. */
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
 import { ensembleTolerance } from '@quorate/consensus/internal'
 import {
   type GroupId,
-  GroupReplica,
-  type LocalReplica,
   type LocalReplicas,
   PartitionNode,
   type PartitionSettings,
-  type ReplicaStart,
   type StepObserver,
 } from '@quorate/partition'
-import { SimulatedDisk } from '../../disk/simulated-disk.ts'
+import type { PeerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
 import type { Endpoint } from '../../network/endpoint.ts'
-import type { Network } from '../../network/network.ts'
 import { SimulatedClientLink } from '../../server/client-link.ts'
-import { EndpointLink } from '../../server/endpoint-link.ts'
-import { memberTiming } from '../../server/ensemble-member-factory.ts'
-import type { EnsembleSettings } from '../../server/ensemble-settings.ts'
-import { Machine } from '../../server/machine.ts'
-import { attach, PeerDial } from '../../server/peer-links.ts'
-import { MachineStorage } from '../../store/machine-storage.ts'
-import { usPerMs } from '../../world.ts'
-import { type GroupWorld, ReplicaProcess, serverName, type Volume } from './replica-process.ts'
+import type { SimulatedMemberDriver } from '../../server/simulated-member-driver.ts'
+import { type DataGroupServer, ReplicaServer, type ReplicaServerParts } from './replica-server.ts'
 
-export interface PartitionServerParts {
-  readonly network: Network
-  readonly worldOf: (group: GroupId) => GroupWorld
+export interface PartitionServerParts extends ReplicaServerParts {
   readonly partitions: PartitionSettings
   readonly observer: StepObserver
-  readonly settings: EnsembleSettings
-  /** Undefined for a standalone server. */
-  readonly ensemble: { readonly consensus: ConsensusName; readonly membership: string } | undefined
+  /** This server's place in a data group. */
+  readonly placeIn: (group: GroupId) => DataGroupServer
 }
 
-const enter = (event: () => void): void => event()
-
-export class PartitionServer extends Machine {
-  readonly serverId: number
-  /** The running replicas, the root group's included. */
-  readonly replicas: Map<GroupId, ReplicaProcess> = new Map()
+export class PartitionServer extends ReplicaServer {
   readonly #parts: PartitionServerParts
-  readonly #volumes = new Map<GroupId, Volume>()
-  readonly #layoutIdByGroup = new Map<GroupId, number>()
-  /** The sums of the gateway's counters in earlier processes. */
-  readonly #earlierCounts = new Map<string, number>()
+  readonly #places = new Map<GroupId, DataGroupServer>()
   #node: PartitionNode | undefined
 
   constructor(serverId: number, parts: PartitionServerParts) {
-    super(serverName(serverId), { world: parts.worldOf(0), network: parts.network })
-    this.serverId = serverId
+    super(serverId, parts)
     this.#parts = parts
   }
 
@@ -58,187 +36,98 @@ export class PartitionServer extends Machine {
     return this.isServing ? this.#node : undefined
   }
 
+  /** The running replicas, the root group's included. */
+  get replicas(): ReadonlyMap<GroupId, ReplicaServer> {
+    const replicas: [GroupId, ReplicaServer][] = [[0, this], ...this.#places]
+    return new Map(replicas.filter(([, { isDown }]) => !isDown))
+  }
+
   /** The data groups that have storage here. */
   get storedGroups(): readonly GroupId[] {
-    return [...this.#volumes.keys()]
+    return [...this.#places].flatMap(([group, { layoutId }]) =>
+      layoutId === undefined ? [] : group,
+    )
   }
 
-  /** The gateway's counters, summed over all processes. */
-  get gatewayCounts(): ReadonlyMap<string, number> {
-    const counts = new Map(this.#earlierCounts)
+  /** Asks for a move as an operator does. Nothing happens if the request is lost or refused. */
+  requestMove(unit: string, to: GroupId): void {
+    const args = { unit, to, reason: 'The simulated operator asked for it.', restMs: 60_000 }
+    const request = (): void => void this.node?.groups.call(0, 'beginMove', args, () => {})
+    this.host.after(0, 'input', 'is asked to move % to group %', request, unit, to)
+  }
+
+  /** Adds the gateway's counters to the result of the run. Call it once for each process. */
+  reportCounters(): void {
     for (const [name, count] of Object.entries(this.#node?.gateway.counters ?? {}))
-      counts.set(name, (counts.get(name) ?? 0) + count)
-    return counts
+      this.world.reported(`PARTITIONS ${name}`, count)
   }
 
-  override end(losesPower: boolean): void {
-    if (this.isDown) return
-    for (const [name, count] of this.gatewayCounts) this.#earlierCounts.set(name, count)
+  override end(losesPower: boolean, losesDisk = false): void {
+    this.reportCounters()
     this.#node = undefined
-    this.replicas.clear()
-    super.end(losesPower)
-    for (const [group, { disk, storage }] of this.#volumes) {
-      if (losesPower) disk.losePower()
-      else disk.endProcess()
-      storage.store.crash()
-      this.#replicaEnded(group, { losesPower, losesDisk: false })
-    }
+    super.end(losesPower, losesDisk)
+    for (const place of this.#places.values()) place.end(losesPower)
   }
 
-  protected override boot(): void {
-    const { partitions, ensemble } = this.#parts
-    const root: ReplicaProcess = this.#createProcess(0, this, {
-      firstMembership: ensemble?.membership ?? '',
-      dial: (port, serverId, listener) => this.#dial(root, port, serverId, listener),
-    })
+  override loseDisk(): void {
+    super.loseDisk()
+    for (const group of this.storedGroups) this.#places.get(group)!.loseDisk()
+  }
+
+  protected override createReplica(root: ServerReplicaParts): ServerReplica {
+    const { thread } = this
+    const { partitions: settings, placeIn } = this.#parts
     const replicas: LocalReplicas = {
       stored: () => this.storedGroups,
-      layoutIdOf: (group) => this.#layoutIdByGroup.get(group)!,
-      start: (start) => this.#startReplica(start),
-      delete: (group, done) => this.#deleteReplica(group, done),
+      layoutIdOf: (group) => placeIn(group).layoutId!,
+      start: (start) => {
+        this.#places.set(start.group, placeIn(start.group))
+        return placeIn(start.group).startReplica(start)
+      },
+      delete: (group, done) => {
+        const deleted = (): void => {
+          placeIn(group).wipe()
+          done()
+        }
+        thread.after(this.random.between(100, 5_000), 'input', 'deletes group %', deleted, group)
+      },
     }
     const observer: StepObserver = (step, subject) => {
-      root.thread.note('begins the step % of %', step, subject)
+      thread.note('begins the step % of %', step, subject)
       this.#parts.observer(step, subject)
     }
-    const node = new PartitionNode({
-      settings: partitions,
-      root: root.replicaParts,
-      replicas,
-      observer,
-    })
-    this.#node = node
-    root.run(node.root, () => {
-      this.recovered()
-      node.start()
-      this.#listen(node)
-      this.#tick(node)
-    })
+    this.#node = new PartitionNode({ settings, root, replicas, observer })
+    return this.#node.root
   }
 
-  #createProcess(
-    group: GroupId,
-    { disk, storage }: Volume,
-    peers: Pick<ReplicaStart, 'dial'> & { readonly firstMembership: string },
-  ): ReplicaProcess {
-    const { network, settings, ensemble, worldOf } = this.#parts
-    const process = new ReplicaProcess({
-      group,
-      disk,
-      storage,
-      network,
-      settings,
-      serverId: this.serverId,
-      world: worldOf(group),
-      host: this.host,
-      random: this.random,
-      peers: ensemble && {
-        consensus: ensemble.consensus,
-        firstMembership: peers.firstMembership,
-        dial: (port, serverId, listener) =>
-          peers.dial(port === 'election' ? port : 'quorum', serverId, listener),
-      },
-      failed: (error) => {
-        if (process.thread.isRunning) this.failed(error)
-      },
-    })
-    this.replicas.set(group, process)
-    return process
+  protected override dial(driver: SimulatedMemberDriver): PeerDriver['dial'] {
+    return (port, serverId, listener) =>
+      port === 'election'
+        ? driver.dialElection(serverId, listener)
+        : driver.dialQuorum(serverId, listener)
   }
 
-  #startReplica({ group, layoutId, firstMembership, dial }: ReplicaStart): LocalReplica {
-    this.#layoutIdByGroup.set(group, layoutId)
-    const volume = this.#volumes.get(group) ?? this.#createVolume(group)
-    const process = this.#createProcess(group, volume, {
-      firstMembership: firstMembership?.text ?? '',
-      dial,
-    })
-    const { patterns } = this.#parts.partitions
-    const hosted = new GroupReplica({ group, patterns, parts: process.replicaParts })
-    process.run(hosted.replica, () => {})
-    const stopped = (done: () => void): void => {
-      process.thread.stop()
-      volume.storage.store.crash()
-      this.replicas.delete(group)
-      this.#replicaEnded(group, { losesPower: false, losesDisk: false })
-      done()
+  protected override acceptLearner(link: PeerLink): PeerLinkListener {
+    return this.#node!.accept(link)
+  }
+
+  protected override serve(driver: SimulatedMemberDriver): void {
+    const node = this.#node!
+    driver.startTicks()
+    driver.acceptPeers()
+    this.network.listen(this.host, (endpoint) => acceptClient(node, endpoint), 'client')
+    driver.afterTick = () => {
+      node.ticked()
+      this.#reportTolerance(node)
     }
-    return {
-      accept: (kind, link) => hosted.accept(kind, link),
-      stop: (done) => {
-        hosted.closeChannels()
-        hosted.replica.stop(() => {
-          this.host.after(0, 'input', 'has stopped group %', () => stopped(done), group)
-        })
-      },
-    }
+    node.start()
   }
 
-  #createVolume(group: GroupId): Volume {
-    const world = this.#parts.worldOf(group)
-    const disk = new SimulatedDisk(this.host, world, this.disk.conditions)
-    const volume = { disk, storage: new MachineStorage(world, this.host, disk) }
-    this.#volumes.set(group, volume)
-    return volume
-  }
-
-  #deleteReplica(group: GroupId, done: () => void): void {
-    const deleted = (): void => {
-      this.#volumes.delete(group)
-      this.#replicaEnded(group, { losesPower: true, losesDisk: true })
-      done()
-    }
-    this.host.after(this.random.between(100, 5_000), 'input', 'deletes group %', deleted, group)
-  }
-
-  #replicaEnded(
-    group: GroupId,
-    how: { readonly losesPower: boolean; readonly losesDisk: boolean },
-  ): void {
-    this.#parts.worldOf(group).observe({ type: 'serverEnded', server: this.host.name, ...how })
-  }
-
-  #dial(root: ReplicaProcess, kind: string, serverId: number, listener: DialListener): Dialling {
-    // A promise of a process that has ended may still run its continuation.
-    if (!root.thread.isRunning) return { cancel() {} }
-    const { host, network } = this
-    const port = kind === 'election' ? kind : 'quorum'
-    return new PeerDial({ host, network, target: serverName(serverId), port, enter }, listener)
-  }
-
-  #listen(node: PartitionNode): void {
-    const { host, network } = this
-    network.listen(host, (endpoint) => acceptClient(node, endpoint), 'client')
-    const accepts = {
-      quorum: (link: PeerLink) => node.accept(link),
-      election: (link: PeerLink) => node.root.accept('election', link),
-    }
-    for (const port of ['quorum', 'election'] as const)
-      network.listen(
-        host,
-        (endpoint) => attach(endpoint, accepts[port](new EndpointLink(endpoint)), enter),
-        port,
-      )
-  }
-
-  #tick(node: PartitionNode): void {
-    this.host.after((memberTiming.tickTimeMs / 2) * usPerMs, 'timer', 'ticks its gateway', () => {
-      this.#tick(node)
-      this.host.afterInput('ticks its gateway', () => {
-        node.ticked()
-        this.#reportTolerance(node)
-      })
-    })
-  }
-
-  #reportTolerance({ health, root }: PartitionNode): void {
-    if (health === undefined || this.#parts.ensemble === undefined) return
-    this.#parts.worldOf(0).observe({
-      type: 'toleranceReported',
-      server: this.host.name,
-      epoch: root.engineStatus()!.epoch,
-      tolerance: ensembleTolerance(health.groups),
-    })
+  #reportTolerance({ health }: PartitionNode): void {
+    if (health === undefined || this.#parts.isStandalone) return
+    const { host, epoch } = this
+    const tolerance = ensembleTolerance(health.groups)
+    this.world.observe({ type: 'toleranceReported', server: host.name, epoch, tolerance })
   }
 }
 

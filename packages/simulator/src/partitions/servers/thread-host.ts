@@ -26,6 +26,10 @@ export class ThreadHost extends Host {
     return !this.#isStopped && this.#life === this.#process.life
   }
 
+  override get process(): Host {
+    return this.#process
+  }
+
   override get monotonicMs(): number {
     return this.#process.monotonicMs
   }

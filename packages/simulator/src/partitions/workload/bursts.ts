@@ -3,7 +3,7 @@
  * nodes within milliseconds, which an even load of the same cost would almost never cause.
  */
 import type { Prng } from '../../prng.ts'
-import type { ScriptRunner } from '../bed/script-runner.ts'
+import type { Runner } from '../../runner.ts'
 import { areas } from './areas.ts'
 
 export interface Burst {
@@ -13,13 +13,13 @@ export interface Burst {
 }
 
 export class Bursts {
-  readonly #runner: ScriptRunner
+  readonly #runner: Runner
   readonly #random: Prng
   #current: Burst | undefined
   readonly #waiting: ((burst: Burst | undefined) => void)[] = []
   #isStopped = false
 
-  constructor(runner: ScriptRunner, random: Prng) {
+  constructor(runner: Runner, random: Prng) {
     this.#runner = runner
     this.#random = random
   }

@@ -8,8 +8,8 @@ import { quotaAboveUnits } from '../model/units.ts'
 import { ancestors, create, passingUnits } from './areas.ts'
 import type { Bursts } from './bursts.ts'
 
-/** `reader` sets few watches, because their barriers would hide stale reads. `homebody` stays in one area, so that elections in other groups must not affect it. */
-export type Temperament = 'writer' | 'reader' | 'watcher' | 'mixed' | 'homebody'
+/** `reader` sets few watches, because their barriers would hide stale reads. `single-area` stays in one area, so that elections in other groups must not affect it. */
+export type ClientProfile = 'writer' | 'reader' | 'watcher' | 'mixed' | 'single-area'
 
 type Episode = () => Promise<unknown>
 type Write<Type> = Extract<WriteOperation, { readonly type: Type }>
@@ -20,14 +20,14 @@ const queueLengthMax = 3
 export class UnitTraffic {
   readonly #client: ScriptedClient
   readonly #random: Prng
-  readonly #temperament: Temperament
+  readonly #profile: ClientProfile
   readonly #isPipelining: boolean
   #areas: readonly string[] = []
   #valueCount = 0
 
-  constructor(client: ScriptedClient, temperament: Temperament, random: Prng) {
+  constructor(client: ScriptedClient, profile: ClientProfile, random: Prng) {
     this.#client = client
-    this.#temperament = temperament
+    this.#profile = profile
     this.#random = random
     this.#isPipelining = random.chance(0.6)
   }
@@ -35,10 +35,10 @@ export class UnitTraffic {
   async run(bursts: Bursts): Promise<void> {
     const random = this.#random
     for (let burst = await bursts.next(); burst !== undefined; burst = await bursts.next()) {
-      if (this.#temperament !== 'homebody') this.#areas = burst.areas
+      if (this.#profile !== 'single-area') this.#areas = burst.areas
       else if (this.#areas.length === 0) this.#areas = burst.areas.slice(0, 1)
       const role = [random.pick(this.#episodes()), random.pick(this.#episodes())]
-      if (this.#temperament === 'watcher' && random.chance(0.4)) await this.#watchAlways()
+      if (this.#profile === 'watcher' && random.chance(0.4)) await this.#watchAlways()
       while (!burst.isOver) await random.pick(role)()
       if (random.chance(0.1)) await this.#send({ type: 'closeSession' })
     }
@@ -51,8 +51,8 @@ export class UnitTraffic {
       () => this.#send(this.#get(), ...this.#several(() => this.#set())),
       () => this.#publish(),
     ]
-    if (this.#temperament === 'writer') return writes
-    if (this.#temperament === 'reader')
+    if (this.#profile === 'writer') return writes
+    if (this.#profile === 'reader')
       return [() => this.#send(this.#get(), this.#get()), () => this.#watchAndWait()]
     const reads = [
       () => this.#send(this.#get(), this.#get()),
@@ -60,7 +60,7 @@ export class UnitTraffic {
       () => this.#watchAndWait(),
       () => this.#awaitReady(),
     ]
-    if (this.#temperament === 'watcher') return reads
+    if (this.#profile === 'watcher') return reads
     const local = [
       () => this.#transact(),
       () => this.#enqueue(),
@@ -70,7 +70,7 @@ export class UnitTraffic {
       () => this.#readCurrent(),
       ...writes.slice(0, 2),
     ]
-    if (this.#temperament === 'homebody') return [...local, ...reads]
+    if (this.#profile === 'single-area') return [...local, ...reads]
     return [...local, () => this.#changeUnit(), () => this.#changeUnit(), () => this.#spanUnits()]
   }
 
@@ -88,7 +88,7 @@ export class UnitTraffic {
   /** Sets a watch in one area, and keeps reading the other area until just after an event. */
   async #watchAndWait(): Promise<void> {
     const [watched, other = watched] = this.#random.shuffled(this.#areas)
-    const names = this.#temperament === 'reader' ? ['/x'] : ['/x', '/y', '/members', '/queue', '']
+    const names = this.#profile === 'reader' ? ['/x'] : ['/x', '/y', '/members', '/queue', '']
     const name = this.#random.pick(names)
     const type = name === '/x' || name === '/y' ? 'getData' : 'getChildren'
     const read: Operation = { type: 'getData', path: `${other}/x`, watch: false }

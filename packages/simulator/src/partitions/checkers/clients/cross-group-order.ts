@@ -1,8 +1,8 @@
 import { ErrorCode, formatSessionId, OpCode } from '@quorate/protocol'
+import type { Checker } from '../../../checkers/checker.ts'
 import { describe, isLinearizable, type Operation } from '../../../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../../../history/observation.ts'
-import type { CombinedHistory, Commit } from '../../model/combined-history.ts'
-import { describeCommit, type PartitionChecker } from '../partition-checker.ts'
+import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
 import { fanOutProblem } from './fan-out-replies.ts'
 import {
   crossesUnits,
@@ -33,7 +33,7 @@ type Answered = Replied & { readonly operation: Operation }
  * 4. A linearizable read, and a read of the same unit after `sync`, show everything that was committed before the request.
  * 5. BadArguments is the result of a multi that crosses the boundary of a unit, of a quota above units, and of nothing else.
  */
-export class CrossGroupOrder implements PartitionChecker {
+export class CrossGroupOrder implements Checker {
   readonly name = 'cross-group-order'
   readonly #history: CombinedHistory
   readonly #views: SessionViews
@@ -47,6 +47,7 @@ export class CrossGroupOrder implements PartitionChecker {
   }
 
   observe(observation: Observation): string | undefined {
+    if (observation.type === 'committing') return this.#committing(observation.commit)
     if (observation.type === 'connected') this.#requests.set(observation.connection, [])
     else if (observation.type === 'disconnected') this.#requests.delete(observation.connection)
     else if (observation.type === 'invoked') this.#invoked(observation)
@@ -56,7 +57,7 @@ export class CrossGroupOrder implements PartitionChecker {
     return problem && `${client} got result ${err} for ${xid} (${describe(operation)}): ${problem}`
   }
 
-  committing(commit: Commit): string | undefined {
+  #committing(commit: Commit): string | undefined {
     const { clientId, cxid, type } = commit.header
     if (type === OpCode.createSession) this.#views.of(clientId).floor = commit.index
     if (commit.cause !== 'request' || commit.writes.length === 0) return undefined
@@ -93,6 +94,7 @@ export class CrossGroupOrder implements PartitionChecker {
     const { floor } = view
     const reads = readsIn(operation, err, answer)
     if (reads.length === 0 && err === ErrorCode.Ok) return fanOutProblem(tree, reply, floor)
+    if (operation.type === 'reconfig') return undefined
     if (reads.length === 0) {
       const isAbsent = operation.type === 'getAllChildrenNumber' && err === ErrorCode.NoNode
       return isAbsent || err === ErrorCode.NoWatcher ? undefined : 'it cannot fail'

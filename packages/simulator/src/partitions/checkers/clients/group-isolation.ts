@@ -1,9 +1,9 @@
 import type { GroupId } from '@quorate/partition'
+import type { Checker } from '../../../checkers/checker.ts'
 import type { Invoked, Observation } from '../../../history/observation.ts'
 import { usPerMs } from '../../../world.ts'
 import type { CombinedHistory, Commit } from '../../model/combined-history.ts'
 import { isAtOrBelow, unitOf } from '../../model/units.ts'
-import type { PartitionChecker } from '../partition-checker.ts'
 import { writesIn } from './reply-states.ts'
 
 interface Connection {
@@ -24,10 +24,12 @@ const noticeUs = 2_000 * usPerMs
  * 1. An election in one group disconnects no client that uses only other groups.
  * 2. A move disconnects nobody.
  */
-export class GroupIsolation implements PartitionChecker {
+export class GroupIsolation implements Checker {
   readonly name = 'group-isolation'
   readonly #history: CombinedHistory
   readonly #connections = new Map<number, Connection>()
+  /** The client library also leaves a server of its own accord, and is still connected at the final power failure. */
+  readonly #realClients = new Set<string>()
   readonly #electionAtUsByGroup = new Map<GroupId, number>()
 
   constructor(history: CombinedHistory) {
@@ -44,17 +46,20 @@ export class GroupIsolation implements PartitionChecker {
       this.#electionAtUsByGroup.set(group, atUs)
   }
 
-  committing({ control }: Commit): undefined {
+  #committing({ control }: Commit): undefined {
     for (const [unit, record] of control?.units ?? [])
       for (const { units, groups } of this.#connections.values())
         if (units.has(unit)) groups.add(record?.move?.to ?? record?.group ?? 0)
   }
 
   observe(observation: Observation, atUs: number): string | undefined {
+    if (observation.type === 'committing') return this.#committing(observation.commit)
+    if (observation.type === 'dialled') this.#realClients.add(observation.client)
     if (observation.type === 'invoked') this.#invoked(observation)
     if (observation.type !== 'disconnected') return undefined
     const connection = this.#connection(observation.connection)
     this.#connections.delete(observation.connection)
+    if (this.#realClients.has(observation.client)) return undefined
     const elected = [...this.#electionAtUsByGroup]
       .filter(([, electionAtUs]) => atUs - electionAtUs < noticeUs)
       .map(([group]) => group)

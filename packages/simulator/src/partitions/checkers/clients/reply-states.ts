@@ -49,7 +49,7 @@ export function differenceOf(shown: Shown, node: CombinedNode | undefined): stri
   if (err !== ErrorCode.Ok) return `${path} exists, and the result is ${err}`
   const problem = answer.stat && statProblem(path, node, answer.stat)
   if (problem !== undefined) return problem
-  if (answer.data !== undefined && answer.data !== node.data)
+  if (answer.data !== undefined && answer.data !== (node.data ?? ''))
     return `${path} holds "${node.data}", not "${answer.data}"`
   const { children = node.children } = answer
   const isSame =

@@ -1,8 +1,8 @@
 import { formatSessionId, OpCode, type SessionId } from '@quorate/protocol'
+import type { Checker } from '../../../checkers/checker.ts'
 import type { Operation } from '../../../client/operation.ts'
 import type { Observation } from '../../../history/observation.ts'
-import type { CombinedHistory, Commit } from '../../model/combined-history.ts'
-import { describeCommit, type PartitionChecker } from '../partition-checker.ts'
+import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
 
 interface Session {
   /** The last connection on which the client was served. */
@@ -23,7 +23,7 @@ interface Session {
  * 3. None takes effect after the session has ended, or after its close has deleted one of its ephemerals.
  * 4. Only the ephemerals of a closing session are removed, and none remains when it has ended.
  */
-export class SessionFencing implements PartitionChecker {
+export class SessionFencing implements Checker {
   readonly name = 'session-fencing'
   readonly #history: CombinedHistory
   readonly #sessions = new Map<SessionId, Session>()
@@ -32,8 +32,9 @@ export class SessionFencing implements PartitionChecker {
     this.#history = history
   }
 
-  observe(observation: Observation): undefined {
-    if (!('connection' in observation && 'session' in observation)) return
+  observe(observation: Observation): string | undefined {
+    if (observation.type === 'committing') return this.#committing(observation.commit)
+    if (!('connection' in observation && 'session' in observation)) return undefined
     const session = this.#session(observation.session)
     if (observation.type === 'connected') {
       session.connection = observation.connection
@@ -43,9 +44,10 @@ export class SessionFencing implements PartitionChecker {
       if (this.#isCertain(observation.operation)) session.certainXids.push(observation.xid)
     } else if (observation.type === 'replied')
       session.certainXids = session.certainXids.filter((xid) => xid !== observation.xid)
+    return undefined
   }
 
-  committing(commit: Commit): string | undefined {
+  #committing(commit: Commit): string | undefined {
     if (commit.cause === 'cleaner') return undefined
     const problem = commit.cause === 'close' ? this.#closeProblem(commit) : this.#problem(commit)
     return problem === undefined ? undefined : `${describeCommit(commit)} ${problem}`

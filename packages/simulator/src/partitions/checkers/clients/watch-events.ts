@@ -1,10 +1,10 @@
 import { ErrorCode, EventType, type SessionId, WatcherType } from '@quorate/protocol'
+import type { Checker } from '../../../checkers/checker.ts'
 import { watchKind } from '../../../client/client-watches.ts'
 import type { Operation, WatchLists } from '../../../client/operation.ts'
 import type { Invoked, Notified, Observation, Replied } from '../../../history/observation.ts'
 import type { CombinedHistory } from '../../model/combined-history.ts'
 import { unitOf } from '../../model/units.ts'
-import type { PartitionChecker } from '../partition-checker.ts'
 import type { SessionViews } from './session-views.ts'
 import { SessionWatches, type WatchKind } from './session-watches.ts'
 
@@ -27,7 +27,7 @@ const lastingKinds = ['persistent', 'recursive'] as const
  * 3. No event is lost: it arrives before any reply that shows a later state, of whichever group. As in Apache ZooKeeper, persistent
  *    watches miss what happens between two connections, and a watch on an absent node misses a node that came and went meanwhile.
  */
-export class WatchEvents implements PartitionChecker {
+export class WatchEvents implements Checker {
   readonly name = 'watch-events'
   readonly #history: CombinedHistory
   readonly #views: SessionViews

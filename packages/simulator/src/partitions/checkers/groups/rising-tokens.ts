@@ -1,13 +1,17 @@
-import type { Commit } from '../../model/combined-history.ts'
+import type { Checker } from '../../../checkers/checker.ts'
+import type { Observation } from '../../../history/observation.ts'
+import { type Commit, describeCommit } from '../../model/combined-history.ts'
 import { unitOf } from '../../model/units.ts'
-import { describeCommit, type PartitionChecker } from '../partition-checker.ts'
 
 /** The zxids in a unit's Stats rise with every change, across moves and deletions of the unit. Locks use them as fencing tokens. */
-export class RisingTokens implements PartitionChecker {
+export class RisingTokens implements Checker {
   readonly name = 'rising-tokens'
+  readonly reads: Checker['reads'] = ['committing']
   readonly #lastByUnit = new Map<string, Commit>()
 
-  committing(commit: Commit): string | undefined {
+  observe(observation: Observation): string | undefined {
+    if (observation.type !== 'committing') return undefined
+    const { commit } = observation
     for (const { path } of commit.writes) {
       const unit = unitOf(path) ?? '/'
       const last = this.#lastByUnit.get(unit)

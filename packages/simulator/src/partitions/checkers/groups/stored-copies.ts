@@ -1,5 +1,6 @@
 /** Compares what a replica holds at the end of a run with the combined tree. */
 import type { GroupId } from '@quorate/partition'
+import type { Checker } from '../../../checkers/checker.ts'
 import type { NodeView, TreeView } from '../../../history/tree-view.ts'
 import type { CombinedHistory } from '../../model/combined-history.ts'
 import { unitOf } from '../../model/units.ts'
@@ -21,7 +22,19 @@ const fields: readonly (keyof NodeView)[] = [
  * A replica holds exactly the nodes of its group's units, with their Stats, sequence counters and owners. Beyond those, the root group
  * holds the top nodes of all units, and a data group holds placeholders above its units.
  */
-export function copyProblem(
+export function storedCopies(history: CombinedHistory, group: GroupId): Checker {
+  return {
+    name: 'stored-copies',
+    reads: ['settled'],
+    observe(observation) {
+      if (observation.type !== 'settled') return undefined
+      const problem = copyProblem(history, group, observation.view)
+      return problem && `${observation.server} ${problem}`
+    },
+  }
+}
+
+function copyProblem(
   history: CombinedHistory,
   group: GroupId,
   { nodes }: TreeView,

@@ -1,7 +1,8 @@
 import { type GroupId, isServed } from '@quorate/partition'
-import type { CombinedHistory, Commit } from '../../model/combined-history.ts'
+import type { Checker } from '../../../checkers/checker.ts'
+import type { Observation } from '../../../history/observation.ts'
+import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
 import { unitOf } from '../../model/units.ts'
-import { describeCommit, type PartitionChecker } from '../partition-checker.ts'
 
 /**
  * A unit has one owner.
@@ -10,15 +11,18 @@ import { describeCommit, type PartitionChecker } from '../partition-checker.ts'
  * 2. A group starts to serve a unit only if the placement map names it and no other group serves the unit.
  * 3. A group gives a unit up only after the placement map names another one.
  */
-export class UnitOwnership implements PartitionChecker {
+export class UnitOwnership implements Checker {
   readonly name = 'unit-ownership'
+  readonly reads: Checker['reads'] = ['committing']
   readonly #history: CombinedHistory
 
   constructor(history: CombinedHistory) {
     this.#history = history
   }
 
-  committing(commit: Commit): string | undefined {
+  observe(observation: Observation): string | undefined {
+    if (observation.type !== 'committing') return undefined
+    const { commit } = observation
     const problem = this.#writeProblem(commit) ?? this.#copyProblem(commit)
     return problem === undefined ? undefined : `${describeCommit(commit)} ${problem}`
   }

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ScriptRunner } from '../../src/partitions/bed/script-runner.ts'
+import { Runner } from '../src/runner.ts'
 
 test('a wait that exceeds its bound fails the run with what is missing', async () => {
-  const runner = new ScriptRunner(undefined)
+  const runner = new Runner({ seed: 1 })
   await runner.run(() => runner.until(() => 'the move is not finished', 100))
   assert.equal(runner.violation?.message, 'after 100 ms, the move is not finished')
 })
 
 test('events that keep the time from advancing are reported as a hang', async () => {
-  const runner = new ScriptRunner(undefined)
+  const runner = new Runner({ seed: 1 })
   const spin = (): void => void runner.scheduler.after(0, 'server', 'spins', spin)
   spin()
   await runner.run(() => runner.sleep(1))

@@ -1,0 +1,116 @@
+/**
+ * Runs the standard checkers of clients and recipes on a partitioned ensemble. They see the combined history as the log of one
+ * ensemble, in which a commit's index is its zxid.
+ *
+ * 1. The zxid that a client knows names a checkpoint. It is replaced by the index that the client's session has provably reached.
+ * 2. A cache has no such index, because events carry no zxid. Its contents are not checked.
+ */
+import { ErrorCode, OpCode, type SessionId, type Txn, type Zxid } from '@quorate/protocol'
+import type { Checker } from '../../checkers/checker.ts'
+import { CheckerSet } from '../../checkers/checker-set.ts'
+import { AcknowledgedWrites } from '../../checkers/consensus/acknowledged-writes.ts'
+import { AppliedOnce } from '../../checkers/consensus/applied-once.ts'
+import { Linearizability } from '../../checkers/linearizability.ts'
+import { MultiAtomicity } from '../../checkers/multi-atomicity.ts'
+import { NodeRemovals } from '../../checkers/node-removals.ts'
+import { recipeCheckers } from '../../checkers/standard-checkers.ts'
+import { CommittedTree } from '../../history/committed-tree.ts'
+import type { Observation, Replied } from '../../history/observation.ts'
+import { TxnHistory } from '../../history/txn-history.ts'
+import type { Runner } from '../../runner.ts'
+import type { CombinedHistory, Commit } from '../model/combined-history.ts'
+import type { SessionViews } from './clients/session-views.ts'
+
+const noBytes = new Uint8Array(0)
+
+export class SingleLogView implements Checker {
+  readonly name = 'single-log-view'
+  /** The latest session of each client. */
+  readonly sessionByClient: Map<string, SessionId> = new Map()
+  readonly #runner: Runner
+  readonly #history: CombinedHistory
+  readonly #views: SessionViews
+  readonly #log = new TxnHistory()
+  readonly #tree = new CommittedTree(this.#log)
+  readonly #checkers: CheckerSet
+  /** It sees only successful writes. `cross-group-order` checks the failed ones, which need not have a transaction. */
+  readonly #acknowledged: CheckerSet
+  /** By client and checkpoint, the index that the client had reached when a reply first named that checkpoint. */
+  readonly #indexByCheckpoint = new Map<string, number>()
+
+  constructor(runner: Runner, history: CombinedHistory, views: SessionViews) {
+    const violate = runner.violate.bind(runner)
+    this.#runner = runner
+    this.#history = history
+    this.#views = views
+    this.#acknowledged = new CheckerSet(violate).add([new AcknowledgedWrites(this.#log)])
+    this.#checkers = new CheckerSet(violate).add([
+      new AppliedOnce(this.#log),
+      new MultiAtomicity(),
+      new NodeRemovals(this.#tree),
+      ...recipeCheckers(this.#tree),
+      new Linearizability(this.#log),
+    ])
+  }
+
+  append({ index: zxid, group, cause, writes }: Commit, { header, body }: Txn): void {
+    const isCleanUp = cause === 'close' && (group !== 0 || body.type !== OpCode.closeSession)
+    // A request that one group refuses is sent to another with the same xid.
+    const cxid = cause === 'request' && writes.length > 0 ? header.cxid : 0
+    const txn = {
+      header: { ...header, zxid, cxid },
+      body: isCleanUp ? { type: OpCode.multi, txns: writes } : body,
+    } as Txn
+    this.#log.commit(this.#log.add(this.#log.lastCommitted, txn, noBytes))
+    this.#pass({ type: 'applied', server: '', isReplay: false, zxid, txn, bytes: noBytes })
+  }
+
+  /** Reports the combined tree as the final state. `stored-copies` proves that the replicas hold it. */
+  settle(): void {
+    const { lastZxid, nodes, timeoutMsBySession } = this.#tree.now
+    const view = { lastZxid, nodes, timeoutMsBySession, digest: '' }
+    this.#pass({ type: 'settled', server: 'the combined tree', isServing: true, view })
+  }
+
+  observe(observation: Observation, _atUs: number): undefined {
+    switch (observation.type) {
+      case 'connected':
+        this.sessionByClient.set(observation.client, observation.session)
+        return this.#pass(observation)
+      case 'replied':
+        this.#replied(observation)
+        return this.#pass(observation)
+      case 'granted':
+      case 'shareTaken':
+      case 'nodeHeld':
+        return this.#pass({ ...observation, zxid: this.#indexOf(observation.client) })
+      case 'barrierTold':
+      case 'barrierLeft': {
+        const from = this.#indexByCheckpoint.get(`${observation.client} ${observation.from}`) ?? 0
+        return this.#pass({ ...observation, from })
+      }
+      case 'copied':
+        return undefined
+      default:
+        return this.#pass(observation)
+    }
+  }
+
+  #replied(reply: Replied): void {
+    const key = `${reply.client} ${reply.zxid}`
+    if (!this.#indexByCheckpoint.has(key))
+      this.#indexByCheckpoint.set(key, this.#indexOf(reply.client))
+    const commit = this.#history.commitOf(reply.session, reply.xid)
+    if (commit !== undefined && reply.err === ErrorCode.Ok)
+      this.#acknowledged.observe({ ...reply, zxid: commit.index }, this.#runner.scheduler.nowUs)
+  }
+
+  #indexOf(client: string): Zxid {
+    const session = this.sessionByClient.get(client)
+    return session === undefined ? 0 : this.#views.of(session).floor
+  }
+
+  #pass(observation: Observation): undefined {
+    this.#checkers.observe(observation, this.#runner.scheduler.nowUs)
+  }
+}

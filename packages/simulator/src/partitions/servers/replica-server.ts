@@ -1,0 +1,180 @@
+/** An ensemble member that is one group's replica in a partitioned process. Each start gives it a thread of its own. */
+import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
+import {
+  type GroupId,
+  GroupReplica,
+  type LocalReplica,
+  type ReplicaStart,
+  type UnitPatterns,
+} from '@quorate/partition'
+import type {
+  EnsembleMemberOptions,
+  PeerDriver,
+  ServerReplica,
+  ServerReplicaParts,
+} from '@quorate/replica'
+import { type EnsembleOperator, EnsembleServer } from '../../server/ensemble-server.ts'
+import type { Machine, MachineParts } from '../../server/machine.ts'
+import { dataDirectory } from '../../server/simulated-driver.ts'
+import type { Member, SimulatedMemberDriver } from '../../server/simulated-member-driver.ts'
+import { ThreadHost } from './thread-host.ts'
+
+export interface ReplicaServerParts extends MachineParts {
+  readonly operator: EnsembleOperator
+  readonly group: GroupId
+  readonly isStandalone: boolean
+}
+
+export abstract class ReplicaServer extends EnsembleServer {
+  /** What the latest replica was built from. */
+  replicaParts!: ServerReplicaParts
+  protected override readonly canRunDiskless: boolean = false
+  protected thread!: ThreadHost
+  readonly #parts: ReplicaServerParts
+  #replica: ServerReplica | undefined
+
+  constructor(serverId: number, parts: ReplicaServerParts) {
+    super(serverId, parts)
+    this.#parts = parts
+  }
+
+  /** Undefined until it has loaded its data. */
+  get replica(): ServerReplica | undefined {
+    return this.isServing ? this.#replica : undefined
+  }
+
+  protected abstract createReplica(parts: ServerReplicaParts): ServerReplica
+
+  protected abstract dial(driver: SimulatedMemberDriver): PeerDriver['dial']
+
+  /** Takes a connection to the quorum port. */
+  protected acceptLearner(link: PeerLink): PeerLinkListener {
+    return this.#replica!.accept('quorum', link)
+  }
+
+  protected override memberHost(): ThreadHost {
+    return (this.thread = new ThreadHost(this.host, this.world.scheduler, this.#parts.group))
+  }
+
+  protected override createMember(
+    driver: SimulatedMemberDriver,
+    options: EnsembleMemberOptions,
+  ): Member {
+    const { thread, disk } = this
+    const { memberships, membershipWrites } = driver
+    const { consensus = 'zab', zab, electionHandshakeTimeoutMs, saysAllAddresses } = options
+    const dial = this.dial(driver)
+    const ensemble: ServerReplicaParts['ensemble'] = {
+      consensus,
+      engine: { ...zab, electionHandshakeTimeoutMs, saysAllAddresses },
+      isReadOnlyModeEnabled: false,
+      peers: {
+        memberships,
+        membershipWrites,
+        // A promise of a process that has ended may still run its continuation.
+        dial: (...target) => (thread.isRunning ? dial(...target) : { cancel() {} }),
+      },
+    }
+    this.replicaParts = {
+      options: options.replica,
+      driver: Object.assign(driver, {
+        yieldToInput: (run: () => void) => thread.defer(run),
+        failed: (error: Error) => {
+          if (thread.isRunning) this.failed(error)
+        },
+      }),
+      storage: { ...options.history, disk, dataDirectory, logDirectory: dataDirectory },
+      ...(!this.#parts.isStandalone && { ensemble }),
+    }
+    const replica = (this.#replica = this.createReplica(this.replicaParts))
+    return Object.assign(replica, {
+      sessionsView: () => replica.inspection.sessionsView(),
+      learnerConnected: (link: PeerLink) => this.acceptLearner(link),
+      observerConnected: (link: PeerLink) => replica.accept('observer-master', link),
+      electionConnected: (link: PeerLink) => replica.accept('election', link),
+    })
+  }
+}
+
+/** A server's place in a data group. Its parent, which runs the root group, starts it when the server hosts the group. */
+export class DataGroupServer extends ReplicaServer {
+  /** The layout of the stored replica. Undefined if the server does not store the group. */
+  layoutId: number | undefined
+  readonly #parent: Machine
+  readonly #patterns: UnitPatterns
+  #start!: ReplicaStart
+  #hosted!: GroupReplica
+
+  constructor(
+    serverId: number,
+    parts: ReplicaServerParts & { readonly parent: Machine; readonly patterns: UnitPatterns },
+  ) {
+    super(serverId, parts)
+    this.#parent = parts.parent
+    this.#patterns = parts.patterns
+  }
+
+  startReplica(start: ReplicaStart): LocalReplica {
+    this.#start = start
+    this.layoutId = start.layoutId
+    this.start()
+    const hosted = this.#hosted
+    return {
+      accept: (kind, link) => hosted.accept(kind, link),
+      stop: (done) => {
+        const stopped = (): void => {
+          this.end(false)
+          done()
+        }
+        hosted.closeChannels()
+        hosted.replica.stop(() => {
+          this.host.after(0, 'input', 'has stopped group %', stopped, start.group)
+        })
+      },
+    }
+  }
+
+  override wipe(): void {
+    super.wipe()
+    this.layoutId = undefined
+  }
+
+  /** A failure in any group stops the whole server. */
+  override failed(error: Error): void {
+    super.failed(error)
+    this.#parent.end(false)
+  }
+
+  protected override boot(): void {
+    this.startMember(this.#start.firstMembership?.text ?? '', () => {})
+  }
+
+  protected override createReplica(parts: ServerReplicaParts): ServerReplica {
+    this.#hosted = new GroupReplica({ group: this.#start.group, patterns: this.#patterns, parts })
+    return this.#hosted.replica
+  }
+
+  protected override dial(): PeerDriver['dial'] {
+    const { dial } = this.#start
+    return (port, serverId, listener) =>
+      dial(port === 'election' ? port : 'quorum', serverId, listener)
+  }
+
+  protected override serve(driver: SimulatedMemberDriver): void {
+    driver.startTicks()
+  }
+
+  /** Disk operations are dropped only if the whole process has ended. */
+  protected override kill(losesPower: boolean): void {
+    this.thread.stop()
+    if (!this.#parent.isDown) return
+    if (losesPower) this.disk.losePower()
+    else this.disk.endProcess()
+  }
+
+  protected override mayStart(): boolean {
+    return true
+  }
+
+  protected override startLater(): void {}
+}

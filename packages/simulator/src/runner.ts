@@ -1,0 +1,198 @@
+/**
+ * Runs events in virtual time, passes observations to the checkers, and collects the result. A `Simulation` drives it through fixed
+ * phases, and a test can drive it with an asynchronous script.
+ *
+ * 1. A run ends at the first violation.
+ * 2. Every wait has a bound, and promises that do not let the time advance are reported as a hang.
+ */
+import { CheckerSet } from './checkers/checker-set.ts'
+import { EventLog, type LineSink } from './event-log.ts'
+import { FaultCounts } from './faults/fault-counts.ts'
+import type { Observation } from './history/observation.ts'
+import { Network } from './network/network.ts'
+import { Prng } from './prng.ts'
+import { PromiseTurns, runContinuations } from './promise-turns.ts'
+import { Scheduler } from './scheduler.ts'
+import type { SimulationResult, Violation } from './simulation-result.ts'
+import type { StorageChoice } from './store/storage-choice.ts'
+import type { Topology } from './topology.ts'
+import { usPerMs, type World } from './world.ts'
+
+export interface RunnerOptions {
+  readonly seed: number
+  readonly storage?: StorageChoice | undefined
+  readonly trace?: LineSink | undefined
+}
+
+/** Yields whenever promise continuations must run. */
+export type Steps<T = void> = Generator<undefined, T>
+
+/** Log codes with which a server reports a misbehaving peer. No network fault can cause them. */
+const impossibleCodes: ReadonlySet<string> = new Set([
+  'PROPOSAL_GAP',
+  'COMMIT_OUT_OF_ORDER',
+  'LEADER_BROKEN',
+  'SNAP_UNREADABLE',
+])
+
+const turnsPerInstantMax = 20_000
+const pollMs = 10
+
+export class Runner {
+  readonly log: EventLog
+  readonly scheduler: Scheduler
+  readonly turns: PromiseTurns = new PromiseTurns()
+  readonly checkers: CheckerSet = new CheckerSet((name, message) => this.violate(name, message))
+  readonly world: World
+  readonly network: Network
+  /** Whether any event may settle promises. Scripts and partitioned servers do not announce that to {@link turns}. */
+  hasPromises = false
+  readonly #seed: number
+  readonly #reports = new Map<string, number>()
+  readonly #outcomes = new Map<string, number>()
+  readonly #counts = { replyCount: 0, recoveryCount: 0, leaderCount: 0 }
+  #violation: Violation | undefined
+
+  constructor({ seed, storage, trace }: RunnerOptions) {
+    this.#seed = seed
+    this.log = new EventLog(trace)
+    this.scheduler = new Scheduler(this.log)
+    this.world = {
+      scheduler: this.scheduler,
+      random: new Prng(`seed ${seed}`),
+      faults: new FaultCounts(),
+      storage,
+      observe: (observation) => this.observe(observation, this.checkers),
+      reported: (code, count = 1) => this.#reported(code, count),
+    }
+    this.network = new Network(this.world)
+  }
+
+  get violation(): Violation | undefined {
+    return this.#violation
+  }
+
+  /** Ends the run. Only the first violation is recorded, because later ones may be its consequences. */
+  violate(checker: string, message: string): void {
+    const { step, nowUs: atUs } = this.scheduler
+    this.#violation ??= { checker, message, step, atUs, tail: this.log.tail }
+  }
+
+  /** Counts the observation for the result, and passes it to these checkers. */
+  observe(observation: Observation, checkers: CheckerSet): void {
+    const { type } = observation
+    const counts = this.#counts
+    if (type === 'replied') {
+      counts.replyCount++
+      for (const { state } of observation.answer.outcomes ?? []) add(this.#outcomes, state, 1)
+    } else if (type === 'recovered') counts.recoveryCount++
+    else if (type === 'loaded' && observation.cause === 'recovered') counts.recoveryCount++
+    else if (type === 'termStarted' && observation.role === 'leading') counts.leaderCount++
+    checkers.observe(observation, this.scheduler.nowUs)
+  }
+
+  /** Runs events until the script has ended. */
+  async run(script: () => Promise<void>): Promise<void> {
+    let isDone = false
+    this.hasPromises = true
+    this.spawn(script().then(() => void (isDone = true)))
+    await this.drive(this.runUntil(Infinity, () => isDone))
+    if (!isDone) this.violate('hang', 'the script waits, and no event is left')
+  }
+
+  /** Ends the run if the promise is rejected. */
+  spawn(script: Promise<unknown>): void {
+    script.catch((error: unknown) => this.#thrown(error))
+  }
+
+  sleep(durationMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.scheduler.after(durationMs * usPerMs, 'script', 'continues', resolve)
+    })
+  }
+
+  /**
+   * Waits until `missing` returns undefined. After `boundMs` the run fails.
+   * @param missing describes what has not happened yet
+   */
+  async until(missing: () => string | undefined, boundMs = 30_000): Promise<void> {
+    const deadlineUs = this.scheduler.nowUs + boundMs * usPerMs
+    for (let what = missing(); what !== undefined; what = missing()) {
+      if (this.scheduler.nowUs > deadlineUs)
+        this.violate('liveness', `after ${boundMs} ms, ${what}`)
+      await this.sleep(pollMs)
+    }
+  }
+
+  protected resultOf(topology: Topology): SimulationResult {
+    return {
+      seed: this.#seed,
+      topology,
+      hash: this.log.hash,
+      steps: this.scheduler.step,
+      virtualMs: Math.floor(this.scheduler.nowUs / usPerMs),
+      ...this.#counts,
+      faultHits: this.world.faults.hits,
+      reports: this.#reports,
+      outcomes: this.#outcomes,
+      violation: this.#violation,
+    }
+  }
+
+  /** Takes the steps, and runs promise continuations between them. */
+  protected async drive(steps: Steps): Promise<void> {
+    let instantUs = 0
+    let turnCount = 0
+    while (this.advance(steps)) {
+      await runContinuations()
+      if (this.scheduler.nowUs > instantUs) turnCount = 0
+      instantUs = this.scheduler.nowUs
+      if (++turnCount > turnsPerInstantMax)
+        this.violate('hang', `${turnsPerInstantMax} events ran without any time passing`)
+    }
+  }
+
+  /** Returns whether steps are left. Catches the server's own assertions and any other exception, from any event. */
+  protected advance(steps: Steps): boolean {
+    try {
+      return steps.next().done !== true
+    } catch (error) {
+      this.#thrown(error)
+      return false
+    }
+  }
+
+  protected *runUntil(atUs: number, isOver: () => boolean): Steps {
+    // Actions between phases, such as resuming a paused client, can also settle promises.
+    while (this.turns.isDue || this.#runUntilDue(atUs, isOver)) {
+      yield
+      this.turns.end()
+    }
+  }
+
+  /** Runs events until continuations are due. Returns false when the phase is over. Separate, because loops in generators are slow. */
+  #runUntilDue(atUs: number, isOver: () => boolean): boolean {
+    while (this.#violation === undefined && this.scheduler.nowUs < atUs && !isOver()) {
+      if (!this.scheduler.runNext()) return false
+      if (this.turns.isDue || this.hasPromises) return true
+    }
+    return false
+  }
+
+  #thrown(error: unknown): void {
+    this.violate('exception', (error instanceof Error && error.stack) || String(error))
+  }
+
+  #reported(code: string, count: number): void {
+    add(this.#reports, code, count)
+    if (impossibleCodes.has(code))
+      this.violate(
+        'peers',
+        `a server reports ${code} about a peer, which no injected fault can cause`,
+      )
+  }
+}
+
+function add(counts: Map<string, number>, name: string, count: number): void {
+  counts.set(name, (counts.get(name) ?? 0) + count)
+}
