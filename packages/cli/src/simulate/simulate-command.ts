@@ -163,13 +163,7 @@ export function parseSimulateArguments(args: readonly string[]): SeedRuns {
   }
 }
 
-const unpartitionedOptions = [
-  'autopilot',
-  'workload',
-  'recipe-clients',
-  'data-clients',
-  'member-clients',
-] as const
+const unpartitionedOptions = ['autopilot', 'workload'] as const
 
 function partitionsOf(
   values: {

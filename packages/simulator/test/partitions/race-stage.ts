@@ -3,7 +3,6 @@ import type { MoveStep } from '@quorate/partition'
 import type { Operation } from '../../src/client/operation.ts'
 import type { PartitionBed } from '../../src/partitions/bed/partition-bed.ts'
 import type { Reply, ScriptedClient } from '../../src/partitions/bed/scripted-client.ts'
-import { leftoverSessions } from '../../src/partitions/bed/unsettled.ts'
 import type { PartitionServer } from '../../src/partitions/servers/partition-server.ts'
 
 /** They start in groups 1 and 2. Group 3 starts empty. */
@@ -104,7 +103,7 @@ export class RaceStage {
   async finish(): Promise<void> {
     await this.client.insist(set('/shared'))
     for (const client of this.#clients) await this.dismiss(client)
-    await this.bed.until(() => leftoverSessions(this.bed.history))
+    await this.bed.until(() => this.bed.history.leftoverSession())
     await this.bed.settle()
   }
 

@@ -10,6 +10,8 @@ const checkerByBug = {
   'clean-up-without-block': 'session-fencing',
   'activated-before-release': 'unit-ownership',
   'offset-not-raised': 'rising-tokens',
+  'partitioned-ack-before-fsync': 'commit-quorum',
+  'partitioned-raft-ack-before-fsync': 'durable-messages',
 }
 
 describe('in a partitioned run', { concurrency: 2 }, () => {

@@ -1,6 +1,7 @@
 /** One bug for each rule of partitioning. */
 import type { Race } from '../../partitions/races.ts'
 import type { PlantedFault, SourceEdit } from '../planted-fault.ts'
+import { durabilityFaults } from './durability.ts'
 
 /** The scripted races that reveal these bugs at once. Random runs may need many seeds for them. */
 const raceByBug = new Map<string, Race>([
@@ -334,10 +335,37 @@ const moveBugs = [
   }),
 ]
 
+/** Bugs in replication, which the standard checkers of each group must detect. */
+const replicationBugs: readonly PlantedFault[] = [
+  bug(
+    'partitioned-ack-before-fsync',
+    'A Zab follower of a partitioned ensemble acknowledges a proposal before it is durable.',
+    ...durabilityFaults.find(({ name }) => name === 'ack-before-fsync')!.edits,
+  ),
+  {
+    ...bug(
+      'partitioned-raft-ack-before-fsync',
+      'A Raft follower of a partitioned ensemble acknowledges an entry before it is durable.',
+      {
+        file: 'consensus/src/replication/follower/follower.ts',
+        original: 'const durableZxid = this.#server.log.syncs.durable',
+        planted: 'const durableZxid = this.#server.log.window.lastZxid',
+      },
+      {
+        file: 'consensus/src/replication/follower/log-receiver.ts',
+        original: 'log.append(zxid, bytes, start, end)',
+        planted: 'log.append(zxid, bytes, start, end)\nthis.#parts.owner.durable()',
+      },
+    ),
+    consensus: 'raft',
+  },
+]
+
 export const partitionFaults: readonly PlantedFault[] = [
   ...boundaryBugs,
   ...orderBugs,
   ...watchBugs,
   ...sessionBugs,
   ...moveBugs,
+  ...replicationBugs,
 ]
