@@ -1,32 +1,22 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { startEnsemble } from '@quorate/testkit'
 import { type Autopilot, autopilotSchema, parseAutopilot } from '../src/v1/contract/autopilot.ts'
 import { send, startAdminServer } from './admin-fixture.ts'
+import { fetchUntil, type Served } from './diagnosis/diagnosis-api.ts'
 
-interface Server {
-  readonly adminUrl?: string | undefined
+function reportWhere(server: Served, accepts: (found: Autopilot) => boolean): Promise<Autopilot> {
+  return fetchUntil(server, '/v1/autopilot', autopilotSchema, accepts)
 }
 
-async function until(server: Server, isDone: (found: Autopilot) => boolean): Promise<Autopilot> {
-  const deadline = performance.now() + 60_000
-  for (;;) {
-    const found = autopilotSchema.parse((await send(`${server.adminUrl}/v1/autopilot`)).json)
-    if (isDone(found)) return found
-    assert.ok(performance.now() < deadline, JSON.stringify(found))
-    await delay(50)
-  }
-}
-
-async function metrics(server: Server): Promise<readonly string[]> {
+async function metrics(server: Served): Promise<readonly string[]> {
   const { text } = await send(`${server.adminUrl}/metrics`)
   return Array.from(text.matchAll(/^quorate_autopilot_(.*)$/gm), ([, sample]) => sample)
 }
 
 it('reports that autopilot is off, and documents the route', async () => {
   await using server = await startAdminServer()
-  const { enabled, state, members, targetVoters } = await until(server, () => true)
+  const { enabled, state, members, targetVoters } = await reportWhere(server, () => true)
   assert.deepEqual([enabled, state, members, targetVoters], [false, 'disabled', [], null])
   assert.deepEqual(await metrics(server), ['enabled 0'])
   assert.match((await send(`${server.adminUrl}/v1/openapi.json`)).text, /"\/v1\/autopilot"/)
@@ -44,7 +34,7 @@ it("shows the leader's view on every member, and its own without a quorum", asyn
   }
   await using ensemble = await startEnsemble(2, { observers: 1, admin: true, settings })
   const promoted = ensemble.members[2]
-  const steady = await until(
+  const steady = await reportWhere(
     promoted,
     ({ state, members, decisions }) =>
       state === 'steady' && decisions.length > 0 && members.every(({ zone }) => zone === 'east'),
@@ -55,7 +45,7 @@ it("shows the leader's view on every member, and its own without a quorum", asyn
   const leader = await ensemble.leader()
   const [lost, survivor] = ensemble.members.filter((member) => member !== leader)
   await lost.kill()
-  const degraded = await until(survivor, ({ failureTolerance }) => failureTolerance === 0)
+  const degraded = await reportWhere(survivor, ({ failureTolerance }) => failureTolerance === 0)
   assert.deepEqual([degraded.state, degraded.targetVoters], ['voter-unhealthy', 3])
   assert.deepEqual(await metrics(survivor), ['enabled 1'])
   assert.deepEqual(await metrics(leader), [
@@ -71,7 +61,7 @@ it("shows the leader's view on every member, and its own without a quorum", asyn
   ])
 
   await leader.kill()
-  const alone = await until(survivor, ({ isFromLeader }) => !isFromLeader)
+  const alone = await reportWhere(survivor, ({ isFromLeader }) => !isFromLeader)
   assert.deepEqual([alone.enabled, alone.failureTolerance], [true, null])
 })
 

@@ -3,14 +3,7 @@ import { it } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { startEnsemble } from '@quorate/testkit'
 import { administrator, send, startAdminServer } from './admin-fixture.ts'
-
-async function until(what: string, isDone: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 60_000
-  while (!(await isDone())) {
-    assert.ok(performance.now() < deadline, `timed out waiting for ${what}`)
-    await delay(50)
-  }
-}
+import { until } from '../../../harness/wait.ts'
 
 it('shed_connections closes a share of the connections for an administrator', async () => {
   await using server = await startAdminServer()
@@ -42,7 +35,7 @@ it('shed_connections closes a share of the connections for an administrator', as
     command: 'shed_connections',
     error: null,
   })
-  await until('two clients to reconnect', async () => reconnections >= 2)
+  await until(() => reconnections >= 2)
   for (const [i, zk] of clients.entries()) assert.ok(await zk.exists(`/c${i}`))
   assert.match(
     (await send(`${server.adminUrl}/metrics`)).text,
@@ -62,7 +55,7 @@ it('every member exports the wanted observers, and a steady load writes nothing'
   const untilWanted = async (count: number): Promise<void> => {
     const line = `\nquorate_autoscale_wanted_observers ${count}\n`
     for (const { adminUrl } of ensemble.members)
-      await until(line, async () => (await send(`${adminUrl}/metrics`)).text.includes(line))
+      await until(async () => (await send(`${adminUrl}/metrics`)).text.includes(line))
   }
   await untilWanted(0)
   const [kept, ...others] = await Promise.all(Array.from({ length: 16 }, () => ensemble.client()))
@@ -71,7 +64,7 @@ it('every member exports the wanted observers, and a steady load writes nothing'
   await Promise.all(others.map((zk) => zk.close()))
   await untilWanted(0)
   const version = async () => (await kept.exists('/zookeeper/cluster/load'))!.version
-  await until('five samples without a report', async () => {
+  await until(async () => {
     const before = await version()
     // An absence can only be observed over a period. The load is sampled five times during this one.
     await delay(500)

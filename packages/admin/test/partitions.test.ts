@@ -1,12 +1,12 @@
 /** The JSON API of a partitioned server. */
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { creatorAcl, ZooKeeper } from '@quorate/client'
 import { ensembleSchema } from '../src/v1/contract/ensemble.ts'
 import { partitionsSchema, partitionUnitPageSchema } from '../src/v1/contract/partitions.ts'
 import { sessionDetailSchema, sessionPageSchema } from '../src/v1/contract/sessions.ts'
 import { administrator, type Answer, send, startAdminServer } from './admin-fixture.ts'
+import { until } from '../../../harness/wait.ts'
 
 const server = await startAdminServer({
   'quorate.partitions': '/t/*',
@@ -29,11 +29,10 @@ function move(unit: string, to: number): Promise<Answer> {
 }
 
 async function place(unit: string, to: number): Promise<void> {
-  for (;;) {
+  await until(async () => {
     const { json } = await move(unit, to)
-    if (json['group'] === to && json['move'] === null) return
-    await delay(20, undefined, { ref: false })
-  }
+    return json['group'] === to && json['move'] === null
+  })
 }
 
 it('reports that partitioning is off', async () => {

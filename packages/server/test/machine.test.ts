@@ -1,33 +1,28 @@
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import fs from 'node:fs/promises'
-import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { it, mock } from 'node:test'
+import { it, type TestContext } from 'node:test'
 import { canWrite, thisMachine } from '../src/machine.ts'
+import { exposeMocks } from './server-fixture.ts'
 
-type Room = Record<'bavail' | 'bsize' | 'files' | 'ffree', number>
+type Stats = Record<'bavail' | 'bsize' | 'files' | 'ffree', number>
 
-async function freeBytesOf(room: Room): Promise<number> {
-  const statfs = mock.method(fs, 'statfs', async () => room)
-  syncBuiltinESMExports()
-  try {
-    return await thisMachine.freeBytes('/data')
-  } finally {
-    statfs.mock.restore()
-    syncBuiltinESMExports()
-  }
+async function freeBytesOf(t: TestContext, stats: Stats): Promise<number> {
+  t.mock.method(fs, 'statfs', async () => stats)
+  exposeMocks(t)
+  return await thisMachine.freeBytes('/data')
 }
 
-it('a disk that takes no more files has no room', async () => {
-  const room = { bavail: 1_000, bsize: 4_096, files: 100 }
-  assert.equal(await freeBytesOf({ ...room, ffree: 1 }), 4_096_000)
-  assert.equal(await freeBytesOf({ ...room, ffree: 0 }), 0)
+it('a disk that takes no more files has no room', async (t) => {
+  const stats = { bavail: 1_000, bsize: 4_096, files: 100 }
+  assert.equal(await freeBytesOf(t, { ...stats, ffree: 1 }), 4_096_000)
+  assert.equal(await freeBytesOf(t, { ...stats, ffree: 0 }), 0)
 })
 
-it('a disk that does not count its files has room for more', async () => {
-  assert.equal(await freeBytesOf({ bavail: 1_000, bsize: 4_096, files: 0, ffree: 0 }), 4_096_000)
+it('a disk that does not count its files has room for more', async (t) => {
+  assert.equal(await freeBytesOf(t, { bavail: 1_000, bsize: 4_096, files: 0, ffree: 0 }), 4_096_000)
 })
 
 it('canWrite reports whether a file can be written, and leaves none behind', async (context) => {

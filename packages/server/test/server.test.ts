@@ -4,64 +4,41 @@ import {
   copyFileSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, afterEach, describe, it } from 'node:test'
+import { describe, it, type TestContext } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { formatHardState, hardStateFileName, memberHardState } from '@quorate/consensus'
 import { MemoryDisk } from '@quorate/log'
 import { OpCode } from '@quorate/protocol'
-import { resolveConfig } from '../src/config/server-config.ts'
 import { fourLetterWords } from '../src/four-letter-words/word.ts'
 import { type Machine, thisMachine } from '../src/machine.ts'
-import { Server } from '../src/server.ts'
-import { LineLog } from './line-log.ts'
 import { ask, RawClient } from './raw-client.ts'
+import { blockFor, startStandalone, temporaryDirectory } from './server-fixture.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-server-'))
-after(() => rmSync(root, { recursive: true }))
+const root = temporaryDirectory()
 
-const running: Server[] = []
-const clients: RawClient[] = []
-afterEach(async () => {
-  for (const client of clients.splice(0)) client.end()
-  for (const server of running.splice(0)) await server.stop()
-})
-
-async function start(name: string, lines = '') {
-  const text = `dataDir=${join(root, name)}\nclientPort=0\nclientPortAddress=127.0.0.1\ntickTime=200\n4lw.commands.whitelist=*\n${lines}`
-  const { config } = resolveConfig({ file: { path: 'zoo.cfg', text } })
-  const log = new LineLog()
-  const server = await Server.start({ config, log })
-  running.push(server)
-  return { server, log, port: server.port }
-}
-
-async function open(port: number, options: Parameters<typeof RawClient.open>[1] = {}) {
-  const opened = await RawClient.open(port, options)
-  clients.push(opened.client)
-  return opened
+function start(t: TestContext, name: string, lines = '') {
+  return startStandalone(t, `tickTime=200\n${lines}`, { dataDir: join(root, name) })
 }
 
 describe('Server', () => {
-  it('refuses the data directory of a Raft member', async () => {
+  it('refuses the data directory of a Raft member', async (t) => {
     const folder = join(root, 'raft', 'version-2')
-    await (await start('raft')).server.stop()
+    await (await start(t, 'raft')).server.stop()
     const state = memberHardState({ engine: 'raft', clusterId: '0123456789abcdef', epoch: 1 })
     writeFileSync(join(folder, hardStateFileName), formatHardState(state))
-    await assert.rejects(start('raft'), { code: 'DATA_ENGINE_MISMATCH' })
+    await assert.rejects(start(t, 'raft'), { code: 'DATA_ENGINE_MISMATCH' })
   })
 
-  it('shows no trace of an ensemble in its files, log or metrics when it is standalone', async () => {
-    const { port, log } = await start('no-ensemble')
+  it('shows no trace of an ensemble in its files, log or metrics when it is standalone', async (t) => {
+    const { port, log } = await start(t, 'no-ensemble')
     assert.match(await ask(port, 'mntr'), /zk_cnt_fsynctime\t0\n/)
-    await open(port)
+    await RawClient.open(port)
     const names = readdirSync(join(root, 'no-ensemble', 'version-2'))
     assert.deepEqual(names.filter((name) => !name.startsWith('quorate.')).toSorted(), [
       'log.1',
@@ -74,39 +51,40 @@ describe('Server', () => {
     assert.match(metrics, /zk_outstanding_changes_queued\t/)
   })
 
-  it('closes clients that are more than the connection throttle lets through, without an answer', async () => {
+  it('closes clients that are more than the connection throttle lets through, without an answer', async (t) => {
     const { port, log } = await start(
+      t,
       'throttled',
       'connection_throttle_tokens=1\nconnection_throttle_fill_time=100000000\n',
     )
-    await open(port)
+    await RawClient.open(port)
     await assert.rejects(RawClient.open(port), /the server closed the connection/)
     assert.match((await log.until('CONNECT_REFUSED')).message, /connection_throttle_tokens/)
     assert.match(await ask(port, 'mntr'), /zk_connection_rejected\t1\n/)
   })
 
-  it('prints no configured secret in any four-letter word', async () => {
+  it('prints no configured secret in any four-letter word', async (t) => {
     const secrets = [
       'ssl.keyStore.password=hunter2',
       'DigestAuthenticationProvider.superDigest=super:hunter2hunter2hunter2hunter=',
     ]
-    const { port } = await start('secrets', secrets.join('\n'))
-    await open(port)
+    const { port } = await start(t, 'secrets', secrets.join('\n'))
+    await RawClient.open(port)
     for (const word of fourLetterWords.filter((each) => each !== 'stmk'))
       assert.doesNotMatch(await ask(port, word), /hunter2/, word)
   })
 
-  it('does not count its snapshot files as zk_snap_count', async () => {
-    const { port, log } = await start('snap-count', 'snapCount=4\n')
-    const { client } = await open(port)
+  it('does not count its snapshot files as zk_snap_count', async (t) => {
+    const { port, log } = await start(t, 'snap-count', 'snapCount=4\n')
+    const { client } = await RawClient.open(port)
     for (let i = 0; i < 5; i++) await client.create(`/n${i}`, '')
     await log.until('SNAPSHOT_WRITTEN')
     assert.match(await ask(port, 'mntr'), /zk_snap_count\t0\n.*zk_cnt_snapshottime\t[1-9]/s)
   })
 
-  it('opens sessions, writes, reads, and answers words about it', async () => {
-    const { port } = await start('basic')
-    const { client, session } = await open(port, { timeoutMs: 60_000 })
+  it('opens sessions, writes, reads, and answers words about it', async (t) => {
+    const { port } = await start(t, 'basic')
+    const { client, session } = await RawClient.open(port, { timeoutMs: 60_000 })
     assert.equal(session.timeOut, 4_000)
     assert.equal((await client.create('/a', 'hello')).err, 0)
     assert.equal(await client.get('/a'), 'hello')
@@ -122,9 +100,9 @@ describe('Server', () => {
     assert.match(await ask(port, 'conf'), new RegExp(`^clientPort=${port}\n`))
   })
 
-  it('keeps the snapshot that it started from when newer ones only look whole', async () => {
-    const first = await start('truncated')
-    const { client } = await open(first.port)
+  it('keeps the snapshot that it started from when newer ones only look whole', async (t) => {
+    const first = await start(t, 'truncated')
+    const { client } = await RawClient.open(first.port)
     for (const path of ['/a', '/b', '/c']) assert.equal((await client.create(path, '')).err, 0)
     await first.server.stop()
     // As a full disk leaves compressed ones of Apache's.
@@ -133,35 +111,35 @@ describe('Server', () => {
       writeFileSync(path, gzipSync('ZKSN').subarray(0, 15))
     }
     for (let starts = 0; starts < 2; starts++) {
-      const { server, log } = await start('truncated')
+      const { server, log } = await start(t, 'truncated')
       assert.equal(log.lines.filter(({ code }) => code === 'SNAPSHOT_SKIPPED').length, 3)
       await server.stop()
     }
   })
 
-  it('starts again though dataLogDir is another name of its data directory', async () => {
+  it('starts again though dataLogDir is another name of its data directory', async (t) => {
     mkdirSync(join(root, 'named'))
     symlinkSync('named', join(root, 'alias'))
     const lines = `dataLogDir=${join(root, 'alias')}\n`
-    const first = await start('named', lines)
-    const { client } = await open(first.port)
+    const first = await start(t, 'named', lines)
+    const { client } = await RawClient.open(first.port)
     assert.equal((await client.create('/kept', '')).err, 0)
     await first.server.stop()
-    const second = await start('named', lines)
-    assert.equal(await (await open(second.port)).client.get('/kept'), '')
+    const second = await start(t, 'named', lines)
+    assert.equal(await (await RawClient.open(second.port)).client.get('/kept'), '')
   })
 
-  it('tells the size of its directories though a file in them cannot be opened', async () => {
-    const { port } = await start('unreadable')
+  it('tells the size of its directories though a file in them cannot be opened', async (t) => {
+    const { port } = await start(t, 'unreadable')
     // As one that is removed by somebody else between the look at the directory and the one at the file.
     symlinkSync('nowhere', join(root, 'unreadable/version-2/snapshot.7'))
     assert.match(await ask(port, 'dirs'), /^datadir_size: [1-9]/)
     assert.match(await ask(port, 'conf'), /\ndataDirSize=[1-9]/)
   })
 
-  it('answers pipelined requests in order', async () => {
-    const { port } = await start('pipeline')
-    const { client } = await open(port)
+  it('answers pipelined requests in order', async (t) => {
+    const { port } = await start(t, 'pipeline')
+    const { client } = await RawClient.open(port)
     const sent: number[] = []
     for (let i = 0; i < 50; i++) {
       sent.push(client.request(OpCode.ping, undefined), client.requestCreate(`/n${i}`, ''))
@@ -170,73 +148,73 @@ describe('Server', () => {
     assert.equal(await client.get('/n49'), '')
   })
 
-  it('counts what it replayed towards the next snapshot', async () => {
-    const first = await start('replayed')
-    const { client } = await open(first.port)
+  it('counts what it replayed towards the next snapshot', async (t) => {
+    const first = await start(t, 'replayed')
+    const { client } = await RawClient.open(first.port)
     await client.create('/a', 'x')
     await client.create('/b', 'x')
     await first.server.stop()
-    const second = await start('replayed', 'snapCount=4')
-    await open(second.port)
+    const second = await start(t, 'replayed', 'snapCount=4')
+    await RawClient.open(second.port)
     await second.log.until('SNAPSHOT_WRITTEN')
   })
 
-  it('purges as soon as it runs', async () => {
-    const first = await start('purged')
+  it('purges as soon as it runs', async (t) => {
+    const first = await start(t, 'purged')
     await first.server.stop()
     const folder = join(root, 'purged/version-2')
     for (const zxid of [1, 2, 3])
       copyFileSync(join(folder, 'snapshot.0'), join(folder, `snapshot.${zxid}`))
-    const second = await start('purged', 'autopurge.purgeInterval=1')
+    const second = await start(t, 'purged', 'autopurge.purgeInterval=1')
     assert.deepEqual((await second.log.until('PURGED')).fields?.['files'], ['snapshot.0'])
   })
 
-  it('has everything again after a restart, sessions and their ephemerals too', async () => {
-    const first = await start('restart')
-    const { client, session } = await open(first.port)
+  it('has everything again after a restart, sessions and their ephemerals too', async (t) => {
+    const first = await start(t, 'restart')
+    const { client, session } = await RawClient.open(first.port)
     await client.create('/kept', 'x')
     await client.create('/ephemeral', '', 1)
     await first.server.stop()
     await client.closed()
-    const second = await start('restart')
+    const second = await start(t, 'restart')
     assert.equal((await second.log.until('RECOVERED')).fields?.['replayedCount'], 3)
-    const again = await open(second.port, { session })
+    const again = await RawClient.open(second.port, { session })
     assert.equal(again.session.sessionId, session.sessionId)
     assert.equal(await again.client.get('/kept'), 'x')
     assert.equal(await again.client.get('/ephemeral'), '')
   })
 
-  it('expires a session that is not heard of', async () => {
-    const { port, log } = await start('expiry')
-    const silent = await open(port, { timeoutMs: 1 })
+  it('expires a session that is not heard of', async (t) => {
+    const { port, log } = await start(t, 'expiry')
+    const silent = await RawClient.open(port, { timeoutMs: 1 })
     assert.equal(silent.session.timeOut, 400)
     await silent.client.create('/gone', '', 1)
-    const { client } = await open(port, { timeoutMs: 4_000 })
+    const { client } = await RawClient.open(port, { timeoutMs: 4_000 })
     assert.equal(await client.get('/gone'), '')
     await log.until('SESSION_EXPIRED')
     await silent.client.closed()
     assert.equal(await client.get('/gone'), -101)
   })
 
-  it('hears what clients sent during a pause of the process before it expires sessions', async () => {
-    const { port, log } = await start('stall')
-    const { client } = await open(port, { timeoutMs: 400 })
+  it('hears what clients sent during a pause of the process before it expires sessions', async (t) => {
+    const { port, log } = await start(t, 'stall')
+    const { client } = await RawClient.open(port, { timeoutMs: 400 })
     client.request(OpCode.ping, undefined)
     // Longer than the session may be silent: the ping lies in the socket while the timer falls due.
-    const until = performance.now() + 1_500
-    while (performance.now() < until);
+    blockFor(1_500)
     await client.reply()
     await log.until('PROCESS_STALLED')
     assert.equal((await client.create('/alive', '')).err, 0)
     assert.ok(!log.lines.some((line) => line.code === 'SESSION_EXPIRED'))
   })
 
-  it('takes snapshots while it serves, rolls the log, and purges', async () => {
+  it('takes snapshots while it serves, rolls the log, and purges', async (t) => {
     const { port, log, server } = await start(
+      t,
       'snapshots',
       'snapCount=20\nautopurge.purgeInterval=50ms\n',
     )
-    const { client } = await open(port)
+    const { client } = await RawClient.open(port)
     let count = 0
     const folder = join(root, 'snapshots/version-2')
     while (!log.lines.some((line) => line.code === 'PURGED')) {
@@ -246,8 +224,8 @@ describe('Server', () => {
     assert.ok(names.filter((name) => name.startsWith('snapshot.')).length >= 3)
     assert.ok(!names.includes('snapshot.0'))
     await server.stop()
-    const second = await start('snapshots')
-    const again = await open(second.port)
+    const second = await start(t, 'snapshots')
+    const again = await RawClient.open(second.port)
     for (const at of [0, count - 1])
       assert.equal((await again.client.get(`/n${at}`)).toString().length, 100)
   })
@@ -262,11 +240,11 @@ describe('Server', () => {
       false,
     ],
   ] as const) {
-    it(name, async () => {
+    it(name, async (t) => {
       const directory = name.replaceAll(' ', '-')
       const retention = 'snapCount=4\npreAllocSize=64\nautopurge.snapRetainCount=4'
-      const { port, log } = await start(directory, `${retention}\n${settings}\n`)
-      const { client } = await open(port)
+      const { port, log } = await start(t, directory, `${retention}\n${settings}\n`)
+      const { client } = await RawClient.open(port)
       const snapshots = () =>
         readdirSync(join(root, directory, 'version-2')).filter((file) =>
           /^snapshot\.\w+$/.test(file),
@@ -286,61 +264,60 @@ describe('Server', () => {
     })
   }
 
-  it('writes compressed snapshots when asked, and starts from them', async () => {
+  it('writes compressed snapshots when asked, and starts from them', async (t) => {
     const { port, log, server } = await start(
+      t,
       'gzip',
       'snapCount=4\nsnapshot.compression.method=gz\n',
     )
-    const { client } = await open(port)
+    const { client } = await RawClient.open(port)
     for (let i = 0; i < 5; i++) await client.create(`/n${i}`, 'data')
     assert.match((await log.until('SNAPSHOT_WRITTEN')).message, /\.gz$/)
     await server.stop()
-    const second = await start('gzip')
-    const again = await open(second.port)
+    const second = await start(t, 'gzip')
+    const again = await RawClient.open(second.port)
     assert.equal(await again.client.get('/n4'), 'data')
   })
 
-  it('refuses a data directory that is in use, and gives it free when it stops', async () => {
-    const { server } = await start('locked')
-    await assert.rejects(start('locked'), { code: 'DATA_DIRECTORY_IN_USE', exitCode: 3 })
+  it('refuses a data directory that is in use, and gives it free when it stops', async (t) => {
+    const { server } = await start(t, 'locked')
+    await assert.rejects(start(t, 'locked'), { code: 'DATA_DIRECTORY_IN_USE', exitCode: 3 })
     await server.stop()
-    await start('locked')
+    await start(t, 'locked')
   })
 
-  it('locks a log directory of its own too', async () => {
+  it('locks a log directory of its own too', async (t) => {
     const logs = join(root, 'shared-logs')
-    await start('one', `dataLogDir=${logs}\n`)
-    await assert.rejects(start('two', `dataLogDir=${logs}\n`), { code: 'DATA_DIRECTORY_IN_USE' })
+    await start(t, 'one', `dataLogDir=${logs}\n`)
+    await assert.rejects(start(t, 'two', `dataLogDir=${logs}\n`), { code: 'DATA_DIRECTORY_IN_USE' })
     assert.ok(!existsSync(join(root, 'two/quorate.lock')))
   })
 
-  it('leaves nothing behind when the port is taken', async () => {
-    const { port } = await start('holder')
-    const text = `dataDir=${join(root, 'late')}\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`
-    const { config } = resolveConfig({ file: { path: 'zoo.cfg', text } })
-    await assert.rejects(Server.start({ config, log: new LineLog() }), {
+  it('leaves nothing behind when the port is taken', async (t) => {
+    const { port } = await start(t, 'holder')
+    await assert.rejects(start(t, 'late', `clientPort=${port}`), {
       code: 'CLIENT_PORT_UNAVAILABLE',
     })
     assert.deepEqual(readdirSync(join(root, 'late')), ['version-2'])
   })
 
-  it('does not start from files it cannot read', async () => {
-    const { server } = await start('broken')
+  it('does not start from files it cannot read', async (t) => {
+    const { server } = await start(t, 'broken')
     await server.stop()
     const folder = join(root, 'broken/version-2')
     for (const name of readdirSync(folder))
       if (name.startsWith('snapshot.')) rmSync(join(folder, name))
-    const { port, server: fresh } = await start('broken')
-    const { client } = await open(port)
+    const { port, server: fresh } = await start(t, 'broken')
+    const { client } = await RawClient.open(port)
     await client.create('/a', '')
     await fresh.stop()
     rmSync(join(folder, 'snapshot.0'))
-    await assert.rejects(start('broken'), { code: 'RECOVERY_FAILED', exitCode: 3 })
+    await assert.rejects(start(t, 'broken'), { code: 'RECOVERY_FAILED', exitCode: 3 })
   })
 
-  it('breaks connections at once when it is halted, and serves nobody any more', async () => {
-    const { server, port } = await start('halted')
-    const { client } = await open(port)
+  it('breaks connections at once when it is halted, and serves nobody any more', async (t) => {
+    const { server, port } = await start(t, 'halted')
+    const { client } = await RawClient.open(port)
     assert.equal(server.mode, 'standalone')
     await client.create('/a', '')
     const unanswered = assert.rejects(client.get('/a'))
@@ -351,7 +328,7 @@ describe('Server', () => {
     assert.ok(!existsSync(join(root, 'halted/quorate.lock')))
   })
 
-  it('keeps what it has on the machine that it is given', async () => {
+  it('keeps what it has on the machine that it is given', async (t) => {
     const disk = new MemoryDisk()
     const machine: Machine = {
       ...thisMachine,
@@ -359,11 +336,8 @@ describe('Server', () => {
       openDisk: () => disk,
     }
     const dataDir = join(root, 'elsewhere')
-    const text = `dataDir=${dataDir}\nclientPort=0\nclientPortAddress=127.0.0.1\n`
-    const { config } = resolveConfig({ file: { path: 'zoo.cfg', text } })
-    const server = await Server.start({ config, log: new LineLog(), machine })
-    running.push(server)
-    const { client } = await open(server.port)
+    const { server } = await startStandalone(t, '', { dataDir, machine })
+    const { client } = await RawClient.open(server.port)
     await client.create('/a', '')
     assert.ok(!existsSync(dataDir))
     assert.deepEqual(disk.list(join(dataDir, 'version-2')).toSorted(), ['log.1', 'snapshot.0'])

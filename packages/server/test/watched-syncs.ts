@@ -1,7 +1,7 @@
 /** How the servers in this process make their files durable, from now until the end of a test. */
 import fs, { constants } from 'node:fs'
-import { syncBuiltinESMExports } from 'node:module'
 import type { TestContext } from 'node:test'
+import { exposeMocks } from './server-fixture.ts'
 
 export interface WatchedSyncs {
   /** The stack of each call that has waited for the disk on this thread. */
@@ -29,10 +29,6 @@ export function watchSyncs(context: TestContext): WatchedSyncs {
       return real(descriptor, ...rest)
     })
   }
-  syncBuiltinESMExports()
-  context.after(() => {
-    context.mock.restoreAll()
-    syncBuiltinESMExports()
-  })
+  exposeMocks(context)
   return watched
 }

@@ -1,28 +1,29 @@
 /** Typed access to the endpoints under test. */
 import assert from 'node:assert/strict'
-import { setTimeout as delay } from 'node:timers/promises'
 import { formatSessionId, type SessionId } from '@quorate/protocol'
 import { type SessionDetail, sessionDetailSchema } from '../../src/v1/contract/sessions.ts'
 import { send } from '../admin-fixture.ts'
+import { eventually } from '../../../../harness/wait.ts'
 
 export interface Served {
   readonly adminUrl: string
 }
 
-/** Repeats a request until its answer is accepted. The test's timeout bounds this. */
+/** Repeats a request until its answer is accepted.  */
 export async function fetchUntil<T>(
   { adminUrl }: Served,
   path: string,
   schema: { parse(json: unknown): T },
   accepts: (answer: T) => boolean = () => true,
 ): Promise<T> {
-  for (;;) {
+  let last = ''
+  return await eventually({ what: path, timeoutMs: 60_000, explain: () => last }, async () => {
     const { status, json, text } = await send(adminUrl + path)
     assert.ok(status === 200 || json['code'] === 'NO_SESSION', text)
     const answer = status === 200 ? schema.parse(json) : undefined
-    if (answer !== undefined && accepts(answer)) return answer
-    await delay(25)
-  }
+    last = text
+    return answer !== undefined && accepts(answer) ? answer : undefined
+  })
 }
 
 export function endedSession(server: Served, id: SessionId): Promise<SessionDetail> {

@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { temporaryDirectory } from '../../../server/test/server-fixture.ts'
 
 test('idle client and HTTP connections leave descriptors for the store, and some for probes', (t) => {
-  const dataDir = mkdtempSync(join(tmpdir(), 'quorate-descriptors-'))
-  t.after(() => rmSync(dataDir, { recursive: true }))
+  const dataDir = temporaryDirectory()
   const program = join(import.meta.dirname, 'exhausted-server.ts')
   const command = 'ulimit -n 256; exec "$0" --conditions=source "$1" "$2"'
   const options = { encoding: 'utf8', timeout: 60_000 } as const

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, it } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
+import { describe, it } from 'node:test'
 import { DevelopmentCa, type LogLine } from '@quorate/server'
 import { type Settings, startServer } from '@quorate/testkit'
 import { administrator, administratorSettings, send } from '../admin-fixture.ts'
+import { temporaryDirectory } from '../../../server/test/server-fixture.ts'
+import { until } from '../../../../harness/wait.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-https-'))
-after(() => rmSync(directory, { recursive: true }))
+const directory = temporaryDirectory()
 const ca = await DevelopmentCa.create()
 const otherCa = await DevelopmentCa.create()
 const trusting = { ca: ca.cert }
@@ -87,7 +86,7 @@ describe('HTTPS', { timeout: 60_000 }, () => {
       'quorate.ssl.reloadIntervalMs': 10,
     })
     await writeKeyStore('server.pem', otherCa)
-    while (!own.lines.some(({ code }) => code === 'TLS_CERTIFICATE_RELOADED')) await delay(10)
+    await until(() => own.lines.some(({ code }) => code === 'TLS_CERTIFICATE_RELOADED'))
     assert.equal(await statusOf(`${own.https}/livez`, { ca: otherCa.cert }), 200)
   })
 })

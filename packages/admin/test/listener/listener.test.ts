@@ -2,17 +2,17 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { describe, it } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { type AdminConfig, type LogLine, resolveConfig } from '@quorate/server'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { connectionsPerAddressMax } from '../../src/listener/lazy-listener.ts'
 import { startAdmin } from '../../src/start-admin.ts'
 import { send, startAdminServer } from '../admin-fixture.ts'
+import { until } from '../../../../harness/wait.ts'
 
 const limits = { timeout: 60_000 }
 
 /** An admin server whose server has not started. */
-async function startAlone(changes: Partial<AdminConfig> = {}) {
+async function startWithoutServer(changes: Partial<AdminConfig> = {}) {
   const { config } = resolveConfig({ file: undefined })
   const lines: LogLine[] = []
   const admin = await startAdmin({
@@ -23,21 +23,21 @@ async function startAlone(changes: Partial<AdminConfig> = {}) {
 }
 
 async function untilNotReady(url: string, code: string): Promise<void> {
-  while ((await send(`${url}/readyz`)).json['code'] !== code) await delay(10)
+  await until(async () => (await send(`${url}/readyz`)).json['code'] === code)
   assert.equal((await send(`${url}/readyz`)).status, 503)
   assert.equal((await send(`${url}/livez`)).status, 200)
 }
 
 describe('the admin port', limits, () => {
   it('warns if the default port is taken, and fails if a configured one is', async () => {
-    await using first = await startAlone()
-    await using second = await startAlone({ port: first.port!, isPortConfigured: false })
+    await using first = await startWithoutServer()
+    await using second = await startWithoutServer({ port: first.port!, isPortConfigured: false })
     assert.equal(second.url, undefined)
     assert.deepEqual(
       second.lines.map(({ level, code }) => [level, code]),
       [['warn', 'ADMIN_PORT_TAKEN']],
     )
-    await assert.rejects(startAlone({ port: first.port!, isPortConfigured: true }), {
+    await assert.rejects(startWithoutServer({ port: first.port!, isPortConfigured: true }), {
       code: 'ADMIN_PORT_UNAVAILABLE',
       exitCode: 4,
     })
@@ -76,7 +76,7 @@ describe('the admin port', limits, () => {
   })
 
   it('limits the rate of requests, except for probes', async () => {
-    await using admin = await startAlone({ requestsPerSecond: 1 })
+    await using admin = await startWithoutServer({ requestsPerSecond: 1 })
     let answer = await send(`${admin.url}/absent`)
     while (answer.status === 404) answer = await send(`${admin.url}/absent`)
     assert.deepEqual(
@@ -87,7 +87,7 @@ describe('the admin port', limits, () => {
   })
 
   it('limits the connections of an address, and closes them all when it stops', async () => {
-    await using admin = await startAlone()
+    await using admin = await startWithoutServer()
     const closings = Array.from({ length: connectionsPerAddressMax + 1 }, () => {
       const socket = connect(admin.port!, '127.0.0.1').on('error', () => {})
       return new Promise((resolve) => socket.resume().on('close', resolve))
@@ -99,7 +99,7 @@ describe('the admin port', limits, () => {
   })
 
   it('closes an idle connection', async () => {
-    await using admin = await startAlone({ idleTimeoutMs: 20 })
+    await using admin = await startWithoutServer({ idleTimeoutMs: 20 })
     const socket = connect(admin.port!, '127.0.0.1').resume()
     assert.deepEqual(await once(socket, 'close'), [false])
   })
@@ -107,7 +107,7 @@ describe('the admin port', limits, () => {
 
 describe('/readyz', limits, () => {
   it('reports that the data is loading', async () => {
-    await using admin = await startAlone()
+    await using admin = await startWithoutServer()
     await untilNotReady(admin.url!, 'STARTING')
   })
 

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { it } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { ZooKeeper } from '@quorate/client'
 import { startEnsemble } from '@quorate/testkit'
 import { send, startAdminServer } from '../admin-fixture.ts'
+import { until } from '../../../../harness/wait.ts'
 
 type Counts = Readonly<Record<string, number>>
 
@@ -20,11 +20,9 @@ async function growthOn({ adminUrl }: { readonly adminUrl: string | undefined })
   return async (expected: Counts): Promise<void> => {
     const names = Object.keys(expected)
     const growth = (now: Counts) => Object.fromEntries(names.map((n) => [n, now[n] - before[n]]))
-    const deadline = performance.now() + 10_000
-    let now = await read()
-    while (!isDeepStrictEqual(growth(now), expected) && performance.now() < deadline)
-      now = await delay(20).then(read)
-    assert.deepEqual(growth(now), expected)
+    let now = before
+    const explain = () => JSON.stringify({ expected, found: growth(now) })
+    await until(async () => isDeepStrictEqual(growth((now = await read())), expected), { explain })
     const { text } = await send(`${adminUrl}/metrics`)
     for (const name of names) assert.match(text, new RegExp(`^${name} ${now[name]}$`, 'm'))
   }

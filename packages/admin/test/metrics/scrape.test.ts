@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { describe, it } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { resolveConfig } from '@quorate/server'
 import { startEnsemble, startServer } from '@quorate/testkit'
 import { startAdmin } from '../../src/start-admin.ts'
 import { seriesSchema } from '../../src/v1/contract/series.ts'
 import { send, startAdminServer } from '../admin-fixture.ts'
+import { eventually } from '../../../../harness/wait.ts'
 
 /** Values by name and labels, as the scrape spells them. */
 async function scrape(url: string | undefined): Promise<Map<string, number>> {
@@ -19,14 +19,11 @@ async function scrape(url: string | undefined): Promise<Map<string, number>> {
   return new Map(Array.from(samples, ([, name, value]) => [name, Number(value)]))
 }
 
-async function until<T>(probe: () => Promise<T>, isDone: (found: T) => boolean): Promise<T> {
-  const deadline = performance.now() + 30_000
-  for (;;) {
+function poll<T>(probe: () => Promise<T>, isDone: (found: T) => boolean): Promise<T> {
+  return eventually({ what: String(isDone), timeoutMs: 30_000 }, async () => {
     const found = await probe()
-    if (isDone(found)) return found
-    assert.ok(performance.now() < deadline, `waited in vain for ${String(isDone)}`)
-    await delay(50)
-  }
+    return isDone(found) ? found : undefined
+  })
 }
 
 describe('a standalone server', () => {
@@ -73,7 +70,7 @@ describe('a standalone server', () => {
     const zk = await server.client()
     const series = async (query = '') =>
       seriesSchema.parse((await send(`${server.adminUrl}/v1/series${query}`)).json).samples
-    const samples = await until(
+    const samples = await poll(
       () => zk.set('/', 'value').then(() => series()),
       (found) => found.some(({ writesPerSecond }) => writesPerSecond > 0),
     )
@@ -96,7 +93,7 @@ for (const consensus of ['zab', 'raft', 'paxos'] as const) {
     const leader = await ensemble.leader()
     const followers = ensemble.members.filter((member) => member !== leader)
     const lags = followers.map(({ id }) => `quorate_follower_lag_transactions{follower="${id}"}`)
-    const leading = await until(
+    const leading = await poll(
       () => scrape(leader.adminUrl),
       (found) => lags.every((name) => found.get(name) === 0),
     )
@@ -105,7 +102,7 @@ for (const consensus of ['zab', 'raft', 'paxos'] as const) {
     assert.ok(leading.get(contact)! < 30)
     assert.doesNotMatch([...(await scrape(followers[0].adminUrl)).keys()].join(), /follower_/)
     for (const follower of followers) await follower.stop()
-    const alone = await until(
+    const alone = await poll(
       () => scrape(leader.adminUrl),
       (found) => found.get('quorate_has_quorum') === 0,
     )
@@ -141,7 +138,7 @@ describe('the metrics port', () => {
     const admin = await start(0)
     t.after(() => admin.stop())
     assert.equal(admin.url, undefined)
-    const found = await until(
+    const found = await poll(
       () => scrape(admin.metricsUrl),
       (values) => values.get('quorate_event_loop_delay_seconds_count')! > 0,
     )

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, beforeEach, describe, it } from 'node:test'
+import { beforeEach, describe, it } from 'node:test'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { readConfigFile } from '../../src/config/sources/config-text.ts'
 import { warningsOf } from './config-fixture.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
-const top = mkdtempSync(join(tmpdir(), 'quorate-directories-'))
-after(() => rmSync(top, { recursive: true }))
+const top = temporaryDirectory()
 let root = ''
 beforeEach(() => {
   root = mkdtempSync(join(top, 'case-'))

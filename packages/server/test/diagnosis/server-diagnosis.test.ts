@@ -1,36 +1,16 @@
 import assert from 'node:assert/strict'
-import fs, { mkdtempSync, rmSync } from 'node:fs'
+import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { describe, it, type TestContext } from 'node:test'
 import { OpCode, pathWatchRequest } from '@quorate/protocol'
-import { resolveConfig } from '../../src/config/server-config.ts'
 import { Recent } from '../../src/diagnosis/recent.ts'
 import { RoleHistory } from '../../src/diagnosis/role-history.ts'
 import { slowRequestLine } from '../../src/diagnosis/diagnosis-lines.ts'
 import { type EndFacts, verdictOf } from '../../src/diagnosis/session-cause.ts'
-import { Server } from '../../src/server.ts'
-import { LineLog } from '../line-log.ts'
+import { blockFor, startStandalone } from '../server-fixture.ts'
 import { RawClient } from '../raw-client.ts'
 
-async function start(context: TestContext, settings: readonly string[]) {
-  const dataDir = mkdtempSync(join(tmpdir(), 'quorate-diagnosis-'))
-  const lines = ['clientPort=0', 'clientPortAddress=127.0.0.1', 'tickTime=100', ...settings]
-  const text = [`dataDir=${dataDir}`, 'quorate.directLog=false', ...lines].join('\n')
-  const { config } = resolveConfig({ file: { path: join(dataDir, 'zoo.cfg'), text } })
-  const log = new LineLog()
-  const server = await Server.start({ config, log })
-  context.after(async () => {
-    await server.halt()
-    rmSync(dataDir, { recursive: true })
-  })
-  return { port: server.port, log }
-}
-
-function pause(durationMs: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs)
-}
+const settings = 'tickTime=100\nquorate.directLog=false\n'
 
 /** Makes the next fsync of this process slow, whether it blocks or not. */
 function slowNextFsync(context: TestContext, durationMs: number): void {
@@ -40,7 +20,7 @@ function slowNextFsync(context: TestContext, durationMs: number): void {
   }
   context.mock.method(fs, 'fdatasyncSync', () => {
     restore()
-    pause(durationMs)
+    blockFor(durationMs)
   })
   context.mock.method(fs, 'fdatasync', (_: number, done: (error: null) => void) => {
     restore()
@@ -51,8 +31,8 @@ function slowNextFsync(context: TestContext, durationMs: number): void {
 
 describe('diagnosis of a running server', { timeout: 60_000 }, () => {
   it('names a slow fsync as the stage of a request, and lists it with an expiry', async (context) => {
-    const settings = ['quorate.slowRequestMs=300', 'fsync.warningthresholdms=300']
-    const { port, log } = await start(context, settings)
+    const lines = 'quorate.slowRequestMs=300\nfsync.warningthresholdms=300'
+    const { port, log } = await startStandalone(context, settings + lines)
     const { client } = await RawClient.open(port, { timeoutMs: 800 })
     slowNextFsync(context, 400)
     await client.create('/slow', '')
@@ -64,9 +44,9 @@ describe('diagnosis of a running server', { timeout: 60_000 }, () => {
   })
 
   it('lists a stall of the process with an expiry, and logs no slow request if that is off', async (context) => {
-    const { port, log } = await start(context, ['quorate.slowRequestMs=0'])
+    const { port, log } = await startStandalone(context, `${settings}quorate.slowRequestMs=0`)
     await RawClient.open(port, { timeoutMs: 200 })
-    pause(400)
+    blockFor(400)
     const { fields } = await log.until('SESSION_EXPIRY_CAUSE')
     assert.equal(fields?.['cause'], 'client-silent')
     assert.ok(Number(fields['eventLoopStallMs']) >= 300)
@@ -74,7 +54,7 @@ describe('diagnosis of a running server', { timeout: 60_000 }, () => {
   })
 
   it('explains a client that does not read its replies', async (context) => {
-    const { port, log } = await start(context, [])
+    const { port, log } = await startStandalone(context, settings)
     const { client } = await RawClient.open(port, { timeoutMs: 500 })
     await client.create('/large', 'x'.repeat(1_000_000))
     client.stopReading()

@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import fs, { constants, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import fs, { constants, readFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, afterEach, describe, it, mock } from 'node:test'
+import { afterEach, describe, it, mock } from 'node:test'
 import { promisify } from 'node:util'
 import { type DiskFile, rethrow, unsyncedBytesMax } from '@quorate/log'
 import * as fc from 'fast-check'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
 import type { SyncMode } from '../../src/disk/sync-mode.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-direct-'))
-after(() => rmSync(directory, { recursive: true }))
+const directory = temporaryDirectory()
 afterEach(() => {
   mock.restoreAll()
   syncBuiltinESMExports()

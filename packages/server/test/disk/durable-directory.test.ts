@@ -3,16 +3,15 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { after, afterEach, describe, it, mock } from 'node:test'
+import { afterEach, describe, it, mock } from 'node:test'
 import { recover, rethrow } from '@quorate/log'
 import { lockDirectories } from '../../src/storage/data-lock.ts'
 import { syncNames } from '../../src/disk/durable-directory.ts'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
-const directory = fs.mkdtempSync(join(tmpdir(), 'quorate-durable-'))
-after(() => fs.rmSync(directory, { recursive: true }))
+const directory = temporaryDirectory()
 afterEach(() => {
   mock.restoreAll()
   syncBuiltinESMExports()

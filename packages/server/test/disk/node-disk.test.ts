@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { type DiskFile, StateSpool } from '@quorate/log'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
 import type { SyncMode } from '../../src/disk/sync-mode.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-disk-'))
-after(() => rmSync(directory, { recursive: true }))
+const directory = temporaryDirectory()
 
 function diskOf(mode: SyncMode, onSynced?: (ms: number) => void): NodeDisk {
   return new NodeDisk({ chooseSyncMode: () => mode, ...(onSynced && { onSynced }) })

@@ -1,28 +1,15 @@
 /** Ensembles whose members know each other by name, with a name service that the test controls. */
 import assert from 'node:assert/strict'
 import dns from 'node:dns'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { isIP, type LookupFunction } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { after, describe, it, mock } from 'node:test'
+import { describe, it } from 'node:test'
 import { parseMembership } from '@quorate/consensus'
 import { MemberAddresses } from '../../src/ensemble/member-addresses.ts'
 import { probeMember } from '../../src/four-letter-words/probe-member.ts'
-import { DevelopmentCa } from '../../src/security/development-ca.ts'
+import { peerTlsSettings, startEnsemble, threeVoters } from './test-ensemble.ts'
 import { RawClient } from '../raw-client.ts'
-import { TestEnsemble } from './test-ensemble.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-dns-'))
-after(() => rmSync(root, { recursive: true }))
-
-const ca = await DevelopmentCa.create()
-const { key, cert } = await ca.issue({ name: 'peer', hosts: ['*.zk.test'] })
-writeFileSync(join(root, 'peer.pem'), key + cert)
-writeFileSync(join(root, 'ca.pem'), ca.cert)
-const tls = `sslQuorum=true
-ssl.quorum.keyStore.location=${join(root, 'peer.pem')}
-ssl.quorum.trustStore.location=${join(root, 'ca.pem')}`
+const tls = `sslQuorum=true\n${(await peerTlsSettings('*.zk.test')).stores}`
 
 let outage: string | undefined
 const lookup: LookupFunction = (name, { all }, answer) => {
@@ -31,8 +18,6 @@ const lookup: LookupFunction = (name, { all }, answer) => {
     setImmediate(answer, null, all === true ? [{ address, family: 4 }] : address, 4)
   else if (outage !== 'no answer') setImmediate(answer, new Error(outage), [])
 }
-mock.method(dns, 'lookup', lookup as typeof dns.lookup)
-mock.method(dns.promises, 'lookupService', () => Promise.reject(new Error('ENOTFOUND')))
 
 describe('an ensemble whose name service is down', { timeout: 120_000 }, () => {
   for (const [engine, failure, settings] of [
@@ -42,21 +27,13 @@ describe('an ensemble whose name service is down', { timeout: 120_000 }, () => {
   ])
     it(`fails over and restarts a member with ${engine} when lookups give ${failure}`, async (t) => {
       outage = undefined
+      t.mock.method(dns, 'lookup', lookup as typeof dns.lookup)
+      t.mock.method(dns.promises, 'lookupService', () => Promise.reject(new Error('ENOTFOUND')))
       const hostOf = (id: number): string => `${engine}${id}.zk.test.`
-      const ensemble = await TestEnsemble.create(
-        mkdtempSync(join(root, 'e')),
-        ['participant', 'participant', 'participant'],
-        `quorate.consensus=${engine}\n${settings}`,
-        hostOf,
-      )
-      t.after(() => ensemble.stopAll())
-      await ensemble.startAll()
-      const leader = await ensemble.leader()
+      const lines = `quorate.consensus=${engine}\n${settings}`
+      const { ensemble, leader } = await startEnsemble(t, lines, threeVoters, hostOf)
       outage = failure
-      const others = ensemble.ids.filter((id) => id !== leader).map((id) => ensemble.log(id))
-      const terms = others.map((log) => log.until('TERM_STARTED', { from: log.lines.length }))
-      await ensemble.stop(leader)
-      await Promise.all(terms)
+      await ensemble.stopLeader(leader)
       await ensemble.start(leader)
       await ensemble.leader()
       const { client } = await RawClient.open(ensemble.port(leader))

@@ -1,45 +1,19 @@
 /** Whole ensembles in this process, over real sockets and files. */
 import assert from 'node:assert/strict'
-import fs, { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { syncBuiltinESMExports } from 'node:module'
-import { tmpdir } from 'node:os'
+import fs, { copyFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, afterEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { resolveConfig } from '../../src/config/server-config.ts'
 import { Server } from '../../src/server.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
-import { until } from '../partitions/placed-units.ts'
 import { ask, RawClient } from '../raw-client.ts'
 import { watchSyncs } from '../watched-syncs.ts'
 import { HeldDisk } from './held-disk.ts'
-import { freePorts } from '../../../../harness/ports.ts'
-import { TestEnsemble } from './test-ensemble.ts'
-
-const root = mkdtempSync(join(tmpdir(), 'quorate-ensemble-'))
-after(() => rmSync(root, { recursive: true }))
-
-const ensembles: TestEnsemble[] = []
-const clients: RawClient[] = []
-afterEach(async () => {
-  for (const client of clients.splice(0)) client.end()
-  for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
-})
-
-const threeVoters = ['participant', 'participant', 'participant']
-
-async function create(name: string, roles: readonly string[] = threeVoters, settings = '') {
-  const ensemble = await TestEnsemble.create(join(root, name), roles, settings)
-  ensembles.push(ensemble)
-  return ensemble
-}
-
-async function open(port: number, options: Parameters<typeof RawClient.open>[1] = {}) {
-  const opened = await RawClient.open(port, options)
-  clients.push(opened.client)
-  return opened
-}
+import { freePort, freePorts } from '../../../../harness/ports.ts'
+import { exposeMocks } from '../server-fixture.ts'
+import { until } from '../../../../harness/wait.ts'
+import { createEnsemble, startEnsemble, threeVoters } from './test-ensemble.ts'
 
 /** Who serves an observer, as it says itself. */
 async function masterOf(port: number): Promise<number> {
@@ -64,12 +38,10 @@ const withoutNewEpochs: Machine = {
 }
 
 describe('Server in an ensemble', () => {
-  it('elects a leader, and a write through any member is read through every other', async () => {
-    const ensemble = await create('writes')
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
+  it('elects a leader, and a write through any member is read through every other', async (t) => {
+    const { ensemble, leader } = await startEnsemble(t)
     assert.notEqual(leader, undefined)
-    const opened = await Promise.all(ensemble.ids.map((id) => open(ensemble.port(id))))
+    const opened = await Promise.all(ensemble.ids.map((id) => RawClient.open(ensemble.port(id))))
     for (const [index, { client }] of opened.entries()) {
       assert.equal((await client.create(`/by${index}`, `value ${index}`)).err, 0)
       for (const other of opened) {
@@ -79,11 +51,11 @@ describe('Server in an ensemble', () => {
     }
   })
 
-  it('does not start from files it cannot read', async () => {
-    const ensemble = await create('damaged')
+  it('does not start from files it cannot read', async (t) => {
+    const ensemble = await createEnsemble(t)
     await ensemble.start(1)
     await ensemble.stop(1)
-    writeFileSync(join(root, 'damaged/server1/version-2/currentEpoch'), '')
+    writeFileSync(join(ensemble.directory(1), 'version-2/currentEpoch'), '')
     await assert.rejects(ensemble.start(1), {
       code: 'RECOVERY_FAILED',
       exitCode: 3,
@@ -96,15 +68,13 @@ describe('Server in an ensemble', () => {
     )
   })
 
-  it('keeps the snapshot that it started from when newer ones only look whole', async () => {
-    const ensemble = await create('truncated', ['participant'], 'standaloneEnabled=false')
-    await ensemble.startAll()
-    await ensemble.leader()
-    const { client } = await open(ensemble.port(1))
+  it('keeps the snapshot that it started from when newer ones only look whole', async (t) => {
+    const { ensemble } = await startEnsemble(t, 'standaloneEnabled=false', ['participant'])
+    const client = await ensemble.client(1)
     for (const path of ['/a', '/b', '/c']) assert.equal((await client.create(path, '')).err, 0)
     await ensemble.stop(1)
     for (const zxid of ['100000001', '100000002', '100000003']) {
-      const path = join(root, `truncated/server1/version-2/snapshot.${zxid}.gz`)
+      const path = join(ensemble.directory(1), `version-2/snapshot.${zxid}.gz`)
       writeFileSync(path, gzipSync('ZKSN').subarray(0, 15))
     }
     for (let starts = 0; starts < 2; starts++) {
@@ -113,13 +83,12 @@ describe('Server in an ensemble', () => {
     }
   })
 
-  it('says why it cannot come back when its configuration has been removed meanwhile', async () => {
-    const ensemble = await create('unconfigured', threeVoters, 'reconfigEnabled=true')
+  it('says why it cannot come back when its configuration has been removed meanwhile', async (t) => {
+    const ensemble = await createEnsemble(t, 'reconfigEnabled=true')
     await ensemble.start(1)
     await ensemble.stop(1)
-    const path = join(root, 'unconfigured/server1/zoo.cfg')
-    const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
-    rmSync(path)
+    const config = ensemble.config(1)
+    rmSync(join(ensemble.directory(1), 'zoo.cfg'))
     const options = { config, ensemble: config.ensemble!, log: new LineLog() }
     await assert.rejects(Server.start({ ...options, isLocked: true }), {
       code: 'RECOVERY_FAILED',
@@ -128,57 +97,48 @@ describe('Server in an ensemble', () => {
     })
   })
 
-  it('answers words though its program has been replaced on disk since it started', async (context) => {
-    const ensemble = await create('upgraded')
+  it('answers words though its program has been replaced on disk since it started', async (t) => {
+    const ensemble = await createEnsemble(t)
     await ensemble.start(1)
-    context.after(() => {
-      context.mock.restoreAll()
-      syncBuiltinESMExports()
-    })
-    context.mock.method(fs, 'statSync', () => {
+
+    t.mock.method(fs, 'statSync', () => {
       throw new Error('ENOENT: no such file or directory')
     })
-    syncBuiltinESMExports()
+    exposeMocks(t)
     assert.equal(await ask(ensemble.port(1), 'ruok'), 'imok')
   })
 
-  it('goes on when its leader stops, with every session', async () => {
-    const ensemble = await create('failover')
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
-    const [follower] = ensemble.running.filter((id) => id !== leader)
-    const { client, session } = await open(ensemble.port(leader))
+  it('goes on when its leader stops, with every session', async (t) => {
+    const { ensemble, leader, follower } = await startEnsemble(t)
+    const { client, session } = await RawClient.open(ensemble.port(leader))
     assert.equal((await client.create('/a', 'kept')).err, 0)
     assert.equal((await client.create('/ephemeral', '', 1)).err, 0)
     await ensemble.stop(leader)
     await client.closed()
     assert.notEqual(await ensemble.leader(), leader)
-    const moved = await open(ensemble.port(follower), { session })
+    const moved = await RawClient.open(ensemble.port(follower), { session })
     assert.equal(moved.session.sessionId, session.sessionId)
     assert.equal(await moved.client.get('/a'), 'kept')
     assert.equal(await moved.client.get('/ephemeral'), '')
   })
 
-  it('waits for no disk on its event loop, through new log files, snapshots and epochs', async (context) => {
-    const ensemble = await create('unheld', threeVoters, 'snapCount=4')
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
-    const syncs = watchSyncs(context)
-    const [follower] = ensemble.running.filter((id) => id !== leader)
-    const { client, session } = await open(ensemble.port(follower))
+  it('waits for no disk on its event loop, through new log files, snapshots and epochs', async (t) => {
+    const { ensemble, leader, follower } = await startEnsemble(t, 'snapCount=4')
+    const syncs = watchSyncs(t)
+    const { client, session } = await RawClient.open(ensemble.port(follower))
     for (let i = 0; i < 20; i++) assert.equal((await client.create(`/n${i}`, '')).err, 0)
     await ensemble.log(follower).until('SNAPSHOT_WRITTEN')
     await ensemble.stop(leader)
     await client.closed()
     await ensemble.leader()
-    const { client: moved } = await open(ensemble.port(follower), { session })
+    const { client: moved } = await RawClient.open(ensemble.port(follower), { session })
     assert.equal((await moved.create('/in-the-next-epoch', '')).err, 0)
     assert.deepEqual(syncs.blocking, [])
     assert.equal(syncs.directPaths.length > 0, process.platform === 'linux')
   })
 
-  it('serves nobody without a quorum, and says so', async () => {
-    const ensemble = await create('minority')
+  it('serves nobody without a quorum, and says so', async (t) => {
+    const ensemble = await createEnsemble(t)
     await ensemble.startAll()
     await ensemble.stop(((await ensemble.leader()) % 3) + 1)
     // On a busy machine it may have led before, without a quorum as well.
@@ -193,11 +153,9 @@ describe('Server in an ensemble', () => {
     await assert.rejects(RawClient.open(ensemble.port(leader)), /closed the connection/)
   })
 
-  it('shows its part in the ensemble to four-letter words', async () => {
-    const ensemble = await create('shown', [...threeVoters, 'observer'])
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
-    const { client } = await open(ensemble.port(leader))
+  it('shows its part in the ensemble to four-letter words', async (t) => {
+    const { ensemble, leader, follower } = await startEnsemble(t, '', [...threeVoters, 'observer'])
+    const client = await ensemble.client(leader)
     assert.equal((await client.create('/a', 'x'.repeat(100))).err, 0)
     const mntr = await ask(ensemble.port(leader), 'mntr')
     for (const line of [
@@ -214,7 +172,6 @@ describe('Server in an ensemble', () => {
       await ask(ensemble.port(leader), 'srvr'),
       /Proposal sizes last\/min\/max: \d+\/\d+\/\d+\n/,
     )
-    const [follower] = ensemble.running.filter((id) => id !== leader)
     assert.match(
       await ask(ensemble.port(follower), 'mntr'),
       /zk_peer_state\tfollowing - broadcast\n/,
@@ -231,66 +188,53 @@ describe('Server in an ensemble', () => {
     )
   })
 
-  it('takes a member back that has lost its disk', async () => {
-    const ensemble = await create('wiped')
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
-    const [follower] = ensemble.running.filter((id) => id !== leader)
-    const { client } = await open(ensemble.port(leader))
+  it('takes a member back that has lost its disk', async (t) => {
+    const { ensemble, leader, follower } = await startEnsemble(t)
+    const client = await ensemble.client(leader)
     for (let i = 0; i < 100; i++) assert.equal((await client.create(`/n${i}`, `${i}`)).err, 0)
     await ensemble.stop(follower)
     ensemble.wipe(follower)
     assert.equal((await client.create('/meanwhile', 'yes')).err, 0)
     await ensemble.start(follower)
     await ensemble.log(follower).until('TERM_STARTED')
-    const rejoined = await open(ensemble.port(follower))
+    const rejoined = await RawClient.open(ensemble.port(follower))
     assert.equal(await rejoined.client.get('/n99'), '99')
     assert.equal(await rejoined.client.get('/meanwhile'), 'yes')
   })
 
-  it('has observers, which serve reads and forward writes', async () => {
-    const ensemble = await create('observed', [...threeVoters, 'observer'])
-    await ensemble.startAll()
-    await ensemble.leader()
+  it('has observers, which serve reads and forward writes', async (t) => {
+    const { ensemble } = await startEnsemble(t, '', [...threeVoters, 'observer'])
     assert.match(await ask(ensemble.port(4), 'srvr'), /Mode: observer/)
-    const { client } = await open(ensemble.port(4))
+    const client = await ensemble.client(4)
     assert.equal((await client.create('/a', 'through an observer')).err, 0)
     assert.equal(await client.get('/a'), 'through an observer')
   })
 
-  it('has observers that a follower serves, and another one when that is lost', async () => {
+  it('has observers that a follower serves, and another one when that is lost', async (t) => {
     const roles = [...threeVoters, 'observer']
-    const [port] = await freePorts(1)
+    const port = await freePort()
     const settings = `observerMasterPort=${port}`
     // One port for all of them, each on a machine of its own.
-    const ensemble = await TestEnsemble.create(
-      join(root, 'masters'),
-      roles,
-      settings,
-      (id) => `127.0.0.${id}`,
-    )
-    ensembles.push(ensemble)
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
+    const { ensemble, leader } = await startEnsemble(t, settings, roles, (id) => `127.0.0.${id}`)
     const first = await masterOf(ensemble.port(4))
-    const { client, session } = await open(ensemble.port(4))
+    const { client, session } = await RawClient.open(ensemble.port(4))
     assert.equal((await client.create('/ephemeral', 'kept', 1)).err, 0)
     await client.sync('/')
     await ensemble.stop(first)
     await client.closed()
     await ensemble.leader()
     const second = await masterOf(ensemble.port(4))
-    const moved = await open(ensemble.port(4), { session })
+    const moved = await RawClient.open(ensemble.port(4), { session })
     await moved.client.sync('/')
     assert.equal(await moved.client.get('/ephemeral'), 'kept')
     assert.equal(new Set([leader, first, second]).size, 3)
     assert.match(await ask(ensemble.port(second), 'mntr'), /^zk_synced_observers\t1$/m)
   })
 
-  it('tells on every member of a subtree that is above its soft quota', async () => {
-    const ensemble = await create('quota')
+  it('tells on every member of a subtree that is above its soft quota', async (t) => {
+    const ensemble = await createEnsemble(t)
     await ensemble.startAll()
-    const { client } = await open(ensemble.port(await ensemble.leader()))
+    const client = await ensemble.client(await ensemble.leader())
     const nodes = [
       ['/q', ''],
       ['/zookeeper/quota/q', ''],
@@ -304,24 +248,22 @@ describe('Server in an ensemble', () => {
       assert.match((await ensemble.log(id).until('SOFT_QUOTA_EXCEEDED')).message, /\/q/)
   })
 
-  it('moves its ports when a reconfiguration moves its addresses, and keeps them after a restart', async () => {
+  it('moves its ports when a reconfiguration moves its addresses, and keeps them after a restart', async (t) => {
     const settings = 'reconfigEnabled=true\nskipACL=yes'
-    const ensemble = await create('moved', threeVoters, settings)
-    await ensemble.startAll()
-    await ensemble.leader()
+    const { ensemble } = await startEnsemble(t, settings)
     const [quorum, election, client1] = await freePorts(3)
     const line = `server.1=127.0.0.1:${quorum}:${election}:participant;127.0.0.1:${client1}`
-    const { client } = await open(ensemble.port(2))
+    const client = await ensemble.client(2)
     assert.equal(await client.reconfigure(line), 0)
     await ensemble.log(1).until('PORTS_MOVED')
-    const moved = await open(client1)
+    const moved = await RawClient.open(client1)
     assert.equal((await moved.client.create('/a', 'at the new address')).err, 0)
     // Its peers find it where it is now.
     await ensemble.stop(2)
     await ensemble.stop(3)
     await ensemble.start(3)
     await ensemble.leader()
-    const again = await open(client1)
+    const again = await RawClient.open(client1)
     await again.client.sync('/')
     assert.equal(await again.client.get('/a'), 'at the new address')
     await ensemble.stop(1)
@@ -330,14 +272,14 @@ describe('Server in an ensemble', () => {
     assert.equal(ensemble.port(1), client1)
   })
 
-  it('stops though its disk fails meanwhile', async () => {
-    const ensemble = await create('failing')
+  it('stops though its disk fails meanwhile', async (t) => {
+    const ensemble = await createEnsemble(t)
     const disk = new HeldDisk()
     await ensemble.start(1, disk.machine)
     await ensemble.start(2)
     await ensemble.start(3)
     const leader = await ensemble.leader()
-    const { client } = await open(ensemble.port(leader === 2 ? 2 : 3))
+    const client = await ensemble.client(leader === 2 ? 2 : 3)
     const held = disk.hold()
     client.requestCreate('/a', 'not on every disk')
     await held
@@ -348,13 +290,12 @@ describe('Server in an ensemble', () => {
     await stopped
   })
 
-  it('leaves no timer behind when it leads at once, and its disk fails at that', async () => {
-    const ensemble = await create('unwritable', ['participant'], 'standaloneEnabled=false')
+  it('leaves no timer behind when it leads at once, and its disk fails at that', async (t) => {
+    const ensemble = await createEnsemble(t, 'standaloneEnabled=false', ['participant'])
     await ensemble.start(1)
     await ensemble.leader()
     await ensemble.stop(1)
-    const path = join(root, 'unwritable/server1/zoo.cfg')
-    const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
+    const config = ensemble.config(1)
     const timersBefore = countTimers()
     const options = { config, ensemble: config.ensemble!, log: new LineLog() }
     const server = await Server.start({ ...options, isLocked: true, machine: withoutNewEpochs })
@@ -363,8 +304,8 @@ describe('Server in an ensemble', () => {
     assert.equal(countTimers(), timersBefore)
   })
 
-  it('closes its log when something else finds the disk full: its room is taken while it is open', async () => {
-    const ensemble = await create('left', ['participant', 'participant'])
+  it('closes its log when something else finds the disk full: its room is taken while it is open', async (t) => {
+    const ensemble = await createEnsemble(t, '', ['participant', 'participant'])
     const openLogs = new Set<object>()
     const full = Promise.withResolvers<void>()
     let isFull = false
@@ -390,7 +331,7 @@ describe('Server in an ensemble', () => {
     await ensemble.start(1, { ...thisMachine, freeBytes: async () => 0, openDisk })
     await ensemble.start(2)
     await ensemble.leader()
-    const { client } = await open(ensemble.port(1))
+    const client = await ensemble.client(1)
     await client.create('/a', '')
     assert.equal(openLogs.size, 1)
     isFull = true
@@ -401,15 +342,13 @@ describe('Server in an ensemble', () => {
     assert.equal(openLogs.size, 0)
   })
 
-  it('purges old snapshots also when it has to go on without its full disk', async () => {
-    const ensemble = await create('full')
+  it('purges old snapshots also when it has to go on without its full disk', async (t) => {
+    const ensemble = await createEnsemble(t)
     await ensemble.start(1)
     await ensemble.stop(1)
-    const directory = join(root, 'full/server1')
-    const snapshot = join(directory, 'version-2/snapshot.')
+    const snapshot = join(ensemble.directory(1), 'version-2/snapshot.')
     for (const zxid of [1, 2, 3]) copyFileSync(`${snapshot}0`, `${snapshot}${zxid}`)
-    const path = join(directory, 'zoo.cfg')
-    const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
+    const config = ensemble.config(1)
     const log = new LineLog()
     const options = { config, ensemble: config.ensemble!, log, isDiskless: true }
     const server = await Server.start({ ...options, isLocked: true })
@@ -420,12 +359,9 @@ describe('Server in an ensemble', () => {
   })
 
   it('is not ready while it observes because its disk is full', async (t) => {
-    const ensemble = await create('voteless')
-    await ensemble.startAll()
-    await ensemble.leader()
+    const { ensemble } = await startEnsemble(t)
     await ensemble.stop(1)
-    const path = join(root, 'voteless/server1/zoo.cfg')
-    const { config } = resolveConfig({ file: { path, text: readFileSync(path, 'utf8') } })
+    const config = ensemble.config(1)
     const options = { config, ensemble: config.ensemble!, log: new LineLog(), isDiskless: true }
     const server = await Server.start({ ...options, isLocked: true })
     t.after(() => server.stop())
@@ -433,31 +369,26 @@ describe('Server in an ensemble', () => {
     assert.match(await ask(server.port, 'srvr'), /^Not ready: DISK_FULL$/m)
   })
 
-  it('turns clients away from a leader that is not to serve any', async () => {
-    const ensemble = await create('unserved', threeVoters, 'leaderServes=no')
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
+  it('turns clients away from a leader that is not to serve any', async (t) => {
+    const { ensemble, leader, follower } = await startEnsemble(t, 'leaderServes=no')
     await assert.rejects(RawClient.open(ensemble.port(leader)), /closed the connection/)
-    const [follower] = ensemble.running.filter((id) => id !== leader)
-    const { client } = await open(ensemble.port(follower))
+    const client = await ensemble.client(follower)
     assert.equal((await client.create('/a', 'through a follower')).err, 0)
     // Clients of a read-only server go where this says "rw".
     assert.equal(await ask(ensemble.port(leader), 'isro'), 'null')
     assert.equal(await ask(ensemble.port(follower), 'isro'), 'rw')
   })
 
-  it('finds all of its data when all of it was stopped', async () => {
-    const ensemble = await create('restarted')
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
-    const { client } = await open(ensemble.port(leader))
+  it('finds all of its data when all of it was stopped', async (t) => {
+    const { ensemble, leader } = await startEnsemble(t)
+    const client = await ensemble.client(leader)
     assert.equal((await client.create('/a', 'kept')).err, 0)
     await ensemble.stopAll()
     await ensemble.startAll()
     await ensemble.leader()
     for (const id of ensemble.ids) {
       assert.ok((await ensemble.log(id).until('RECOVERED')).fields)
-      const again = await open(ensemble.port(id))
+      const again = await RawClient.open(ensemble.port(id))
       await again.client.sync('/')
       assert.equal(await again.client.get('/a'), 'kept')
     }

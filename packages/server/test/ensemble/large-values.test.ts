@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
 import { ask, RawClient } from '../raw-client.ts'
-import { TestEnsemble } from './test-ensemble.ts'
+import { startEnsemble } from './test-ensemble.ts'
 
 const valueBytes = 65 << 20
 
@@ -16,17 +13,9 @@ test(
   'a value above 64 MiB is replicated by proposal, by DIFF and by SNAP, and survives restarts',
   { timeout: 120_000 },
   async (t) => {
-    const root = mkdtempSync(join(tmpdir(), 'quorate-large-'))
-    const roles = ['participant', 'participant', 'participant']
     const settings =
       'jute.maxbuffer=104857600\ninitLimit=300\nsyncLimit=300\nmaxSessionTimeout=60000\nquorate.silentLeaderLimit=0'
-    const ensemble = await TestEnsemble.create(root, roles, settings)
-    t.after(async () => {
-      await ensemble.stopAll()
-      rmSync(root, { recursive: true })
-    })
-    await ensemble.startAll()
-    const leader = await ensemble.leader()
+    const { ensemble, leader } = await startEnsemble(t, settings)
     const [writer, late] = ensemble.ids.filter((id) => id !== leader)
     const { client } = await RawClient.open(ensemble.port(writer), { timeoutMs: 60_000 })
     assert.equal((await client.create('/small', '')).err, 0)

@@ -1,15 +1,9 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { after, it } from 'node:test'
+import { it } from 'node:test'
 import { MemberMeters } from '../../src/ensemble/member-meters.ts'
-import { freePorts } from '../../../../harness/ports.ts'
-import { ask, RawClient } from '../raw-client.ts'
-import { TestEnsemble } from './test-ensemble.ts'
-
-const root = mkdtempSync(join(tmpdir(), 'quorate-meters-'))
-after(() => rmSync(root, { recursive: true }))
+import { ask } from '../raw-client.ts'
+import { freePort } from '../../../../harness/ports.ts'
+import { startEnsemble } from './test-ensemble.ts'
 
 async function metricsOf(port: number): Promise<Readonly<Record<string, number>>> {
   const lines = (await ask(port, 'mntr')).split('\n').map((line) => line.split('\t'))
@@ -45,13 +39,9 @@ it('MemberMeters times each election, and each outage until the member serves ag
   )
 })
 
-it('mntr counts elections everywhere, and commits and synchronised learners on the leader', async (context) => {
-  const ensemble = await TestEnsemble.create(join(root, 'mntr'), ['participant', 'participant'])
-  context.after(() => ensemble.stopAll())
-  await ensemble.startAll()
-  const leaderId = await ensemble.leader()
-  const { client } = await RawClient.open(ensemble.port(3 - leaderId))
-  context.after(() => client.end())
+it('mntr counts elections everywhere, and commits and synchronised learners on the leader', async (t) => {
+  const { ensemble, leader: leaderId } = await startEnsemble(t, '', ['participant', 'participant'])
+  const client = await ensemble.client(3 - leaderId)
   await client.create('/a', '')
   const leader = await metricsOf(ensemble.port(leaderId))
   const follower = await metricsOf(ensemble.port(3 - leaderId))
@@ -62,17 +52,10 @@ it('mntr counts elections everywhere, and commits and synchronised learners on t
   assert.deepEqual([follower['commit_count'], follower['snap_count']], [0, 0])
 })
 
-it('two voters on one host with the same observerMasterPort form a quorum and serve an observer', async (context) => {
-  const [port] = await freePorts(1)
+it('two voters on one host with the same observerMasterPort form a quorum and serve an observer', async (t) => {
+  const port = await freePort()
   const roles = ['participant', 'participant', 'observer']
-  const ensemble = await TestEnsemble.create(
-    join(root, 'shared'),
-    roles,
-    `observerMasterPort=${port}`,
-  )
-  context.after(() => ensemble.stopAll())
-  await ensemble.startAll()
-  await ensemble.leader()
+  const { ensemble } = await startEnsemble(t, `observerMasterPort=${port}`, roles)
   assert.equal((await ensemble.log(2).until('OBSERVER_MASTER_PORT_UNAVAILABLE')).level, 'warn')
   assert.match(await ask(ensemble.port(3), 'srvr'), /Mode: observer/)
 })

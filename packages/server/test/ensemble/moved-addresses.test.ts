@@ -1,17 +1,16 @@
 /** A server that stopped before a reconfiguration that moved the others came into force finds them where they are now. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { connect, type TcpNetConnectOpts } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, it } from 'node:test'
+import { it } from 'node:test'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { freePorts } from '../../../../harness/ports.ts'
 import { LineLog } from '../line-log.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-moved-'))
-after(() => rmSync(directory, { recursive: true }))
+const directory = temporaryDirectory()
 
 it('others are asked at both of their addresses', { timeout: 10_000 }, async (context) => {
   const [quorum, own, before, now] = await freePorts(4)

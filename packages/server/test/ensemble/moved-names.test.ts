@@ -1,20 +1,19 @@
 /** A server whose address changes behind its name is followed by those that know the name, without a restart of theirs. */
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { connect, type LookupFunction, type NetConnectOpts } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, it } from 'node:test'
+import { it } from 'node:test'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { LineLog } from '../line-log.ts'
-import { RawClient } from '../raw-client.ts'
 import { freePorts } from '../../../../harness/ports.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
+import { RawClient } from '../raw-client.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-names-'))
-after(() => rmSync(root, { recursive: true }))
+const root = temporaryDirectory()
 
 const ids = [1, 2, 3] as const
 

@@ -1,31 +1,24 @@
 /** Once its directories are there, no sync of a member is on the thread that answers pings. */
 import assert from 'node:assert/strict'
-import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { it, type TestContext } from 'node:test'
 import { freePorts } from '../../../../harness/ports.ts'
-import { RawClient } from '../raw-client.ts'
 import { watchSyncs } from '../watched-syncs.ts'
-import { TestEnsemble } from './test-ensemble.ts'
+import { createEnsemble } from './test-ensemble.ts'
+import { RawClient } from '../raw-client.ts'
 
 const timeout = 30_000
 
 async function watchedEnsemble(context: TestContext, settings: string) {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-syncs-'))
-  const voters = ['participant', 'participant', 'participant']
-  const ensemble = await TestEnsemble.create(root, voters, settings)
-  context.after(async () => {
-    await ensemble.stopAll()
-    rmSync(root, { recursive: true })
-  })
+  const ensemble = await createEnsemble(context, settings)
   // Server 2 comes when the others have a leader: it can leave without a new epoch.
   await ensemble.start(1)
   await ensemble.start(3)
   await ensemble.leader()
   await ensemble.start(2)
   await ensemble.leader()
-  return { root, ensemble, blockingSyncs: watchSyncs(context).blocking }
+  return { ensemble, blockingSyncs: watchSyncs(context).blocking }
 }
 
 async function writeThrough(port: number, path: string): Promise<void> {
@@ -38,7 +31,7 @@ it(
   'no sync blocks in a reconfiguration, whose files are whole after a stop',
   { timeout },
   async (context) => {
-    const { root, ensemble, blockingSyncs } = await watchedEnsemble(
+    const { ensemble, blockingSyncs } = await watchedEnsemble(
       context,
       'reconfigEnabled=true\nskipACL=yes',
     )
@@ -50,7 +43,7 @@ it(
     )
     client.end()
     await ensemble.stop(1)
-    const zooCfg = readFileSync(join(root, 'server1/zoo.cfg'), 'utf8')
+    const zooCfg = readFileSync(join(ensemble.directory(1), 'zoo.cfg'), 'utf8')
     assert.match(readFileSync(/^dynamicConfigFile=(.*)$/m.exec(zooCfg)![1], 'utf8'), /^server\.4=/m)
     assert.deepEqual(blockingSyncs, [])
   },
@@ -58,7 +51,7 @@ it(
 
 for (const kind of ['TRUNC', 'SNAP']) {
   it(`no sync blocks when a history gives way by ${kind}`, { timeout }, async (context) => {
-    const { root, ensemble, blockingSyncs } = await watchedEnsemble(
+    const { ensemble, blockingSyncs } = await watchedEnsemble(
       context,
       `forceSnapshotSync=${kind === 'SNAP'}`,
     )
@@ -68,7 +61,9 @@ for (const kind of ['TRUNC', 'SNAP']) {
     await ensemble.stopAll()
     // As if server 1 alone had logged the second write.
     ensemble.wipe(3)
-    cpSync(join(root, 'server2/version-2'), join(root, 'server3/version-2'), { recursive: true })
+    cpSync(join(ensemble.directory(2), 'version-2'), join(ensemble.directory(3), 'version-2'), {
+      recursive: true,
+    })
     await ensemble.start(2)
     await ensemble.start(3)
     await ensemble.leader()

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { connect, createServer, type Server } from 'node:net'
 import { afterEach, describe, it } from 'node:test'
 import { type Member, parseServerLine } from '@quorate/consensus'
@@ -10,12 +11,13 @@ import { PeerSockets } from '../../src/network/peer-ports/peer-sockets.ts'
 import { clientPortOptionsOf } from '../../src/lifecycle/server-options.ts'
 import { silentHandler } from '../network/client-port/silent-handler.ts'
 import { freePorts } from '../../../../harness/ports.ts'
+import { until } from '../../../../harness/wait.ts'
 
 const opened: OwnPorts[] = []
-const strangers: Server[] = []
+const occupants: Server[] = []
 afterEach(() => {
   for (const ports of opened.splice(0)) ports.close()
-  for (const stranger of strangers.splice(0)) stranger.close()
+  for (const occupant of occupants.splice(0)) occupant.close()
 })
 
 function memberAt(quorum: number, election: number, client: number): Member {
@@ -60,24 +62,17 @@ async function open(own: Member, { bindAttemptsMax }: { readonly bindAttemptsMax
 }
 
 /** Another process has the port. */
-async function take(port: number): Promise<void> {
+async function occupy(port: number): Promise<void> {
   const server = createServer()
-  strangers.push(server)
+  occupants.push(server)
   await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve))
 }
 
-/** Whether somebody listens there, now or soon. */
-async function isOpened(port: number): Promise<boolean> {
-  for (let attempt = 0; attempt < 1_000; attempt++) {
-    const socket = connect(port, '127.0.0.1')
-    const isOpen = await new Promise<boolean>((resolve) => {
-      socket.once('connect', () => resolve(true))
-      socket.once('error', () => resolve(false))
-    })
-    socket.destroy()
-    if (isOpen) return true
-  }
-  return false
+async function isOpen(port: number): Promise<boolean> {
+  const socket = connect(port, '127.0.0.1')
+  const [outcome] = await Promise.allSettled([once(socket, 'connect')])
+  socket.destroy()
+  return outcome.status === 'fulfilled'
 }
 
 describe('OwnPorts', () => {
@@ -86,23 +81,23 @@ describe('OwnPorts', () => {
     const { ports, moveFailed } = await open(memberAt(quorum, election, client), {
       bindAttemptsMax: 1,
     })
-    await take(taken)
+    await occupy(taken)
     ports.follow(memberAt(quorum2, election2, taken))
     assert.match((await moveFailed).message, /client port/)
     assert.match((await moveFailed).message, new RegExp(`keeps its old client port ${client}`))
-    assert.ok(await isOpened(client))
-    assert.ok(await isOpened(election2))
-    assert.ok(await isOpened(quorum2))
+    await until(() => isOpen(client))
+    await until(() => isOpen(election2))
+    await until(() => isOpen(quorum2))
   })
 
   it('follows the next membership while it tries an address of the one before without end', async () => {
     const [quorum, election, client, quorum2, election2, taken] = await freePorts(6)
     const { ports, moved } = await open(memberAt(quorum, election, client), { bindAttemptsMax: 0 })
-    await take(taken)
+    await occupy(taken)
     ports.follow(memberAt(quorum, taken, client))
     ports.follow(memberAt(quorum2, election2, client))
-    assert.ok(await isOpened(election2))
-    assert.ok(await isOpened(quorum2))
+    await until(() => isOpen(election2))
+    await until(() => isOpen(quorum2))
     assert.equal(await moved, client)
   })
 })

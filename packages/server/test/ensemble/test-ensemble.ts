@@ -1,19 +1,59 @@
 /** Members of an ensemble in this process, on real sockets and files. */
+import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { resolveConfig } from '../../src/config/server-config.ts'
+import type { TestContext } from 'node:test'
+import { resolveConfig, type ServerConfig } from '../../src/config/server-config.ts'
 import type { Machine } from '../../src/machine.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { freePorts } from '../../../../harness/ports.ts'
 import { LineLog } from '../line-log.ts'
-import { ask } from '../raw-client.ts'
+import { ask, RawClient } from '../raw-client.ts'
+import { readConfigFile } from '../../src/config/sources/config-text.ts'
+import { DevelopmentCa } from '../../src/security/development-ca.ts'
+import { temporaryDirectory, temporaryFile } from '../server-fixture.ts'
 
 interface TestMember {
   readonly id: number
   readonly directory: string
   log: LineLog
   server: RunningServer | undefined
+}
+
+export const threeVoters: readonly string[] = ['participant', 'participant', 'participant']
+
+/** An ensemble that is not running yet, and is stopped after the test. See {@link TestEnsemble.create}. */
+export async function createEnsemble(
+  t: TestContext,
+  settings = '',
+  roles = threeVoters,
+  hostOf?: (id: number) => string,
+): Promise<TestEnsemble> {
+  const root = temporaryDirectory()
+  const ensemble = await TestEnsemble.create(root, roles, settings, hostOf)
+  t.after(async () => {
+    await ensemble.stopAll()
+    rmSync(root, { recursive: true })
+  })
+  return ensemble
+}
+
+/** Like {@link createEnsemble}, but starts all members and waits for their leader. */
+export async function startEnsemble(...options: Parameters<typeof createEnsemble>) {
+  const ensemble = await createEnsemble(...options)
+  await ensemble.startAll()
+  const leader = await ensemble.leader()
+  return { ensemble, leader, follower: ensemble.ids.find((id) => id !== leader)! }
+}
+
+/** A certificate for all members, and the lines of zoo.cfg that name its stores. They do not turn TLS on. */
+export async function peerTlsSettings(host = '127.0.0.1') {
+  const ca = await DevelopmentCa.create()
+  const identity = await ca.issue({ name: 'peer', hosts: [host] })
+  const stores = `ssl.quorum.keyStore.location=${temporaryFile('peer.pem', identity.key + identity.cert)}
+ssl.quorum.trustStore.location=${temporaryFile('ca.pem', ca.cert)}`
+  return { ca, identity, stores }
 }
 
 export class TestEnsemble {
@@ -33,10 +73,10 @@ export class TestEnsemble {
   }
 
   /**
-   * An ensemble of which no member runs yet.
+   * An ensemble whose members are not running yet.
    * @param roles of the members 1 to n, "participant" or "observer"
    * @param settings further lines of every zoo.cfg
-   * @param hostOf where a member's peer ports are
+   * @param hostOf the host of a member's peer ports
    */
   static async create(
     root: string,
@@ -58,10 +98,13 @@ export class TestEnsemble {
 
   async start(id: number, machine?: Machine): Promise<void> {
     const member = this.#member(id)
-    const file = this.#configFile(member)
-    const { config } = resolveConfig({ file: { path: file, text: readFileSync(file, 'utf8') } })
+    const config = this.config(id)
     member.log = new LineLog()
     member.server = await startServer({ config, log: member.log, ...(machine && { machine }) })
+  }
+
+  config(id: number): ServerConfig {
+    return resolveConfig({ file: readConfigFile(this.#configFile(this.#member(id))) }).config
   }
 
   /** Sets keys of one member for its next start. */
@@ -115,7 +158,7 @@ export class TestEnsemble {
     for (const id of this.ids) await this.stop(id)
   }
 
-  /** Its disk is lost, but for its id. */
+  /** Deletes the member's data, except for its ID. */
   wipe(id: number): void {
     rmSync(join(this.directory(id), 'version-2'), { recursive: true })
     rmSync(join(this.directory(id), 'groups'), { recursive: true, force: true })
@@ -129,8 +172,14 @@ export class TestEnsemble {
     return this.#member(id).server!
   }
 
-  quorumPort(id: number): number {
-    return Number(this.#lines[id - 1].split(':')[1])
+  peerPorts(id: number): Record<'quorum' | 'election', number> {
+    const [, quorum, election] = this.#lines[id - 1].split(':').map(Number)
+    return { quorum, election }
+  }
+
+  /** A new session on a member. Its connection closes when the member stops. */
+  async client(id: number): Promise<RawClient> {
+    return (await RawClient.open(this.port(id))).client
   }
 
   port(id: number): number {
@@ -161,7 +210,27 @@ export class TestEnsemble {
     }
   }
 
-  /** Of the last term that it has started. */
+  /** Stops the leader, and waits until all other members have started a new term. */
+  async stopLeader(leader: number): Promise<void> {
+    const logs = this.running.filter((id) => id !== leader).map((id) => this.log(id))
+    const terms = logs.map((log) => log.until('TERM_STARTED', { from: log.lines.length }))
+    await this.stop(leader)
+    await Promise.all(terms)
+  }
+
+  /** Writes through the first running member, and reads through all. */
+  async assertReplicates(path: string, value = path): Promise<void> {
+    await this.leader()
+    for (const [index, id] of this.running.entries()) {
+      const client = await this.client(id)
+      if (index === 0) assert.equal((await client.create(path, value)).err, 0)
+      await client.sync(path)
+      assert.equal(await client.get(path), value)
+      client.end()
+    }
+  }
+
+  /** The epoch of the member's last term. */
   #epochOf(id: number): unknown {
     return this.log(id).lines.findLast(({ code }) => code === 'TERM_STARTED')?.fields?.['epoch']
   }

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { it } from 'node:test'
 import { Timers } from '../../src/event-loop/timers.ts'
+import { blockFor } from '../server-fixture.ts'
 
 /** Both ends of a connection. */
 async function socketPair(): Promise<readonly [Socket, Socket]> {
@@ -14,11 +15,6 @@ async function socketPair(): Promise<readonly [Socket, Socket]> {
   return [near, far]
 }
 
-/** As when the machine is held up. */
-function pause(durationMs: number): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs)
-}
-
 it('a timer runs behind what came in during a pause between its firing and its turn', async () => {
   const [busy, busyPeer] = await socketPair()
   const [living, livingPeer] = await socketPair()
@@ -27,7 +23,7 @@ it('a timer runs behind what came in during a pause between its firing and its t
   // The loop asks all sockets at once, and is held up while it handles the first.
   busy.on('data', () => {
     livingPeer.write('ping')
-    pause(200)
+    blockFor(200)
   })
   await new Promise<void>((resolve) => {
     new Timers().after(20, () => {
@@ -36,7 +32,7 @@ it('a timer runs behind what came in during a pause between its firing and its t
     })
     setTimeout(() => busyPeer.write('work'), 20)
     // Both are due at the same time.
-    pause(40)
+    blockFor(40)
   })
   for (const socket of [busy, busyPeer, living, livingPeer]) socket.destroy()
   assert.deepEqual(events, ['ping', 'timer'])

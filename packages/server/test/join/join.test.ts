@@ -5,7 +5,8 @@ import { describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { consensusNames, DevelopmentCa } from '../../src/index.ts'
 import { bare, loopback, usage as only } from '../security/tls/bare-certificates.ts'
-import { JoinedServers, type Keys, membersOf, until } from './joined-servers.ts'
+import { JoinedServers, type Keys, membersOf } from './joined-servers.ts'
+import { until } from '../../../../harness/wait.ts'
 
 const bootstrap = { 'quorate.bootstrap': true }
 

@@ -1,9 +1,7 @@
 /** Real servers in this process, on loopback ports and in a temporary directory. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { leaveCluster, type LeaveOptions, type LeaveResult } from '@quorate/cluster'
 import {
   openLeaveTarget,
@@ -15,16 +13,14 @@ import {
 } from '../../src/index.ts'
 import { freePorts } from '../../../../harness/ports.ts'
 import { LineLog } from '../line-log.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
+import { until } from '../../../../harness/wait.ts'
 
 export type Keys = Readonly<Record<string, string | number | boolean | undefined>>
 
-export async function until(isDone: () => boolean): Promise<void> {
-  while (!isDone()) await delay(10)
-}
-
 /** Each server has a slot, which is a set of ports and a directory. */
 export class JoinedServers {
-  readonly directory: string = mkdtempSync(join(tmpdir(), 'quorate-join-'))
+  readonly directory: string = temporaryDirectory()
   readonly logs: LineLog[] = []
   readonly #ports: readonly number[]
   readonly #common: Keys
@@ -120,7 +116,6 @@ export class JoinedServers {
     await Promise.all(
       results.flatMap((result) => (result.status === 'fulfilled' ? [result.value.stop()] : [])),
     )
-    rmSync(this.directory, { recursive: true, force: true })
   }
 }
 

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict'
+import { constants } from 'node:os'
 import { it } from 'node:test'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { ExitCode, ServerError } from '../../src/lifecycle/server-error.ts'
-import { DiskFullSupervisor } from '../../src/lifecycle/disk-full-supervisor.ts'
+import {
+  DiskFullSupervisor,
+  type SupervisorOptions,
+} from '../../src/lifecycle/disk-full-supervisor.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { LineLog } from '../line-log.ts'
@@ -16,11 +20,22 @@ const machine: Machine = {
   canWrite: async () => true,
 }
 
-function serverThat(failure: Promise<ServerError>, port = 1): RunningServer {
+const full = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, 'no space', {
+  cause: Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' }),
+})
+
+function start(options: Partial<SupervisorOptions> & Pick<SupervisorOptions, 'begin'>) {
+  const messages = { diskFull: 'full', diskHasSpace: 'free' }
+  const defaults = { config, log: new LineLog(), machine, messages, wakeAfter: recordingWaits([]) }
+  return DiskFullSupervisor.start({ ...defaults, ...options })
+}
+
+/** @param failure what the server fails with at once; default: it keeps running */
+function fakeServer(failure?: ServerError, port = 1): RunningServer {
   return {
     address: '127.0.0.1',
     port,
-    failure,
+    failure: failure === undefined ? new Promise(() => {}) : Promise.resolve(failure),
     mode: 'standalone',
     async stop() {},
     async halt() {},
@@ -28,21 +43,15 @@ function serverThat(failure: Promise<ServerError>, port = 1): RunningServer {
 }
 
 it('a server that does not come back when its disk has room again says why', async () => {
-  const full = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, 'no room', {
-    cause: Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' }),
-  })
   const portTaken = new ServerError('CLIENT_PORT_UNAVAILABLE', ExitCode.unexpectedError, 'taken')
   let starts = 0
   const log = new LineLog()
-  const server = await DiskFullSupervisor.start({
-    config,
+  const server = await start({
     log,
-    machine,
-    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless }) {
-      if (isDiskless) return serverThat(new Promise(() => {}))
+      if (isDiskless) return fakeServer()
       if (++starts === 2) throw portTaken
-      return serverThat(Promise.resolve(full))
+      return fakeServer(full)
     },
   })
   assert.equal(await server.failure, portTaken)
@@ -51,14 +60,9 @@ it('a server that does not come back when its disk has room again says why', asy
 })
 
 it('a server goes on without its disk when that does not say what room it has', async () => {
-  const full = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, 'no room', {
-    cause: Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' }),
-  })
   const starts: boolean[] = []
   const asked = Promise.withResolvers<void>()
-  const server = await DiskFullSupervisor.start({
-    config,
-    log: new LineLog(),
+  const server = await start({
     machine: {
       ...machine,
       async freeBytes() {
@@ -66,10 +70,9 @@ it('a server goes on without its disk when that does not say what room it has', 
         throw new Error('EIO')
       },
     },
-    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless }) {
       starts.push(isDiskless)
-      return serverThat(isDiskless ? new Promise(() => {}) : Promise.resolve(full))
+      return fakeServer(isDiskless ? undefined : full)
     },
   })
   await asked.promise
@@ -79,22 +82,16 @@ it('a server goes on without its disk when that does not say what room it has', 
 })
 
 it('a server comes back to the port that a reconfiguration has moved it to while its disk was full', async () => {
-  const full = new ServerError('LOG_WRITE_FAILED', ExitCode.unexpectedError, 'no room', {
-    cause: Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' }),
-  })
   const ports: number[] = []
   const isBack = Promise.withResolvers<void>()
-  const server = await DiskFullSupervisor.start({
+  const server = await start({
     config: { ...config, clientPort: 1 },
-    log: new LineLog(),
-    machine,
-    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless, config: { clientPort } }) {
       ports.push(clientPort)
-      if (isDiskless) return serverThat(new Promise(() => {}), 2)
-      if (ports.length === 1) return serverThat(Promise.resolve(full))
+      if (isDiskless) return fakeServer(undefined, 2)
+      if (ports.length === 1) return fakeServer(full)
       isBack.resolve()
-      return serverThat(new Promise(() => {}))
+      return fakeServer()
     },
   })
   await isBack.promise
@@ -122,15 +119,12 @@ function recordingWaits(delaysMs: number[]) {
 it('a server over its quota stays read-only until a write succeeds, although the disk has free space', async () => {
   const events: string[] = []
   const log = new LineLog()
-  const server = await DiskFullSupervisor.start({
-    config,
+  const server = await start({
     log,
     machine: { ...machine, canWrite: async () => events.push('probe') === 5 },
-    wakeAfter: recordingWaits([]),
-    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless }) {
       const isFirst = events.push(isDiskless ? 'read-only' : 'start') === 1
-      return serverThat(isFirst ? Promise.resolve(overQuota) : new Promise(() => {}))
+      return fakeServer(isFirst ? overQuota : undefined)
     },
   })
   await Promise.race([log.until('DISK_HAS_ROOM'), server.failure])
@@ -141,16 +135,12 @@ it('a server over its quota stays read-only until a write succeeds, although the
 it('a server whose writes fail again at once waits longer each time', async () => {
   const delaysMs: number[] = []
   const isBack = Promise.withResolvers<void>()
-  const server = await DiskFullSupervisor.start({
-    config,
-    log: new LineLog(),
-    machine,
+  const server = await start({
     wakeAfter: recordingWaits(delaysMs),
-    messages: { diskFull: 'full', diskHasSpace: 'room' },
     async begin({ isDiskless }) {
-      if (!isDiskless && delaysMs.length < 6) return serverThat(Promise.resolve(overQuota))
+      if (!isDiskless && delaysMs.length < 6) return fakeServer(overQuota)
       if (!isDiskless) isBack.resolve()
-      return serverThat(new Promise(() => {}))
+      return fakeServer()
     },
   })
   await Promise.race([isBack.promise, server.failure])
@@ -164,19 +154,14 @@ for (const line of ['quorate.storage=rocksdb', 'quorate.storage=memory'])
     const starts: unknown[] = []
     const isBack = Promise.withResolvers<void>()
     const log = new LineLog()
-    const server = await DiskFullSupervisor.start({
+    const server = await start({
       config: resolveConfig({ file: { path: 'zoo.cfg', text } }).config,
       log,
-      machine,
-      messages: { diskFull: 'full', diskHasSpace: 'room' },
-      wakeAfter(_, wake) {
-        const immediate = setImmediate(wake)
-        return () => clearImmediate(immediate)
-      },
+
       async begin({ isDiskless, config: { clientPort } }) {
         if (starts.push([isDiskless, clientPort]) === 1) throw overQuota
         if (!isDiskless) isBack.resolve()
-        return serverThat(new Promise(() => {}), clientPort)
+        return fakeServer(undefined, clientPort)
       },
     })
     await isBack.promise

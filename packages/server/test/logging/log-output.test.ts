@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
-import fs, { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import fs, { openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, it } from 'node:test'
+import { it } from 'node:test'
 import { destination } from 'pino'
 import { LogOutput } from '../../src/logging/log-output.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-output-'))
-after(() => rmSync(directory, { recursive: true }))
+const directory = temporaryDirectory()
 
 it('what could not be written comes out when there is room again, within bounds', async (context) => {
   const file = join(directory, 'log')

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
-import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { rethrow } from '@quorate/log'
 import { blockingConfigurationDisk as disk } from '../../src/membership-store/configuration-disk.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-configuration-'))
-after(() => rmSync(root, { recursive: true }))
+const root = temporaryDirectory()
 
 function textOf(path: string): string | undefined {
   const bytes = disk.read(path)

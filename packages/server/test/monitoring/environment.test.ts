@@ -1,18 +1,14 @@
 import assert from 'node:assert/strict'
-import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
 import { it } from 'node:test'
 import { environmentLines } from '../../src/monitoring/environment.ts'
+import { exposeMocks } from '../server-fixture.ts'
 
 it('tells the environment of a user that the system has no name for', (context) => {
-  context.after(() => {
-    context.mock.restoreAll()
-    syncBuiltinESMExports()
-  })
   context.mock.method(os, 'userInfo', () => {
     throw new Error('uv_os_get_passwd returned ENOENT (no such file or directory)')
   })
-  syncBuiltinESMExports()
+  exposeMocks(context)
   const lines = new Map(environmentLines('1'))
   assert.equal(lines.get('user.name'), '?')
   assert.equal(lines.get('user.home'), '?')

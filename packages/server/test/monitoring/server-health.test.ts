@@ -4,7 +4,8 @@ import { rmSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
 import { askWord, type RunningServer } from '../../src/index.ts'
 import { JoinedServers, type Keys, membersOf } from '../join/joined-servers.ts'
-import { assertReadable, create, placed, until } from '../partitions/placed-units.ts'
+import { assertReadable, create, placed } from '../partitions/placed-units.ts'
+import { until } from '../../../../harness/wait.ts'
 
 const limits = { timeout: 120_000 }
 const autopilot = { 'quorate.autopilot': true, 'quorate.autopilot.stableAfterMs': 300 }

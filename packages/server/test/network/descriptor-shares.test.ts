@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { resolveConfig } from '../../src/config/server-config.ts'
 import { descriptorSharesOf } from '../../src/network/descriptor-shares.ts'
+import { standaloneConfig } from '../server-fixture.ts'
 
 function sharesOf(lines: string, limit: number) {
-  const text = `dataDir=/data\nclientPort=2181\n${lines}`
-  return descriptorSharesOf(resolveConfig({ file: { path: 'zoo.cfg', text } }).config, limit)
+  return descriptorSharesOf(standaloneConfig('/data', lines), limit)
 }
 
 const rocksdb = 'quorate.storage=rocksdb\n'

@@ -15,8 +15,9 @@ import {
   Xid,
 } from '@quorate/protocol'
 import { JoinedServers, type Keys } from '../join/joined-servers.ts'
+import { placed } from './placed-units.ts'
+import { until } from '../../../../harness/wait.ts'
 import { RawClient } from '../raw-client.ts'
-import { placed, until } from './placed-units.ts'
 
 const acl: Acl[] = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
 const quota = '/zookeeper/quota/t/a'

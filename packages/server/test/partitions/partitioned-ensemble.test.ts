@@ -1,48 +1,20 @@
 /** Partitioned ensembles over real sockets and files. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { after, describe, it, type TestContext } from 'node:test'
+import { describe, it } from 'node:test'
 import { type Machine, thisMachine } from '../../src/machine.ts'
-import { DevelopmentCa } from '../../src/security/development-ca.ts'
-import { TestEnsemble } from '../ensemble/test-ensemble.ts'
-import { peerJaas, saslSwitches } from '../security/peer-sasl/peer-jaas.ts'
+import { jaasSetting, saslSwitches } from '../security/peer-sasl/peer-jaas.ts'
 import { assertReadable, create, placed, untilGroupsServe } from './placed-units.ts'
+import { createEnsemble, peerTlsSettings, threeVoters } from '../ensemble/test-ensemble.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-partitions-'))
-after(() => rmSync(root, { recursive: true }))
-
-const voters = ['participant', 'participant', 'participant']
-const partitioned = ['quorate.partitions=/t/*', 'quorate.partitions.groups=1']
+const partitioned = 'quorate.partitions=/t/*\nquorate.partitions.groups=1'
 /** Its groups run on the main thread, which spares each of them the time to compile the sources. */
 const unthreaded = { ...thisMachine }
 
-async function ensembleOf(t: TestContext, roles: readonly string[], lines: readonly string[]) {
-  const ensemble = await TestEnsemble.create(mkdtempSync(join(root, 'e')), roles, lines.join('\n'))
-  t.after(() => ensemble.stopAll())
-  return ensemble
-}
-
-async function securedPeers(): Promise<readonly string[]> {
-  const ca = await DevelopmentCa.create()
-  const identity = await ca.issue({ name: 'peer', hosts: ['127.0.0.1'] })
-  writeFileSync(join(root, 'peer.pem'), identity.key + identity.cert)
-  writeFileSync(join(root, 'ca.pem'), ca.cert)
-  writeFileSync(join(root, 'jaas.conf'), peerJaas())
-  return [
-    'sslQuorum=true',
-    `ssl.quorum.keyStore.location=${join(root, 'peer.pem')}`,
-    `ssl.quorum.trustStore.location=${join(root, 'ca.pem')}`,
-    `java.security.auth.login.config=${join(root, 'jaas.conf')}`,
-    ...saslSwitches,
-  ]
-}
-
 describe('a partitioned ensemble', { timeout: 120_000 }, () => {
   it('serves a unit over TLS and SASL from every member, also after a restart', async (t) => {
-    const lines = [...partitioned, ...(await securedPeers())]
-    const ensemble = await ensembleOf(t, [...voters, 'observer'], lines)
+    const { stores } = await peerTlsSettings()
+    const lines = [partitioned, 'sslQuorum=true', stores, jaasSetting(), ...saslSwitches]
+    const ensemble = await createEnsemble(t, lines.join('\n'), [...threeVoters, 'observer'])
     const startAll = async (first: Machine): Promise<void> => {
       for (const id of ensemble.ids) await ensemble.start(id, id === 1 ? first : unthreaded)
       for (const id of ensemble.ids) await untilGroupsServe(ensemble.server(id), 1)
@@ -62,7 +34,7 @@ describe('a partitioned ensemble', { timeout: 120_000 }, () => {
 
   for (const engine of ['zab', 'raft'])
     it(`refills a founder that has lost its disk, which then votes, with ${engine}`, async (t) => {
-      const ensemble = await ensembleOf(t, voters, [...partitioned, `quorate.consensus=${engine}`])
+      const ensemble = await createEnsemble(t, `${partitioned}\nquorate.consensus=${engine}`)
       for (const id of ensemble.ids) await ensemble.start(id, unthreaded)
       await untilGroupsServe(ensemble.server(1), 1)
       await create(ensemble.server(1), '/t', '/t/a')
@@ -79,7 +51,7 @@ describe('a partitioned ensemble', { timeout: 120_000 }, () => {
     })
 
   it('refuses a member that is not partitioned, and logs why', async (t) => {
-    const ensemble = await ensembleOf(t, voters, partitioned)
+    const ensemble = await createEnsemble(t, partitioned)
     ensemble.configure(1, { 'quorate.partitions': '' })
     for (const id of [2, 3]) await ensemble.start(id, unthreaded)
     const leader = await ensemble.leader()

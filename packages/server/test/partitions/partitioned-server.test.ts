@@ -1,33 +1,31 @@
 /** A standalone partitioned server, with real threads and files. */
 import assert from 'node:assert/strict'
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { describe, it, type TestContext } from 'node:test'
 import { OpCode, pathWatchRequest, stat } from '@quorate/protocol'
-import { resolveConfig } from '../../src/config/server-config.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
 import { ask, RawClient } from '../raw-client.ts'
-import { assertReadable, create, placed, until, untilGroupsServe } from './placed-units.ts'
+import { assertReadable, create, placed, untilGroupsServe } from './placed-units.ts'
+import { standaloneConfig, temporaryDirectory } from '../server-fixture.ts'
+import { until } from '../../../../harness/wait.ts'
 
 const partitioned = 'quorate.partitions=/t/*\nquorate.partitions.groups=1\n'
 
 function directoryFor(t: TestContext) {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-partitions-'))
+  const root = temporaryDirectory()
   const log = new LineLog()
-  const servers: RunningServer[] = []
-  t.after(async () => {
-    for (const server of servers) await server.stop()
-    rmSync(root, { recursive: true })
-  })
+
   const start = async (lines: string, machine = thisMachine): Promise<RunningServer> => {
-    const text = `dataDir=${root}/data\ndataLogDir=${root}/log\nclientPort=0\nclientPortAddress=127.0.0.1\ntickTime=100\n4lw.commands.whitelist=mntr\n${lines}`
-    const { config } = resolveConfig({ file: { path: join(root, 'zoo.cfg'), text } })
-    servers.push(await startServer({ config, log, machine }))
-    return servers.at(-1)!
+    const config = standaloneConfig(
+      `${root}/data`,
+      `dataLogDir=${root}/log\ntickTime=100\n${lines}`,
+    )
+    const server = await startServer({ config, log, machine })
+    t.after(() => server.stop())
+    return server
   }
   return { root, log, start }
 }

@@ -1,13 +1,8 @@
 /** Waits for what the controller and the data groups do in the background. */
 import assert from 'node:assert/strict'
-import { setTimeout as delay } from 'node:timers/promises'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
+import { until } from '../../../../harness/wait.ts'
 import { RawClient } from '../raw-client.ts'
-
-/** Polls until the condition holds. The test's timeout ends the wait, because the timer does not keep the process alive. */
-export async function until(isMet: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await isMet())) await delay(20, undefined, { ref: false })
-}
 
 /** Resolves when the server reaches this many data groups, and each has had a leader. */
 export async function untilGroupsServe(server: RunningServer, count: number): Promise<void> {

@@ -1,8 +1,5 @@
 /** Sends the same requests to an unpartitioned and a partitioned server, and compares what they answer. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import {
   addWatchRequest,
@@ -12,8 +9,8 @@ import {
   encode,
   getEphemeralsRequest,
   multiRequest,
-  openAcl,
   OpCode,
+  openAcl,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
@@ -25,13 +22,13 @@ import {
   Xid,
 } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { resolveConfig } from '../../src/config/server-config.ts'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
-import { RawClient } from '../raw-client.ts'
 import { create, placed } from './placed-units.ts'
+import { standaloneConfig, temporaryDirectory } from '../server-fixture.ts'
+import { RawClient } from '../raw-client.ts'
 
 type Request = readonly [type: number, body: Uint8Array]
 
@@ -150,27 +147,19 @@ async function transcript(server: RunningServer, requests: readonly Request[]): 
 }
 
 describe('a partitioned server', { timeout: 120_000 }, () => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-same-replies-'))
   let plain: RunningServer
   let partitioned: RunningServer
 
-  async function start(name: string, lines: string): Promise<RunningServer> {
-    const text = `dataDir=${root}/${name}\nclientPort=0\nclientPortAddress=127.0.0.1\nforceSync=no\n${lines}`
-    const { config } = resolveConfig({ file: { path: join(root, 'zoo.cfg'), text } })
+  async function start(lines: string): Promise<RunningServer> {
+    const config = standaloneConfig(temporaryDirectory(), `forceSync=no\n${lines}`)
     return await startServer({ config, log: new LineLog(), machine: { ...thisMachine } })
   }
 
   before(async () => {
-    plain = await start('plain', '')
-    partitioned = await start(
-      'partitioned',
-      'quorate.partitions=/t*/*\nquorate.partitions.groups=2',
-    )
+    plain = await start('')
+    partitioned = await start('quorate.partitions=/t*/*\nquorate.partitions.groups=2')
   })
-  after(async () => {
-    await Promise.all([plain.stop(), partitioned.stop()])
-    rmSync(root, { recursive: true })
-  })
+  after(() => Promise.all([plain.stop(), partitioned.stop()]))
 
   async function prepare(parent: string): Promise<void> {
     const units = [`${parent}/a`, `${parent}/b`]

@@ -5,22 +5,19 @@ import fs, {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { createRequire, syncBuiltinESMExports } from 'node:module'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, afterEach, describe, it, type TestContext } from 'node:test'
+import { afterEach, describe, it, type TestContext } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import { DataLock, lockDirectories } from '../../src/storage/data-lock.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-lock-'))
-after(() => rmSync(root, { recursive: true }))
+const root = temporaryDirectory()
 const create = { create: true }
 const inUse = { code: 'DATA_DIRECTORY_IN_USE', exitCode: 3 }
 

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, it } from 'node:test'
 import { MemoryDisk, readEpoch } from '@quorate/log'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
 import { checkDirectoryEngine, claimDirectory } from '../../src/storage/engine-check.ts'
 import { resolveLines } from '../config/config-fixture.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
 const standalone = resolveLines('').config
 
@@ -84,8 +83,7 @@ describe('the engine of a data directory', () => {
   })
 
   it('is refused when a voter has lost the volume of its transaction log', (t) => {
-    const root = mkdtempSync(join(tmpdir(), 'quorate-engine-check-'))
-    t.after(() => rmSync(root, { recursive: true }))
+    const root = temporaryDirectory()
     const config = { ...member('raft'), dataDir: `${root}/data`, dataLogDir: `${root}/log` }
     mkdirSync(`${config.dataDir}/version-2`, { recursive: true })
     mkdirSync(config.dataLogDir)

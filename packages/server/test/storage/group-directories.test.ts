@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { it } from 'node:test'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
 import { GroupDirectories, realDirectoryTree } from '../../src/storage/group-directories.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
 it('an interrupted deletion hides the group, and the next start finishes it', async (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'quorate-groups-'))
-  t.after(() => rmSync(root, { recursive: true }))
+  const root = temporaryDirectory()
   const places = { dataDir: `${root}/data`, dataLogDir: `${root}/log` }
   for (const group of [2, 10, 11])
     for (const place of Object.values(places))

@@ -10,9 +10,8 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, beforeEach, describe, it } from 'node:test'
+import { beforeEach, describe, it } from 'node:test'
 import * as fc from 'fast-check'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
@@ -20,10 +19,10 @@ import { readLogMarker } from '../../src/storage/log-marker.ts'
 import { missingDataWarnings } from '../../src/storage/missing-data.ts'
 import { TestEnsemble } from '../ensemble/test-ensemble.ts'
 import { LineLog } from '../line-log.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 import { RawClient } from '../raw-client.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-missing-'))
-after(() => rmSync(root, { recursive: true }))
+const root = temporaryDirectory()
 
 let home = ''
 let dataDir = ''

@@ -10,17 +10,17 @@ import {
   writeSnapshot,
 } from '@quorate/log'
 import { encode, OpCode, openAcl, type SessionId, txn } from '@quorate/protocol'
-import { nativeDecompressor, nativePlatform, recoverTree, resolveConfig } from '@quorate/server'
+import { nativeDecompressor, nativePlatform, recoverTree } from '@quorate/server'
 import { Tree } from '@quorate/tree'
 import * as fc from 'fast-check'
 import { compressionOptions } from '../../src/storage/snapshot-keeper.ts'
+import { standaloneConfig } from '../server-fixture.ts'
 
 const directory = '/data/version-2'
 const notices = { digestMismatched: () => assert.fail('digest'), softQuotaExceeded() {} }
 
 function configOf(method: string) {
-  const text = `dataDir=/data\nclientPort=0\nsnapshot.compression.method=${method}\n`
-  return resolveConfig({ file: { path: 'test', text } }).config
+  return standaloneConfig('/data', `snapshot.compression.method=${method}`)
 }
 
 function treeOf(values: readonly Uint8Array[]): Tree {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import { Perms, ZooKeeper } from '@quorate/client'
@@ -8,10 +7,10 @@ import { startEnsemble } from '@quorate/testkit'
 import type * as v1 from '../../../src/v1/contract/index.ts'
 import { administratorLogin, startAdminServer } from '../../admin-fixture.ts'
 import { alice, text, TreeClient } from '../tree/tree-client.ts'
+import { temporaryDirectory } from '../../../../server/test/server-fixture.ts'
 
 it('applies enforce.auth, ip ACLs, quotas and the audit log', async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), 'quorate-api-'))
-  t.after(() => rmSync(directory, { recursive: true }))
+  const directory = temporaryDirectory()
   const auditFile = join(directory, 'audit.log')
   {
     await using server = await startAdminServer({

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import * as fc from 'fast-check'
 import { parseMembership } from '@quorate/consensus'
 import { resolveConfig } from '../../../src/config/server-config.ts'
@@ -12,9 +11,9 @@ import {
   readConfigFile,
 } from '../../../src/config/sources/config-text.ts'
 import { FileMembershipStore } from '../../../src/membership-store/file-membership-store.ts'
+import { temporaryDirectory } from '../../server-fixture.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-encodings-'))
-after(() => rmSync(root, { recursive: true }))
+const root = temporaryDirectory()
 
 const encoders: Readonly<Record<string, (text: string) => Buffer>> = {
   'UTF-8': (text) => Buffer.from(text),

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
-import { syncBuiltinESMExports } from 'node:module'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, describe, it } from 'node:test'
@@ -13,12 +12,13 @@ import {
 } from '../../../src/network/client-port/client-port.ts'
 import type { ConnectionThrottleOptions } from '../../../src/network/client-port/connection-throttle.ts'
 import type { SocketLink } from '../../../src/network/client-port/socket-link.ts'
+import { exposeMocks } from '../../server-fixture.ts'
+import { until } from '../../../../../harness/wait.ts'
 
 /** Stands for the replica: remembers what a link handed over, and lets a test look at it when it has come. */
 class Recorder implements ClientPortHandler<Recording> {
   readonly recordings: Recording[] = []
   readonly reports: string[] = []
-  readonly #waiting: (() => void)[] = []
 
   connected(link: SocketLink<Recording>): Recording {
     const recording: Recording = {
@@ -34,7 +34,6 @@ class Recorder implements ClientPortHandler<Recording> {
 
   received(recording: Recording, bytes: Uint8Array, start: number, end: number): void {
     recording.text += Buffer.from(bytes.subarray(start, end)).toString('latin1')
-    this.#changed()
   }
 
   get first(): Recording {
@@ -45,12 +44,10 @@ class Recorder implements ClientPortHandler<Recording> {
 
   disconnected(recording: Recording): void {
     recording.isClosed = true
-    this.#changed()
   }
 
   drained(recording: Recording): void {
     recording.hasDrained = true
-    this.#changed()
   }
 
   hasSession(recording: Recording): boolean {
@@ -63,18 +60,6 @@ class Recorder implements ClientPortHandler<Recording> {
 
   report(_level: string, code: string): void {
     this.reports.push(code)
-    this.#changed()
-  }
-
-  #changed(): void {
-    for (const wake of this.#waiting.splice(0)) wake()
-  }
-
-  /** Resolves as soon as `isTrue` does hold. */
-  async until(isTrue: () => boolean): Promise<void> {
-    if (isTrue()) return
-    await new Promise<void>((resolve) => this.#waiting.push(resolve))
-    await this.until(isTrue)
   }
 }
 
@@ -162,7 +147,7 @@ async function openSlow() {
   const socket = await dial(number)
   socket.pause()
   socket.write(frame, 'latin1')
-  await recorder.until(() => recorder.recordings.length === 1)
+  await until(() => recorder.recordings.length === 1)
   return { recorder, socket, link: recorder.first.link }
 }
 
@@ -179,7 +164,7 @@ describe('ClientPort', () => {
     const { recorder, number } = await open()
     const socket = await dial(number)
     socket.write(`${frame}more`, 'latin1')
-    await recorder.until(() => recorder.recordings[0]?.text === `${frame}more`)
+    await until(() => recorder.recordings[0]?.text === `${frame}more`)
   })
 
   it('waits for the first four bytes, however they come', async () => {
@@ -201,7 +186,7 @@ describe('ClientPort', () => {
       for (const [index, socket] of sockets.entries())
         socket.write(index === 0 ? '\0aa' : '\0bb', 'latin1')
     }
-    await recorder.until(
+    await until(
       () =>
         recorder.recordings.length === 2 &&
         recorder.recordings.every(({ text }) => text.length === 60),
@@ -214,13 +199,13 @@ describe('ClientPort', () => {
     const { recorder, number } = await open()
     const socket = await dial(number)
     socket.write(frame, 'latin1')
-    await recorder.until(() => recorder.recordings.length === 1)
+    await until(() => recorder.recordings.length === 1)
     const { link } = recorder.first
     assert.equal(link.write(Buffer.from('xxhelloxx'), 2, 7), true)
     assert.equal(link.queuedBytes, 0)
     link.close()
     assert.equal(await readAll(socket), 'hello')
-    await recorder.until(() => recorder.first.isClosed)
+    await until(() => recorder.first.isClosed)
   })
 
   it('says when the peer takes no more, and sends the rest before it closes', async () => {
@@ -236,7 +221,7 @@ describe('ClientPort', () => {
     const { recorder, socket, link } = await openSlow()
     fill(link)
     socket.resume()
-    await recorder.until(() => recorder.first.hasDrained)
+    await until(() => recorder.first.hasDrained)
     assert.equal(link.queuedBytes, 0)
   })
 
@@ -257,7 +242,7 @@ describe('ClientPort', () => {
     const packed = pieces.join('')
     assert.equal(link.queuedBytes, queuedBytes + packed.length)
     const text = readAll(socket)
-    await recorder.until(() => recorder.first.hasDrained)
+    await until(() => recorder.first.hasDrained)
     const last = Buffer.from('the end')
     link.write(last, 0, last.length)
     link.close()
@@ -311,15 +296,15 @@ describe('ClientPort', () => {
       const { recorder, port, number } = await open(options)
       const first = await dial(number)
       first.write(frame, 'latin1')
-      await recorder.until(() => recorder.recordings.length === 1)
+      await until(() => recorder.recordings.length === 1)
       assert.equal(await readAll(await dial(number)), '', key)
       assert.equal(port.rejectedCount, 1)
       assert.deepEqual(recorder.reports, ['CLIENT_CONNECTIONS_EXCEEDED'])
       first.destroy()
-      await recorder.until(() => recorder.first.isClosed)
+      await until(() => recorder.first.isClosed)
       const next = await dial(number)
       next.write(frame, 'latin1')
-      await recorder.until(() => recorder.recordings.length === 2)
+      await until(() => recorder.recordings.length === 2)
     }
   })
 
@@ -327,7 +312,7 @@ describe('ClientPort', () => {
     const { recorder, port, number } = await open({ maxByAddress: 1 })
     const socket = await dial(number)
     socket.write('\0\0\0\x01')
-    await recorder.until(() => recorder.recordings.length === 1)
+    await until(() => recorder.recordings.length === 1)
     recorder.first.link.close()
     assert.equal(port.connectionCount, 0)
     await once(socket, 'close')
@@ -339,7 +324,7 @@ describe('ClientPort', () => {
     const silent = await dial(number)
     const established = await dial(number)
     established.write(frame, 'latin1')
-    await recorder.until(() => recorder.recordings.length === 1)
+    await until(() => recorder.recordings.length === 1)
     recorder.first.hasSession = true
     while (port.connectionCount < 2) await new Promise((resolve) => setImmediate(resolve))
     port.sweep(performance.now())
@@ -350,22 +335,15 @@ describe('ClientPort', () => {
     assert.equal(port.connectionCount, 1)
   })
 
-  it('says when clients have taken all descriptors, as the system closes others without a word', async ({
-    mock,
-  }) => {
+  it('says when clients have taken all descriptors, as the system closes others without a word', async (t) => {
     const { recorder, port } = await open()
     port.sweep(0)
     assert.deepEqual(recorder.reports, [])
-    mock.method(fs, 'openSync', () => {
+    t.mock.method(fs, 'openSync', () => {
       throw Object.assign(new Error('too many open files'), { code: 'EMFILE' })
     })
-    syncBuiltinESMExports()
-    try {
-      port.sweep(0)
-    } finally {
-      mock.restoreAll()
-      syncBuiltinESMExports()
-    }
+    exposeMocks(t)
+    port.sweep(0)
     assert.deepEqual(recorder.reports, ['CLIENT_ACCEPT_FAILED'])
   })
 
@@ -382,7 +360,7 @@ describe('ClientPort', () => {
     const { recorder, port, number } = await open()
     const socket = await dial(number)
     socket.write(frame, 'latin1')
-    await recorder.until(() => recorder.recordings.length === 1)
+    await until(() => recorder.recordings.length === 1)
     const { link } = recorder.first
     link.pause()
     assert.equal(link.isReading, false)
@@ -390,10 +368,10 @@ describe('ClientPort', () => {
     // A second connection's bytes prove that the loop has been round, and the first one's were left alone.
     const other = await dial(number)
     other.write(frame, 'latin1')
-    await recorder.until(() => recorder.recordings.length === 2)
+    await until(() => recorder.recordings.length === 2)
     assert.equal(recorder.first.text, frame)
     link.resume()
-    await recorder.until(() => recorder.first.text === `${frame}later`)
+    await until(() => recorder.first.text === `${frame}later`)
     assert.equal(port.receivedBytes, 21)
   })
 

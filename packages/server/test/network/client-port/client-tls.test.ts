@@ -1,12 +1,9 @@
 /** TLS on the client ports of a whole server. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { Duplex } from 'node:stream'
-import { after, afterEach, describe, it } from 'node:test'
+import { describe, it, type TestContext } from 'node:test'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import {
   authPacket,
@@ -18,19 +15,16 @@ import {
   Perms,
 } from '@quorate/protocol'
 import { resolveConfig } from '../../../src/config/server-config.ts'
-import type { RunningServer } from '../../../src/lifecycle/running-server.ts'
 import { startServer } from '../../../src/lifecycle/start-server.ts'
 import { DevelopmentCa } from '../../../src/security/development-ca.ts'
 import { LineLog } from '../../line-log.ts'
 import { ask, RawClient } from '../../raw-client.ts'
-
-const root = mkdtempSync(join(tmpdir(), 'quorate-client-tls-'))
-after(() => rmSync(root, { recursive: true }))
+import { temporaryDirectory, temporaryFile } from '../../server-fixture.ts'
 
 const ca = await DevelopmentCa.create()
 const own = await ca.issue({ name: 'server', hosts: ['127.0.0.1'] })
-writeFileSync(join(root, 'server.pem'), own.key + own.cert)
-writeFileSync(join(root, 'ca.pem'), ca.cert)
+const keyStore = temporaryFile('server.pem', own.key + own.cert)
+const trustStore = temporaryFile('ca.pem', ca.cert)
 const anonymous = { ca: ca.cert }
 const alice = { ...anonymous, ...(await ca.issue({ name: 'CN=alice,O=Example' })) }
 const bob = { ...anonymous, ...(await ca.issue({ name: 'CN=bob', hosts: ['127.0.0.1'] })) }
@@ -38,23 +32,19 @@ const foreign = { ...anonymous, ...(await (await DevelopmentCa.create()).issue({
 
 const plainPort = 'clientPort=0\nclientPortAddress=127.0.0.1\n'
 const securePort = 'secureClientPort=0\nsecureClientPortAddress=127.0.0.1\n'
-const running: RunningServer[] = []
-afterEach(async () => {
-  for (const server of running.splice(0)) await server.halt()
-})
 
-async function start(lines: string) {
-  const text = `dataDir=${mkdtempSync(join(root, 'data'))}
+async function start(t: TestContext, lines: string) {
+  const text = `dataDir=${temporaryDirectory()}
 4lw.commands.whitelist=*
 forceSync=no
 preAllocSize=64
-ssl.keyStore.location=${join(root, 'server.pem')}
-ssl.trustStore.location=${join(root, 'ca.pem')}
+ssl.keyStore.location=${keyStore}
+ssl.trustStore.location=${trustStore}
 ${lines}`
   const { config } = resolveConfig({ file: { path: 'zoo.cfg', text } })
   const log = new LineLog()
   const server = await startServer({ config, log })
-  running.push(server)
+  t.after(() => server.halt())
   return { log, port: server.port, secure: server.securePort! }
 }
 
@@ -93,8 +83,9 @@ async function stallHandshake(port: number): Promise<void> {
 }
 
 describe('TLS for clients', { timeout: 60_000 }, () => {
-  it('identifies clients by certificate for x509 ACLs and the superuser', async () => {
+  it('identifies clients by certificate for x509 ACLs and the superuser', async (t) => {
     const { port, secure } = await start(
+      t,
       `${plainPort}${securePort}X509AuthenticationProvider.superUser=CN=bob`,
     )
     const [owner, admin, plain] = [
@@ -119,8 +110,8 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     )
   })
 
-  it('serves without a plaintext port, and keeps large pipelined replies intact', async () => {
-    const { port, secure } = await start(securePort)
+  it('serves without a plaintext port, and keeps large pipelined replies intact', async (t) => {
+    const { port, secure } = await start(t, securePort)
     assert.equal(port, secure)
     assert.match(
       await ask(secure, 'conf', alice),
@@ -139,8 +130,8 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
   })
 
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
-    it(`refuses a missing, foreign or expired certificate with ${maxVersion}`, async () => {
-      const { secure, log } = await start(securePort)
+    it(`refuses a missing, foreign or expired certificate with ${maxVersion}`, async (t) => {
+      const { secure, log } = await start(t, securePort)
       const expired = await ca.issue({
         name: 'old',
         notBefore: new Date(0),
@@ -161,27 +152,28 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     })
   }
 
-  it('admits a client without a certificate if one is only wanted, but not a foreign one', async () => {
-    const { secure } = await start(`${securePort}ssl.clientAuth=want`)
+  it('admits a client without a certificate if one is only wanted, but not a foreign one', async (t) => {
+    const { secure } = await start(t, `${securePort}ssl.clientAuth=want`)
     assert.deepEqual(await identitiesOf(await open(secure, anonymous)), [])
     assert.deepEqual(await identitiesOf(await open(secure, bob)), ['x509:CN=bob'])
     await assert.rejects(open(secure, foreign))
   })
 
-  it('gives no identity with clientAuth=none', async () => {
-    const { secure } = await start(`${securePort}ssl.clientAuth=none`)
+  it('gives no identity with clientAuth=none', async (t) => {
+    const { secure } = await start(t, `${securePort}ssl.clientAuth=none`)
     assert.deepEqual(await identitiesOf(await open(secure, bob)), [])
   })
 
-  it('verifies the host of a client on request', async () => {
-    const { secure, log } = await start(`${securePort}ssl.clientHostnameVerification=true`)
+  it('verifies the host of a client on request', async (t) => {
+    const { secure, log } = await start(t, `${securePort}ssl.clientHostnameVerification=true`)
     assert.deepEqual(await identitiesOf(await open(secure, bob)), ['x509:CN=bob'])
     await assert.rejects(open(secure, alice))
     assert.match((await log.until('CLIENT_TLS_FAILED')).message, /does not name 127.0.0.1/)
   })
 
-  it('accepts both on a unified port, where enforce.auth can demand a certificate', async () => {
+  it('accepts both on a unified port, where enforce.auth can demand a certificate', async (t) => {
     const { port, secure } = await start(
+      t,
       `${plainPort}client.portUnification=true\nenforce.auth.enabled=true\nenforce.auth.schemes=x509`,
     )
     assert.equal(secure, undefined)
@@ -190,16 +182,16 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     assert.equal(await (await open(port)).get('/'), ErrorCode.SessionClosedRequireSaslAuth)
   })
 
-  it('logs plaintext on the TLS port, and TLS on the plaintext port', async () => {
-    const { port, secure, log } = await start(plainPort + securePort)
+  it('logs plaintext on the TLS port, and TLS on the plaintext port', async (t) => {
+    const { port, secure, log } = await start(t, plainPort + securePort)
     await assert.rejects(open(secure))
     assert.match((await log.until('CLIENT_SPOKE_PLAINTEXT')).message, /^from 127.0.0.1:\d+: /)
     await assert.rejects(open(port, alice))
     assert.match((await log.until('CLIENT_SPOKE_TLS')).message, /secureClientPort/)
   })
 
-  it('counts the connections of both ports against one limit', async () => {
-    const { port, secure, log } = await start(`${plainPort}${securePort}maxClientCnxns=2`)
+  it('counts the connections of both ports against one limit', async (t) => {
+    const { port, secure, log } = await start(t, `${plainPort}${securePort}maxClientCnxns=2`)
     await open(port)
     await open(secure, alice)
     await assert.rejects(open(secure, alice))
@@ -207,8 +199,9 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     await log.until('CLIENT_CONNECTIONS_EXCEEDED')
   })
 
-  it('bounds the outstanding handshakes, which silent connections do not use up', async () => {
+  it('bounds the outstanding handshakes, which silent connections do not use up', async (t) => {
     const { port, secure, log } = await start(
+      t,
       `${plainPort}${securePort}netty.server.outstandingHandshake.limit=1\nssl.handshakeDetectionTimeoutMillis=60000`,
     )
     await RawClient.dial(secure)
@@ -218,8 +211,9 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     assert.match(await ask(port, 'mntr'), /tls_handshake\t1\nzk_tls_handshake_exceeded\t1\n/)
   })
 
-  it('closes a connection whose handshake does not finish in time', async () => {
+  it('closes a connection whose handshake does not finish in time', async (t) => {
     const { port, secure, log } = await start(
+      t,
       `${plainPort}${securePort}ssl.handshakeDetectionTimeoutMillis=50`,
     )
     await (await RawClient.dial(secure)).closed()
@@ -230,8 +224,8 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     assert.match(await ask(port, 'mntr'), /outstanding_tls_handshake\t0\n/)
   })
 
-  it('closes an established connection that sends a damaged record', async () => {
-    const { secure } = await start(`${securePort}nio.sessionlessCnxnTimeout=600000`)
+  it('closes an established connection that sends a damaged record', async (t) => {
+    const { secure } = await start(t, `${securePort}nio.sessionlessCnxnTimeout=600000`)
     const tcp = connect(secure, '127.0.0.1')
     const socket = new Duplex({ read() {}, write: (bytes, _, done) => void tcp.write(bytes, done) })
     tcp.on('error', () => {}).on('data', (bytes) => socket.push(bytes))
@@ -245,8 +239,9 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
 })
 
 describe('the ensemble scheme', { timeout: 60_000 }, () => {
-  it('accepts a listed name, and closes the connection without a reply for another', async () => {
+  it('accepts a listed name, and closes the connection without a reply for another', async (t) => {
     const { port } = await start(
+      t,
       `${plainPort}ensembleAuthName=blue, green\nauthProvider.1=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider`,
     )
     const client = await open(port)

@@ -13,6 +13,7 @@ import { HostResolver } from '@quorate/client/internal'
 import type { HostPort, PeerLinkListener } from '@quorate/consensus'
 import { PeerDial } from '../../../src/network/peer-ports/peer-dial.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
+import { freePort } from '../../../../../harness/ports.ts'
 
 const servers: Server[] = []
 /** Of each connection that a server of this test has taken. */
@@ -36,11 +37,8 @@ async function listen(greeting: string): Promise<HostPort> {
   return { host: '127.0.0.1', port: (server.address() as { port: number }).port }
 }
 
-/** A port of this machine that nobody listens on. */
-async function deaf(): Promise<HostPort> {
-  const address = await listen('')
-  await new Promise((resolve) => servers.pop()!.close(resolve))
-  return address
+async function unusedAddress(): Promise<HostPort> {
+  return { host: '127.0.0.1', port: await freePort() }
 }
 
 /** Where nobody answers when asked for the address of `silent`. */
@@ -76,20 +74,20 @@ async function dial(
 
 describe('PeerDial', () => {
   it('takes the address that answers, whichever of them it is', async () => {
-    const there = await listen('hello')
-    assert.equal(await dial([await deaf(), there]), 'hello')
-    assert.equal(await dial([there, await deaf()]), 'hello')
+    const listening = await listen('hello')
+    assert.equal(await dial([await unusedAddress(), listening]), 'hello')
+    assert.equal(await dial([listening, await unusedAddress()]), 'hello')
   })
 
   it('says what became of each address when none answers', async () => {
-    const [one, other] = [await deaf(), await deaf()]
+    const [one, other] = [await unusedAddress(), await unusedAddress()]
     const reason = await dial([one, other])
     for (const { port } of [one, other])
       assert.match(reason, new RegExp(`127\\.0\\.0\\.1:${port}: connect ECONNREFUSED`))
   })
 
   it('says what became of each address behind a name', async () => {
-    const { port } = await deaf()
+    const { port } = await unusedAddress()
     class TwoAddresses extends PeerSockets {
       override readonly names: HostResolver = new HostResolver((_name, _options, answer) =>
         answer(null, [
@@ -107,10 +105,10 @@ describe('PeerDial', () => {
   })
 
   it('leaves an address behind a name the time of a way around the world', async () => {
-    const there = await listen('hello')
+    const listening = await listen('hello')
     const timeoutMs = await new Promise<number | undefined>((resolve) => {
       const parts = {
-        addresses: [there],
+        addresses: [listening],
         connect(options: NetConnectOpts) {
           resolve((options as TcpNetConnectOpts).autoSelectFamilyAttemptTimeout)
           return connect(options)
@@ -149,7 +147,7 @@ describe('PeerDial', () => {
   })
 
   it('tries an address again that refuses while another one is silent', async () => {
-    const late = await deaf()
+    const late = await unusedAddress()
     const answer = dial([{ host: 'silent', port: 1 }, late], 5_000, new SilentNames())
     const server = createServer((socket) => socket.end('at last'))
     servers.push(server)
@@ -162,16 +160,16 @@ describe('PeerDial', () => {
   it('gives up when its time is over', async () => {
     const silent = { host: 'silent', port: 1 }
     assert.equal(
-      await dial([silent, await deaf()], 50, new SilentNames()),
+      await dial([silent, await unusedAddress()], 50, new SilentNames()),
       'no answer within 50 ms',
     )
   })
 
   it('tells nobody of what comes after it was cancelled', async () => {
-    const there = await listen('hello')
-    const told: string[] = []
+    const listening = await listen('hello')
+    const events: string[] = []
     const parts = {
-      addresses: [there],
+      addresses: [listening],
       connect,
       timeoutMs: 5_000,
       sockets,
@@ -179,21 +177,21 @@ describe('PeerDial', () => {
     }
     const dialling = new PeerDial(parts, {
       opened() {
-        told.push('opened')
+        events.push('opened')
         return { received() {}, drained() {}, closed() {} }
       },
-      failed: (reason) => told.push(reason),
+      failed: (reason) => events.push(reason),
     })
     dialling.cancel()
-    assert.equal(await dial([there]), 'hello')
-    assert.deepEqual(told, [])
+    assert.equal(await dial([listening]), 'hello')
+    assert.deepEqual(events, [])
   })
 
   it('closes a connection that is made when the member is over', async () => {
-    const there = await listen('hello')
+    const listening = await listen('hello')
     const accepted = once(servers[0], 'connection')
-    const parts = { addresses: [there], connect, timeoutMs: 5_000, sockets, enter() {} }
-    const outcome = { opened: () => assert.fail('nobody is there'), failed() {} }
+    const parts = { addresses: [listening], connect, timeoutMs: 5_000, sockets, enter() {} }
+    const outcome = { opened: () => assert.fail('nobody is listening'), failed() {} }
     assert.ok(new PeerDial(parts, outcome))
     await accepted
     await closes[0]

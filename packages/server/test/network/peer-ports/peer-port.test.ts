@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import dns, { type LookupOptions } from 'node:dns'
-import { syncBuiltinESMExports } from 'node:module'
 import { connect, createServer, type LookupFunction } from 'node:net'
 import { afterEach, describe, it } from 'node:test'
 import { HostResolver } from '@quorate/client/internal'
@@ -8,6 +7,8 @@ import type { HostPort } from '@quorate/consensus'
 import { PeerPort } from '../../../src/network/peer-ports/peer-port.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import type { ServerError } from '../../../src/lifecycle/server-error.ts'
+import { exposeMocks } from '../../server-fixture.ts'
+import { freePort } from '../../../../../harness/ports.ts'
 
 const sockets = new PeerSockets({ keepAliveDelayMs: 10_000 })
 const ports: PeerPort[] = []
@@ -81,15 +82,6 @@ function lookupOfBoth(
   })
 }
 
-/** A port that is free at all loopback addresses. */
-async function freePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, resolve))
-  const { port } = server.address() as { port: number }
-  await new Promise((resolve) => server.close(resolve))
-  return port
-}
-
 /** Whether somebody takes a connection there. */
 async function isOpen({ host, port }: HostPort): Promise<boolean> {
   return await new Promise((resolve) => {
@@ -137,12 +129,8 @@ describe('PeerPort', () => {
   })
 
   it('listens at the IPv4 address of a name that has one, as peers in Java dial it', async (context) => {
-    context.after(() => {
-      context.mock.restoreAll()
-      syncBuiltinESMExports()
-    })
     context.mock.method(dns, 'lookup', lookupOfBoth)
-    syncBuiltinESMExports()
+    exposeMocks(context)
     const { port } = peerPort()
     const number = await freePort()
     await port.listen([{ host: 'both', port: number }])

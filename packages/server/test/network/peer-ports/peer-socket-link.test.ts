@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import { describe, it, type TestContext } from 'node:test'
 import { PeerSocketLink } from '../../../src/network/peer-ports/peer-socket-link.ts'
 import { readingSocket } from '../../../src/network/sockets/acceptance.ts'
-import { socketPair, until } from '../sockets/socket-pair.ts'
+import { socketPair, spinUntil } from '../sockets/socket-pair.ts'
 
 /** More than any system takes at once. */
 const long = randomBytes(48 * 1_048_576)
@@ -27,7 +27,7 @@ describe('a link to a peer that is behind', { timeout: 60_000 }, () => {
     const { link, far } = await backedUp(t)
     const before = link.queuedBytes
     far.resume()
-    await until(t, () => link.queuedBytes < before)
+    await spinUntil(t, () => link.queuedBytes < before)
     assert.ok(link.queuedBytes > 0)
   })
 
@@ -47,7 +47,7 @@ describe('a link to a peer that is behind', { timeout: 60_000 }, () => {
     const { link, far, queuedWhenDrained } = await backedUp(t)
     for (let count = 0; count < 10; count++) link.write(long, 0, 10_000)
     far.resume()
-    await until(t, () => far.bytesRead === long.length + 100_000)
+    await spinUntil(t, () => far.bytesRead === long.length + 100_000)
     assert.deepEqual(queuedWhenDrained, [0])
   })
 })

@@ -8,7 +8,7 @@ import { BareSocket, clientSocketOf } from '../../../src/network/sockets/bare-so
 import type { ClientSocket } from '../../../src/network/sockets/client-socket.ts'
 import { StreamSocket } from '../../../src/network/sockets/stream-socket.ts'
 import type { TcpHandle } from '../../../src/network/sockets/tcp-handle.ts'
-import { socketPair, until } from './socket-pair.ts'
+import { socketPair, spinUntil } from './socket-pair.ts'
 
 interface Kind {
   readonly make: (connection: Accepted) => ClientSocket
@@ -59,12 +59,12 @@ for (const [name, kind] of Object.entries(kinds)) {
       assert.deepEqual([near.peer.address, near.peer.port], ['127.0.0.1', far.localPort])
       near.keepAlive()
       far.write('ping')
-      await until(t, () => heard.text === 'ping')
+      await spinUntil(t, () => heard.text === 'ping')
       near.write(short, 1, 6)
       near.end()
       assert.equal(heard.closedCount, 0, 'not from within the call')
       assert.equal(await text(far), 'hello')
-      await until(t, () => heard.closedCount === 1)
+      await spinUntil(t, () => heard.closedCount === 1)
     })
 
     it('ends in order though something has come that it has not read', async (t) => {
@@ -78,7 +78,7 @@ for (const [name, kind] of Object.entries(kinds)) {
       it(`is closed by the peer's ${leave}, and leaves who has its descriptor next alone`, async (t) => {
         const { near, far, heard } = await started(t, kind)
         far[leave]()
-        await until(t, () => heard.closedCount > 0)
+        await spinUntil(t, () => heard.closedCount > 0)
         // Had it written, the descriptor would be closed, a listener's or an end of this connection.
         const next = await started(t, kind)
         assert.ok(near.write(short, 0, 7))
@@ -99,9 +99,9 @@ for (const [name, kind] of Object.entries(kinds)) {
         else near.write(short, 0, 7)
       }
       far.write('a')
-      await until(t, () => near.queuedBytes > 0)
+      await spinUntil(t, () => near.queuedBytes > 0)
       far.write('b')
-      await until(t, () => heard.text === 'ab')
+      await spinUntil(t, () => heard.text === 'ab')
       near.end()
       assert.ok((await buffer(far)).equals(Buffer.concat([long.subarray(1), short])))
     })
@@ -112,10 +112,10 @@ for (const [name, kind] of Object.entries(kinds)) {
       far.write('early')
       near.write(long, 0, long.length)
       far.resume()
-      await until(t, () => heard.drainedCount > 0)
+      await spinUntil(t, () => heard.drainedCount > 0)
       assert.deepEqual([heard.text, near.queuedBytes], ['', 0])
       near.resume()
-      await until(t, () => heard.text === 'early')
+      await spinUntil(t, () => heard.text === 'early')
     })
   })
 }
@@ -134,6 +134,6 @@ it('a read that brings nothing neither ends a bare socket nor loses what comes',
   far.write('one')
   handle!.onread()
   far.end('two')
-  await until(t, () => heard.closedCount > 0)
+  await spinUntil(t, () => heard.closedCount > 0)
   assert.equal(heard.text, 'onetwo')
 })

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import type { TestContext } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { type Accepted, acceptFrom } from '../../../src/network/sockets/acceptance.ts'
 
 /** @param view the server as the runtime shows it */
@@ -24,10 +25,7 @@ export async function socketPair<T extends { destroy(): void }>(
   return { near, far }
 }
 
-/** Goes round the loop until the condition holds, or the test is over. */
-export async function until(t: TestContext, condition: () => boolean): Promise<void> {
-  while (!condition()) {
-    t.signal.throwIfAborted()
-    await new Promise((resolve) => setImmediate(resolve))
-  }
+/** Checks the condition after every event-loop iteration, so that it cannot miss a short-lived state. */
+export async function spinUntil(t: TestContext, condition: () => boolean): Promise<void> {
+  while (!condition()) await setImmediate(undefined, { signal: t.signal })
 }

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -10,14 +9,13 @@ import {
   symlinkSync,
   truncateSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { AuditFile } from '../../../src/security/audit/audit-file.ts'
 import { LineLog } from '../../line-log.ts'
+import { temporaryDirectory } from '../../server-fixture.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-audit-file-'))
-after(() => rmSync(root, { recursive: true }))
+const root = temporaryDirectory()
 
 function open(name: string, fileBytesMax = 0, keptFileCount = 2) {
   const path = join(root, name)

@@ -1,50 +1,48 @@
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir, userInfo } from 'node:os'
-import { join } from 'node:path'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { userInfo } from 'node:os'
+import { join, resolve } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import {
   type Acl,
   authPacket,
+  type Codec,
   digestId,
   ErrorCode,
   formatSessionId,
   type MultiOp,
   multiRequest,
-  openAcl,
   OpCode,
+  openAcl,
   pathRecord,
   pathVersionRequest,
   Perms,
   reconfigRequest,
   setAclRequest,
   setDataRequest,
-  type Codec,
 } from '@quorate/protocol'
-import { resolveConfig } from '../../../src/config/server-config.ts'
 import type { RunningServer } from '../../../src/lifecycle/running-server.ts'
 import { startServer } from '../../../src/lifecycle/start-server.ts'
 import { nativePlatform } from '../../../src/platform/native-platform.ts'
 import { checkSecurity } from '../../../src/security/server-security.ts'
 import { HeldDisk } from '../../ensemble/held-disk.ts'
-import { TestEnsemble } from '../../ensemble/test-ensemble.ts'
 import { LineLog } from '../../line-log.ts'
+import { standaloneConfig, temporaryDirectory } from '../../server-fixture.ts'
+import { createEnsemble, startEnsemble } from '../../ensemble/test-ensemble.ts'
 import { RawClient } from '../../raw-client.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-audit-'))
-after(() => rmSync(root, { recursive: true }))
+const root = temporaryDirectory()
 const limits = { timeout: 60_000 }
 const serverUser = `user=${userInfo().username}`
 const ephemeralDeletion = 'operation=ephemeralZNodeDeletionOnSessionCloseOrExpire'
 
 function configOf(name: string, lines = 'audit.enable=true') {
-  const text = `clientPort=0\nclientPortAddress=127.0.0.1\ntickTime=100\nmaxSessionTimeout=60000\ndataDir=${root}/${name}\n${lines}`
-  return resolveConfig({ file: { path: 'zoo.cfg', text } }).config
+  return standaloneConfig(`${root}/${name}`, `tickTime=100\nmaxSessionTimeout=60000\n${lines}`)
 }
 
 /** The entries without their prefix, with ` | ` for each tab. */
 function entries(name: string): string[] {
-  const lines = readFileSync(join(root, name, 'zookeeper_audit.log'), 'utf8').split('\n')
+  const lines = readFileSync(resolve(root, name, 'zookeeper_audit.log'), 'utf8').split('\n')
   assert.equal(lines.pop(), '')
   return lines.map((line) =>
     /^[\d-]+T[\d:.]+Z INFO audit: (.*)$/.exec(line)![1].replaceAll('\t', ' | '),
@@ -231,8 +229,8 @@ describe('the audit log and the life of a server', limits, () => {
   })
 })
 
-const memberEntries = (id: number): string[] =>
-  entries(`three/server${id}`)
+const memberEntries = (directory: string): string[] =>
+  entries(directory)
     .slice(1)
     .map((entry) => entry.slice(entry.indexOf('operation=')))
 
@@ -240,10 +238,7 @@ describe('the audit logs of an ensemble', limits, () => {
   it("have a write on its client's server, and an ephemeral deletion on all", async (t) => {
     const roles = ['participant', 'participant', 'observer']
     const settings = 'audit.enable=true\nreconfigEnabled=true\nskipACL=yes'
-    const ensemble = await TestEnsemble.create(join(root, 'three'), roles, settings)
-    t.after(() => ensemble.stopAll())
-    await ensemble.startAll()
-    await ensemble.leader()
+    const { ensemble } = await startEnsemble(t, settings, roles)
     for (const id of ensemble.ids) {
       const { client } = await RawClient.open(ensemble.port(id))
       await client.create(`/${id}`, '', id === 3 ? 1 : 0)
@@ -253,7 +248,7 @@ describe('the audit logs of an ensemble', limits, () => {
     for (const id of ensemble.ids) {
       const { client } = await RawClient.open(ensemble.port(id))
       client.end()
-      assert.deepEqual(memberEntries(id), [
+      assert.deepEqual(memberEntries(ensemble.directory(id)), [
         `operation=create | znode=/${id} | znode_type=${id === 3 ? 'ephemeral' : 'persistent'} | result=success`,
         `operation=create | znode=/${id} | znode_type=persistent | result=failure`,
         `${ephemeralDeletion} | znode=/3 | result=success`,
@@ -264,18 +259,13 @@ describe('the audit logs of an ensemble', limits, () => {
     assert.equal(await call(client, OpCode.reconfig, reconfigRequest, leaving), ErrorCode.Ok)
     client.end()
     assert.equal(
-      memberEntries(1).at(-1),
+      memberEntries(ensemble.directory(1)).at(-1),
       'operation=reconfig | znode=/zookeeper/config | result=success',
     )
   })
 
   it('have a write whose outcome the server never learns', async (t) => {
-    const ensemble = await TestEnsemble.create(
-      join(root, 'two'),
-      ['participant', 'participant'],
-      'audit.enable=true',
-    )
-    t.after(() => ensemble.stopAll())
+    const ensemble = await createEnsemble(t, 'audit.enable=true', ['participant', 'participant'])
     const disk = new HeldDisk()
     await ensemble.start(1)
     await ensemble.start(2, disk.machine)
@@ -286,6 +276,6 @@ describe('the audit logs of an ensemble', limits, () => {
     await held
     disk.failHeld()
     await client.closed()
-    assert.match(entries('two/server1').at(-1)!, /znode=\/unknown .* result=invoked$/)
+    assert.match(entries(ensemble.directory(1)).at(-1)!, /znode=\/unknown .* result=invoked$/)
   })
 })

@@ -1,4 +1,5 @@
 /** JAAS files and switches for ensembles whose members authenticate with DIGEST-MD5. */
+import { temporaryFile } from '../../server-fixture.ts'
 
 const digestModule = 'org.apache.zookeeper.server.auth.DigestLoginModule required'
 
@@ -7,6 +8,11 @@ export function peerJaas(learnerPassword = 'secret'): string {
   return `QuorumServer { ${digestModule} user_peer="secret"; };
 QuorumLearner { ${digestModule} username="peer" password="${learnerPassword}"; };
 `
+}
+
+/** The line of zoo.cfg that names a new JAAS file with this text. */
+export function jaasSetting(text = peerJaas(), name = 'jaas.conf'): string {
+  return `java.security.auth.login.config=${temporaryFile(name, text)}`
 }
 
 /** In the order of a rolling activation. */

@@ -15,8 +15,8 @@ import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import { DevelopmentCa, type IssuedCertificate } from '../../../src/security/development-ca.ts'
 import { CertificateHosts } from '../../../src/security/peer-tls/certificate-hosts.ts'
 import { handshakesMax, PeerTls } from '../../../src/security/peer-tls/peer-tls.ts'
-import { freePorts } from '../../../../../harness/ports.ts'
 import { LineLog } from '../../line-log.ts'
+import { freePort } from '../../../../../harness/ports.ts'
 
 const host = '127.0.0.1'
 const ca = await DevelopmentCa.create()
@@ -98,7 +98,7 @@ async function server(setup: Setup = {}) {
     addressUnavailable: assert.fail,
     addressOpened() {},
   })
-  const [port] = await freePorts(1)
+  const port = await freePort()
   await listener.listen([{ host, port }])
   cleanups.push(
     () => listener.close(),

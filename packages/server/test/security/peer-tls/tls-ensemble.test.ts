@@ -1,10 +1,8 @@
 /** Whole ensembles with TLS between their members. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { after, afterEach, describe, it } from 'node:test'
+import { appendFileSync } from 'node:fs'
+import { describe, it } from 'node:test'
 import { connect } from 'node:tls'
 import { consensusNames } from '@quorate/consensus'
 import {
@@ -14,70 +12,39 @@ import {
   PacketType,
   writeQuorumPacket,
 } from '@quorate/protocol'
-import { DevelopmentCa } from '../../../src/security/development-ca.ts'
-import { TestEnsemble } from '../../ensemble/test-ensemble.ts'
-import { freePorts } from '../../../../../harness/ports.ts'
-import { RawClient } from '../../raw-client.ts'
 import { bare, loopback, usage } from '../tls/bare-certificates.ts'
+import { temporaryFile } from '../../server-fixture.ts'
+import { freePort } from '../../../../../harness/ports.ts'
+import { createEnsemble, peerTlsSettings, threeVoters } from '../../ensemble/test-ensemble.ts'
+import { RawClient } from '../../raw-client.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'quorate-peer-tls-'))
-after(() => rmSync(root, { recursive: true }))
-
-const ca = await DevelopmentCa.create()
-const identity = await ca.issue({ name: 'peer', hosts: ['127.0.0.1'] })
-writeFileSync(join(root, 'peer.pem'), identity.key + identity.cert)
-writeFileSync(join(root, 'ca.pem'), ca.cert)
-const stores = `ssl.quorum.keyStore.location=${join(root, 'peer.pem')}
-ssl.quorum.trustStore.location=${join(root, 'ca.pem')}`
-
-const voters = ['participant', 'participant', 'participant']
-const ensembles: TestEnsemble[] = []
-afterEach(async () => {
-  for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
-})
-
-async function create(roles: readonly string[], settings: string, hostOf?: (id: number) => string) {
-  const ensemble = await TestEnsemble.create(mkdtempSync(join(root, 'e')), roles, settings, hostOf)
-  ensembles.push(ensemble)
-  return ensemble
-}
-
-/** Writes through the first running member, and reads through all. */
-async function assertReplicates(ensemble: TestEnsemble, path: string, value = path): Promise<void> {
-  await ensemble.leader()
-  for (const [i, id] of ensemble.running.entries()) {
-    const { client } = await RawClient.open(ensemble.port(id))
-    if (i === 0) assert.equal((await client.create(path, value)).err, 0)
-    await client.sync(path)
-    assert.equal(await client.get(path), value)
-    client.end()
-  }
-}
+const { ca, identity, stores } = await peerTlsSettings()
 
 describe('an ensemble with TLS', { timeout: 120_000 }, () => {
   for (const engine of consensusNames) {
     const settings = `${stores}\nsslQuorum=true\nquorate.consensus=${engine}`
 
-    it(`replicates, fails over and restores an empty observer with ${engine}`, async () => {
-      const ensemble = await create([...voters, 'observer'], settings)
+    it(`replicates, fails over and restores an empty observer with ${engine}`, async (t) => {
+      const ensemble = await createEnsemble(t, settings, [...threeVoters, 'observer'])
       for (const id of [1, 2, 3]) await ensemble.start(id)
       const large = 'x'.repeat(900_000)
-      await assertReplicates(ensemble, '/large', large)
+      await ensemble.assertReplicates('/large', large)
       await ensemble.start(4)
-      await assertReplicates(ensemble, '/observed')
+      await ensemble.assertReplicates('/observed')
       const { client } = await RawClient.open(ensemble.port(4))
       assert.equal(await client.get('/large'), large)
       client.end()
-      const leader = await ensemble.leader()
-      const others = ensemble.ids.filter((id) => id !== leader).map((id) => ensemble.log(id))
-      const terms = others.map((log) => log.until('TERM_STARTED', { from: log.lines.length }))
-      await ensemble.stop(leader)
-      await Promise.all(terms)
-      await assertReplicates(ensemble, '/after')
+      await ensemble.stopLeader(await ensemble.leader())
+      await ensemble.assertReplicates('/after')
     })
 
-    it(`refuses a member with the certificate of another host with ${engine}`, async () => {
-      const ensemble = await create(voters, settings, (id) => `127.0.0.${id === 3 ? 3 : 1}`)
+    it(`refuses a member with the certificate of another host with ${engine}`, async (t) => {
+      const ensemble = await createEnsemble(
+        t,
+        settings,
+        threeVoters,
+        (id) => `127.0.0.${id === 3 ? 3 : 1}`,
+      )
       await ensemble.startAll()
       const { fields } = await ensemble.log(1).until('PEER_IDENTITY_REFUSED')
       assert.equal(fields?.['serverId'], 3)
@@ -86,14 +53,19 @@ describe('an ensemble with TLS', { timeout: 120_000 }, () => {
     })
   }
 
-  it("refuses a Zab learner that claims another member's ID", async () => {
+  it("refuses a Zab learner that claims another member's ID", async (t) => {
     const settings = `${stores}\nsslQuorum=true`
-    const ensemble = await create(voters, settings, (id) => `127.0.0.${id === 3 ? 3 : 1}`)
+    const ensemble = await createEnsemble(
+      t,
+      settings,
+      threeVoters,
+      (id) => `127.0.0.${id === 3 ? 3 : 1}`,
+    )
     for (const id of [1, 2]) await ensemble.start(id)
     const leader = await ensemble.leader()
     const socket = connect({
       host: '127.0.0.1',
-      port: ensemble.quorumPort(leader),
+      port: ensemble.peerPorts(leader).quorum,
       ca: ca.cert,
       ...identity,
     })
@@ -111,15 +83,15 @@ describe('an ensemble with TLS', { timeout: 120_000 }, () => {
     assert.match(message, /on the quorum port: it claims to be server 3/)
   })
 
-  it('forms with a key for each role, from two CAs with one name and no key identifiers', async () => {
+  it('forms with a key for each role, from two CAs with one name and no key identifiers', async (t) => {
     const authorities = [await bare('CA'), await bare('CA')]
-    writeFileSync(join(root, 'both.pem'), authorities.map(({ cert }) => cert).join(''))
-    const ensemble = await create(
-      voters,
-      `sslQuorum=true\nssl.quorum.trustStore.location=${join(root, 'both.pem')}`,
+    const trustStore = temporaryFile('both.pem', authorities.map(({ cert }) => cert).join(''))
+    const ensemble = await createEnsemble(
+      t,
+      `sslQuorum=true\nssl.quorum.trustStore.location=${trustStore}`,
     )
     for (const id of ensemble.ids) {
-      const location = join(root, `split${id}.pem`)
+      const location = temporaryFile('split.pem', '')
       for (const role of ['client', 'server'] as const) {
         const { key, cert } = await bare('CA', authorities[id % 2], {
           extensions: [loopback, usage(role)],
@@ -129,19 +101,19 @@ describe('an ensemble with TLS', { timeout: 120_000 }, () => {
       ensemble.configure(id, { 'ssl.quorum.keyStore.location': location })
     }
     await ensemble.startAll()
-    await assertReplicates(ensemble, '/split')
+    await ensemble.assertReplicates('/split')
   })
 
-  it('serves an observer on the observer master port', async () => {
-    const [port] = await freePorts(1)
+  it('serves an observer on the observer master port', async (t) => {
+    const port = await freePort()
     const settings = `${stores}\nsslQuorum=true\nobserverMasterPort=${port}`
-    const ensemble = await create([...voters, 'observer'], settings)
+    const ensemble = await createEnsemble(t, settings, [...threeVoters, 'observer'])
     await ensemble.startAll()
-    await assertReplicates(ensemble, '/observed')
+    await ensemble.assertReplicates('/observed')
   })
 
-  it('is reached from plaintext by three rolling restarts', async () => {
-    const ensemble = await create(voters, stores)
+  it('is reached from plaintext by three rolling restarts', async (t) => {
+    const ensemble = await createEnsemble(t, stores)
     await ensemble.startAll()
     const steps = [{ portUnification: true }, { sslQuorum: true }, { portUnification: false }]
     for (const [step, settings] of steps.entries()) {
@@ -151,12 +123,12 @@ describe('an ensemble with TLS', { timeout: 120_000 }, () => {
         await ensemble.start(id)
         await ensemble.leader()
       }
-      await assertReplicates(ensemble, `/step${step}`)
+      await ensemble.assertReplicates(`/step${step}`)
     }
   })
 
-  it('logs on both sides when plaintext meets TLS', async () => {
-    const ensemble = await create(voters, stores)
+  it('logs on both sides when plaintext meets TLS', async (t) => {
+    const ensemble = await createEnsemble(t, stores)
     ensemble.configure(2, { sslQuorum: true })
     for (const id of [1, 2]) await ensemble.start(id)
     assert.match(
@@ -170,8 +142,8 @@ describe('an ensemble with TLS', { timeout: 120_000 }, () => {
     )
   })
 
-  it('does not start without a key store', async () => {
-    const ensemble = await create(voters, 'sslQuorum=true')
+  it('does not start without a key store', async (t) => {
+    const ensemble = await createEnsemble(t, 'sslQuorum=true')
     await assert.rejects(ensemble.start(1), /ssl\.quorum\.keyStore\.location is not set/)
   })
 })

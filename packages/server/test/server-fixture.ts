@@ -1,0 +1,60 @@
+/** Directories, configurations and standalone servers for tests that use real files and sockets. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { resolveConfig, type ServerConfig } from '../src/config/server-config.ts'
+import type { Machine } from '../src/machine.ts'
+import { Server } from '../src/server.ts'
+import { LineLog } from './line-log.ts'
+
+let root: string | undefined
+
+/** A new empty directory. It is removed when the process exits, so that it outlives the servers that use it. */
+export function temporaryDirectory(): string {
+  if (root === undefined) {
+    root = mkdtempSync(join(tmpdir(), 'quorate-server-'))
+    process.once('exit', () => rmSync(root!, { recursive: true, force: true, maxRetries: 5 }))
+  }
+  return mkdtempSync(join(root, 'test-'))
+}
+
+/** @returns the path of a new file with this content */
+export function temporaryFile(name: string, content: string): string {
+  const path = join(temporaryDirectory(), name)
+  writeFileSync(path, content)
+  return path
+}
+
+/** A standalone server on any free loopback port, with all four-letter words. */
+export function standaloneConfig(dataDir: string, lines = ''): ServerConfig {
+  const text = `dataDir=${dataDir}\nclientPort=0\nclientPortAddress=127.0.0.1\n4lw.commands.whitelist=*\n${lines}`
+  return resolveConfig({ file: { path: 'zoo.cfg', text } }).config
+}
+
+/** Starts a server that is stopped after the test. */
+export async function startStandalone(
+  t: TestContext,
+  lines = '',
+  { dataDir = temporaryDirectory(), ...options }: { dataDir?: string; machine?: Machine } = {},
+) {
+  const log = new LineLog()
+  const server = await Server.start({ config: standaloneConfig(dataDir, lines), log, ...options })
+  t.after(() => server.stop())
+  return { server, log, port: server.port, dataDir }
+}
+
+/** Makes the test's mocks of built-in modules visible to named imports, until the test ends. */
+export function exposeMocks(t: TestContext): void {
+  syncBuiltinESMExports()
+  t.after(() => {
+    t.mock.restoreAll()
+    syncBuiltinESMExports()
+  })
+}
+
+/** Blocks this thread, as a paused process or a slow disk does. */
+export function blockFor(durationMs: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs)
+}
