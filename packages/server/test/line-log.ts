@@ -10,7 +10,7 @@ export class LineLog implements LogSink {
     for (const wake of this.#wakes.splice(0)) wake()
   }
 
-  /** The first line with this code, at `from` or behind it. */
+  /** The first line with this code, at index `from` or later. */
   async until(
     code: string,
     options: { readonly from?: number; readonly where?: (line: LogLine) => boolean } = {},

@@ -15,13 +15,13 @@ async function freeBytesOf(t: TestContext, stats: Stats): Promise<number> {
   return await thisMachine.freeBytes('/data')
 }
 
-it('a disk that takes no more files has no room', async (t) => {
+it('a disk without free inodes has no free space', async (t) => {
   const stats = { bavail: 1_000, bsize: 4_096, files: 100 }
   assert.equal(await freeBytesOf(t, { ...stats, ffree: 1 }), 4_096_000)
   assert.equal(await freeBytesOf(t, { ...stats, ffree: 0 }), 0)
 })
 
-it('a disk that does not count its files has room for more', async (t) => {
+it('a disk that reports no inode count has free space', async (t) => {
   assert.equal(await freeBytesOf(t, { bavail: 1_000, bsize: 4_096, files: 0, ffree: 0 }), 4_096_000)
 })
 

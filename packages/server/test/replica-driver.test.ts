@@ -124,7 +124,7 @@ describe('ReplicaDriver', () => {
     await driver.stop()
   })
 
-  it('finishes what is under way before it has stopped', async () => {
+  it('finishes the requests in flight before it stops', async () => {
     const { disk, driver, link, connection } = setUp({ isQueued: true })
     const frame = connectFrame()
     driver.received(connection, frame, 0, frame.length)
@@ -146,7 +146,7 @@ describe('ReplicaDriver', () => {
     assert.equal(disk.pendingCount, 0)
   })
 
-  it('takes no input that a peer had waiting behind its replies once it stops', async () => {
+  it("does not process a backlogged client's input after it stops", async () => {
     const { disk, driver, link, connection } = setUp({ failsSync: () => false })
     const receive = (frame: Uint8Array): void => driver.received(connection, frame, 0, frame.length)
     receive(connectFrame())

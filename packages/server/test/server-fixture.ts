@@ -1,13 +1,16 @@
 /** Directories, configurations and standalone servers for tests that use real files and sockets. */
+import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
+import type { Codec } from '@quorate/protocol'
 import { resolveConfig, type ServerConfig } from '../src/config/server-config.ts'
 import type { Machine } from '../src/machine.ts'
 import { Server } from '../src/server.ts'
 import { LineLog } from './line-log.ts'
+import type { RawSession } from '../../../harness/raw-session.ts'
 
 let root: string | undefined
 
@@ -43,6 +46,14 @@ export async function startStandalone(
   const server = await Server.start({ config: standaloneConfig(dataDir, lines), log, ...options })
   t.after(() => server.stop())
   return { server, log, port: server.port, dataDir }
+}
+
+/** For requests that have only a header. */
+export const noBody: Codec<undefined> = { encode() {}, decode: () => undefined }
+
+/** Waits until the server has closed the connection. */
+export async function untilClosed({ client }: Pick<RawSession, 'client'>): Promise<void> {
+  assert.ok(await client.awaitClose(60_000), 'the server closes the connection')
 }
 
 /** Makes the test's mocks of built-in modules visible to named imports, until the test ends. */

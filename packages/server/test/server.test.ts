@@ -14,11 +14,12 @@ import { describe, it, type TestContext } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { formatHardState, hardStateFileName, memberHardState } from '@quorate/consensus'
 import { MemoryDisk } from '@quorate/log'
-import { OpCode } from '@quorate/protocol'
+import { OpCode, Xid } from '@quorate/protocol'
 import { fourLetterWords } from '../src/four-letter-words/word.ts'
 import { type Machine, thisMachine } from '../src/machine.ts'
-import { ask, RawClient } from './raw-client.ts'
-import { blockFor, startStandalone, temporaryDirectory } from './server-fixture.ts'
+import { blockFor, startStandalone, temporaryDirectory, untilClosed } from './server-fixture.ts'
+import { RawSession } from '../../../harness/raw-session.ts'
+import { fourLetterWord } from '../../../harness/four-letter-words.ts'
 
 const root = temporaryDirectory()
 
@@ -37,8 +38,8 @@ describe('Server', () => {
 
   it('shows no trace of an ensemble in its files, log or metrics when it is standalone', async (t) => {
     const { port, log } = await start(t, 'no-ensemble')
-    assert.match(await ask(port, 'mntr'), /zk_cnt_fsynctime\t0\n/)
-    await RawClient.open(port)
+    assert.match(await fourLetterWord(port, 'mntr'), /zk_cnt_fsynctime\t0\n/)
+    await RawSession.open(port)
     const names = readdirSync(join(root, 'no-ensemble', 'version-2'))
     assert.deepEqual(names.filter((name) => !name.startsWith('quorate.')).toSorted(), [
       'log.1',
@@ -46,21 +47,21 @@ describe('Server', () => {
     ])
     assert.equal((await log.until('RECOVERED')).fields?.['replayedCount'], 0)
     assert.ok(!log.lines.some(({ code }) => code === 'TERM_STARTED'))
-    const metrics = await ask(port, 'mntr')
+    const metrics = await fourLetterWord(port, 'mntr')
     assert.match(metrics, /zk_looking_count\t0\n/)
     assert.match(metrics, /zk_outstanding_changes_queued\t/)
   })
 
-  it('closes clients that are more than the connection throttle lets through, without an answer', async (t) => {
+  it('closes connections beyond the connection throttle without a reply', async (t) => {
     const { port, log } = await start(
       t,
       'throttled',
       'connection_throttle_tokens=1\nconnection_throttle_fill_time=100000000\n',
     )
-    await RawClient.open(port)
-    await assert.rejects(RawClient.open(port), /the server closed the connection/)
+    await RawSession.open(port)
+    await assert.rejects(RawSession.open(port), /closed at connect/)
     assert.match((await log.until('CONNECT_REFUSED')).message, /connection_throttle_tokens/)
-    assert.match(await ask(port, 'mntr'), /zk_connection_rejected\t1\n/)
+    assert.match(await fourLetterWord(port, 'mntr'), /zk_connection_rejected\t1\n/)
   })
 
   it('prints no configured secret in any four-letter word', async (t) => {
@@ -69,43 +70,46 @@ describe('Server', () => {
       'DigestAuthenticationProvider.superDigest=super:hunter2hunter2hunter2hunter=',
     ]
     const { port } = await start(t, 'secrets', secrets.join('\n'))
-    await RawClient.open(port)
+    await RawSession.open(port)
     for (const word of fourLetterWords.filter((each) => each !== 'stmk'))
-      assert.doesNotMatch(await ask(port, word), /hunter2/, word)
+      assert.doesNotMatch(await fourLetterWord(port, word), /hunter2/, word)
   })
 
   it('does not count its snapshot files as zk_snap_count', async (t) => {
     const { port, log } = await start(t, 'snap-count', 'snapCount=4\n')
-    const { client } = await RawClient.open(port)
+    const client = await RawSession.open(port)
     for (let i = 0; i < 5; i++) await client.create(`/n${i}`, '')
     await log.until('SNAPSHOT_WRITTEN')
-    assert.match(await ask(port, 'mntr'), /zk_snap_count\t0\n.*zk_cnt_snapshottime\t[1-9]/s)
+    assert.match(
+      await fourLetterWord(port, 'mntr'),
+      /zk_snap_count\t0\n.*zk_cnt_snapshottime\t[1-9]/s,
+    )
   })
 
   it('opens sessions, writes, reads, and answers words about it', async (t) => {
     const { port } = await start(t, 'basic')
-    const { client, session } = await RawClient.open(port, { timeoutMs: 60_000 })
-    assert.equal(session.timeOut, 4_000)
+    const client = await RawSession.open(port, { timeOut: 60_000 })
+    assert.equal(client.timeOut, 4_000)
     assert.equal((await client.create('/a', 'hello')).err, 0)
     assert.equal(await client.get('/a'), 'hello')
     assert.equal(await client.get('/b'), -101)
-    const srvr = await ask(port, 'srvr')
+    const srvr = await fourLetterWord(port, 'srvr')
     assert.match(srvr, /^Zookeeper version: 3\.9\.4-quorate-.*\n/)
     assert.match(srvr, /\nConnections: 2\n.*\nZxid: 0x2\nMode: standalone\nNode count: 6\n$/s)
     assert.match(
-      await ask(port, 'cons'),
-      new RegExp(`sid=0x${session.sessionId.toString(16)},lop=GETD`),
+      await fourLetterWord(port, 'cons'),
+      new RegExp(`sid=0x${client.sessionId.toString(16)},lop=GETD`),
     )
-    assert.match(await ask(port, 'mntr'), /\nzk_cnt_fsynctime\t[1-9]/)
-    assert.match(await ask(port, 'conf'), new RegExp(`^clientPort=${port}\n`))
+    assert.match(await fourLetterWord(port, 'mntr'), /\nzk_cnt_fsynctime\t[1-9]/)
+    assert.match(await fourLetterWord(port, 'conf'), new RegExp(`^clientPort=${port}\n`))
   })
 
-  it('keeps the snapshot that it started from when newer ones only look whole', async (t) => {
+  it('keeps the snapshot that it started from when newer ones are truncated', async (t) => {
     const first = await start(t, 'truncated')
-    const { client } = await RawClient.open(first.port)
+    const client = await RawSession.open(first.port)
     for (const path of ['/a', '/b', '/c']) assert.equal((await client.create(path, '')).err, 0)
     await first.server.stop()
-    // As a full disk leaves compressed ones of Apache's.
+    // Apache ZooKeeper leaves such compressed snapshots on a full disk.
     for (const zxid of [1, 2, 3]) {
       const path = join(root, `truncated/version-2/snapshot.${zxid}.gz`)
       writeFileSync(path, gzipSync('ZKSN').subarray(0, 15))
@@ -122,40 +126,41 @@ describe('Server', () => {
     symlinkSync('named', join(root, 'alias'))
     const lines = `dataLogDir=${join(root, 'alias')}\n`
     const first = await start(t, 'named', lines)
-    const { client } = await RawClient.open(first.port)
+    const client = await RawSession.open(first.port)
     assert.equal((await client.create('/kept', '')).err, 0)
     await first.server.stop()
     const second = await start(t, 'named', lines)
-    assert.equal(await (await RawClient.open(second.port)).client.get('/kept'), '')
+    assert.equal(await (await RawSession.open(second.port)).get('/kept'), '')
   })
 
-  it('tells the size of its directories though a file in them cannot be opened', async (t) => {
+  it('reports the size of its directories even if a file in them cannot be opened', async (t) => {
     const { port } = await start(t, 'unreadable')
-    // As one that is removed by somebody else between the look at the directory and the one at the file.
+    // This imitates a file that is removed between listing the directory and opening the file.
     symlinkSync('nowhere', join(root, 'unreadable/version-2/snapshot.7'))
-    assert.match(await ask(port, 'dirs'), /^datadir_size: [1-9]/)
-    assert.match(await ask(port, 'conf'), /\ndataDirSize=[1-9]/)
+    assert.match(await fourLetterWord(port, 'dirs'), /^datadir_size: [1-9]/)
+    assert.match(await fourLetterWord(port, 'conf'), /\ndataDirSize=[1-9]/)
   })
 
   it('answers pipelined requests in order', async (t) => {
     const { port } = await start(t, 'pipeline')
-    const { client } = await RawClient.open(port)
+    const client = await RawSession.open(port)
     const sent: number[] = []
     for (let i = 0; i < 50; i++) {
-      sent.push(client.request(OpCode.ping, undefined), client.requestCreate(`/n${i}`, ''))
+      client.client.sendRequest(Xid.ping, OpCode.ping)
+      sent.push(Xid.ping, client.sendCreate(`/n${i}`))
     }
-    for (const xid of sent) assert.equal((await client.reply()).header.xid, xid)
+    for (const xid of sent) assert.equal((await client.reply()).xid, xid)
     assert.equal(await client.get('/n49'), '')
   })
 
   it('counts what it replayed towards the next snapshot', async (t) => {
     const first = await start(t, 'replayed')
-    const { client } = await RawClient.open(first.port)
+    const client = await RawSession.open(first.port)
     await client.create('/a', 'x')
     await client.create('/b', 'x')
     await first.server.stop()
     const second = await start(t, 'replayed', 'snapCount=4')
-    await RawClient.open(second.port)
+    await RawSession.open(second.port)
     await second.log.until('SNAPSHOT_WRITTEN')
   })
 
@@ -171,35 +176,35 @@ describe('Server', () => {
 
   it('has everything again after a restart, sessions and their ephemerals too', async (t) => {
     const first = await start(t, 'restart')
-    const { client, session } = await RawClient.open(first.port)
+    const client = await RawSession.open(first.port)
     await client.create('/kept', 'x')
     await client.create('/ephemeral', '', 1)
     await first.server.stop()
-    await client.closed()
+    await untilClosed(client)
     const second = await start(t, 'restart')
     assert.equal((await second.log.until('RECOVERED')).fields?.['replayedCount'], 3)
-    const again = await RawClient.open(second.port, { session })
-    assert.equal(again.session.sessionId, session.sessionId)
-    assert.equal(await again.client.get('/kept'), 'x')
-    assert.equal(await again.client.get('/ephemeral'), '')
+    const again = await RawSession.open(second.port, client)
+    assert.equal(again.sessionId, client.sessionId)
+    assert.equal(await again.get('/kept'), 'x')
+    assert.equal(await again.get('/ephemeral'), '')
   })
 
-  it('expires a session that is not heard of', async (t) => {
+  it('expires a silent session', async (t) => {
     const { port, log } = await start(t, 'expiry')
-    const silent = await RawClient.open(port, { timeoutMs: 1 })
-    assert.equal(silent.session.timeOut, 400)
-    await silent.client.create('/gone', '', 1)
-    const { client } = await RawClient.open(port, { timeoutMs: 4_000 })
+    const silent = await RawSession.open(port, { timeOut: 1 })
+    assert.equal(silent.timeOut, 400)
+    await silent.create('/gone', '', 1)
+    const client = await RawSession.open(port, { timeOut: 4_000 })
     assert.equal(await client.get('/gone'), '')
     await log.until('SESSION_EXPIRED')
-    await silent.client.closed()
+    await untilClosed(silent)
     assert.equal(await client.get('/gone'), -101)
   })
 
-  it('hears what clients sent during a pause of the process before it expires sessions', async (t) => {
+  it('reads what clients sent during a process stall before it expires sessions', async (t) => {
     const { port, log } = await start(t, 'stall')
-    const { client } = await RawClient.open(port, { timeoutMs: 400 })
-    client.request(OpCode.ping, undefined)
+    const client = await RawSession.open(port, { timeOut: 400 })
+    client.client.sendRequest(Xid.ping, OpCode.ping)
     // Longer than the session may be silent: the ping lies in the socket while the timer falls due.
     blockFor(1_500)
     await client.reply()
@@ -214,7 +219,7 @@ describe('Server', () => {
       'snapshots',
       'snapCount=20\nautopurge.purgeInterval=50ms\n',
     )
-    const { client } = await RawClient.open(port)
+    const client = await RawSession.open(port)
     let count = 0
     const folder = join(root, 'snapshots/version-2')
     while (!log.lines.some((line) => line.code === 'PURGED')) {
@@ -225,9 +230,9 @@ describe('Server', () => {
     assert.ok(!names.includes('snapshot.0'))
     await server.stop()
     const second = await start(t, 'snapshots')
-    const again = await RawClient.open(second.port)
+    const again = await RawSession.open(second.port)
     for (const at of [0, count - 1])
-      assert.equal((await again.client.get(`/n${at}`)).toString().length, 100)
+      assert.equal((await again.get(`/n${at}`)).toString().length, 100)
   })
 
   for (const [name, settings, purges] of [
@@ -244,7 +249,7 @@ describe('Server', () => {
       const directory = name.replaceAll(' ', '-')
       const retention = 'snapCount=4\npreAllocSize=64\nautopurge.snapRetainCount=4'
       const { port, log } = await start(t, directory, `${retention}\n${settings}\n`)
-      const { client } = await RawClient.open(port)
+      const client = await RawSession.open(port)
       const snapshots = () =>
         readdirSync(join(root, directory, 'version-2')).filter((file) =>
           /^snapshot\.\w+$/.test(file),
@@ -270,16 +275,16 @@ describe('Server', () => {
       'gzip',
       'snapCount=4\nsnapshot.compression.method=gz\n',
     )
-    const { client } = await RawClient.open(port)
+    const client = await RawSession.open(port)
     for (let i = 0; i < 5; i++) await client.create(`/n${i}`, 'data')
     assert.match((await log.until('SNAPSHOT_WRITTEN')).message, /\.gz$/)
     await server.stop()
     const second = await start(t, 'gzip')
-    const again = await RawClient.open(second.port)
-    assert.equal(await again.client.get('/n4'), 'data')
+    const again = await RawSession.open(second.port)
+    assert.equal(await again.get('/n4'), 'data')
   })
 
-  it('refuses a data directory that is in use, and gives it free when it stops', async (t) => {
+  it('refuses a data directory that is in use, and releases it when it stops', async (t) => {
     const { server } = await start(t, 'locked')
     await assert.rejects(start(t, 'locked'), { code: 'DATA_DIRECTORY_IN_USE', exitCode: 3 })
     await server.stop()
@@ -308,27 +313,27 @@ describe('Server', () => {
     for (const name of readdirSync(folder))
       if (name.startsWith('snapshot.')) rmSync(join(folder, name))
     const { port, server: fresh } = await start(t, 'broken')
-    const { client } = await RawClient.open(port)
+    const client = await RawSession.open(port)
     await client.create('/a', '')
     await fresh.stop()
     rmSync(join(folder, 'snapshot.0'))
     await assert.rejects(start(t, 'broken'), { code: 'RECOVERY_FAILED', exitCode: 3 })
   })
 
-  it('breaks connections at once when it is halted, and serves nobody any more', async (t) => {
+  it('drops all connections at once when it is halted, and accepts no more', async (t) => {
     const { server, port } = await start(t, 'halted')
-    const { client } = await RawClient.open(port)
+    const client = await RawSession.open(port)
     assert.equal(server.mode, 'standalone')
     await client.create('/a', '')
     const unanswered = assert.rejects(client.get('/a'))
     await server.halt()
     await unanswered
     assert.equal(server.mode, undefined)
-    await assert.rejects(RawClient.open(port))
+    await assert.rejects(RawSession.open(port))
     assert.ok(!existsSync(join(root, 'halted/quorate.lock')))
   })
 
-  it('keeps what it has on the machine that it is given', async (t) => {
+  it('stores its data on the machine that it is given', async (t) => {
     const disk = new MemoryDisk()
     const machine: Machine = {
       ...thisMachine,
@@ -337,7 +342,7 @@ describe('Server', () => {
     }
     const dataDir = join(root, 'elsewhere')
     const { server } = await startStandalone(t, '', { dataDir, machine })
-    const { client } = await RawClient.open(server.port)
+    const client = await RawSession.open(server.port)
     await client.create('/a', '')
     assert.ok(!existsSync(dataDir))
     assert.deepEqual(disk.list(join(dataDir, 'version-2')).toSorted(), ['log.1', 'snapshot.0'])

@@ -6,7 +6,7 @@ import { exposeMocks } from './server-fixture.ts'
 export interface WatchedSyncs {
   /** The stack of each call that has waited for the disk on this thread. */
   readonly blocking: (string | undefined)[]
-  /** Files that were opened for writes past the page cache. */
+  /** Files that were opened for direct writes. */
   readonly directPaths: string[]
 }
 

@@ -3,11 +3,12 @@ import { describe, it } from 'node:test'
 import { OpCode } from '@quorate/protocol'
 import { startEnsemble } from '@quorate/testkit'
 import { freePorts } from '../../../../harness/ports.ts'
-import { RawClient } from '../../../server/test/raw-client.ts'
 import { ensembleSchema } from '../../src/v1/contract/ensemble.ts'
 import { timelineSchema } from '../../src/v1/contract/timeline.ts'
 import { administrator, administratorSettings, send, startAdminServer } from '../admin-fixture.ts'
 import { endedSession, fetchUntil, type Served } from './diagnosis-api.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { noBody, untilClosed } from '../../../server/test/server-fixture.ts'
 
 // A longer tick keeps a busy test machine from counting as a stall.
 const settings = { ...administratorSettings, tickTime: 200, 'quorate.admin.requestsPerSecond': 0 }
@@ -44,7 +45,7 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
       )
       await inSync(leader)
 
-      const { session } = await RawClient.open(follower.port, { timeoutMs: 1_000 })
+      const session = await RawSession.open(follower.port, { timeOut: 1_000 })
       await leader.kill()
       const { elections, roles } = await fetchUntil(
         follower,
@@ -90,17 +91,17 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     })
     const leader = await ensemble.leader()
     const [holder, other] = ensemble.members.filter((each) => each !== leader)
-    const open = (timeoutMs: number) => RawClient.open(holder.port, { timeoutMs })
+    const open = (timeOut: number) => RawSession.open(holder.port, { timeOut })
     const [silent, lost, moved] = [await open(800), await open(800), await open(5_000)]
     const missed = await open(60_000)
-    lost.client.end()
-    moved.client.end()
-    const resumed = await RawClient.open(other.port, { session: moved.session })
+    lost.abandon()
+    moved.abandon()
+    const resumed = await RawSession.open(other.port, moved)
 
     const causes = (member: Served) =>
       Promise.all(
-        [silent, lost].map(async ({ session }) => {
-          const { end } = await endedSession(member, session.sessionId)
+        [silent, lost].map(async ({ sessionId }) => {
+          const { end } = await endedSession(member, sessionId)
           return [end?.cause, end?.askServerId]
         }),
       )
@@ -116,19 +117,20 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
       ['unknown', null],
       ['unknown', null],
     ])
-    resumed.client.request(OpCode.closeSession, undefined)
+    resumed.send(OpCode.closeSession, noBody, undefined)
     for (const member of ensemble.members)
-      assert.equal((await endedSession(member, moved.session.sessionId)).state, 'closed')
+      assert.equal((await endedSession(member, moved.sessionId)).state, 'closed')
 
     await ensemble.partition([holder], [leader, other])
-    await missed.client.closed()
-    await RawClient.open(other.port, { session: missed.session, timeoutMs: 200 })
-    await endedSession(other, missed.session.sessionId)
+    await untilClosed(missed)
+    const credentials = { sessionId: missed.sessionId, password: missed.password }
+    await RawSession.open(other.port, { ...credentials, timeOut: 200 })
+    await endedSession(other, missed.sessionId)
     await ensemble.heal()
-    assert.equal((await endedSession(holder, missed.session.sessionId)).end?.cause, 'unknown')
+    assert.equal((await endedSession(holder, missed.sessionId)).end?.cause, 'unknown')
 
     const [quorum, election, port] = await freePorts(3)
-    const { client } = await RawClient.open(leader.port)
+    const client = await RawSession.open(leader.port)
     const line = `server.4=127.0.0.1:${quorum}:${election}:observer;127.0.0.1:${port}`
     assert.equal(await client.reconfigure(line), 0)
     const { membershipChanges } = await fetchUntil(

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
-import { formatSessionId, OpCode, pathWatchRequest } from '@quorate/protocol'
+import { formatSessionId, OpCode, pathWatchRequest, Xid } from '@quorate/protocol'
 import { startServer, type TestServer } from '@quorate/testkit'
 import { LineLog } from '../../../server/test/line-log.ts'
-import { RawClient } from '../../../server/test/raw-client.ts'
 import { sessionDetailSchema, sessionPageSchema } from '../../src/v1/contract/sessions.ts'
 import { administrator, administratorSettings, send } from '../admin-fixture.ts'
 import { endedSession, fetchUntil } from './diagnosis-api.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { noBody } from '../../../server/test/server-fixture.ts'
 
 describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
   const log = new LineLog()
@@ -21,9 +22,9 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
   })
   after(() => server.close())
 
-  async function open(timeoutMs: number) {
-    const { client, session } = await RawClient.open(server.port, { timeoutMs })
-    return { client, id: session.sessionId, text: formatSessionId(session.sessionId) }
+  async function open(timeOut: number) {
+    const client = await RawSession.open(server.port, { timeOut })
+    return { client, id: client.sessionId, text: formatSessionId(client.sessionId) }
   }
 
   async function idsOf(query: string): Promise<string[]> {
@@ -50,8 +51,8 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
 
   it('tells a lost connection from one that the server closed', async () => {
     const [lost, dropped] = [await open(500), await open(500)]
-    lost.client.end()
-    dropped.client.request(9_999, undefined)
+    lost.client.abandon()
+    dropped.client.send(9_999 as OpCode, noBody, undefined)
     assert.equal((await endedSession(server, lost.id)).end?.cause, 'connection-lost')
     const { end } = await endedSession(server, dropped.id)
     assert.equal(end?.cause, 'disconnected-by-server')
@@ -59,15 +60,16 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
   })
 
   it('forgets a lost connection when the session is resumed', async () => {
-    const first = await RawClient.open(server.port)
-    first.client.end()
-    await RawClient.open(server.port, { session: first.session, timeoutMs: 200 })
-    assert.equal((await endedSession(server, first.session.sessionId)).end?.cause, 'client-silent')
+    const first = await RawSession.open(server.port)
+    const { sessionId, password } = first
+    first.abandon()
+    await RawSession.open(server.port, { sessionId, password, timeOut: 200 })
+    assert.equal((await endedSession(server, sessionId)).end?.cause, 'client-silent')
   })
 
   it('explains a session that its client closed', async () => {
     const { client, id } = await open(60_000)
-    client.request(OpCode.closeSession, undefined)
+    client.send(OpCode.closeSession, noBody, undefined)
     const { state, end } = await endedSession(server, id)
     assert.deepEqual([state, end?.cause], ['closed', 'closed-by-client'])
   })
@@ -76,7 +78,7 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
     const { client, id, text } = await open(1_000)
     server.slowDisk(300)
     await log.until('SESSION_EXPIRED', { where: ({ fields }) => fields?.['sessionId'] === text })
-    client.request(OpCode.ping, undefined)
+    client.client.sendRequest(Xid.ping, OpCode.ping)
     const { end } = await endedSession(server, id)
     server.slowDisk(0)
     assert.equal(end?.cause, 'contact-too-late')
@@ -87,7 +89,7 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
     const texts = opened.map(({ text }) => text)
     assert.deepEqual(await idsOf('state=live'), texts)
     for (const { client, id } of opened) {
-      client.request(OpCode.closeSession, undefined)
+      client.send(OpCode.closeSession, noBody, undefined)
       await endedSession(server, id)
     }
     assert.deepEqual((await idsOf('state=ended')).slice(0, 3), texts.toReversed())
@@ -101,7 +103,7 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
     const { client, text } = await open(60_000)
     for (const path of ['/public', '/secret/open/node']) await client.create(path, '', 1)
     for (const path of ['/public', '/secret/open', '/missing']) {
-      client.request(OpCode.exists, pathWatchRequest, { path, watch: true })
+      client.send(OpCode.exists, pathWatchRequest, { path, watch: true })
       await client.reply()
     }
     await zk.setAcl('/secret', [{ perms: 31, id: { scheme: 'digest', id: 'owner:x' } }])

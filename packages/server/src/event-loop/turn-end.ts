@@ -1,5 +1,5 @@
 /**
- * Runs a callback at the end of a turn, after pending input, so that the turn's writes share one packet per peer and one fsync.
+ * Runs a callback after pending input, so that a batch of writes (a turn) shares one packet per peer and one fsync.
  *
  * One event-loop iteration reads all sockets, but accepts only one connection per port. Clients that arrive in a burst, as they do when
  * their server fails, would each get a separate turn. So a turn is extended while its iterations accept new connections. It never waits for

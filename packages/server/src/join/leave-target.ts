@@ -1,4 +1,4 @@
-/** What `quorate leave` needs from a server's configuration: its credentials, its addresses and who it is. */
+/** What `quorate leave` needs from a server's configuration: its credentials, addresses and identity. */
 import { type LeaveOptions, otherAddresses } from '@quorate/cluster'
 import { isWildcardHost } from '@quorate/protocol'
 import type { EnsembleConfig } from '../config/ensemble-config.ts'

@@ -284,7 +284,7 @@ export class DiskFullSupervisor implements RunningServer {
         }
       })
       if ((await this.#hasFreeSpace()) && (await this.#canWrite())) return
-      // The checks detect this shortage, so they will also detect its end and need no back-off.
+      // The check itself found too little space, so it will also see when space is freed. No back-off is needed.
       this.#checkIntervalMs = checkIntervalMs
     }
   }

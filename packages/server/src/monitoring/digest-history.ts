@@ -31,7 +31,7 @@ export interface ObservedHistoryParts {
   readonly ensemble: { appended(lengthBytes: number): void } | undefined
 }
 
-/** Records what the four-letter words show of the history. */
+/** Feeds the proposal sizes and tree digests that the four-letter words report. */
 export class ObservedHistory implements HistoryObserver {
   readonly ignoresReplay: boolean
   readonly #parts: ObservedHistoryParts

@@ -1,5 +1,5 @@
 /**
- * The key from which a server derives session passwords, and how far it relies on it. The key comes from the first of:
+ * The key from which a server derives session passwords, and the protection level. The key comes from the first of:
  *
  * 1. `quorate.sessionSecretFile`;
  * 2. `session-secret.json` in `dataDir`, which a server writes when it bootstraps or joins: `{"format":1,"protection":…,"key":…}`;
@@ -46,7 +46,7 @@ export class SessionKeys {
       sessionSecretFile === undefined ? undefined : keyOf(sessionSecretFile, 'session secret')
   }
 
-  /** What the configuration fixes, for the member that is asked to admit this server. */
+  /** The configured protection and key ID, which the member that admits this server compares with its own. */
   get configuredTerms(): SessionTerms {
     const key = this.#configuredKey
     return { protection: this.#config.sessionProtection, keyId: key && idOf(key) }

@@ -302,7 +302,7 @@ describe('server lines', () => {
     ])
   })
 
-  it('that go together badly are refused with the name of the file', () => {
+  it('that contradict each other are refused with the name of the file', () => {
     assert.throws(() => resolve(`${base}${three}\ngroup.1=1:2\n`), {
       code: 'CONFIG_MEMBERSHIP_INVALID',
       message: /^zoo\.cfg: server 3 is a voter but belongs to no group/,
@@ -355,7 +355,7 @@ describe('dynamicConfigFile', () => {
     })
   })
 
-  it('without any server makes no server that serves alone', () => {
+  it('without any server does not make a standalone server', () => {
     for (const empty of ['', '#server.1=h1:2888:3888\n'])
       assert.throws(
         () => resolve(text, { '/d/myid': '1', '/c/zoo.cfg.dynamic.100000007': empty }),
@@ -383,7 +383,7 @@ describe('where clients connect', () => {
     return `${clientAddress}:${clientPort}`
   }
 
-  it('is said by clientPort, by the server line, or by both', () => {
+  it('is set by clientPort, by the server line, or by both', () => {
     assert.equal(address('server.1=h:1:2\nclientPort=7\n'), 'undefined:7')
     assert.equal(address('server.1=h:1:2\nclientPort=7\nclientPortAddress=a\n'), 'a:7')
     assert.equal(address('server.1=h:1:2;7\n'), 'undefined:7')
@@ -403,7 +403,7 @@ describe('where clients connect', () => {
     }
   })
 
-  it('must not be said in two ways', () => {
+  it('must not be set to two different values', () => {
     for (const lines of [
       'server.1=h:1:2;8\nclientPort=7\n',
       'server.1=h:1:2;10.0.0.2:7\nclientPort=7\nclientPortAddress=10.0.0.1\n',
@@ -426,7 +426,7 @@ describe('where clients connect', () => {
 })
 
 describe('keys of ensembles', () => {
-  it('say in a standalone server that they do nothing', () => {
+  it('are reported as inert on a standalone server', () => {
     const { notices } = resolve(`${base}sslQuorum=true\nleaderServes=no\nforceSnapshotSync=true\n`)
     assert.deepEqual(
       notices.map(({ level, message }) => `${level} ${message}`),
@@ -439,7 +439,7 @@ describe('keys of ensembles', () => {
     )
   })
 
-  it('that would make an ensemble safer than it is stop it', () => {
+  it('that promise unsupported security prevent the start', () => {
     assert.throws(() => resolve(`${base}db.autocreate=false\n${three}`), {
       code: 'CONFIG_UNSUPPORTED',
     })

@@ -68,7 +68,7 @@ describe('resolveConfig', () => {
     )
   })
 
-  it('gives up ACLs and syncs only at the words at which Apache does', () => {
+  it('disables ACLs and fsync only for the values that Apache accepts', () => {
     const given = resolve(`${base}skipACL=yes\nforceSync=no\n`)
     assert.equal(given.config.skipAcl, true)
     assert.equal(given.config.forceSync, false)
@@ -87,7 +87,7 @@ describe('resolveConfig', () => {
     }
   })
 
-  it('reads numbers in hex, as many have jute.maxbuffer', () => {
+  it('reads hexadecimal numbers, which are common for jute.maxbuffer', () => {
     const { config } = resolve(`${base}snapCount=0x20\n`, { jvmFlags: '-Djute.maxbuffer=0x9fffff' })
     assert.equal(config.juteMaxBuffer, 0x9f_ffff)
     assert.equal(config.snapCount, 32)
@@ -190,7 +190,7 @@ describe('resolveConfig', () => {
     })
   })
 
-  it('tells of keys that do nothing, unless they have their default', () => {
+  it('reports keys that have no effect, unless they have their default', () => {
     const { notices } = resolve(
       `${base}initLimit=10\nrequireClientAuthScheme=sasl\nmaxBatchSize=1000\n`,
     )
@@ -200,7 +200,7 @@ describe('resolveConfig', () => {
     )
   })
 
-  it('refuses to start when it was told to keep out whom it cannot tell apart', () => {
+  it('refuses to start if it must enforce authentication that it cannot perform', () => {
     assert.throws(
       () => resolve(base, { jvmFlags: '-Dzookeeper.sessionRequireClientSASLAuth=true' }),
       {
@@ -209,7 +209,7 @@ describe('resolveConfig', () => {
     )
   })
 
-  it('takes any way of writing the default of a key that it cannot act on for that', () => {
+  it('accepts any spelling of the default of an unsupported key', () => {
     const { notices } = resolve(`${base}sessionRequireClientSASLAuth=no\naudit.enable=no\n`)
     assert.deepEqual(notices, [])
   })

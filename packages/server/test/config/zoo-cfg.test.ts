@@ -38,7 +38,7 @@ describe('parseZooCfg', () => {
     ])
   })
 
-  it('does not take a comment for one within a continued line', () => {
+  it('does not recognize comments within a continued line', () => {
     assert.deepEqual(pairs('a=1\\\n#2'), ['1|a|1#2'])
   })
 

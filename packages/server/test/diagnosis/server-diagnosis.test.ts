@@ -8,7 +8,7 @@ import { RoleHistory } from '../../src/diagnosis/role-history.ts'
 import { slowRequestLine } from '../../src/diagnosis/diagnosis-lines.ts'
 import { type EndFacts, verdictOf } from '../../src/diagnosis/session-cause.ts'
 import { blockFor, startStandalone } from '../server-fixture.ts'
-import { RawClient } from '../raw-client.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
 
 const settings = 'tickTime=100\nquorate.directLog=false\n'
 
@@ -33,7 +33,7 @@ describe('diagnosis of a running server', { timeout: 60_000 }, () => {
   it('names a slow fsync as the stage of a request, and lists it with an expiry', async (context) => {
     const lines = 'quorate.slowRequestMs=300\nfsync.warningthresholdms=300'
     const { port, log } = await startStandalone(context, settings + lines)
-    const { client } = await RawClient.open(port, { timeoutMs: 800 })
+    const client = await RawSession.open(port, { timeOut: 800 })
     slowNextFsync(context, 400)
     await client.create('/slow', '')
     const slow = (await log.until('REQUEST_SLOW')).fields!
@@ -45,7 +45,7 @@ describe('diagnosis of a running server', { timeout: 60_000 }, () => {
 
   it('lists a stall of the process with an expiry, and logs no slow request if that is off', async (context) => {
     const { port, log } = await startStandalone(context, `${settings}quorate.slowRequestMs=0`)
-    await RawClient.open(port, { timeoutMs: 200 })
+    await RawSession.open(port, { timeOut: 200 })
     blockFor(400)
     const { fields } = await log.until('SESSION_EXPIRY_CAUSE')
     assert.equal(fields?.['cause'], 'client-silent')
@@ -55,13 +55,13 @@ describe('diagnosis of a running server', { timeout: 60_000 }, () => {
 
   it('explains a client that does not read its replies', async (context) => {
     const { port, log } = await startStandalone(context, settings)
-    const { client } = await RawClient.open(port, { timeoutMs: 500 })
+    const client = await RawSession.open(port, { timeOut: 500 })
     await client.create('/large', 'x'.repeat(1_000_000))
-    client.stopReading()
+    client.client.socket.pause()
     for (let count = 0; count < 40; count++)
-      client.request(OpCode.getData, pathWatchRequest, { path: '/large', watch: false })
+      client.send(OpCode.getData, pathWatchRequest, { path: '/large', watch: false })
     assert.equal((await log.until('SESSION_EXPIRY_CAUSE')).fields?.['cause'], 'client-not-reading')
-    client.end()
+    client.abandon()
   })
 })
 

@@ -58,7 +58,7 @@ const steps = fc.array(fc.record({ data: lengths, zeros: lengths, ahead: lengths
 
 for (const mode of ['blocking', 'threaded'] as const)
   describe(`a direct log file with ${mode} syncs`, () => {
-    it('holds after each sync what was written, and then nothing but zeros', async () => {
+    it('contains the written data after each fsync, followed only by zeros', async () => {
       const holds = fc.asyncProperty(steps, async (taken) => {
         using log = new Log(mode)
         for (const { data, zeros, ahead } of taken) {
@@ -74,7 +74,7 @@ for (const mode of ['blocking', 'threaded'] as const)
       await fc.assert(holds, { numRuns: 50 })
     })
 
-    it('takes the largest writes, also when records have zeros for as long', async () => {
+    it('accepts the largest writes, including records that are all zeros', async () => {
       using log = new Log(mode)
       const [noise, zeros] = [randomBytes(unsyncedBytesMax), new Uint8Array(unsyncedBytesMax)]
       for (const bytes of [randomBytes(5), noise, zeros, zeros, noise, randomBytes(5)])
@@ -82,7 +82,7 @@ for (const mode of ['blocking', 'threaded'] as const)
       log.assertWhole()
     })
 
-    it('finishes a sync amid which it is closed', async () => {
+    it('finishes an fsync that is in flight when it is closed', async () => {
       const log = new Log(mode)
       const synced = log.append(randomBytes(100_000))
       log.file.close()
@@ -95,14 +95,14 @@ function failure(code: string): Error {
   return Object.assign(new Error(code), { code })
 }
 
-/** The next write of this thread ends so. */
+/** Replaces the next write of this thread. */
 function nextWrite(instead: (descriptor: number, bytes: Uint8Array) => number): void {
   mock.method(fs, 'writeSync').mock.mockImplementationOnce(instead as typeof fs.writeSync)
   syncBuiltinESMExports()
 }
 
 describe('a direct log file', () => {
-  it('is a plain one on a file system without direct writes', async () => {
+  it('uses the page cache on a file system without direct writes', async () => {
     const { openSync } = fs
     mock.method(fs, 'openSync', (path: string, flags: number) => {
       if (flags & constants.O_DIRECT) throw failure('EINVAL')
@@ -115,7 +115,7 @@ describe('a direct log file', () => {
     assert.deepEqual([log.assertWhole(), syncs.mock.callCount()], [0, 1])
   })
 
-  it('goes on behind a write that took only a part', async () => {
+  it('continues after a partial write', async () => {
     using log = new Log('blocking')
     const { writeSync } = fs
     nextWrite((descriptor, bytes) => writeSync(descriptor, bytes, 0, 4_096, 0))
@@ -149,7 +149,7 @@ describe('a direct log file on Linux', { skip: process.platform !== 'linux' }, (
     log.assertWhole()
   })
 
-  it('does without zeros for which there is no room', async () => {
+  it('skips preallocation when the disk is full', async () => {
     using log = new Log('blocking')
     await log.append(Uint8Array.of(1))
     log.file.write(new Uint8Array(65_536), 0, 65_536, 1, rethrow)
@@ -158,7 +158,7 @@ describe('a direct log file on Linux', { skip: process.platform !== 'linux' }, (
     assert.equal(log.assertWhole(), 4_094)
   })
 
-  it('refuses what would change its data, or a buffer that the device reads', async () => {
+  it('refuses to overwrite data, or to write during an fsync', async () => {
     using log = new Log('threaded')
     const synced = log.append(Uint8Array.of(1, 2))
     assert.throws(() => log.file.write(Uint8Array.of(3), 0, 1, 2, rethrow), /while its fsync/)

@@ -1,4 +1,4 @@
-/** Which directories were made, and which entries the disk had been asked to keep when the start was over. */
+/** Checks which directory entries are durable after a start. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
@@ -40,11 +40,11 @@ const target = {
 }
 
 describe('the directories of a fresh server', () => {
-  it('are refused where none can be made, without trying for ever', () => {
+  it('fail at once where no directory can be created', () => {
     const { href } = new URL('../../src/disk/durable-directory.ts', import.meta.url)
     const program = `import { makeDurableDirectory } from '${href}'; makeDurableDirectory('/proc/none/data')`
     const words = ['--conditions=source', '--input-type=module', '--eval', program]
-    // Of its own, as nothing else could end it.
+    // A separate process, because an endless synchronous loop cannot be interrupted.
     const { status, stderr } = spawnSync(process.execPath, words, {
       encoding: 'utf8',
       timeout: 10_000,
@@ -54,7 +54,7 @@ describe('the directories of a fresh server', () => {
     assert.match(stderr, /Error: E[A-Z]+: .*mkdir '\/proc/)
   })
 
-  it('are durable, with all that had to be made above them, before anything is written', () => {
+  it('are durable, with their new parents, before anything is written', () => {
     const dataDir = join(directory, 'made/data')
     const dataLogDir = join(directory, 'made/too/log')
     const made = ['made', 'made/data', 'made/data/version-2', 'made/too', 'made/too/log']
@@ -87,7 +87,7 @@ describe('the directories of a fresh server', () => {
     assert.deepEqual([...durable].toSorted(), paths)
   })
 
-  it('are used, too, where a file system has no syncs of directories, but not when one fails', () => {
+  it('work on a file system without directory fsync, but not when an fsync fails', () => {
     const path = join(directory, 'shared')
     let code = 'EINVAL'
     mock.method(fs, 'fsyncSync', () => {

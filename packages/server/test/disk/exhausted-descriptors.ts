@@ -1,6 +1,6 @@
 /**
- * A program of node-disk.test.ts: its log goes on to the next file, and the one after, and its configuration is replaced, when the process
- * may open nothing more.
+ * A program of node-disk.test.ts: it rolls its log and replaces its configuration while the process
+ * has no free file descriptors.
  */
 import { openSync } from 'node:fs'
 import { devNull } from 'node:os'
@@ -12,7 +12,7 @@ const directory = process.argv[2]
 const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
 const log = new TxnLog(disk, directory, { preallocateBytes: 0 })
 
-/** As connections do, which also take what a file leaves. */
+/** Takes every free descriptor, as client connections would. */
 function takeAll(): void {
   try {
     for (;;) openSync(devNull, 'r')

@@ -105,7 +105,7 @@ describe('NodeDisk', () => {
   })
 })
 
-it('a state is written whole of which thousands of pieces come during one sync', async () => {
+it('a received snapshot is complete when thousands of chunks arrive during one fsync', async () => {
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const disk = diskOf('threaded')
   const spool = new StateSpool({ disk, directory, zxid: 1, attempt: 1, failed: reject })

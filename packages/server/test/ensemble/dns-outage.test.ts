@@ -7,7 +7,7 @@ import { parseMembership } from '@quorate/consensus'
 import { MemberAddresses } from '../../src/ensemble/member-addresses.ts'
 import { probeMember } from '../../src/four-letter-words/probe-member.ts'
 import { peerTlsSettings, startEnsemble, threeVoters } from './test-ensemble.ts'
-import { RawClient } from '../raw-client.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
 
 const tls = `sslQuorum=true\n${(await peerTlsSettings('*.zk.test')).stores}`
 
@@ -36,9 +36,9 @@ describe('an ensemble whose name service is down', { timeout: 120_000 }, () => {
       await ensemble.stopLeader(leader)
       await ensemble.start(leader)
       await ensemble.leader()
-      const { client } = await RawClient.open(ensemble.port(leader))
+      const client = await RawSession.open(ensemble.port(leader))
       assert.equal((await client.create('/a', '')).err, 0)
-      client.end()
+      client.abandon()
       const probe = await probeMember({ host: hostOf(leader), port: ensemble.port(leader) })
       assert.equal(probe.state, 'serving')
     })

@@ -7,7 +7,7 @@ function timerCount(): number {
   return process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length
 }
 
-it('a learner that waits for this server to lead keeps no process from ending', () => {
+it('a learner that waits for this server to lead does not keep the process alive', () => {
   const link: PeerLink = { write: () => true, queuedBytes: 0, pause() {}, resume() {}, close() {} }
   const before = timerCount()
   const learner = new EarlyLearners().keep(link)

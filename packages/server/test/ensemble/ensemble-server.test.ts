@@ -1,27 +1,36 @@
 /** Whole ensembles in this process, over real sockets and files. */
 import assert from 'node:assert/strict'
+import { createHook } from 'node:async_hooks'
 import fs, { copyFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, it } from 'node:test'
+import { describe, it, type TestContext } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { Server } from '../../src/server.ts'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
-import { ask, RawClient } from '../raw-client.ts'
 import { watchSyncs } from '../watched-syncs.ts'
 import { HeldDisk } from './held-disk.ts'
 import { freePort, freePorts } from '../../../../harness/ports.ts'
-import { exposeMocks } from '../server-fixture.ts'
+import { exposeMocks, untilClosed } from '../server-fixture.ts'
 import { until } from '../../../../harness/wait.ts'
 import { createEnsemble, startEnsemble, threeVoters } from './test-ensemble.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 
-/** Who serves an observer, as it says itself. */
+/** The ID of the server that an observer replicates from. */
 async function masterOf(port: number): Promise<number> {
-  return Number(/^zk_observer_master_id\t(\d+)$/m.exec(await ask(port, 'mntr'))?.[1])
+  return Number(/^zk_observer_master_id\t(\d+)$/m.exec(await fourLetterWord(port, 'mntr'))?.[1])
 }
 
-function countTimers(): number {
-  return process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length
+/** @returns a function that counts the timers that were set since this call and still keep the process alive */
+function watchTimers(t: TestContext): () => number {
+  const timers: NodeJS.Timeout[] = []
+  const hook = createHook({
+    init: (_id, type, _trigger, timer) =>
+      void (type === 'Timeout' && timers.push(timer as NodeJS.Timeout)),
+  }).enable()
+  t.after(() => hook.disable())
+  return () => timers.filter((timer) => timer.hasRef() && !Reflect.get(timer, '_destroyed')).length
 }
 
 const withoutNewEpochs: Machine = {
@@ -41,12 +50,12 @@ describe('Server in an ensemble', () => {
   it('elects a leader, and a write through any member is read through every other', async (t) => {
     const { ensemble, leader } = await startEnsemble(t)
     assert.notEqual(leader, undefined)
-    const opened = await Promise.all(ensemble.ids.map((id) => RawClient.open(ensemble.port(id))))
-    for (const [index, { client }] of opened.entries()) {
+    const opened = await Promise.all(ensemble.ids.map((id) => RawSession.open(ensemble.port(id))))
+    for (const [index, client] of opened.entries()) {
       assert.equal((await client.create(`/by${index}`, `value ${index}`)).err, 0)
       for (const other of opened) {
-        await other.client.sync('/')
-        assert.equal(await other.client.get(`/by${index}`), `value ${index}`)
+        await other.sync('/')
+        assert.equal(await other.get(`/by${index}`), `value ${index}`)
       }
     }
   })
@@ -61,14 +70,14 @@ describe('Server in an ensemble', () => {
       exitCode: 3,
       message: /^the server cannot start from its data directory: .*currentEpoch: found ""/,
     })
-    // Who starts it tells why it does not.
+    // The caller of the start logs the error.
     assert.deepEqual(
       ensemble.log(1).lines.filter(({ level }) => level === 'fatal'),
       [],
     )
   })
 
-  it('keeps the snapshot that it started from when newer ones only look whole', async (t) => {
+  it('keeps the snapshot that it started from when newer ones are truncated', async (t) => {
     const { ensemble } = await startEnsemble(t, 'standaloneEnabled=false', ['participant'])
     const client = await ensemble.client(1)
     for (const path of ['/a', '/b', '/c']) assert.equal((await client.create(path, '')).err, 0)
@@ -83,7 +92,7 @@ describe('Server in an ensemble', () => {
     }
   })
 
-  it('says why it cannot come back when its configuration has been removed meanwhile', async (t) => {
+  it('reports why it cannot restart after its configuration file was removed', async (t) => {
     const ensemble = await createEnsemble(t, 'reconfigEnabled=true')
     await ensemble.start(1)
     await ensemble.stop(1)
@@ -97,7 +106,7 @@ describe('Server in an ensemble', () => {
     })
   })
 
-  it('answers words though its program has been replaced on disk since it started', async (t) => {
+  it('answers four-letter words after its program was replaced on disk', async (t) => {
     const ensemble = await createEnsemble(t)
     await ensemble.start(1)
 
@@ -105,33 +114,33 @@ describe('Server in an ensemble', () => {
       throw new Error('ENOENT: no such file or directory')
     })
     exposeMocks(t)
-    assert.equal(await ask(ensemble.port(1), 'ruok'), 'imok')
+    assert.equal(await fourLetterWord(ensemble.port(1), 'ruok'), 'imok')
   })
 
-  it('goes on when its leader stops, with every session', async (t) => {
+  it('keeps all sessions through a leader failover', async (t) => {
     const { ensemble, leader, follower } = await startEnsemble(t)
-    const { client, session } = await RawClient.open(ensemble.port(leader))
+    const client = await RawSession.open(ensemble.port(leader))
     assert.equal((await client.create('/a', 'kept')).err, 0)
     assert.equal((await client.create('/ephemeral', '', 1)).err, 0)
     await ensemble.stop(leader)
-    await client.closed()
+    await untilClosed(client)
     assert.notEqual(await ensemble.leader(), leader)
-    const moved = await RawClient.open(ensemble.port(follower), { session })
-    assert.equal(moved.session.sessionId, session.sessionId)
-    assert.equal(await moved.client.get('/a'), 'kept')
-    assert.equal(await moved.client.get('/ephemeral'), '')
+    const moved = await RawSession.open(ensemble.port(follower), client)
+    assert.equal(moved.sessionId, client.sessionId)
+    assert.equal(await moved.get('/a'), 'kept')
+    assert.equal(await moved.get('/ephemeral'), '')
   })
 
-  it('waits for no disk on its event loop, through new log files, snapshots and epochs', async (t) => {
+  it('never blocks the event loop on an fsync of a log, snapshot or epoch', async (t) => {
     const { ensemble, leader, follower } = await startEnsemble(t, 'snapCount=4')
     const syncs = watchSyncs(t)
-    const { client, session } = await RawClient.open(ensemble.port(follower))
+    const client = await RawSession.open(ensemble.port(follower))
     for (let i = 0; i < 20; i++) assert.equal((await client.create(`/n${i}`, '')).err, 0)
     await ensemble.log(follower).until('SNAPSHOT_WRITTEN')
     await ensemble.stop(leader)
-    await client.closed()
+    await untilClosed(client)
     await ensemble.leader()
-    const { client: moved } = await RawClient.open(ensemble.port(follower), { session })
+    const moved = await RawSession.open(ensemble.port(follower), client)
     assert.equal((await moved.create('/in-the-next-epoch', '')).err, 0)
     assert.deepEqual(syncs.blocking, [])
     assert.equal(syncs.directPaths.length > 0, process.platform === 'linux')
@@ -141,23 +150,23 @@ describe('Server in an ensemble', () => {
     const ensemble = await createEnsemble(t)
     await ensemble.startAll()
     await ensemble.stop(((await ensemble.leader()) % 3) + 1)
-    // On a busy machine it may have led before, without a quorum as well.
+    // On a busy machine, it may already have lost a quorum in an earlier term.
     const leader = await ensemble.leader()
     const from = ensemble.log(leader).lines.length
     for (const id of ensemble.running) if (id !== leader) await ensemble.stop(id)
     await ensemble.log(leader).until('LEADER_WITHOUT_QUORUM', { from })
     assert.equal(
-      await ask(ensemble.port(leader), 'srvr'),
+      await fourLetterWord(ensemble.port(leader), 'srvr'),
       'This ZooKeeper instance is not currently serving requests\n',
     )
-    await assert.rejects(RawClient.open(ensemble.port(leader)), /closed the connection/)
+    await assert.rejects(RawSession.open(ensemble.port(leader)), /closed at connect/)
   })
 
-  it('shows its part in the ensemble to four-letter words', async (t) => {
+  it('shows its role in four-letter words', async (t) => {
     const { ensemble, leader, follower } = await startEnsemble(t, '', [...threeVoters, 'observer'])
     const client = await ensemble.client(leader)
     assert.equal((await client.create('/a', 'x'.repeat(100))).err, 0)
-    const mntr = await ask(ensemble.port(leader), 'mntr')
+    const mntr = await fourLetterWord(ensemble.port(leader), 'mntr')
     for (const line of [
       'server_state\tleader',
       'peer_state\tleading - broadcast',
@@ -169,26 +178,29 @@ describe('Server in an ensemble', () => {
     ])
       assert.ok(mntr.includes(`zk_${line}\n`), line)
     assert.match(
-      await ask(ensemble.port(leader), 'srvr'),
+      await fourLetterWord(ensemble.port(leader), 'srvr'),
       /Proposal sizes last\/min\/max: \d+\/\d+\/\d+\n/,
     )
     assert.match(
-      await ask(ensemble.port(follower), 'mntr'),
+      await fourLetterWord(ensemble.port(follower), 'mntr'),
       /zk_peer_state\tfollowing - broadcast\n/,
     )
     assert.match(
-      await ask(ensemble.port(follower), 'conf'),
+      await fourLetterWord(ensemble.port(follower), 'conf'),
       /\nserver\.4=127\.0\.0\.1:\d+:\d+:observer/,
     )
     // Only the leader knows when sessions expire.
-    assert.match(await ask(ensemble.port(leader), 'dump'), /^SessionTracker dump:\nSession Sets/)
     assert.match(
-      await ask(ensemble.port(follower), 'dump'),
+      await fourLetterWord(ensemble.port(leader), 'dump'),
+      /^SessionTracker dump:\nSession Sets/,
+    )
+    assert.match(
+      await fourLetterWord(ensemble.port(follower), 'dump'),
       /^SessionTracker dump:\nGlobal Sessions\(1\):\n0x[0-9a-f]+\t\d+ms\nephemeral nodes dump:\n/,
     )
   })
 
-  it('takes a member back that has lost its disk', async (t) => {
+  it('resynchronizes a member that has lost its disk', async (t) => {
     const { ensemble, leader, follower } = await startEnsemble(t)
     const client = await ensemble.client(leader)
     for (let i = 0; i < 100; i++) assert.equal((await client.create(`/n${i}`, `${i}`)).err, 0)
@@ -197,41 +209,41 @@ describe('Server in an ensemble', () => {
     assert.equal((await client.create('/meanwhile', 'yes')).err, 0)
     await ensemble.start(follower)
     await ensemble.log(follower).until('TERM_STARTED')
-    const rejoined = await RawClient.open(ensemble.port(follower))
-    assert.equal(await rejoined.client.get('/n99'), '99')
-    assert.equal(await rejoined.client.get('/meanwhile'), 'yes')
+    const rejoined = await RawSession.open(ensemble.port(follower))
+    assert.equal(await rejoined.get('/n99'), '99')
+    assert.equal(await rejoined.get('/meanwhile'), 'yes')
   })
 
   it('has observers, which serve reads and forward writes', async (t) => {
     const { ensemble } = await startEnsemble(t, '', [...threeVoters, 'observer'])
-    assert.match(await ask(ensemble.port(4), 'srvr'), /Mode: observer/)
+    assert.match(await fourLetterWord(ensemble.port(4), 'srvr'), /Mode: observer/)
     const client = await ensemble.client(4)
     assert.equal((await client.create('/a', 'through an observer')).err, 0)
     assert.equal(await client.get('/a'), 'through an observer')
   })
 
-  it('has observers that a follower serves, and another one when that is lost', async (t) => {
+  it('moves an observer to another follower when its observer master stops', async (t) => {
     const roles = [...threeVoters, 'observer']
     const port = await freePort()
     const settings = `observerMasterPort=${port}`
-    // One port for all of them, each on a machine of its own.
+    // All voters use the same port, so each needs its own address.
     const { ensemble, leader } = await startEnsemble(t, settings, roles, (id) => `127.0.0.${id}`)
     const first = await masterOf(ensemble.port(4))
-    const { client, session } = await RawClient.open(ensemble.port(4))
+    const client = await RawSession.open(ensemble.port(4))
     assert.equal((await client.create('/ephemeral', 'kept', 1)).err, 0)
     await client.sync('/')
     await ensemble.stop(first)
-    await client.closed()
+    await untilClosed(client)
     await ensemble.leader()
     const second = await masterOf(ensemble.port(4))
-    const moved = await RawClient.open(ensemble.port(4), { session })
-    await moved.client.sync('/')
-    assert.equal(await moved.client.get('/ephemeral'), 'kept')
+    const moved = await RawSession.open(ensemble.port(4), client)
+    await moved.sync('/')
+    assert.equal(await moved.get('/ephemeral'), 'kept')
     assert.equal(new Set([leader, first, second]).size, 3)
-    assert.match(await ask(ensemble.port(second), 'mntr'), /^zk_synced_observers\t1$/m)
+    assert.match(await fourLetterWord(ensemble.port(second), 'mntr'), /^zk_synced_observers\t1$/m)
   })
 
-  it('tells on every member of a subtree that is above its soft quota', async (t) => {
+  it('warns on every member about a subtree above its soft quota', async (t) => {
     const ensemble = await createEnsemble(t)
     await ensemble.startAll()
     const client = await ensemble.client(await ensemble.leader())
@@ -256,23 +268,23 @@ describe('Server in an ensemble', () => {
     const client = await ensemble.client(2)
     assert.equal(await client.reconfigure(line), 0)
     await ensemble.log(1).until('PORTS_MOVED')
-    const moved = await RawClient.open(client1)
-    assert.equal((await moved.client.create('/a', 'at the new address')).err, 0)
-    // Its peers find it where it is now.
+    const moved = await RawSession.open(client1)
+    assert.equal((await moved.create('/a', 'at the new address')).err, 0)
+    // Its peers must dial the new address.
     await ensemble.stop(2)
     await ensemble.stop(3)
     await ensemble.start(3)
     await ensemble.leader()
-    const again = await RawClient.open(client1)
-    await again.client.sync('/')
-    assert.equal(await again.client.get('/a'), 'at the new address')
+    const again = await RawSession.open(client1)
+    await again.sync('/')
+    assert.equal(await again.get('/a'), 'at the new address')
     await ensemble.stop(1)
     await ensemble.start(1)
     await ensemble.leader()
     assert.equal(ensemble.port(1), client1)
   })
 
-  it('stops though its disk fails meanwhile', async (t) => {
+  it('stops even if an fsync fails during the shutdown', async (t) => {
     const ensemble = await createEnsemble(t)
     const disk = new HeldDisk()
     await ensemble.start(1, disk.machine)
@@ -281,30 +293,30 @@ describe('Server in an ensemble', () => {
     const leader = await ensemble.leader()
     const client = await ensemble.client(leader === 2 ? 2 : 3)
     const held = disk.hold()
-    client.requestCreate('/a', 'not on every disk')
+    client.sendCreate('/a', 'not on every disk')
     await held
     const stopped = ensemble.stop(1)
-    // It waits for the sync by now.
+    // After this iteration, the shutdown is waiting for the fsync.
     await new Promise((resolve) => setImmediate(resolve))
     disk.failHeld()
     await stopped
   })
 
-  it('leaves no timer behind when it leads at once, and its disk fails at that', async (t) => {
+  it('leaves no timer when its disk fails as it becomes the sole leader', async (t) => {
     const ensemble = await createEnsemble(t, 'standaloneEnabled=false', ['participant'])
     await ensemble.start(1)
     await ensemble.leader()
     await ensemble.stop(1)
     const config = ensemble.config(1)
-    const timersBefore = countTimers()
+    const pendingTimers = watchTimers(t)
     const options = { config, ensemble: config.ensemble!, log: new LineLog() }
     const server = await Server.start({ ...options, isLocked: true, machine: withoutNewEpochs })
     assert.equal((await server.failure).code, 'LOG_WRITE_FAILED')
     await server.stop()
-    assert.equal(countTimers(), timersBefore)
+    assert.equal(pendingTimers(), 0)
   })
 
-  it('closes its log when something else finds the disk full: its room is taken while it is open', async (t) => {
+  it('closes its log when another write finds the disk full, to free the preallocated space', async (t) => {
     const ensemble = await createEnsemble(t, '', ['participant', 'participant'])
     const openLogs = new Set<object>()
     const full = Promise.withResolvers<void>()
@@ -342,7 +354,7 @@ describe('Server in an ensemble', () => {
     assert.equal(openLogs.size, 0)
   })
 
-  it('purges old snapshots also when it has to go on without its full disk', async (t) => {
+  it('purges old snapshots while its disk is full', async (t) => {
     const ensemble = await createEnsemble(t)
     await ensemble.start(1)
     await ensemble.stop(1)
@@ -366,20 +378,20 @@ describe('Server in an ensemble', () => {
     const server = await Server.start({ ...options, isLocked: true })
     t.after(() => server.stop())
     await until(() => server.mode === 'observer')
-    assert.match(await ask(server.port, 'srvr'), /^Not ready: DISK_FULL$/m)
+    assert.match(await fourLetterWord(server.port, 'srvr'), /^Not ready: DISK_FULL$/m)
   })
 
-  it('turns clients away from a leader that is not to serve any', async (t) => {
+  it('refuses clients on the leader with leaderServes=no', async (t) => {
     const { ensemble, leader, follower } = await startEnsemble(t, 'leaderServes=no')
-    await assert.rejects(RawClient.open(ensemble.port(leader)), /closed the connection/)
+    await assert.rejects(RawSession.open(ensemble.port(leader)), /closed at connect/)
     const client = await ensemble.client(follower)
     assert.equal((await client.create('/a', 'through a follower')).err, 0)
-    // Clients of a read-only server go where this says "rw".
-    assert.equal(await ask(ensemble.port(leader), 'isro'), 'null')
-    assert.equal(await ask(ensemble.port(follower), 'isro'), 'rw')
+    // Clients of a read-only server move to a server that answers "rw".
+    assert.equal(await fourLetterWord(ensemble.port(leader), 'isro'), 'null')
+    assert.equal(await fourLetterWord(ensemble.port(follower), 'isro'), 'rw')
   })
 
-  it('finds all of its data when all of it was stopped', async (t) => {
+  it('keeps its data through a restart of all members', async (t) => {
     const { ensemble, leader } = await startEnsemble(t)
     const client = await ensemble.client(leader)
     assert.equal((await client.create('/a', 'kept')).err, 0)
@@ -388,9 +400,9 @@ describe('Server in an ensemble', () => {
     await ensemble.leader()
     for (const id of ensemble.ids) {
       assert.ok((await ensemble.log(id).until('RECOVERED')).fields)
-      const again = await RawClient.open(ensemble.port(id))
-      await again.client.sync('/')
-      assert.equal(await again.client.get('/a'), 'kept')
+      const again = await RawSession.open(ensemble.port(id))
+      await again.sync('/')
+      assert.equal(await again.get('/a'), 'kept')
     }
   })
 })

@@ -1,4 +1,4 @@
-/** The real disk of a member, whose syncs wait for the test, and fail when it says so. */
+/** A real disk whose fsyncs the test can hold and then fail. */
 import type { Disk, DiskFile, Done } from '@quorate/log'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 

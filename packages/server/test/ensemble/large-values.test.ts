@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ask, RawClient } from '../raw-client.ts'
 import { startEnsemble } from './test-ensemble.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 
 const valueBytes = 65 << 20
 
 async function storedBytes(port: number): Promise<number> {
-  return Number(/zk_approximate_data_size\t(\d+)/.exec(await ask(port, 'mntr'))![1])
+  return Number(/zk_approximate_data_size\t(\d+)/.exec(await fourLetterWord(port, 'mntr'))![1])
 }
 
 test(
@@ -17,11 +18,12 @@ test(
       'jute.maxbuffer=104857600\ninitLimit=300\nsyncLimit=300\nmaxSessionTimeout=60000\nquorate.silentLeaderLimit=0'
     const { ensemble, leader } = await startEnsemble(t, settings)
     const [writer, late] = ensemble.ids.filter((id) => id !== leader)
-    const { client } = await RawClient.open(ensemble.port(writer), { timeoutMs: 60_000 })
+    const client = await RawSession.open(ensemble.port(writer), { timeOut: 60_000 })
     assert.equal((await client.create('/small', '')).err, 0)
     await ensemble.stop(late)
-    assert.equal((await client.create('/large', 'x'.repeat(valueBytes))).err, 0)
-    client.end()
+    client.sendCreate('/large', 'x'.repeat(valueBytes))
+    assert.equal((await client.reply(100_000)).err, 0)
+    client.abandon()
 
     await ensemble.start(late)
     await ensemble.leader()

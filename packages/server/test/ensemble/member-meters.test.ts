@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { MemberMeters } from '../../src/ensemble/member-meters.ts'
-import { ask } from '../raw-client.ts'
 import { freePort } from '../../../../harness/ports.ts'
 import { startEnsemble } from './test-ensemble.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 
 async function metricsOf(port: number): Promise<Readonly<Record<string, number>>> {
-  const lines = (await ask(port, 'mntr')).split('\n').map((line) => line.split('\t'))
+  const lines = (await fourLetterWord(port, 'mntr')).split('\n').map((line) => line.split('\t'))
   return Object.fromEntries(lines.map(([name, value]) => [name.slice(3), Number(value)]))
 }
 
@@ -57,5 +57,5 @@ it('two voters on one host with the same observerMasterPort form a quorum and se
   const roles = ['participant', 'participant', 'observer']
   const { ensemble } = await startEnsemble(t, `observerMasterPort=${port}`, roles)
   assert.equal((await ensemble.log(2).until('OBSERVER_MASTER_PORT_UNAVAILABLE')).level, 'warn')
-  assert.match(await ask(ensemble.port(3), 'srvr'), /Mode: observer/)
+  assert.match(await fourLetterWord(ensemble.port(3), 'srvr'), /Mode: observer/)
 })

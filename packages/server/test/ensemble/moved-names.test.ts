@@ -1,4 +1,4 @@
-/** A server whose address changes behind its name is followed by those that know the name, without a restart of theirs. */
+/** When a server's name resolves to a new address, its peers reach it without a restart. */
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { connect, type LookupFunction, type NetConnectOpts } from 'node:net'
@@ -11,7 +11,7 @@ import { startServer } from '../../src/lifecycle/start-server.ts'
 import { LineLog } from '../line-log.ts'
 import { freePorts } from '../../../../harness/ports.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
-import { RawClient } from '../raw-client.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
 
 const root = temporaryDirectory()
 
@@ -37,7 +37,7 @@ const machine: Machine = {
   connect: (_id, options) => connect({ ...options, lookup } as NetConnectOpts),
 }
 
-it('a leader is followed at the address that its name has now', async () => {
+it('followers reach a leader whose name resolves to a new address', async () => {
   const [quorum, election] = await freePorts(2)
   const servers = new Map<number, RunningServer>()
   const logs = new Map(ids.map((id) => [id as number, new LineLog()]))
@@ -62,7 +62,7 @@ it('a leader is followed at the address that its name has now', async () => {
     servers.delete(id)
   }
 
-  /** Waits until these servers serve under this leader, in a term of theirs that begins from here on. */
+  /** Waits until these servers serve under this leader, in a term that starts after this call. */
   async function led(by: number, whom: readonly number[], act: () => Promise<void>) {
     const from = new Map(whom.map((id) => [id, logs.get(id)!.lines.length]))
     await act()
@@ -81,9 +81,9 @@ it('a leader is followed at the address that its name has now', async () => {
     addressByName.set(nameOf(3), '127.0.0.13')
     await led(2, [3], () => start(3))
     await led(3, [1, 3], () => stop(2))
-    const { client } = await RawClient.open(servers.get(1)!.port)
+    const client = await RawSession.open(servers.get(1)!.port)
     assert.equal((await client.create('/a', 'through a follower')).err, 0)
-    client.end()
+    client.abandon()
   } finally {
     for (const id of servers.keys()) await stop(id)
   }

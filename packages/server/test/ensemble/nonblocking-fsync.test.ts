@@ -1,4 +1,4 @@
-/** Once its directories are there, no sync of a member is on the thread that answers pings. */
+/** Once its directories exist, a member never runs an fsync on the thread that answers pings. */
 import assert from 'node:assert/strict'
 import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,13 +6,13 @@ import { it, type TestContext } from 'node:test'
 import { freePorts } from '../../../../harness/ports.ts'
 import { watchSyncs } from '../watched-syncs.ts'
 import { createEnsemble } from './test-ensemble.ts'
-import { RawClient } from '../raw-client.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
 
 const timeout = 30_000
 
 async function watchedEnsemble(context: TestContext, settings: string) {
   const ensemble = await createEnsemble(context, settings)
-  // Server 2 comes when the others have a leader: it can leave without a new epoch.
+  // Server 2 starts after the election, so it is a follower and can stop without a new epoch.
   await ensemble.start(1)
   await ensemble.start(3)
   await ensemble.leader()
@@ -22,9 +22,9 @@ async function watchedEnsemble(context: TestContext, settings: string) {
 }
 
 async function writeThrough(port: number, path: string): Promise<void> {
-  const { client } = await RawClient.open(port)
+  const client = await RawSession.open(port)
   assert.equal((await client.create(path, '')).err, 0)
-  client.end()
+  client.abandon()
 }
 
 it(
@@ -36,12 +36,12 @@ it(
       'reconfigEnabled=true\nskipACL=yes',
     )
     const [quorum, election, clients] = await freePorts(3)
-    const { client } = await RawClient.open(ensemble.port(1))
+    const client = await RawSession.open(ensemble.port(1))
     assert.equal(
       await client.reconfigure(`server.4=127.0.0.1:${quorum}:${election}:observer;${clients}`),
       0,
     )
-    client.end()
+    client.abandon()
     await ensemble.stop(1)
     const zooCfg = readFileSync(join(ensemble.directory(1), 'zoo.cfg'), 'utf8')
     assert.match(readFileSync(/^dynamicConfigFile=(.*)$/m.exec(zooCfg)![1], 'utf8'), /^server\.4=/m)
@@ -50,7 +50,7 @@ it(
 )
 
 for (const kind of ['TRUNC', 'SNAP']) {
-  it(`no sync blocks when a history gives way by ${kind}`, { timeout }, async (context) => {
+  it(`no sync blocks when a diverged log is replaced by ${kind}`, { timeout }, async (context) => {
     const { ensemble, blockingSyncs } = await watchedEnsemble(
       context,
       `forceSnapshotSync=${kind === 'SNAP'}`,

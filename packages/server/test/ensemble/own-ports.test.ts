@@ -24,7 +24,7 @@ function memberAt(quorum: number, election: number, client: number): Member {
   return parseServerLine(1, `127.0.0.1:${quorum}:${election};127.0.0.1:${client}`)
 }
 
-/** Ports of a member, and what is told of their moves. */
+/** Opens the ports of a member, and exposes the outcome of their next move. */
 async function open(own: Member, { bindAttemptsMax }: { readonly bindAttemptsMax: number }) {
   const peerPort = (name: 'election' | 'quorum' | 'observer master'): PeerPort =>
     new PeerPort({
@@ -76,7 +76,7 @@ async function isOpen(port: number): Promise<boolean> {
 }
 
 describe('OwnPorts', () => {
-  it('moves the ports for other servers though the one for clients cannot be had', async () => {
+  it('moves the peer ports even if the new client port is in use', async () => {
     const [quorum, election, client, quorum2, election2, taken] = await freePorts(6)
     const { ports, moveFailed } = await open(memberAt(quorum, election, client), {
       bindAttemptsMax: 1,
@@ -90,7 +90,7 @@ describe('OwnPorts', () => {
     await until(() => isOpen(quorum2))
   })
 
-  it('follows the next membership while it tries an address of the one before without end', async () => {
+  it('follows a new membership while it still retries an address of the previous one', async () => {
     const [quorum, election, client, quorum2, election2, taken] = await freePorts(6)
     const { ports, moved } = await open(memberAt(quorum, election, client), { bindAttemptsMax: 0 })
     await occupy(taken)

@@ -9,10 +9,11 @@ import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { freePorts } from '../../../../harness/ports.ts'
 import { LineLog } from '../line-log.ts'
-import { ask, RawClient } from '../raw-client.ts'
 import { readConfigFile } from '../../src/config/sources/config-text.ts'
 import { DevelopmentCa } from '../../src/security/development-ca.ts'
 import { temporaryDirectory, temporaryFile } from '../server-fixture.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 
 interface TestMember {
   readonly id: number
@@ -178,8 +179,8 @@ export class TestEnsemble {
   }
 
   /** A new session on a member. Its connection closes when the member stops. */
-  async client(id: number): Promise<RawClient> {
-    return (await RawClient.open(this.port(id))).client
+  client(id: number): Promise<RawSession> {
+    return RawSession.open(this.port(id))
   }
 
   port(id: number): number {
@@ -202,7 +203,9 @@ export class TestEnsemble {
         log: this.log(id),
         from: this.log(id).lines.length,
       }))
-      const modes = await Promise.all(this.running.map((id) => ask(this.port(id), 'srvr')))
+      const modes = await Promise.all(
+        this.running.map((id) => fourLetterWord(this.port(id), 'srvr')),
+      )
       const leader = this.running.find((_, index) => modes[index].includes('Mode: leader'))
       if (leader !== undefined && modes.every((text) => text.includes('Mode: ')))
         if (this.running.every((id) => this.#epochOf(id) === this.#epochOf(leader))) return leader
@@ -226,7 +229,7 @@ export class TestEnsemble {
       if (index === 0) assert.equal((await client.create(path, value)).err, 0)
       await client.sync(path)
       assert.equal(await client.get(path), value)
-      client.end()
+      client.abandon()
     }
   }
 

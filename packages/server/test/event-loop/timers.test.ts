@@ -15,12 +15,12 @@ async function socketPair(): Promise<readonly [Socket, Socket]> {
   return [near, far]
 }
 
-it('a timer runs behind what came in during a pause between its firing and its turn', async () => {
+it('a timer runs after input that arrived during a stall in the same iteration', async () => {
   const [busy, busyPeer] = await socketPair()
   const [living, livingPeer] = await socketPair()
   const events: string[] = []
   living.on('data', () => events.push('ping'))
-  // The loop asks all sockets at once, and is held up while it handles the first.
+  // The loop polls all sockets at once, and stalls while it handles the first.
   busy.on('data', () => {
     livingPeer.write('ping')
     blockFor(200)

@@ -4,7 +4,7 @@ import { it, type TestContext } from 'node:test'
 import { acceptFrom } from '../../src/network/sockets/acceptance.ts'
 import { atTurnEnd } from '../../src/event-loop/turn-end.ts'
 
-/** How many of a crowd, which comes one to a round, are there when a turn ends that began with the first. */
+/** Offers one connection per iteration, and counts those accepted by the end of the turn. */
 async function countAtTurnEnd(
   t: TestContext,
   crowd: { readonly size: number; readonly roundMs: number },
@@ -21,7 +21,7 @@ async function countAtTurnEnd(
   return await ended
 }
 
-it('a turn goes on while connections come', async (t) => {
+it('a turn is extended while connections arrive', async (t) => {
   assert.equal(await countAtTurnEnd(t, { size: 20, roundMs: 0 }), 20)
 })
 

@@ -210,7 +210,7 @@ describe('answerWord', () => {
     assert.ok(lines.includes('\tip: /127.0.0.1:37662 sessionId: 0x0'))
   })
 
-  it('answers dump with the timeouts of sessions where the leader lets them expire', () => {
+  it('answers dump on a learner with the session timeouts', () => {
     const later = (session + 0x1000_0000_0000_0000n) as SessionId
     const high = 0xff00_01d5_eb60_0000n as SessionId
     const sessions = () => ({
@@ -234,7 +234,7 @@ describe('answerWord', () => {
     ])
   })
 
-  it('makes once what formats the dates of thousands of connections', (t) => {
+  it('creates the date format only once', (t) => {
     const made = t.mock.method(Intl, 'DateTimeFormat')
     const listed = Array.from({ length: 50 }, (_, i) => ({
       interestOps: 1,
@@ -244,7 +244,7 @@ describe('answerWord', () => {
     assert.ok(made.mock.callCount() <= 1, `${made.mock.callCount()} times`)
   })
 
-  it('answers dump with local sessions before those of everybody', () => {
+  it('answers dump with local sessions before global ones', () => {
     const local = (session + 1n) as SessionId
     const known = {
       localSessionIdsByExpiryMs: new Map([[12_000, [local]]]),
@@ -433,7 +433,7 @@ describe('answerWord of a member of an ensemble', () => {
     ])
   })
 
-  it('says that it is read-only, and is to itself no member then', () => {
+  it('reports read-only mode, and then omits the ensemble values', () => {
     const readOnly = server({ mode: 'read-only', ensemble: following })
     assert.equal(answer('isro', readOnly), 'ro')
     for (const word of ['srvr', 'stat'] as const) {

@@ -83,7 +83,15 @@ export class JoinedServers {
     )
     mkdirSync(this.dataDir(slot), { recursive: true })
     const file = readConfigFile(this.file(`zoo-${slot}.cfg`, lines.join('')))
-    return resolveConfig({ file }).config
+    const { config } = resolveConfig({ file })
+    // By default a member is unhealthy after two silent ticks, so a short stall of this process would make a leave unsafe.
+    // A stopped member is still noticed at once, by its closed connection.
+    const { autopilot } = config
+    if (autopilot === undefined) return config
+    return {
+      ...config,
+      autopilot: { ...autopilot, policy: { ...autopilot.policy, contactMs: 30_000 } },
+    }
   }
 
   /** Resolves when the server serves. */

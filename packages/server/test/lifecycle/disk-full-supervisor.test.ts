@@ -42,7 +42,7 @@ function fakeServer(failure?: ServerError, port = 1): RunningServer {
   }
 }
 
-it('a server that does not come back when its disk has room again says why', async () => {
+it('a server that cannot restart after space is freed logs the reason', async () => {
   const portTaken = new ServerError('CLIENT_PORT_UNAVAILABLE', ExitCode.unexpectedError, 'taken')
   let starts = 0
   const log = new LineLog()
@@ -59,7 +59,7 @@ it('a server that does not come back when its disk has room again says why', asy
   assert.deepEqual(last, { level: 'fatal', code: 'CLIENT_PORT_UNAVAILABLE', message: 'taken' })
 })
 
-it('a server goes on without its disk when that does not say what room it has', async () => {
+it('a server stays diskless while its free space cannot be determined', async () => {
   const starts: boolean[] = []
   const asked = Promise.withResolvers<void>()
   const server = await start({

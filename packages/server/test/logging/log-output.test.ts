@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../server-fixture.ts'
 
 const directory = temporaryDirectory()
 
-it('what could not be written comes out when there is room again, within bounds', async (context) => {
+it('failed output is retried when there is space again, up to a limit', async (context) => {
   const file = join(directory, 'log')
   const output = new LogOutput(destination({ fd: openSync(file, 'w'), sync: false }))
   const flush = async (): Promise<void> => await new Promise((resolve) => output.flush(resolve))
@@ -29,7 +29,7 @@ it('what could not be written comes out when there is room again, within bounds'
   assert.ok(readFileSync(file, 'utf8') === `one\n${long}two\n`)
 })
 
-it('nothing is dropped while it leaves, however long there is always more', async (context) => {
+it('nothing is dropped while writes succeed, even if the stream never drains', async (context) => {
   const file = join(directory, 'busy')
   const output = new LogOutput(destination({ fd: openSync(file, 'w'), sync: false }))
   const { write } = fs

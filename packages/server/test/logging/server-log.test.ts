@@ -15,7 +15,7 @@ const program = `
   }
   process.stderr.write('goes on')`
 
-it('a server goes on, and ends, though the disk that its log goes to is full', (context) => {
+it('a process keeps running, and can exit, while the disk of its log is full', (context) => {
   const full = openSync('/dev/full', 'w')
   context.after(() => closeSync(full))
   const { status, stderr } = spawnSync(
@@ -40,7 +40,7 @@ const crowded = `
   log.write({ level: 'info', code: 'SERVER_SERVING', message: 'serving' })
   await log.flush()`
 
-it('a server has a log, and goes on, though clients have taken all descriptors right after its start', () => {
+it('the log opens even if clients have taken all descriptors right after the start', () => {
   const command = 'ulimit -n 96; exec "$0" --conditions=source --input-type=module -e "$1"'
   const options = { encoding: 'utf8', timeout: 20_000 } as const
   const { stdout, stderr } = spawnSync('sh', ['-c', command, process.execPath, crowded], options)
@@ -57,7 +57,7 @@ const host = `
   log.write({ level: 'fatal', code: 'LOG_WRITE_FAILED', message: 'failed' })
   mock.timers.tick(1_000)`
 
-it('a server that another program hosts has a log, though nobody opens that', () => {
+it('the log of an embedded server opens by itself', () => {
   const args = ['--conditions=source', '--input-type=module', '-e', host]
   const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 })
   assert.match(stdout, /"code":"LOG_WRITE_FAILED"/)

@@ -26,12 +26,12 @@ describe('the configuration on disk', () => {
     assert.deepEqual(readdirSync(root), [])
   })
 
-  it('lets those read the new file who could read the old one', () => {
+  it('gives the new file the permissions of the old one', () => {
     const path = join(root, 'secret')
     for (const mode of [0o600, 0o644]) {
       writeFileSync(path, '')
       chmodSync(path, mode)
-      // As a server that failed there leaves it.
+      // A crash leaves the temporary file behind.
       writeFileSync(`${path}.tmp`, '')
       disk.replace(path, Buffer.from('x'), rethrow)
       assert.equal(statSync(path).mode & 0o777, mode)
@@ -53,7 +53,7 @@ describe('the configuration on disk', () => {
     assert.equal(statSync(`${path}.bak`).mode & 0o777, 0o600)
   })
 
-  it('is not misled by what a write that was cut short left behind', () => {
+  it('overwrites the temporary file of an interrupted write', () => {
     const path = join(root, 'two')
     writeFileSync(`${path}.tmp`, 'much longer than the new one')
     disk.replace(path, Buffer.from('x'), rethrow)

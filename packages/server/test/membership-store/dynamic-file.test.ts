@@ -81,7 +81,7 @@ describe('the dynamic configuration file', () => {
     assert.match(formatNextFile(membership), /^group[^]*\nversion=100000000\nweight\.10=1\nweight/)
   })
 
-  it('has its version behind the last dot of its name, where that is a number', () => {
+  it('has its version after the last dot of its name, where that is a number', () => {
     assert.equal(versionOf('/c/zoo.cfg.dynamic.2000000ff'), 0x2_0000_00ff)
     assert.equal(versionOf('/c/zoo.cfg.dynamic'), 0)
     assert.equal(versionOf('/c/members'), 0)

@@ -42,7 +42,7 @@ function versions(store: FileMembershipStore): string {
 }
 
 describe('FileMembershipStore', () => {
-  it('splits a zoo.cfg when the first membership with a version comes into force, as Apache does', () => {
+  it('splits a zoo.cfg when the first membership with a version becomes active, as Apache does', () => {
     const disk = diskWith({ [zooCfg]: keys + servers })
     const store = start(disk)
     assert.deepEqual(disk.names(), ['/c/zoo.cfg', '/c/zoo.cfg.bak', '/d/myid'])
@@ -70,7 +70,7 @@ describe('FileMembershipStore', () => {
     )
   })
 
-  it('finds after a restart what was in force and what was proposed', () => {
+  it('finds after a restart the active and the proposed configuration', () => {
     const disk = diskWith({ [zooCfg]: keys + servers })
     const store = start(disk)
     store.setLastSeen(membershipAt(0x1_0000_0000))
@@ -114,7 +114,7 @@ describe('FileMembershipStore', () => {
     assert.equal(disk.text(zooCfg), text)
   })
 
-  it('does not let a left-over proposal count against servers that were written into zoo.cfg anew', () => {
+  it('ignores an old proposal if zoo.cfg has server lines again', () => {
     const disk = diskWith({
       [zooCfg]: keys + servers,
       '/c/zoo.cfg.dynamic.next': 'server.1=old:1:2\nversion=900000000',
@@ -166,7 +166,7 @@ describe('FileMembershipStore', () => {
     assert.equal(versions(start(disk)), '7/7')
   })
 
-  it('tells when the file in force has gone since the configuration was read', () => {
+  it('fails if the active file was removed after the configuration was read', () => {
     const disk = diskWith({
       [zooCfg]: `${keys}dynamicConfigFile=/c/zoo.cfg.dynamic.5\n`,
       '/c/zoo.cfg.dynamic.5': servers,
@@ -184,7 +184,7 @@ describe('FileMembershipStore', () => {
 })
 
 describe('a server that fails at any moment', () => {
-  it('finds changes that have outrun the disk in the order in which they were made', () => {
+  it('writes queued changes in the order in which they were made', () => {
     const disk = diskWith({ [zooCfg]: keys + servers })
     const store = start(disk)
     store.setCommitted(membershipAt(5))
@@ -207,7 +207,7 @@ describe('a server that fails at any moment', () => {
     assert.equal(store.writes.isIdle, true)
   })
 
-  it('starts with the membership before or after the change that was under way', () => {
+  it('starts with the membership before or after the change that was in flight', () => {
     const step = fc.record({
       proposes: fc.integer({ min: 1, max: 4 }),
       isCommitted: fc.boolean(),
@@ -222,7 +222,7 @@ describe('a server that fails at any moment', () => {
           version += proposes
           const next = membershipAt(version, clientPort)
           checkEveryMoment(disk, store, () => store.setLastSeen(next))
-          // The one before is given up when a proposal is not committed: its history was cut off.
+          // A proposal that is not committed is withdrawn, because its transaction was truncated.
           if (isCommitted) checkEveryMoment(disk, store, () => store.setCommitted(next))
           else checkEveryMoment(disk, store, () => store.setLastSeen(store.committed))
         }

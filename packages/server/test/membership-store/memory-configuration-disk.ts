@@ -1,4 +1,4 @@
-/** A disk for configuration files that tells what it held between any two of its steps. */
+/** A disk for configuration files that records its contents after each operation. */
 import type { Done } from '@quorate/log'
 import type { ConfigurationDisk } from '../../src/membership-store/configuration-disk.ts'
 
@@ -33,7 +33,7 @@ export class MemoryConfigurationDisk implements ConfigurationDisk {
     this.#change(() => this.#files.delete(path), done)
   }
 
-  /** No change that is asked for during `run` is made before that has returned. */
+  /** Defers all changes that `run` requests until it has returned. */
   slowly(run: () => void): void {
     this.#held = []
     run()

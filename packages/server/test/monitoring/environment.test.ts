@@ -4,7 +4,7 @@ import { it } from 'node:test'
 import { environmentLines } from '../../src/monitoring/environment.ts'
 import { exposeMocks } from '../server-fixture.ts'
 
-it('tells the environment of a user that the system has no name for', (context) => {
+it('reports the environment of a user without a name', (context) => {
   context.mock.method(os, 'userInfo', () => {
     throw new Error('uv_os_get_passwd returned ENOENT (no such file or directory)')
   })
@@ -15,14 +15,14 @@ it('tells the environment of a user that the system has no name for', (context) 
   assert.equal(lines.get('zookeeper.version'), '1')
 })
 
-it('tells the environment though the working directory is gone', (context) => {
+it('reports the environment after the working directory was removed', (context) => {
   context.mock.method(process, 'cwd', () => {
     throw new Error('ENOENT: process.cwd failed')
   })
   assert.equal(new Map(environmentLines('1')).get('user.dir'), '?')
 })
 
-it('tells the environment though clients have taken all descriptors, and the memory cannot be looked up', (context) => {
+it('reports the environment when no descriptor is left to read the memory usage', (context) => {
   context.mock.method(process, 'memoryUsage', () => {
     throw new Error('EMFILE: too many open files, uv_resident_set_memory')
   })

@@ -11,13 +11,11 @@ import {
   purePlatform,
   setWatchesRequest,
   utf8Encode,
-  watcherEvent,
-  Xid,
 } from '@quorate/protocol'
 import { JoinedServers, type Keys } from '../join/joined-servers.ts'
 import { placed } from './placed-units.ts'
 import { until } from '../../../../harness/wait.ts'
-import { RawClient } from '../raw-client.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
 
 const acl: Acl[] = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
 const quota = '/zookeeper/quota/t/a'
@@ -94,14 +92,10 @@ describe('access to units', { concurrency: true, timeout: 60_000 }, () => {
   for (const storage of ['memory', 'rocksdb'])
     it(`${storage}: sends the events of restored watches only after the login`, async (t) => {
       const { server } = await scene(t, { 'quorate.storage': storage })
-      const { client } = await RawClient.open(server.port)
+      const client = await RawSession.open(server.port)
       const eventsUntil = async (xid: number): Promise<string[]> => {
-        const paths: string[] = []
-        for (;;) {
-          const { header, body } = await client.reply()
-          if (header.xid === xid) return paths
-          if (header.xid === Xid.notification) paths.push(watcherEvent.decode(body).path)
-        }
+        while ((await client.reply()).xid !== xid);
+        return client.notifications.splice(0).map(({ path }) => path)
       }
       const watches = {
         relativeZxid: 0,
@@ -110,15 +104,15 @@ describe('access to units', { concurrency: true, timeout: 60_000 }, () => {
         childWatches: [],
       }
       assert.deepEqual(
-        await eventsUntil(client.request(OpCode.setWatches, setWatchesRequest, watches)),
+        await eventsUntil(client.send(OpCode.setWatches, setWatchesRequest, watches)),
         ['/t'],
       )
-      client.request(OpCode.auth, authPacket, {
+      client.send(OpCode.auth, authPacket, {
         type: 0,
         scheme: 'digest',
         auth: utf8Encode('alice:secret'),
       })
-      assert.deepEqual(await eventsUntil(client.requestCreate('/t/a/later', '')), ['/t/a'])
-      client.end()
+      assert.deepEqual(await eventsUntil(client.sendCreate('/t/a/later', '')), ['/t/a'])
+      client.abandon()
     })
 })

@@ -7,10 +7,11 @@ import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { startServer } from '../../src/lifecycle/start-server.ts'
 import { thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
-import { ask, RawClient } from '../raw-client.ts'
 import { assertReadable, create, placed, untilGroupsServe } from './placed-units.ts'
 import { standaloneConfig, temporaryDirectory } from '../server-fixture.ts'
 import { until } from '../../../../harness/wait.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 
 const partitioned = 'quorate.partitions=/t/*\nquorate.partitions.groups=1\n'
 
@@ -31,7 +32,9 @@ function directoryFor(t: TestContext) {
 }
 
 async function figure(server: RunningServer, name: string): Promise<number | undefined> {
-  const match = new RegExp(`^zk_${name}\t(\\d+)$`, 'm').exec(await ask(server.port, 'mntr'))
+  const match = new RegExp(`^zk_${name}\t(\\d+)$`, 'm').exec(
+    await fourLetterWord(server.port, 'mntr'),
+  )
   return match === null ? undefined : Number(match[1])
 }
 
@@ -45,14 +48,14 @@ describe('a standalone partitioned server', { timeout: 60_000 }, () => {
 
     server = await start(`${partitioned}audit.enable=true\nquorate.audit.file=${root}/audit.log`)
     assert.deepEqual(await placed(server, ['/t/a']), [1])
-    const { client } = await RawClient.open(server.port)
+    const client = await RawSession.open(server.port)
     assert.equal((await client.create('/t/a/new', '/t/a/new', 1)).err, 0)
     await assertReadable(server, '/t/a/old', '/t/a/new')
     await until(async () => (await figure(server, 'ephemerals_count')) === 1)
     const sentCount = (await figure(server, 'packets_sent'))!
     await client.get('/t/a/new')
     assert.equal(await figure(server, 'packets_sent'), sentCount + 1)
-    client.end()
+    client.abandon()
     assert.equal(await figure(server, 'quorate_partition_groups'), 1)
     const loaded = await log.until('RECOVERED', { where: ({ fields }) => fields?.['group'] === 1 })
     assert.match(loaded.message, /^Group 1: /)
@@ -79,16 +82,15 @@ describe('a standalone partitioned server', { timeout: 60_000 }, () => {
     })
     await untilGroupsServe(server, 2)
     assert.deepEqual(await placed(server, ['/t/a', '/t/b', '/t/moved']), [1, 2, 2])
-    const { client } = await RawClient.open(server.port)
+    const client = await RawSession.open(server.port)
     const text = readFileSync(`${root}/stats.json`, 'utf8')
     for (const [path, expected] of Object.entries(JSON.parse(text) as Record<string, unknown>)) {
       assert.equal(await client.get(path), path.replace(/\d+$/, ''))
-      client.request(OpCode.exists, pathWatchRequest, { path, watch: false })
-      const found = stat.decode((await client.reply()).body)
+      const found = await client.ask(OpCode.exists, pathWatchRequest, { path, watch: false }, stat)
       assert.deepEqual({ ...found, ephemeralOwner: String(found.ephemeralOwner) }, expected)
     }
     assert.equal((await client.create('/t/moved/n-', '', 2)).err, 0)
     assert.equal(await client.get('/t/moved/n-0000000004'), '')
-    client.end()
+    client.abandon()
   })
 })

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
 import { until } from '../../../../harness/wait.ts'
-import { RawClient } from '../raw-client.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
 
 /** Resolves when the server reaches this many data groups, and each has had a leader. */
 export async function untilGroupsServe(server: RunningServer, count: number): Promise<void> {
@@ -23,9 +23,9 @@ export async function placed(server: RunningServer, units: readonly string[]): P
 }
 
 export async function create(server: RunningServer, ...paths: readonly string[]): Promise<void> {
-  const { client } = await RawClient.open(server.port)
+  const client = await RawSession.open(server.port)
   for (const path of paths) assert.equal((await client.create(path, path)).err, 0, path)
-  client.end()
+  client.abandon()
 }
 
 /** Checks that each node holds its own path, as {@link create} wrote it. */
@@ -33,7 +33,7 @@ export async function assertReadable(
   server: RunningServer,
   ...paths: readonly string[]
 ): Promise<void> {
-  const { client } = await RawClient.open(server.port)
+  const client = await RawSession.open(server.port)
   for (const path of paths) assert.equal(await client.get(path), path)
-  client.end()
+  client.abandon()
 }

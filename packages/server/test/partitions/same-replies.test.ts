@@ -17,9 +17,7 @@ import {
   Perms,
   setAclRequest,
   setDataRequest,
-  watcherEvent,
   watchTypeRequest,
-  Xid,
 } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import type { RunningServer } from '../../src/lifecycle/running-server.ts'
@@ -27,8 +25,8 @@ import { startServer } from '../../src/lifecycle/start-server.ts'
 import { thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
 import { create, placed } from './placed-units.ts'
-import { standaloneConfig, temporaryDirectory } from '../server-fixture.ts'
-import { RawClient } from '../raw-client.ts'
+import { standaloneConfig, temporaryDirectory, untilClosed } from '../server-fixture.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
 
 type Request = readonly [type: number, body: Uint8Array]
 
@@ -126,23 +124,22 @@ function requestsBelow(parent: string): fc.Arbitrary<Request> {
 
 /** The replies in order, and then the events. Events from different groups have no mutual order. */
 async function transcript(server: RunningServer, requests: readonly Request[]): Promise<string[]> {
-  const { client } = await RawClient.open(server.port)
+  const client = await RawSession.open(server.port)
   const replies: string[] = []
-  const events: string[] = []
+
   for (const [type, record] of requests) {
-    client.request(type, rawBytes, record)
-    let { header, body } = await client.reply()
-    for (; header.xid === Xid.notification; { header, body } = await client.reply())
-      events.push(JSON.stringify(watcherEvent.decode(body)))
-    const bytes = Buffer.from(body.bytes.subarray(body.position))
+    client.send(type as OpCode, rawBytes, record)
+    const { xid, err, body } = await client.reply()
+    const bytes = Buffer.from(body)
     const content = exactTypes.has(type)
       ? JSON.stringify(bytes.toString('latin1'))
       : `${bytes.length} bytes`
     replies.push(
-      `xid ${header.xid}, type ${type}, error ${header.err}, ${content}, after ${events.length} events`,
+      `xid ${xid}, type ${type}, error ${err}, ${content}, after ${client.notifications.length} events`,
     )
   }
-  client.end()
+  client.abandon()
+  const events = client.notifications.map((event) => JSON.stringify(event))
   return [...replies, ...events.toSorted()]
 }
 
@@ -190,12 +187,12 @@ describe('a partitioned server', { timeout: 120_000 }, () => {
     for (const [type, body] of endings) {
       const errors = []
       for (const server of [plain, partitioned]) {
-        const { client } = await RawClient.open(server.port)
-        client.request(OpCode.exists, pathWatchRequest, { path: '/t/a', watch: false })
-        client.request(type, rawBytes, body)
-        client.requestCreate('/t/b/late', '')
-        await client.closed()
-        errors.push([(await client.reply()).header.err, (await client.reply()).header.err])
+        const client = await RawSession.open(server.port)
+        client.send(OpCode.exists, pathWatchRequest, { path: '/t/a', watch: false })
+        client.send(type as OpCode, rawBytes, body)
+        client.sendCreate('/t/b/late', '')
+        await untilClosed(client)
+        errors.push([(await client.reply()).err, (await client.reply()).err])
       }
       assert.deepEqual(errors[1], errors[0], `type ${type}`)
     }

@@ -14,7 +14,7 @@ test('the routine is compiled, and gives the checksum that zlib ends a stream wi
   assert.equal(vector(1, bytes, 0, bytes.length), deflateSync(bytes).subarray(-4).readUInt32BE())
 })
 
-test('it is the plain one at every length, whatever was summed before, up to the largest sums', () => {
+test('it equals the scalar version for every length and seed, up to the largest sums', () => {
   for (const bytes of [randomBytes(9_000), Buffer.alloc(9_000, 0xff)])
     for (const seed of [1, 0xfff0_fff0])
       for (let length = 8_300; length >= 0; length--) {

@@ -7,16 +7,18 @@ import { type ConnectResponse, type SessionId, sessionPassword } from '@quorate/
 import { consensusNames, type RunningServer } from '../../src/index.ts'
 import { SessionKeys } from '../../src/security/session-keys.ts'
 import { JoinedServers, type Keys } from '../join/joined-servers.ts'
-import { RawClient } from '../raw-client.ts'
+import { newSession, RawClient } from '../../../../harness/raw-client.ts'
 
 const bootstrap = { 'quorate.bootstrap': true }
 const standalone = { 'quorate.advertise': undefined, 'quorate.joinSecretFile': undefined }
 const id = 0x0100_0019_f24e_0000n as SessionId
 
 async function connect(server: RunningServer, session?: ConnectResponse): Promise<ConnectResponse> {
-  const opened = await RawClient.open(server.port, session && { session })
-  opened.client.end()
-  return opened.session
+  const client = await RawClient.connect(server.port)
+  const resumed = session && { sessionId: session.sessionId, passwd: session.passwd }
+  const response = await client.handshake({ ...newSession(10_000), ...resumed })
+  client.destroy()
+  return response!
 }
 
 /** A session of `from` resumes on `to` with its own password, and not with the computed one. */

@@ -143,9 +143,9 @@ describe('DataLock', () => {
     assert.deepEqual(readdirSync(directory), [])
   })
 
-  it('takes over from a killed process that its parent has not taken note of', async (context) => {
+  it('takes over from a killed process that its parent has not reaped', async (context) => {
     const directory = join(root, 'zombie')
-    // sleep never asks what became of the child that it takes over from the shell.
+    // sleep inherits the shell's child, and never reaps it.
     const child = await holder(directory, {
       parent: ['sh', '-c', 'exec 3<&0; "$0" "$@" <&3 & exec sleep 60'],
     })
@@ -187,7 +187,7 @@ describe('DataLock', () => {
     DataLock.acquire(directory, create).release()
   })
 
-  it('takes over from a process that only an earlier start of the machine had', () => {
+  it('takes over from a process of an earlier boot', () => {
     const directory = join(root, 'restarted')
     const path = join(directory, 'quorate.lock')
     const lock = DataLock.acquire(directory, create)
@@ -289,7 +289,7 @@ describe('DataLock', () => {
     assert.deepEqual(readdirSync(directory), [])
   })
 
-  it('takes over a lock that is not one', () => {
+  it('takes over a malformed lock file', () => {
     const directory = join(root, 'garbage')
     DataLock.acquire(directory, create).release()
     writeFileSync(join(directory, 'quorate.lock'), 'nonsense')

@@ -20,7 +20,7 @@ import { missingDataWarnings } from '../../src/storage/missing-data.ts'
 import { TestEnsemble } from '../ensemble/test-ensemble.ts'
 import { LineLog } from '../line-log.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
-import { RawClient } from '../raw-client.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
 
 const root = temporaryDirectory()
 
@@ -58,9 +58,9 @@ async function run(
 }
 
 async function write(port: number, count = 1): Promise<void> {
-  const { client } = await RawClient.open(port)
+  const client = await RawSession.open(port)
   for (let i = 0; i < count; i++) await client.create(`/n${i}`, 'value')
-  client.end()
+  client.abandon()
 }
 
 const writeOnce = (port: number): Promise<void> => write(port)
@@ -121,9 +121,9 @@ describe('a standalone server', () => {
     const restored = join(home, 'restored')
     cpSync(join(dataDir, 'version-2'), join(restored, 'version-2'), { recursive: true })
     const warnings = await run({ dataDir: restored }, async (port) => {
-      const { client } = await RawClient.open(port)
+      const client = await RawSession.open(port)
       assert.equal(await client.get('/n0'), 'value')
-      client.end()
+      client.abandon()
     })
     assert.deepEqual(warnings, ['LOG_FILES_MISSING'])
   })

@@ -8,7 +8,7 @@ import { Tree } from '@quorate/tree'
 const directory = '/data/version-2'
 const { config } = resolveConfig({ file: { path: 'test', text: 'dataDir=/data\nclientPort=0\n' } })
 
-/** Makes a node, and returns the transaction with the digest that the tree has behind it. */
+/** Creates a node, and returns the transaction with the tree's digest after it. */
 function create(tree: Tree): Uint8Array {
   const zxid = tree.lastZxid + 1
   const type = OpCode.create
@@ -22,7 +22,7 @@ function create(tree: Tree): Uint8Array {
   return encode(txn, { header, body, digest: { version: 2, treeDigest } })
 }
 
-/** What a server finds whose Apache predecessor wrote snapshot.1 while it went on to the transaction 4. */
+/** The files of an Apache server that wrote a fuzzy snapshot.1 while it applied transactions up to 4. */
 function fuzzyData(spoil: (txns: Uint8Array[]) => void = () => {}): MemoryDisk {
   const disk = new MemoryDisk()
   const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true })
@@ -47,11 +47,11 @@ async function mismatchesIn(disk: MemoryDisk): Promise<readonly number[]> {
   return zxids
 }
 
-test('digests are not compared before a snapshot that was written meanwhile has been caught up with', async () => {
+test('digests are not compared until the replay reaches the end of a fuzzy snapshot', async () => {
   assert.deepEqual(await mismatchesIn(fuzzyData()), [])
 })
 
-test('the digest counts that such a snapshot is of, and all behind it', async () => {
+test('digests are compared from the last transaction of a fuzzy snapshot on', async () => {
   const spoilt = fuzzyData((txns) => {
     for (const bytes of txns) bytes[bytes.length - 1] ^= 1
   })

@@ -16,7 +16,7 @@ async function turnEnd(): Promise<void> {
   await new Promise((resolve) => setImmediate(resolve))
 }
 
-it('a snapshot that is given up while it is compressed may find its file removed by a start', async () => {
+it('aborting a snapshot during compression tolerates a file that a restart has removed', async () => {
   const disk = new MemoryDisk()
   const directory = versionDirectory('/d')
   const image = newTree().openImage()
@@ -30,7 +30,7 @@ it('a snapshot that is given up while it is compressed may find its file removed
   while (disk.openCount > 0) await turnEnd()
 })
 
-it('a snapshot is given up though its disk lets nobody remove it', async () => {
+it('a snapshot is aborted even if its file cannot be removed', async () => {
   const disk = new MemoryDisk()
   disk.remove = () => {
     throw new Error('EROFS: read-only file system')
@@ -43,7 +43,7 @@ it('a snapshot is given up though its disk lets nobody remove it', async () => {
   assert.equal(disk.openCount, 0)
 })
 
-it('a snapshot is given up though closing its file says that the disk is full, as over NFS', async () => {
+it('a snapshot is aborted even if closing its file reports a full disk, as on NFS', async () => {
   const disk = new MemoryDisk()
   const directory = versionDirectory('/d')
   const openForWrite = disk.openForWrite.bind(disk)

@@ -52,7 +52,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
   /** Whether a four-letter word was received. `cons` counts it as one packet. */
   isWord = false
   isOnSecurePort = false
-  /** Returns its descriptor to the connections' share. Undefined for a client in this process. */
+  /** Releases its slot in the descriptor limit for connections. Undefined for a client in this process. */
   releaseDescriptor: (() => void) | undefined
   /** See {@link ClientLink.isAgent}. */
   isAgent = false

@@ -176,7 +176,7 @@ export class PeerTls implements ConnectionUpgrade {
     return held
   }
 
-  /** Silent connections go first, so that they cannot displace a server's handshake. */
+  /** Evicts silent connections first, so that they cannot displace a server's handshake. */
   #evict(): void {
     const pending = [...this.#pending]
     const victim = pending.find(({ socket }) => !(socket instanceof TLSSocket)) ?? pending[0]!

@@ -13,7 +13,7 @@ export function jaasError(path: string, line: number, problem: string): ConfigEr
   return new ConfigError('CONFIG_UNREADABLE', `JAAS file ${path} line ${line}: ${problem}`)
 }
 
-/** Receives a clause about a line that Java reads differently from how it looks. */
+/** Receives a warning about a line that Java parses differently from how it looks. */
 export type Suspect = (line: number, clause: string) => void
 
 const blank = String.raw`[\0- ]+|/\*[^]*?\*/|/(?!\*)[^\n]*`

@@ -15,7 +15,7 @@ import type { SocketLink } from '../../../src/network/client-port/socket-link.ts
 import { exposeMocks } from '../../server-fixture.ts'
 import { until } from '../../../../../harness/wait.ts'
 
-/** Stands for the replica: remembers what a link handed over, and lets a test look at it when it has come. */
+/** Replaces the replica, and records what each link delivers. */
 class Recorder implements ClientPortHandler<Recording> {
   readonly recordings: Recording[] = []
   readonly reports: string[] = []
@@ -93,7 +93,7 @@ afterEach(async () => {
   }
 })
 
-/** What stands for all addresses of this machine, those of IPv6 among them where it has any. */
+/** The wildcard address of this machine, which is that of IPv6 if it has any. */
 async function anyAddress(): Promise<string> {
   const server = createServer()
   await new Promise<void>((resolve) => server.listen(0, resolve))
@@ -232,7 +232,7 @@ describe('ClientPort', () => {
     assert.ok(link.queuedBytes > 0 && link.queuedBytes < answer.length)
   })
 
-  it('packs what waits for a slow peer, and sends it in its order', async () => {
+  it('buffers output for a slow peer, and sends it in order', async () => {
     const { recorder, socket, link } = await openSlow()
     const written = fill(link)
     const queuedBytes = link.queuedBytes
@@ -277,7 +277,7 @@ describe('ClientPort', () => {
     assert.equal((await readAll(socket)).length, length)
   })
 
-  it('names and closes strangers', async () => {
+  it('reports and closes connections that use another protocol', async () => {
     const { recorder, number } = await open()
     for (const bytes of ['GET / HTTP/1.1\r\n\r\n', '\x16\x03\x01\x00\xa5', '\xff\xf4\xff\xfd']) {
       const socket = await dial(number)
@@ -308,7 +308,7 @@ describe('ClientPort', () => {
     }
   })
 
-  it('has room for a client again before that can know that its connection is closed', async () => {
+  it('frees the slot of a connection before its client sees the close', async () => {
     const { recorder, port, number } = await open({ maxByAddress: 1 })
     const socket = await dial(number)
     socket.write('\0\0\0\x01')
@@ -335,7 +335,7 @@ describe('ClientPort', () => {
     assert.equal(port.connectionCount, 1)
   })
 
-  it('says when clients have taken all descriptors, as the system closes others without a word', async (t) => {
+  it('warns when no descriptor is left, because the system then drops connections silently', async (t) => {
     const { recorder, port } = await open()
     port.sweep(0)
     assert.deepEqual(recorder.reports, [])
@@ -347,7 +347,7 @@ describe('ClientPort', () => {
     assert.deepEqual(recorder.reports, ['CLIENT_ACCEPT_FAILED'])
   })
 
-  it('leaves descriptors for other servers when clients take all that they get', () => {
+  it('leaves descriptors for other servers when clients open as many connections as they can', () => {
     const program = join(import.meta.dirname, 'exhausted-port.ts')
     const command = 'ulimit -n 128; exec "$0" --conditions=source "$1"'
     const options = { encoding: 'utf8', timeout: 20_000 } as const
@@ -401,7 +401,7 @@ describe('ClientPort', () => {
     await dial(number)
   })
 
-  it('accepts no more at an address that it was moving to when it stopped', async () => {
+  it('does not listen at a new address if it was stopped during the move', async () => {
     const { port } = await open()
     const moving = port.move({ address: '127.0.0.1', port: 0 })
     port.stopAccepting()

@@ -8,8 +8,10 @@ import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import {
   authPacket,
   createRequest,
+  decode,
   ErrorCode,
   getDataResponse,
+  JuteReader,
   OpCode,
   pathWatchRequest,
   Perms,
@@ -18,8 +20,10 @@ import { resolveConfig } from '../../../src/config/server-config.ts'
 import { startServer } from '../../../src/lifecycle/start-server.ts'
 import { DevelopmentCa } from '../../../src/security/development-ca.ts'
 import { LineLog } from '../../line-log.ts'
-import { ask, RawClient } from '../../raw-client.ts'
-import { temporaryDirectory, temporaryFile } from '../../server-fixture.ts'
+import { noBody, temporaryDirectory, temporaryFile, untilClosed } from '../../server-fixture.ts'
+import { RawSession } from '../../../../../harness/raw-session.ts'
+import { RawClient } from '../../../../../harness/raw-client.ts'
+import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 
 const ca = await DevelopmentCa.create()
 const own = await ca.issue({ name: 'server', hosts: ['127.0.0.1'] })
@@ -48,14 +52,13 @@ ${lines}`
   return { log, port: server.port, secure: server.securePort! }
 }
 
-async function open(port: number, tls?: ConnectionOptions): Promise<RawClient> {
-  return (await RawClient.open(port, { tls })).client
+function open(port: number, tls?: ConnectionOptions): Promise<RawSession> {
+  return RawSession.open(port, { tls })
 }
 
 /** All but the `ip` identity. */
-async function identitiesOf(client: RawClient): Promise<readonly string[]> {
-  client.request(OpCode.whoAmI, undefined)
-  const { body } = await client.reply()
+async function identitiesOf(client: RawSession): Promise<readonly string[]> {
+  const body = new JuteReader((await client.call(OpCode.whoAmI, noBody, undefined)).body)
   const all = Array.from(
     { length: body.readInt() },
     () => `${body.readString()}:${body.readString()}`,
@@ -63,15 +66,16 @@ async function identitiesOf(client: RawClient): Promise<readonly string[]> {
   return all.filter((identity) => !identity.startsWith('ip:'))
 }
 
-async function createFor(client: RawClient, path: string, scheme: string, id: string) {
+async function createFor(client: RawSession, path: string, scheme: string, id: string) {
   const acl = [{ perms: Perms.all, id: { scheme, id } }]
-  client.request(OpCode.create, createRequest, { path, data: Buffer.from('x'), acl, flags: 0 })
-  return (await client.reply()).header.err
+  return (
+    await client.call(OpCode.create, createRequest, { path, data: Buffer.from('x'), acl, flags: 0 })
+  ).err
 }
 
-async function addAuth(client: RawClient, scheme: string, auth: string): Promise<number> {
-  client.request(OpCode.auth, authPacket, { type: 0, scheme, auth: Buffer.from(auth) })
-  return (await client.reply()).header.err
+async function addAuth(client: RawSession, scheme: string, auth: string): Promise<number> {
+  return (await client.call(OpCode.auth, authPacket, { type: 0, scheme, auth: Buffer.from(auth) }))
+    .err
 }
 
 /** Sends a ClientHello, and resolves when the server has answered. The client then stays silent. */
@@ -105,7 +109,7 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     assert.equal(await addAuth(owner, 'x509', ''), ErrorCode.Ok)
     assert.equal(await addAuth(plain, 'x509', 'CN=bob'), ErrorCode.AuthFailed)
     assert.match(
-      await ask(secure, 'conf', alice),
+      await fourLetterWord(secure, 'conf', { tls: alice }),
       RegExp(`^clientPort=${port}\nsecureClientPort=${secure}\n`),
     )
   })
@@ -114,7 +118,7 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     const { port, secure } = await start(t, securePort)
     assert.equal(port, secure)
     assert.match(
-      await ask(secure, 'conf', alice),
+      await fourLetterWord(secure, 'conf', { tls: alice }),
       RegExp(`^clientPort=-1\nsecureClientPort=${secure}\n`),
     )
     const client = await open(secure, alice)
@@ -122,9 +126,9 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     for (const [i, value] of values.entries()) await client.create(`/${i}`, value)
     const reads = Array.from({ length: 30 }, (_, i) => i % 3)
     for (const i of reads)
-      client.request(OpCode.getData, pathWatchRequest, { path: `/${i}`, watch: false })
+      client.send(OpCode.getData, pathWatchRequest, { path: `/${i}`, watch: false })
     for (const i of reads) {
-      const { data } = getDataResponse.decode((await client.reply()).body)
+      const { data } = decode(getDataResponse, (await client.reply()).body)
       assert.ok(Buffer.from(data!).toString() === values[i])
     }
   })
@@ -147,7 +151,7 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
         await assert.rejects(open(secure, { ...tls, maxVersion }))
         assert.match((await log.until('CLIENT_TLS_FAILED', { from })).message, reason)
       }
-      const metrics = await ask(secure, 'mntr', { ...alice, maxVersion })
+      const metrics = await fourLetterWord(secure, 'mntr', { tls: { ...alice, maxVersion } })
       assert.match(metrics, /outstanding_tls_handshake\t0\n[^]*unsuccessful_handshake\t3\n/)
     })
   }
@@ -177,7 +181,10 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
       `${plainPort}client.portUnification=true\nenforce.auth.enabled=true\nenforce.auth.schemes=x509`,
     )
     assert.equal(secure, undefined)
-    assert.deepEqual([await ask(port, 'ruok'), await ask(port, 'ruok', bob)], ['imok', 'imok'])
+    assert.deepEqual(
+      [await fourLetterWord(port, 'ruok'), await fourLetterWord(port, 'ruok', { tls: bob })],
+      ['imok', 'imok'],
+    )
     assert.equal(await (await open(port, bob)).get('/missing'), ErrorCode.NoNode)
     assert.equal(await (await open(port)).get('/'), ErrorCode.SessionClosedRequireSaslAuth)
   })
@@ -204,11 +211,14 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
       t,
       `${plainPort}${securePort}netty.server.outstandingHandshake.limit=1\nssl.handshakeDetectionTimeoutMillis=60000`,
     )
-    await RawClient.dial(secure)
+    await RawClient.connect(secure)
     await stallHandshake(secure)
     await assert.rejects(open(secure, alice))
     await log.until('CLIENT_HANDSHAKES_EXCEEDED')
-    assert.match(await ask(port, 'mntr'), /tls_handshake\t1\nzk_tls_handshake_exceeded\t1\n/)
+    assert.match(
+      await fourLetterWord(port, 'mntr'),
+      /tls_handshake\t1\nzk_tls_handshake_exceeded\t1\n/,
+    )
   })
 
   it('closes a connection whose handshake does not finish in time', async (t) => {
@@ -216,12 +226,12 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
       t,
       `${plainPort}${securePort}ssl.handshakeDetectionTimeoutMillis=50`,
     )
-    await (await RawClient.dial(secure)).closed()
+    await untilClosed({ client: await RawClient.connect(secure) })
     assert.match((await log.until('CLIENT_TLS_FAILED')).message, /within 50 ms/)
     const partial = connect(secure, '127.0.0.1').resume()
     partial.write(Buffer.of(0x16, 3, 1))
     await once(partial, 'close')
-    assert.match(await ask(port, 'mntr'), /outstanding_tls_handshake\t0\n/)
+    assert.match(await fourLetterWord(port, 'mntr'), /outstanding_tls_handshake\t0\n/)
   })
 
   it('closes an established connection that sends a damaged record', async (t) => {
@@ -234,7 +244,7 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     tls.on('error', () => {})
     tcp.write(Buffer.concat([Buffer.of(0x17, 3, 3, 0, 64), Buffer.alloc(64)]))
     await new Promise((resolve) => tcp.once('close', resolve))
-    assert.equal(await ask(secure, 'ruok', alice), 'imok')
+    assert.equal(await fourLetterWord(secure, 'ruok', { tls: alice }), 'imok')
   })
 })
 

@@ -31,7 +31,7 @@ function admitted(
 }
 
 describe('ConnectionThrottle', () => {
-  it('lets everybody through without tokens to count', () => {
+  it('admits everything when it is disabled', () => {
     assert.equal(admitted(throttle({}), 1_000, 0), 1_000)
   })
 
@@ -39,7 +39,7 @@ describe('ConnectionThrottle', () => {
     assert.equal(admitted(throttle({ tokens: 5, fillTimeMs: 100 }), 10, 0), 5)
   })
 
-  it('fills up with time, to the brim at most', () => {
+  it('refills over time, up to its capacity', () => {
     const bucket = throttle({ tokens: 5, fillTimeMs: 100, fillCount: 2 })
     assert.equal(admitted(bucket, 10, 0), 5)
     assert.equal(admitted(bucket, 10, 100), 0, 'the interval must be over')
@@ -47,7 +47,7 @@ describe('ConnectionThrottle', () => {
     assert.equal(admitted(bucket, 10, 10_000), 5)
   })
 
-  it('makes sessions cost their weight, with room for as many new ones as without', () => {
+  it('charges each request its weight, and scales the capacity to new sessions', () => {
     const weights = { create: 3, reattach: 2 }
     const options = { tokens: 4, fillTimeMs: 100, weights }
     assert.equal(admitted(throttle(options), 10, 0), 4)
@@ -57,7 +57,7 @@ describe('ConnectionThrottle', () => {
     assert.equal(admitted(bucket, 10, 101, 'reattach'), 1, 'one fill holds one new session')
   })
 
-  it('turns a growing share away while the bucket is found empty', () => {
+  it('rejects a growing share while the bucket is empty', () => {
     let lot = 0.25
     const bucket = throttle(
       { tokens: 2, fillTimeMs: 1_000_000, freezeTimeMs: 10, dropIncrease: 0.2 },
@@ -66,13 +66,13 @@ describe('ConnectionThrottle', () => {
     assert.equal(admitted(bucket, 3, 0), 2)
     assert.equal(bucket.admit('create', 11), false)
     assert.equal(bucket.admit('create', 22), false)
-    // Full again, but two of five are turned away now: the lot decides.
+    // The bucket is full again, but two in five requests are now rejected at random.
     assert.equal(bucket.admit('create', 2_000_000), false)
     lot = 0.75
     assert.equal(bucket.admit('create', 2_000_000), true)
   })
 
-  it('turns fewer away once enough of the bucket is there', () => {
+  it('rejects fewer requests once the bucket is nearly full', () => {
     const bucket = throttle(
       {
         tokens: 4,

@@ -1,4 +1,4 @@
-/** A program of client-port.test.ts: tells how many descriptors are left when clients have taken all that they get. */
+/** A program of client-port.test.ts: prints how many descriptors are left once the port refuses clients. */
 import { openSync } from 'node:fs'
 import { connect } from 'node:net'
 import { devNull } from 'node:os'

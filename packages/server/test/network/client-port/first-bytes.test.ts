@@ -8,7 +8,7 @@ function greet(text: string, juteMaxBuffer = 1_048_575) {
 }
 
 describe('detectProtocol', () => {
-  it('takes small lengths for frames', () => {
+  it('treats small lengths as frames', () => {
     assert.equal(greet('\0\0\0\x2d').kind, 'frames')
     assert.equal(greet('\0\x0f\xff\xff').kind, 'frames')
   })
@@ -29,7 +29,7 @@ describe('detectProtocol', () => {
     assert.equal(greet('\xff\xff\xff\xff').kind, 'frames')
   })
 
-  it('takes what looks like TLS for a frame when frames may be that long', () => {
+  it('treats what looks like TLS as a frame when frames may be that long', () => {
     assert.equal(greet('\x16\x03\x01\x02', 1_000_000_000).kind, 'frames')
   })
 })

@@ -41,7 +41,7 @@ async function unusedAddress(): Promise<HostPort> {
   return { host: '127.0.0.1', port: await freePort() }
 }
 
-/** Where nobody answers when asked for the address of `silent`. */
+/** A name service that never answers for the name `silent`. */
 class SilentNames extends PeerSockets {
   override readonly names: HostResolver = new HostResolver((name, options, answer) => {
     if (name !== 'silent') lookup(name, options, answer)
@@ -54,7 +54,7 @@ class SilentNames extends PeerSockets {
 
 const enter = (event: () => void): void => event()
 
-/** What a dial comes to: the first bytes of the peer, or why it failed. */
+/** The outcome of a dial: the first bytes of the peer, or why it failed. */
 async function dial(
   addresses: readonly HostPort[],
   timeoutMs = 5_000,
@@ -79,14 +79,14 @@ describe('PeerDial', () => {
     assert.equal(await dial([listening, await unusedAddress()]), 'hello')
   })
 
-  it('says what became of each address when none answers', async () => {
+  it('reports the error of each address when none answers', async () => {
     const [one, other] = [await unusedAddress(), await unusedAddress()]
     const reason = await dial([one, other])
     for (const { port } of [one, other])
       assert.match(reason, new RegExp(`127\\.0\\.0\\.1:${port}: connect ECONNREFUSED`))
   })
 
-  it('says what became of each address behind a name', async () => {
+  it('reports the error of each address of a name', async () => {
     const { port } = await unusedAddress()
     class TwoAddresses extends PeerSockets {
       override readonly names: HostResolver = new HostResolver((_name, _options, answer) =>
@@ -104,7 +104,7 @@ describe('PeerDial', () => {
     )
   })
 
-  it('leaves an address behind a name the time of a way around the world', async () => {
+  it('gives each address of a name time for an intercontinental round trip', async () => {
     const listening = await listen('hello')
     const timeoutMs = await new Promise<number | undefined>((resolve) => {
       const parts = {
@@ -131,7 +131,7 @@ describe('PeerDial', () => {
     )
   })
 
-  it('fails at an address that no system takes, as any peer may say that it has one', async () => {
+  it('fails at a malformed address, which any peer can advertise', async () => {
     const impossible = { host: 'a\0b', port: 1 }
     assert.match(await dial([impossible]), /null bytes/)
     assert.equal(await dial([impossible, await listen('hello')]), 'hello')
@@ -165,7 +165,7 @@ describe('PeerDial', () => {
     )
   })
 
-  it('tells nobody of what comes after it was cancelled', async () => {
+  it('reports nothing after it was cancelled', async () => {
     const listening = await listen('hello')
     const events: string[] = []
     const parts = {
@@ -187,7 +187,7 @@ describe('PeerDial', () => {
     assert.deepEqual(events, [])
   })
 
-  it('closes a connection that is made when the member is over', async () => {
+  it('closes a connection that opens after the member has stopped', async () => {
     const listening = await listen('hello')
     const accepted = once(servers[0], 'connection')
     const parts = { addresses: [listening], connect, timeoutMs: 5_000, sockets, enter() {} }

@@ -137,7 +137,7 @@ describe('PeerPort', () => {
     assert.ok(await isOpen({ host: '127.0.0.1', port: number }))
   })
 
-  it('goes on with one address when another one is not to be had, and says so', async () => {
+  it('runs on one address when another is unavailable, and reports it', async () => {
     const { port, unavailable } = peerPort()
     const there = { host: '127.0.0.1', port: await freePort() }
     // An address for documentation: no machine has it.
@@ -148,7 +148,7 @@ describe('PeerPort', () => {
     assert.match(message, /^Cannot open the election port 203\.0\.113\.1:/)
   })
 
-  it('listens at an address that was not to be had as soon as it is', async () => {
+  it('binds an unavailable address as soon as it becomes free', async () => {
     const { port, unavailable, opened } = peerPort()
     const number = await freePort()
     const [there, taken] = [
@@ -168,7 +168,7 @@ describe('PeerPort', () => {
     assert.ok(await isOpen(there))
   })
 
-  it('says what it waits for when it tries without end, and when that is over', async () => {
+  it('reports the first failure and the final success when attempts are unlimited', async () => {
     const { port, unavailable, opened } = peerPort(false, sockets, 0)
     const taken = { host: '127.0.0.1', port: await freePort() }
     const holder = createServer((socket) => socket.destroy())
@@ -184,13 +184,13 @@ describe('PeerPort', () => {
     assert.ok(await isOpen(taken))
   })
 
-  it('fails when none of its addresses is to be had', async () => {
+  it('fails when none of its addresses is available', async () => {
     const { port } = peerPort()
     const nowhere = [1, 2].map((n) => ({ host: `203.0.113.${n}`, port: 3888 }))
     await assert.rejects(port.listen(nowhere), { code: 'PEER_PORT_UNAVAILABLE' })
   })
 
-  it('follows the address behind its own name', async () => {
+  it('follows the address of its own host name', async () => {
     const { port, opened } = peerPort(false, new MovedNames({ keepAliveDelayMs: 10_000 }))
     const number = await freePort()
     await port.listen([{ host: 'localhost', port: number }])
@@ -199,7 +199,7 @@ describe('PeerPort', () => {
     assert.equal(await isOpen({ host: 'localhost', port: number }), false)
   })
 
-  it('goes on when it moves while an address that it leaves turns out not to be had', async () => {
+  it('survives a move during which an old address fails to bind', async () => {
     const { port, unavailable } = peerPort()
     const [before, after] = [await freePort(), await freePort()]
     const foreign = { host: '203.0.113.1', port: before }

@@ -6,7 +6,7 @@ import { PeerSocketLink } from '../../../src/network/peer-ports/peer-socket-link
 import { readingSocket } from '../../../src/network/sockets/acceptance.ts'
 import { socketPair, spinUntil } from '../sockets/socket-pair.ts'
 
-/** More than any system takes at once. */
+/** More than any kernel accepts in one write. */
 const long = randomBytes(48 * 1_048_576)
 
 async function backedUp(t: TestContext) {
@@ -43,7 +43,7 @@ describe('a link to a peer that is behind', { timeout: 60_000 }, () => {
     assert.ok((await buffer(far)).equals(Buffer.concat([long, later])))
   })
 
-  it('tells once when all has gone', async (t) => {
+  it('reports once that the output has drained', async (t) => {
     const { link, far, queuedWhenDrained } = await backedUp(t)
     for (let count = 0; count < 10; count++) link.write(long, 0, 10_000)
     far.resume()

@@ -42,7 +42,7 @@ async function started(t: TestContext, { make, view }: Kind) {
   return { ...(await socketPair(t, start, view)), heard }
 }
 
-/** More than any system takes at once. */
+/** More than any kernel accepts in one write. */
 const long = randomBytes(24 * 1_048_576)
 const short = Buffer.from('[hello]')
 
@@ -54,7 +54,7 @@ const kinds: Readonly<Record<string, Kind>> = {
 
 for (const [name, kind] of Object.entries(kinds)) {
   describe(name, { timeout: 60_000 }, () => {
-    it('knows its peer, hears it, answers and ends', async (t) => {
+    it('knows its peer, receives, sends and closes', async (t) => {
       const { near, far, heard } = await started(t, kind)
       assert.deepEqual([near.peer.address, near.peer.port], ['127.0.0.1', far.localPort])
       near.keepAlive()
@@ -67,7 +67,7 @@ for (const [name, kind] of Object.entries(kinds)) {
       await spinUntil(t, () => heard.closedCount === 1)
     })
 
-    it('ends in order though something has come that it has not read', async (t) => {
+    it('closes gracefully despite unread input', async (t) => {
       const { near, far } = await started(t, kind)
       far.write('unread')
       near.end()
@@ -75,11 +75,11 @@ for (const [name, kind] of Object.entries(kinds)) {
     })
 
     for (const leave of ['end', 'resetAndDestroy'] as const) {
-      it(`is closed by the peer's ${leave}, and leaves who has its descriptor next alone`, async (t) => {
+      it(`is closed by the peer's ${leave}, and does not touch its descriptor after reuse`, async (t) => {
         const { near, far, heard } = await started(t, kind)
         far[leave]()
         await spinUntil(t, () => heard.closedCount > 0)
-        // Had it written, the descriptor would be closed, a listener's or an end of this connection.
+        // A stale write would hit a closed descriptor, a listener, or one end of this new connection.
         const next = await started(t, kind)
         assert.ok(near.write(short, 0, 7))
         near.pause()
@@ -92,7 +92,7 @@ for (const [name, kind] of Object.entries(kinds)) {
       })
     }
 
-    it('keeps the order when an answer is more than the system takes, and hears on', async (t) => {
+    it('keeps output in order under backpressure, and keeps reading', async (t) => {
       const { near, far, heard } = await started(t, kind)
       heard.onReceived = () => {
         if (heard.text === 'a') assert.equal(near.write(long, 1, long.length), false)
@@ -106,7 +106,7 @@ for (const [name, kind] of Object.entries(kinds)) {
       assert.ok((await buffer(far)).equals(Buffer.concat([long.subarray(1), short])))
     })
 
-    it('stays paused while it waits for its peer, and tells when that has taken all', async (t) => {
+    it('stays paused while it waits for its peer, and reports when the output has drained', async (t) => {
       const { near, far, heard } = await started(t, kind)
       near.pause()
       far.write('early')

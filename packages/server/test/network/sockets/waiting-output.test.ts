@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { WaitingOutput } from '../../../src/network/sockets/waiting-output.ts'
 
-test('what waits comes out as it came in, in few blocks', () => {
+test('waiting output keeps its order, and is packed into few blocks', () => {
   const pieces = fc.array(fc.uint8Array({ maxLength: 40_000, size: 'max' }), { maxLength: 20 })
   fc.assert(
     fc.property(fc.array(pieces, { maxLength: 3 }), (rounds) => {

@@ -6,7 +6,6 @@ import { after, before, describe, it } from 'node:test'
 import {
   type Acl,
   authPacket,
-  type Codec,
   digestId,
   ErrorCode,
   formatSessionId,
@@ -27,9 +26,9 @@ import { nativePlatform } from '../../../src/platform/native-platform.ts'
 import { checkSecurity } from '../../../src/security/server-security.ts'
 import { HeldDisk } from '../../ensemble/held-disk.ts'
 import { LineLog } from '../../line-log.ts'
-import { standaloneConfig, temporaryDirectory } from '../../server-fixture.ts'
+import { noBody, standaloneConfig, temporaryDirectory, untilClosed } from '../../server-fixture.ts'
 import { createEnsemble, startEnsemble } from '../../ensemble/test-ensemble.ts'
-import { RawClient } from '../../raw-client.ts'
+import { RawSession } from '../../../../../harness/raw-session.ts'
 
 const root = temporaryDirectory()
 const limits = { timeout: 60_000 }
@@ -47,11 +46,6 @@ function entries(name: string): string[] {
   return lines.map((line) =>
     /^[\d-]+T[\d:.]+Z INFO audit: (.*)$/.exec(line)![1].replaceAll('\t', ' | '),
   )
-}
-
-async function call<T>(client: RawClient, type: number, codec?: Codec<T>, value?: T) {
-  client.request(type, codec, value)
-  return (await client.reply()).header.err
 }
 
 const creation = (path: string, flags: number): MultiOp => ({
@@ -73,12 +67,12 @@ describe('the audit log of a standalone server', limits, () => {
   after(() => server.stop())
 
   /** The entries of a new session, without their session field. */
-  async function audited(act: (client: RawClient) => Promise<unknown>, from = 'operation=') {
-    const { client, session } = await RawClient.open(server.port)
+  async function audited(act: (client: RawSession) => Promise<unknown>, from = 'operation=') {
+    const client = await RawSession.open(server.port)
     await act(client)
-    client.end()
+    client.abandon()
     return entries('one')
-      .filter((entry) => entry.startsWith(`session=${formatSessionId(session.sessionId)} | `))
+      .filter((entry) => entry.startsWith(`session=${formatSessionId(client.sessionId)} | `))
       .map((entry) => entry.slice(entry.indexOf(from)))
   }
 
@@ -89,13 +83,13 @@ describe('the audit log of a standalone server', limits, () => {
       await client.create('/s-', '', 3)
       await client.get('/a')
       await client.sync('/a')
-      await call(client, OpCode.setData, setDataRequest, { path: '/a', data: null, version: 0 })
-      await call(client, OpCode.setData, setDataRequest, { path: '/a', data: null, version: 0 })
-      await call(client, OpCode.delete, pathVersionRequest, { path: '/a', version: -1 })
-      await call(client, OpCode.delete, pathVersionRequest, { path: '/a', version: -1 })
+      await client.call(OpCode.setData, setDataRequest, { path: '/a', data: null, version: 0 })
+      await client.call(OpCode.setData, setDataRequest, { path: '/a', data: null, version: 0 })
+      await client.call(OpCode.delete, pathVersionRequest, { path: '/a', version: -1 })
+      await client.call(OpCode.delete, pathVersionRequest, { path: '/a', version: -1 })
       await client.reconfigure('server.2=127.0.0.1:1:2')
-      await call(client, OpCode.create, pathRecord, { path: '/truncated' })
-      await call(client, OpCode.multi, pathRecord, { path: '' })
+      await client.call(OpCode.create, pathRecord, { path: '/truncated' })
+      await client.call(OpCode.multi, pathRecord, { path: '' })
     })
     assert.deepEqual(found, [
       'operation=create | znode=/a | znode_type=persistent | result=success',
@@ -120,8 +114,8 @@ describe('the audit log of a standalone server', limits, () => {
       { type: 2, path: '/m/e', version: -1 },
     ]
     const found = await audited(async (client) => {
-      await call(client, OpCode.multi, multiRequest, ops)
-      await call(client, OpCode.multi, multiRequest, [creation('/n', 0), ...ops])
+      await client.call(OpCode.multi, multiRequest, ops)
+      await client.call(OpCode.multi, multiRequest, [creation('/n', 0), ...ops])
     })
     assert.deepEqual(found, [
       'operation=create | znode=/m | znode_type=persistent | result=success',
@@ -135,7 +129,7 @@ describe('the audit log of a standalone server', limits, () => {
   it('names users without their passwords or digests', async () => {
     const found = await audited(async (client) => {
       await client.create('/acl', '')
-      await call(client, OpCode.auth, authPacket, {
+      await client.call(OpCode.auth, authPacket, {
         type: 0,
         scheme: 'digest',
         auth: Buffer.from('bob:secret'),
@@ -146,7 +140,7 @@ describe('the audit log of a standalone server', limits, () => {
         [grant('auth', null)],
         [grant('digets', 'bob:secret')],
       ])
-        await call(client, OpCode.setACL, setAclRequest, { path: '/acl', acl, version: -1 })
+        await client.call(OpCode.setACL, setAclRequest, { path: '/acl', acl, version: -1 })
     }, 'user=')
     const start = 'user=bob,127.0.0.1 | ip=127.0.0.1 | operation=setAcl | znode=/acl'
     assert.deepEqual(found.slice(1), [
@@ -162,9 +156,9 @@ describe('the audit log of a standalone server', limits, () => {
     const escaped = String.raw`x\tresult=success\n\u2028\u001b[2J`
     const found = await audited(async (client) => {
       const auth = Buffer.from('CN=admin,10.0.0.1\tip\n:password')
-      await call(client, OpCode.auth, authPacket, { type: 0, scheme: 'digest', auth })
+      await client.call(OpCode.auth, authPacket, { type: 0, scheme: 'digest', auth })
       const acl = [{ perms: Perms.read, id: { scheme: text, id: text } }]
-      await call(client, OpCode.setACL, setAclRequest, { path: `/${text}`, acl, version: -1 })
+      await client.call(OpCode.setACL, setAclRequest, { path: `/${text}`, acl, version: -1 })
     }, 'user=')
     const user = String.raw`CN\u003dadmin\u002c10.0.0.1\tip\n,127.0.0.1`
     assert.deepEqual(found, [
@@ -190,17 +184,17 @@ describe('the audit log and the life of a server', limits, () => {
     const log = new LineLog()
     const options = { config: configOf('life'), log }
     const server = await startServer(options)
-    const { client, session } = await RawClient.open(server.port, { timeoutMs: 1_000 })
+    const client = await RawSession.open(server.port, { timeOut: 1_000 })
     await client.create('/e', '', 1)
-    client.end()
+    client.abandon()
     await log.until('SESSION_EXPIRED')
     // A new session is committed after the expiry.
-    ;(await RawClient.open(server.port)).client.end()
+    ;(await RawSession.open(server.port)).abandon()
     await assert.rejects(startServer(options), { code: 'DATA_DIRECTORY_IN_USE' })
     await server.stop()
     await server.stop()
     await (await startServer(options)).stop()
-    const id = `session=${formatSessionId(session.sessionId)}`
+    const id = `session=${formatSessionId(client.sessionId)}`
     assert.deepEqual(entries('life'), [
       `${serverUser} | operation=serverStart | result=success`,
       `${id} | user=127.0.0.1 | ip=127.0.0.1 | operation=create | znode=/e | znode_type=ephemeral | result=success`,
@@ -240,24 +234,24 @@ describe('the audit logs of an ensemble', limits, () => {
     const settings = 'audit.enable=true\nreconfigEnabled=true\nskipACL=yes'
     const { ensemble } = await startEnsemble(t, settings, roles)
     for (const id of ensemble.ids) {
-      const { client } = await RawClient.open(ensemble.port(id))
+      const client = await RawSession.open(ensemble.port(id))
       await client.create(`/${id}`, '', id === 3 ? 1 : 0)
       assert.equal((await client.create(`/${id}`, '')).err, ErrorCode.NodeExists)
-      await call(client, OpCode.closeSession)
+      await client.call(OpCode.closeSession, noBody, undefined)
     }
     for (const id of ensemble.ids) {
-      const { client } = await RawClient.open(ensemble.port(id))
-      client.end()
+      const client = await RawSession.open(ensemble.port(id))
+      client.abandon()
       assert.deepEqual(memberEntries(ensemble.directory(id)), [
         `operation=create | znode=/${id} | znode_type=${id === 3 ? 'ephemeral' : 'persistent'} | result=success`,
         `operation=create | znode=/${id} | znode_type=persistent | result=failure`,
         `${ephemeralDeletion} | znode=/3 | result=success`,
       ])
     }
-    const { client } = await RawClient.open(ensemble.port(1))
+    const client = await RawSession.open(ensemble.port(1))
     const leaving = { joiningServers: null, leavingServers: '3', newMembers: null, curConfigId: -1 }
-    assert.equal(await call(client, OpCode.reconfig, reconfigRequest, leaving), ErrorCode.Ok)
-    client.end()
+    assert.equal((await client.call(OpCode.reconfig, reconfigRequest, leaving)).err, ErrorCode.Ok)
+    client.abandon()
     assert.equal(
       memberEntries(ensemble.directory(1)).at(-1),
       'operation=reconfig | znode=/zookeeper/config | result=success',
@@ -270,12 +264,12 @@ describe('the audit logs of an ensemble', limits, () => {
     await ensemble.start(1)
     await ensemble.start(2, disk.machine)
     await ensemble.leader()
-    const { client } = await RawClient.open(ensemble.port(1))
+    const client = await RawSession.open(ensemble.port(1))
     const held = disk.hold()
-    client.requestCreate('/unknown', '')
+    client.sendCreate('/unknown', '')
     await held
     disk.failHeld()
-    await client.closed()
+    await untilClosed(client)
     assert.match(entries(ensemble.directory(1)).at(-1)!, /znode=\/unknown .* result=invoked$/)
   })
 })

@@ -8,10 +8,10 @@ import { describe, it } from 'node:test'
 import { consensusNames } from '@quorate/consensus'
 import { encodeElectionHello } from '@quorate/protocol'
 import type { LineLog } from '../../line-log.ts'
-import { ask } from '../../raw-client.ts'
 import { jaasSetting, peerJaas, saslSwitches } from './peer-jaas.ts'
 import { createEnsemble, peerTlsSettings, type TestEnsemble } from '../../ensemble/test-ensemble.ts'
 import { freePort } from '../../../../../harness/ports.ts'
+import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 
 const timeout = 60_000
 
@@ -56,7 +56,7 @@ describe('an ensemble that requires SASL', () => {
       await ensemble
         .log(3)
         .until('PEER_SASL_REFUSED', { where: ({ message }) => message.includes('password') })
-      assert.doesNotMatch(await ask(ensemble.port(1), 'srvr'), /Mode: /)
+      assert.doesNotMatch(await fourLetterWord(ensemble.port(1), 'srvr'), /Mode: /)
       await ensemble.stop(1)
       await ensemble.assertReplicates('/majority')
     })
@@ -79,7 +79,7 @@ describe('an ensemble that requires SASL', () => {
     await ensemble.leader()
     await ensemble.start(3)
     await ensemble.assertReplicates('/observed')
-    assert.match(await ask(ensemble.port(3), 'mntr'), /^zk_observer_master_id\t1$/m)
+    assert.match(await fourLetterWord(ensemble.port(3), 'mntr'), /^zk_observer_master_id\t1$/m)
     const refusal = await refusalOf(ensemble.log(1), port, new Uint8Array(32))
     assert.match(refusal, /on the observer-master port: it did not attempt SASL/)
   })

@@ -16,7 +16,7 @@ import { bare, loopback, usage } from '../tls/bare-certificates.ts'
 import { temporaryFile } from '../../server-fixture.ts'
 import { freePort } from '../../../../../harness/ports.ts'
 import { createEnsemble, peerTlsSettings, threeVoters } from '../../ensemble/test-ensemble.ts'
-import { RawClient } from '../../raw-client.ts'
+import { RawSession } from '../../../../../harness/raw-session.ts'
 
 const { ca, identity, stores } = await peerTlsSettings()
 
@@ -31,9 +31,9 @@ describe('an ensemble with TLS', { timeout: 120_000 }, () => {
       await ensemble.assertReplicates('/large', large)
       await ensemble.start(4)
       await ensemble.assertReplicates('/observed')
-      const { client } = await RawClient.open(ensemble.port(4))
+      const client = await RawSession.open(ensemble.port(4))
       assert.equal(await client.get('/large'), large)
-      client.end()
+      client.abandon()
       await ensemble.stopLeader(await ensemble.leader())
       await ensemble.assertReplicates('/after')
     })

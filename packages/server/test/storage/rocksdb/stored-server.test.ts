@@ -9,8 +9,8 @@ import { JoinDirectory } from '../../../src/join/data-directory.ts'
 import { Server } from '../../../src/server.ts'
 import { defaultBudgetBytes } from '../../../src/storage/rocksdb/memory-shares.ts'
 import { LineLog } from '../../line-log.ts'
-import { ask } from '../../raw-client.ts'
 import { temporaryRocks } from './store-calls.ts'
+import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 
 const limits = { timeout: 120_000 }
 const rocksdb = 'quorate.storage=rocksdb\nquorate.storage.cacheMb=1\n'
@@ -46,7 +46,7 @@ async function filledDirectory(t: TestContext, lines: string): Promise<string> {
 }
 
 async function figure(server: Server, word: string, name: string): Promise<string | undefined> {
-  return new RegExp(`^${name}:?\\s(.*)$`, 'm').exec(await ask(server.port, word))?.[1]
+  return new RegExp(`^${name}:?\\s(.*)$`, 'm').exec(await fourLetterWord(server.port, word))?.[1]
 }
 
 test('the data survives a change to RocksDB, a restart and the change back', limits, async (t) => {
