@@ -42,9 +42,11 @@ it('finds the default realm, and knows which forms the MIT library misreads', ()
   }
 })
 
-it('takes the first realm in the files that KRB5_CONFIG lists, unless properties name one', () => {
+it('takes the first realm in the files that KRB5_CONFIG lists, unless properties name one', (t) => {
   const files = [join(directory, 'missing'), file('a', ` ${stanza('A')}`), file('b', stanza('B'))]
-  process.env['KRB5_CONFIG'] = files.join(':')
+  const { env } = process
+  t.after(() => void (process.env = env))
+  process.env = { ...env, KRB5_CONFIG: files.join(':') }
   assert.deepEqual(
     [{}, { realm: 'C' }, { realm: 'C', kdc: 'kdc' }].map((each) => configuredRealm(each).realm),
     ['A', 'A', 'C'],

@@ -27,7 +27,6 @@ import type { LogLine, LogSink } from './logging/server-log.ts'
 import { ServerReports } from './logging/server-reports.ts'
 import { type Machine, thisMachine } from './machine.ts'
 import { DigestHistory, ObservedHistory } from './monitoring/digest-history.ts'
-import { ReplicaView } from './monitoring/replica-view.ts'
 import { ServerHealth } from './monitoring/server-health.ts'
 import { ServerInspection } from './monitoring/server-inspection.ts'
 import { ServerMeters } from './monitoring/server-meters.ts'
@@ -226,10 +225,9 @@ export class Server implements RunningServer {
       partitions: this.#partitions?.node,
       // A standalone server of Apache ZooKeeper reports 0 too.
       serverId: ensemble?.config.serverId ?? 0,
-      replica:
-        ensemble === undefined
-          ? new ReplicaView(this.#driver, isDiskless)
-          : new InspectedMember(this.#driver, isDiskless, ensemble),
+      driver: this.#driver,
+      isDiskless,
+      member: ensemble && new InspectedMember(this.#driver, ensemble),
       health: this.#health,
       digests: this.#digests,
       port: this.#clientPort,

@@ -1,5 +1,6 @@
 /** Directories, configurations and standalone servers for tests that use real files and sockets. */
 import assert from 'node:assert/strict'
+import { spawnSync, type SpawnSyncOptions, type SpawnSyncReturns } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -68,4 +69,29 @@ export function exposeMocks(t: TestContext): void {
 /** Blocks this thread, as a paused process or a slow disk does. */
 export function blockFor(durationMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs)
+}
+
+/** Runs an ES module in a new process, which may import source files. */
+export function runScript(
+  script: string,
+  options: SpawnSyncOptions = {},
+): SpawnSyncReturns<string> {
+  const args = ['--conditions=source', '--input-type=module', '--eval', script]
+  return spawnSync(process.execPath, args, {
+    timeout: 60_000,
+    killSignal: 'SIGKILL',
+    ...options,
+    encoding: 'utf8',
+  })
+}
+
+/** Runs Node.js with a limit on open files. @returns its output, after checking that it reported no error */
+export function runWithFileLimit(limit: number, ...args: readonly string[]): string {
+  const command = ['-c', `ulimit -n ${limit}; exec "$0" --conditions=source "$@"`, process.execPath]
+  const { stdout, stderr } = spawnSync('sh', [...command, ...args], {
+    encoding: 'utf8',
+    timeout: 60_000,
+  })
+  assert.equal(stderr, '')
+  return stdout
 }

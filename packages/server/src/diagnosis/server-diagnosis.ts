@@ -51,7 +51,7 @@ export class ServerDiagnosis implements ServiceObserver {
   readonly events: ServerEvents = new ServerEvents()
   readonly roles: RoleHistory = new RoleHistory()
   readonly sessions: SessionHistory = new SessionHistory()
-  readonly #parts: ServerDiagnosisOptions
+  readonly #options: ServerDiagnosisOptions
   /** The fsyncs that were long enough to matter to a slow request. */
   readonly #longFsyncs = new Recent<StallEvent>(32)
   /** Connections that are still open although their session has ended. */
@@ -62,21 +62,21 @@ export class ServerDiagnosis implements ServiceObserver {
   #slowCount = 0
   #logTimer: NodeJS.Timeout | undefined
 
-  constructor(parts: ServerDiagnosisOptions) {
-    const { slowRequestMs = 1_000 } = parts.config
-    this.#parts = parts
-    this.serverId = parts.serverId
+  constructor(options: ServerDiagnosisOptions) {
+    const { slowRequestMs = 1_000 } = options.config
+    this.#options = options
+    this.serverId = options.serverId
     this.slowRequestMs = slowRequestMs === 0 ? Infinity : slowRequestMs
     this.#setRole('looking')
   }
 
   get replica(): ServerReplica {
-    return this.#parts.replica()
+    return this.#options.replica()
   }
 
   /** The active configuration; undefined on a standalone server. */
   get membership(): Membership | undefined {
-    return this.#parts.memberships()?.committed
+    return this.#options.memberships()?.committed
   }
 
   /** The roles of this server and of the members that it exchanges transactions with. */
@@ -98,7 +98,7 @@ export class ServerDiagnosis implements ServiceObserver {
 
   explain(ended: EndedSession): { readonly verdict: Verdict; readonly window: EventWindow } {
     const window = this.events.between(windowStartOf(ended), ended.atMs)
-    return { window, verdict: verdictOf(ended, window, this.#parts.config.tickTimeMs) }
+    return { window, verdict: verdictOf(ended, window, this.#options.config.tickTimeMs) }
   }
 
   // Events of the server.
@@ -145,7 +145,7 @@ export class ServerDiagnosis implements ServiceObserver {
   }
 
   synced(durationMs: number): void {
-    const isStall = durationMs >= this.#parts.config.fsyncWarningMs
+    const isStall = durationMs >= this.#options.config.fsyncWarningMs
     if (isStall) this.events.stalled(stallOf('fsync', durationMs))
     if (4 * durationMs >= this.slowRequestMs) this.#longFsyncs.add(stallOf('fsync', durationMs))
   }
@@ -158,7 +158,7 @@ export class ServerDiagnosis implements ServiceObserver {
   flush(): void {
     clearTimeout(this.#logTimer)
     this.#logTimer = undefined
-    const { log } = this.#parts
+    const { log } = this.#options
     for (const ended of this.#unlogged.splice(0)) {
       const { verdict, window } = this.explain(ended)
       log.write(expiryLine(ended, verdict, window))
@@ -220,7 +220,7 @@ export class ServerDiagnosis implements ServiceObserver {
   }
 
   #observe(serverId: number, role: ObservedRole): void {
-    const validForMs = Math.max(evidenceMsMin, this.#parts.config.tickTimeMs)
+    const validForMs = Math.max(evidenceMsMin, this.#options.config.tickTimeMs)
     this.roles.observe(serverId, role, monotonicMs(), validForMs)
   }
 }

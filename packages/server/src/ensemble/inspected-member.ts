@@ -6,11 +6,9 @@ import type {
   LeadingView,
   ServerMode,
 } from '../four-letter-words/inspected-server.ts'
-import { ReplicaView } from '../monitoring/replica-view.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { Ensemble } from './ensemble.ts'
-import type { MemberMeters } from './member-meters.ts'
-import type { TransactionCounts } from './term-record.ts'
+import type { TermRecord } from './term-record.ts'
 
 const modes: Readonly<Record<MemberState, ServerMode>> = {
   leading: 'leader',
@@ -21,40 +19,34 @@ const modes: Readonly<Record<MemberState, ServerMode>> = {
   looking: 'read-only',
 }
 
-export class InspectedMember extends ReplicaView {
+export class InspectedMember {
+  readonly #driver: ReplicaDriver
   readonly #ensemble: Ensemble
 
-  constructor(driver: ReplicaDriver, isDiskless: boolean, ensemble: Ensemble) {
-    super(driver, isDiskless)
+  constructor(driver: ReplicaDriver, ensemble: Ensemble) {
+    this.#driver = driver
     this.#ensemble = ensemble
   }
 
-  override get mode(): ServerMode {
-    return modes[this.driver.replica.state]
+  get mode(): ServerMode {
+    return modes[this.#driver.replica.state]
   }
 
-  get clusterId(): string | undefined {
-    return this.driver.replica.engineStatus()?.clusterId
+  get terms(): TermRecord {
+    return this.#ensemble.terms
   }
 
-  get meters(): MemberMeters {
-    return this.#ensemble.terms.meters
-  }
-
-  get transactionCounts(): TransactionCounts {
-    return this.#ensemble.terms.transactionCounts
-  }
-
+  /** When the current term began, on the monotonic clock. */
   get termStartedAtMs(): number | undefined {
-    return this.driver.replica.state === 'read-only' ? undefined : this.#ensemble.terms.startedAtMs
+    return this.#driver.replica.state === 'read-only' ? undefined : this.#ensemble.terms.startedAtMs
   }
 
   get ensemble(): EnsembleView {
     const { config, memberships } = this.#ensemble
     const { committed } = memberships
     const own = committed.memberById.get(config.serverId)
-    const { state } = this.driver.replica
-    const status = this.driver.replica.engineStatus()
+    const { state } = this.#driver.replica
+    const status = this.#driver.replica.engineStatus()
     const servesObservers = state === 'following' && config.zab.hasObserverMasters
     return {
       consensus: config.consensus ?? 'zab',
@@ -79,11 +71,6 @@ export class InspectedMember extends ReplicaView {
     }
   }
 
-  override resetStats(): void {
-    super.resetStats()
-    this.#ensemble.terms.proposalSizes.reset()
-  }
-
   #leading({ learners, pendingSyncCount }: EngineStatus): LeadingView {
     const { proposalSizes, startedAtMs } = this.#ensemble.terms
     const followers = learners.filter(({ isFed, isObserver }) => isFed && !isObserver)
@@ -94,7 +81,7 @@ export class InspectedMember extends ReplicaView {
       nonVoterCount: followers.filter(({ isVoter }) => !isVoter).length,
       observerCount: learners.filter(({ isFed, isObserver }) => isFed && isObserver).length,
       pendingSyncCount,
-      leadingForMs: this.driver.monotonicMs - startedAtMs,
+      leadingForMs: this.#driver.monotonicMs - startedAtMs,
       proposalBytes: { last, min, max },
     }
   }

@@ -27,7 +27,7 @@ export interface OwnPortsOptions {
 }
 
 export class OwnPorts {
-  readonly #parts: OwnPortsOptions
+  readonly #options: OwnPortsOptions
   #bound: BoundAddress = { address: '', port: 0 }
   /** The client address last taken from the membership. Undefined if only the static configuration sets it. */
   #clientAddress: string | undefined
@@ -36,8 +36,8 @@ export class OwnPorts {
   #movingClients: Promise<void> = Promise.resolve()
   #isClosed = false
 
-  constructor(parts: OwnPortsOptions) {
-    this.#parts = parts
+  constructor(options: OwnPortsOptions) {
+    this.#options = options
   }
 
   /** The address that the client port is bound to. */
@@ -54,9 +54,9 @@ export class OwnPorts {
   async open(own: Member | undefined): Promise<void> {
     this.#clientAddress = clientAddressOf(own)
     this.#addresses = own && addressesOf(own)
-    this.#bound = await this.#parts.client.listen()
-    await this.#parts.election.listen(own?.electionAddresses ?? [])
-    await this.#parts.quorum.listen(own?.quorumAddresses ?? [])
+    this.#bound = await this.#options.client.listen()
+    await this.#options.election.listen(own?.electionAddresses ?? [])
+    await this.#options.quorum.listen(own?.quorumAddresses ?? [])
     await this.#listenForObservers(own)
   }
 
@@ -73,7 +73,7 @@ export class OwnPorts {
   }
 
   async #move(own: Member): Promise<void> {
-    const { election, quorum, moved } = this.#parts
+    const { election, quorum, moved } = this.#options
     this.#movingClients = this.#moveClientsAfter(this.#movingClients, own)
     const outcomes = await Promise.all([
       this.#isMoved(election.listen(own.electionAddresses)),
@@ -89,7 +89,7 @@ export class OwnPorts {
       await moving
       return true
     } catch (error) {
-      this.#parts.moveFailed(error as Error)
+      this.#options.moveFailed(error as Error)
       return false
     }
   }
@@ -107,7 +107,7 @@ export class OwnPorts {
     if (this.#isClosed || address === undefined || address === this.#clientAddress) return
     const { host, port } = own.clientAddress!
     try {
-      this.#bound = await this.#parts.client.move({ address: host, port })
+      this.#bound = await this.#options.client.move({ address: host, port })
     } catch (cause) {
       const kept = `The server keeps its old client port ${this.#bound.port} until it is restarted or reconfigured.`
       throw new Error(`${(cause as Error).message.replace(/\.$/, '')}. ${kept}`, { cause })
@@ -118,20 +118,20 @@ export class OwnPorts {
   /** Stops accepting connections. Existing connections stay open. */
   close(): void {
     this.#isClosed = true
-    this.#parts.client.stopAccepting()
-    this.#parts.election.close()
-    this.#parts.quorum.close()
-    this.#parts.observerMaster.close()
+    this.#options.client.stopAccepting()
+    this.#options.election.close()
+    this.#options.quorum.close()
+    this.#options.observerMaster.close()
   }
 
   async #listenForObservers(own: Member | undefined): Promise<void> {
-    const { observerMaster, observerMasterPort } = this.#parts
+    const { observerMaster, observerMasterPort } = this.#options
     if (observerMasterPort === 0) return
     const addresses = own?.isVoter === true ? own.quorumAddresses : []
     try {
       await observerMaster.listen(atPort(addresses, observerMasterPort))
     } catch (error) {
-      this.#parts.observerMasterUnavailable?.(error as Error)
+      this.#options.observerMasterUnavailable?.(error as Error)
     }
   }
 }

@@ -28,7 +28,7 @@ interface RoleCounts {
 export class TermRecord implements TermObserver {
   readonly meters: MemberMeters = new MemberMeters(monotonicMs)
   readonly proposalSizes: ProposalSizes = new ProposalSizes()
-  readonly #parts: TermRecordOptions
+  readonly #options: TermRecordOptions
   #startedAtMs = 0
   /** Undefined between terms. `commitCountAtStart` is the count of applied transactions when the term began. */
   #term: { readonly counts: RoleCounts; readonly commitCountAtStart: number } | undefined
@@ -36,8 +36,8 @@ export class TermRecord implements TermObserver {
   readonly #asLearner: RoleCounts = { proposals: 0, earlierCommits: 0 }
   #isObserving = false
 
-  constructor(parts: TermRecordOptions) {
-    this.#parts = parts
+  constructor(options: TermRecordOptions) {
+    this.#options = options
   }
 
   /** When the last term began, on the monotonic clock. */
@@ -61,17 +61,17 @@ export class TermRecord implements TermObserver {
   }
 
   get #commitCount(): number {
-    return this.#parts.replica().inspection.counters()['commit_count'] ?? 0
+    return this.#options.replica().inspection.counters()['commit_count'] ?? 0
   }
 
   /** A transaction of this length was appended to the log. */
   appended(lengthBytes: number): void {
     if (this.#term !== undefined && !this.#isObserving) this.#term.counts.proposals++
-    if (this.#parts.replica().state === 'leading') this.proposalSizes.record(lengthBytes)
+    if (this.#options.replica().state === 'leading') this.proposalSizes.record(lengthBytes)
   }
 
   termStarted(role: Role, epoch: number, leaderId: number): void {
-    const { serverId, log, replica } = this.#parts
+    const { serverId, log, replica } = this.#options
     const { state } = replica()
     this.#startedAtMs = monotonicMs()
     this.meters.termStarted(state)

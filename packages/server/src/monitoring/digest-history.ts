@@ -24,7 +24,7 @@ export class DigestHistory {
   }
 }
 
-export interface ObservedHistoryParts {
+export interface ObservedHistoryOptions {
   /** Undefined if transactions have no digest. */
   readonly digests: DigestHistory | undefined
   /** Undefined on a standalone server, which also lists no digests from before its start. */
@@ -34,19 +34,19 @@ export interface ObservedHistoryParts {
 /** Feeds the proposal sizes and tree digests that the four-letter words report. */
 export class ObservedHistory implements HistoryObserver {
   readonly ignoresReplay: boolean
-  readonly #parts: ObservedHistoryParts
+  readonly #options: ObservedHistoryOptions
 
-  constructor(parts: ObservedHistoryParts) {
-    this.#parts = parts
-    this.ignoresReplay = parts.ensemble === undefined
+  constructor(options: ObservedHistoryOptions) {
+    this.#options = options
+    this.ignoresReplay = options.ensemble === undefined
   }
 
   appended(_zxid: Zxid, _bytes: Uint8Array, start: number, end: number): void {
-    this.#parts.ensemble?.appended(end - start)
+    this.#options.ensemble?.appended(end - start)
   }
 
   applied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
-    this.#parts.digests?.record(zxid, bytes, start, end)
+    this.#options.digests?.record(zxid, bytes, start, end)
   }
 
   synced(): void {}

@@ -5,7 +5,6 @@ import type { PartitionNode } from '@quorate/partition'
 import type { SessionId, Zxid } from '@quorate/protocol'
 import type {
   ConnectionView,
-  Counters,
   LatencyView,
   ServerView,
   SessionsView,
@@ -32,40 +31,19 @@ import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerHealth } from './server-health.ts'
 import type { ServerMeters, Summary } from './server-meters.ts'
 import { serverVersion } from './server-version.ts'
-import { type Figures, storageLines } from './storage-figures.ts'
+import { storageLines } from './storage-figures.ts'
 import type { MachineStores } from '../storage/tree-stores.ts'
-
-/** The inspected state of a standalone replica or an ensemble member. */
-export interface InspectedReplica {
-  readonly isServing: boolean
-  /** Default true. */
-  readonly admitsClients?: boolean
-  readonly mode: ServerMode
-  /** Defined only on an ensemble member. */
-  readonly ensemble?: EnsembleView
-  /** The ID of a Raft or Paxos cluster. */
-  readonly clusterId?: string | undefined
-  /** An ensemble member's elections and synchronisations. */
-  readonly meters?: MemberMeters
-  /** Defined only on an ensemble member. */
-  readonly transactionCounts?: TransactionCounts
-  /** When an ensemble member's current term began, on the monotonic clock. */
-  readonly termStartedAtMs?: number | undefined
-  view(): ServerView
-  /** This and `watchesView` are called only while the replica is serving. */
-  sessionsView(): SessionsView
-  watchesView(): WatchesView
-  counters(): Counters
-  /** The measurements of the cache and the store, if the tree is kept in one. */
-  storeFigures?(): Figures
-  resetStats(): void
-}
+import type { ReplicaDriver } from '../replica-driver.ts'
+import type { InspectedMember } from '../ensemble/inspected-member.ts'
 
 export interface InspectionSources {
   readonly config: ServerConfig
   readonly serverId: number
   readonly clientPortNumber: () => number
-  readonly replica: InspectedReplica
+  readonly driver: ReplicaDriver
+  readonly isDiskless: boolean
+  /** Undefined on a standalone server. */
+  readonly member: InspectedMember | undefined
   readonly digests: DigestHistory
   readonly port: ClientPort<ServedConnection>
   readonly disk: Disk
@@ -87,12 +65,13 @@ export class ServerInspection implements InspectedServer {
   }
 
   get mode(): ServerMode {
-    return this.#sources.replica.mode
+    const { member, isDiskless } = this.#sources
+    return member?.mode ?? (isDiskless ? 'read-only' : 'standalone')
   }
 
   get isServing(): boolean {
-    const { replica, health } = this.#sources
-    return replica.isServing && !health.isLoadingGroups
+    const { driver, health } = this.#sources
+    return driver.isServing && !health.isLoadingGroups
   }
 
   get health(): HealthView {
@@ -100,7 +79,7 @@ export class ServerInspection implements InspectedServer {
   }
 
   get admitsClients(): boolean {
-    return this.#sources.replica.admitsClients ?? true
+    return this.#sources.driver.admitsClients
   }
 
   get configuration(): ConfigurationView {
@@ -120,7 +99,7 @@ export class ServerInspection implements InspectedServer {
   }
 
   get ensemble(): EnsembleView | undefined {
-    return this.#sources.replica.ensemble
+    return this.#sources.member?.ensemble
   }
 
   get connectionCount(): number {
@@ -128,8 +107,8 @@ export class ServerInspection implements InspectedServer {
   }
 
   get uptimeMs(): number {
-    const { replica, meters } = this.#sources
-    return monotonicMs() - (replica.termStartedAtMs ?? meters.startedAtMs)
+    const { member, meters } = this.#sources
+    return monotonicMs() - (member?.termStartedAtMs ?? meters.startedAtMs)
   }
 
   /** Call this after each fsync of the log. */
@@ -155,16 +134,17 @@ export class ServerInspection implements InspectedServer {
   }
 
   view(): ServerView {
-    const { replica, partitions } = this.#sources
-    return partitions === undefined ? replica.view() : partitionedView(replica.view(), partitions)
+    const { driver, partitions } = this.#sources
+    const root = driver.replica.inspection.view()
+    return partitions === undefined ? root : partitionedView(root, partitions)
   }
 
   sessions(): SessionsView {
-    return this.#sources.replica.sessionsView()
+    return this.#sources.driver.replica.inspection.sessionsView()!
   }
 
   watches(): WatchesView {
-    return this.#sources.replica.watchesView()
+    return this.#sources.driver.replica.inspection.watchesView()!
   }
 
   *connections(): Iterable<ListedConnection> {
@@ -199,20 +179,22 @@ export class ServerInspection implements InspectedServer {
   }
 
   resetServerStats(): void {
-    this.#sources.replica.resetStats()
+    this.#sources.driver.replica.inspection.resetStats()
+    this.#sources.member?.terms.proposalSizes.reset()
     this.#sources.partitions?.gateway.traffic.reset()
   }
 
   *metrics(): Iterable<readonly [string, string]> {
-    const { config, port, meters, replica, partitions } = this.#sources
+    const { config, port, meters, driver, member, partitions, isDiskless } = this.#sources
+    const { replica } = driver
     const { ensemble } = config
     yield [
       'quorate_consensus',
       ensemble === undefined ? 'standalone' : (ensemble.consensus ?? 'zab'),
     ]
-    const { clusterId } = replica
+    const clusterId = member && replica.engineStatus()?.clusterId
     if (clusterId !== undefined) yield ['quorate_cluster_id', clusterId]
-    yield* storageLines(config, replica.storeFigures?.() ?? {})
+    yield* storageLines(config, replica)
     if (partitions !== undefined) yield* partitionLines(partitions)
     const { notReady, failureTolerance } = this.health
     yield ['quorate_ready', notReady === undefined ? '1' : '0']
@@ -238,14 +220,15 @@ export class ServerInspection implements InspectedServer {
     yield ['auth_failed_count', String(port.tls?.failedCount ?? 0)]
     for (const [outcome, count] of Object.entries(meters.ensembleAuthCounts))
       yield [`ensemble_auth_${outcome}`, String(count)]
-    yield* memberLines(replica.meters ?? new MemberMeters(monotonicMs))
+    yield* memberLines(member?.terms.meters ?? new MemberMeters(monotonicMs))
     yield ['digest_mismatches_count', String(meters.digestMismatchCount)]
     // ZooKeeper counts commits on a leader only, whereas the replica counts each transaction that it applies.
-    const { commit_count: appliedCount = 0, ...others } = replica.counters()
+    const { commit_count: appliedCount = 0, ...others } = replica.inspection.counters()
     const counters = {
-      ...(replica.transactionCounts ?? standaloneCounts),
+      ...(member?.terms.transactionCounts ?? standaloneCounts),
       applied_txn_count: appliedCount,
       ...others,
+      serving_without_disk: Number(isDiskless),
       ...(partitions && { response_bytes: partitions.gateway.traffic.replyBytes }),
     }
     for (const [name, value] of Object.entries(counters)) yield [name, String(value)]

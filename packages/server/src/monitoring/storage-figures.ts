@@ -2,10 +2,8 @@
 import type { ServerReplica } from '@quorate/replica'
 import type { ServerConfig } from '../config/server-config.ts'
 
-export type Figures = Readonly<Record<string, number>>
-
 /** Empty unless the replica has an open store. */
-export function storeFiguresOf(replica: ServerReplica): Figures {
+function storeFiguresOf(replica: ServerReplica): Readonly<Record<string, number>> {
   const status = replica.storeStatus()
   const cache = status && replica.tree.storage?.counters
   if (status === undefined || cache === undefined) return {}
@@ -27,11 +25,11 @@ export function storeFiguresOf(replica: ServerReplica): Figures {
 
 export function* storageLines(
   { storage }: ServerConfig,
-  figures: Figures,
+  replica: ServerReplica,
 ): Iterable<readonly [string, string]> {
   yield ['quorate_storage', storage?.mode ?? 'memory']
   if (storage?.mode !== 'rocksdb') return
   yield ['quorate_storage_budget_bytes', String(storage.cacheBytes)]
-  for (const [name, value] of Object.entries(figures))
+  for (const [name, value] of Object.entries(storeFiguresOf(replica)))
     yield [`quorate_storage_${name}`, String(Math.round(value))]
 }

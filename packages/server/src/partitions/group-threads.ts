@@ -15,13 +15,13 @@ export interface GroupThreadsOptions extends GroupThreadHost {
 
 export class GroupThreads implements LocalReplicas {
   readonly directories: GroupDirectories
-  readonly #parts: GroupThreadsOptions
+  readonly #options: GroupThreadsOptions
   readonly #loading = new Set<Promise<void>>()
 
-  constructor(parts: GroupThreadsOptions) {
-    const { machine, config } = parts
+  constructor(options: GroupThreadsOptions) {
+    const { machine, config } = options
     const disk = machine.openDisk({ chooseSyncMode: () => 'threaded' })
-    this.#parts = parts
+    this.#options = options
     this.directories = new GroupDirectories(disk, config, machine.directoryTree)
   }
 
@@ -39,9 +39,9 @@ export class GroupThreads implements LocalReplicas {
   }
 
   start(start: ReplicaStart): LocalReplica {
-    const { config, patterns, ensemble, audit } = this.#parts
+    const { config, patterns, ensemble, audit } = this.#options
     const { group, layoutId, firstMembership } = start
-    const thread = new GroupThread(this.#parts, start, {
+    const thread = new GroupThread(this.#options, start, {
       group,
       layoutId,
       patterns,
@@ -65,7 +65,7 @@ export class GroupThreads implements LocalReplicas {
       await this.directories.delete(group)
     } catch (cause) {
       const message = `Cannot delete the replica of group ${group}: ${describeDiskError(cause)}. Fix the disk error and start the server again.`
-      this.#parts.failed(
+      this.#options.failed(
         new ServerError('DATA_DIRECTORY_UNUSABLE', ExitCode.dataDirectory, message, { cause }),
       )
     }

@@ -1,6 +1,5 @@
 /** Checks which directory entries are durable after a start. */
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { dirname, join } from 'node:path'
@@ -9,7 +8,7 @@ import { recover, rethrow } from '@quorate/log'
 import { lockDirectories } from '../../src/storage/data-lock.ts'
 import { syncNames } from '../../src/disk/durable-directory.ts'
 import { NodeDisk } from '../../src/disk/node-disk.ts'
-import { temporaryDirectory } from '../server-fixture.ts'
+import { runScript, temporaryDirectory } from '../server-fixture.ts'
 
 const directory = temporaryDirectory()
 afterEach(() => {
@@ -43,13 +42,9 @@ describe('the directories of a fresh server', () => {
   it('fail at once where no directory can be created', () => {
     const { href } = new URL('../../src/disk/durable-directory.ts', import.meta.url)
     const program = `import { makeDurableDirectory } from '${href}'; makeDurableDirectory('/proc/none/data')`
-    const words = ['--conditions=source', '--input-type=module', '--eval', program]
+
     // A separate process, because an endless synchronous loop cannot be interrupted.
-    const { status, stderr } = spawnSync(process.execPath, words, {
-      encoding: 'utf8',
-      timeout: 10_000,
-      killSignal: 'SIGKILL',
-    })
+    const { status, stderr } = runScript(program)
     assert.equal(status, 1)
     assert.match(stderr, /Error: E[A-Z]+: .*mkdir '\/proc/)
   })

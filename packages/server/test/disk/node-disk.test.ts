@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { type DiskFile, StateSpool } from '@quorate/log'
-import { NodeDisk } from '../../src/disk/node-disk.ts'
+import { NodeDisk, whenDone } from '../../src/disk/node-disk.ts'
 import type { SyncMode } from '../../src/disk/sync-mode.ts'
-import { temporaryDirectory } from '../server-fixture.ts'
+import { runWithFileLimit, temporaryDirectory } from '../server-fixture.ts'
 
 const directory = temporaryDirectory()
 
@@ -16,12 +15,8 @@ function diskOf(mode: SyncMode, onSynced?: (ms: number) => void): NodeDisk {
 }
 
 async function writeAndSync(file: DiskFile, bytes: Uint8Array, position: number): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    file.write(bytes, 0, bytes.length, position, (writeError) => {
-      if (writeError !== undefined) return reject(writeError)
-      return file.sync((error) => (error === undefined ? resolve() : reject(error)))
-    })
-  })
+  await whenDone((done) => file.write(bytes, 0, bytes.length, position, done))
+  await whenDone((done) => file.sync(done))
 }
 
 for (const mode of ['blocking', 'threaded'] as const) {
@@ -48,17 +43,14 @@ for (const mode of ['blocking', 'threaded'] as const) {
 
     it('keeps a file open until its sync is done', async () => {
       const file = disk.openForWrite(join(directory, `${mode}-b`), { truncate: true })
-      await new Promise<void>((resolve, reject) => {
-        file.sync((error) => (error === undefined ? resolve() : reject(error)))
+      await whenDone((done) => {
+        file.sync(done)
         file.close()
       })
       assert.throws(() => file.size(), { code: 'EBADF' })
     })
 
-    const sync = (path: string): Promise<void> =>
-      new Promise((resolve, reject) => {
-        disk.syncNames(path, (error) => (error === undefined ? resolve() : reject(error)))
-      })
+    const sync = (path: string): Promise<void> => whenDone((done) => disk.syncNames(path, done))
 
     it('makes names durable, and hands a failure to its callback', async () => {
       await sync(directory)
@@ -97,10 +89,7 @@ describe('NodeDisk', () => {
   it('opens files when connections have taken all descriptors that the process may have', () => {
     const folder = mkdtempSync(join(directory, 'full-'))
     const program = join(import.meta.dirname, 'exhausted-descriptors.ts')
-    const command = 'ulimit -n 96; exec "$0" --conditions=source "$@"'
-    const options = { encoding: 'utf8', timeout: 20_000 } as const
-    const { stderr } = spawnSync('sh', ['-c', command, process.execPath, program, folder], options)
-    assert.equal(stderr, '')
+    runWithFileLimit(96, program, folder)
     assert.equal(disk.list(folder).length, 41)
   })
 })

@@ -13,32 +13,19 @@ export class HeldDisk {
   }
 
   #hold(disk: Disk): Disk {
-    const openForWrite: Disk['openForWrite'] = (path, options) =>
-      this.#holdSyncs(disk.openForWrite(path, options))
-    return {
-      openForRead: (path) => disk.openForRead(path),
-      openForWrite,
-      list: (directory) => disk.list(directory),
-      makeDirectory: (path) => disk.makeDirectory(path),
-      rename: (from, to) => disk.rename(from, to),
-      remove: (path) => disk.remove(path),
-      syncNames: (path, done) => disk.syncNames(path, done),
-    }
+    const openForWrite = disk.openForWrite.bind(disk)
+    disk.openForWrite = (path, options) => this.#holdSyncs(openForWrite(path, options))
+    return disk
   }
 
   #holdSyncs(file: DiskFile): DiskFile {
-    return {
-      size: () => file.size(),
-      read: (...span) => file.read(...span),
-      write: (...span) => file.write(...span),
-      sync: (done) => {
-        if (!this.#isHolding) return file.sync(done)
-        this.#held.push(done)
-        this.#wake()
-      },
-      truncate: (size) => file.truncate(size),
-      close: () => file.close(),
+    const sync = file.sync.bind(file)
+    file.sync = (done) => {
+      if (!this.#isHolding) return sync(done)
+      this.#held.push(done)
+      this.#wake()
     }
+    return file
   }
 
   /** Resolves when a sync waits. */

@@ -6,12 +6,11 @@ import { type Member, parseServerLine } from '@quorate/consensus'
 import { ClientPort } from '../../src/network/client-port/client-port.ts'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { OwnPorts } from '../../src/ensemble/own-ports.ts'
-import { PeerPort } from '../../src/network/peer-ports/peer-port.ts'
-import { PeerSockets } from '../../src/network/peer-ports/peer-sockets.ts'
 import { clientPortOptionsOf } from '../../src/lifecycle/server-options.ts'
 import { silentHandler } from '../network/client-port/silent-handler.ts'
 import { freePorts } from '../../../../harness/ports.ts'
 import { until } from '../../../../harness/wait.ts'
+import { testPeerPort } from '../network/peer-ports/test-peer-port.ts'
 
 const opened: OwnPorts[] = []
 const occupants: Server[] = []
@@ -26,20 +25,6 @@ function memberAt(quorum: number, election: number, client: number): Member {
 
 /** Opens the ports of a member, and exposes the outcome of their next move. */
 async function open(own: Member, { bindAttemptsMax }: { readonly bindAttemptsMax: number }) {
-  const peerPort = (name: 'election' | 'quorum' | 'observer master'): PeerPort =>
-    new PeerPort({
-      name,
-      listensOnAllIps: false,
-      bindAttemptsMax,
-      lateBindIntervalMs: 5,
-      ownNameIntervalMs: 10_000,
-      sockets: new PeerSockets({ keepAliveDelayMs: 10_000 }),
-      enter: (event) => event(),
-      accepted: () => ({ received() {}, drained() {}, closed() {} }),
-      acceptFailed() {},
-      addressUnavailable() {},
-      addressOpened() {},
-    })
   const { config } = resolveConfig({ file: undefined })
   const client = new ClientPort(
     { ...clientPortOptionsOf(config), address: '127.0.0.1', port: own.clientAddress!.port },
@@ -48,9 +33,9 @@ async function open(own: Member, { bindAttemptsMax }: { readonly bindAttemptsMax
   const moved = Promise.withResolvers<number>()
   const moveFailed = Promise.withResolvers<Error>()
   const ports = new OwnPorts({
-    election: peerPort('election'),
-    quorum: peerPort('quorum'),
-    observerMaster: peerPort('observer master'),
+    election: testPeerPort({ name: 'election', bindAttemptsMax }),
+    quorum: testPeerPort({ name: 'quorum', bindAttemptsMax }),
+    observerMaster: testPeerPort({ name: 'observer master' }),
     observerMasterPort: 0,
     client,
     moved: ({ port }) => moved.resolve(port),

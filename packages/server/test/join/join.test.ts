@@ -9,24 +9,17 @@ import { JoinedServers, type Keys, membersOf } from './joined-servers.ts'
 import { until } from '../../../../harness/wait.ts'
 
 const bootstrap = { 'quorate.bootstrap': true }
+const autopilot = { 'quorate.autopilot': true, 'quorate.autopilot.stableAfterMs': 0 }
 
 async function withClient<T>(address: string, use: (client: ZooKeeper) => Promise<T>): Promise<T> {
-  const client = new ZooKeeper(address, { deadlineMs: 60_000 })
-  try {
-    return await use(client)
-  } finally {
-    await client.close()
-  }
+  await using client = new ZooKeeper(address, { deadlineMs: 60_000 })
+  return await use(client)
 }
 
 describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
   for (const engine of consensusNames) {
     test(`${engine}: three servers with one configuration form a cluster that survives a lost disk and a restart`, async (t) => {
-      const servers = await JoinedServers.create(t, {
-        'quorate.consensus': engine,
-        'quorate.autopilot': true,
-        'quorate.autopilot.stableAfterMs': 0,
-      })
+      const servers = await JoinedServers.create(t, { ...autopilot, 'quorate.consensus': engine })
       const slots = [0, 1, 2]
       const keys = { ...bootstrap, 'quorate.join': slots.map((i) => servers.address(i)).join(',') }
       const startAll = () => Promise.all(slots.map((slot) => servers.start(slot, keys)))
@@ -62,11 +55,7 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
     })
 
     test(`${engine}: a member finds the cluster after the only voter that it knew has left`, async (t) => {
-      const servers = await JoinedServers.create(t, {
-        'quorate.consensus': engine,
-        'quorate.autopilot': true,
-        'quorate.autopilot.stableAfterMs': 0,
-      })
+      const servers = await JoinedServers.create(t, { ...autopilot, 'quorate.consensus': engine })
       const through = (slot: number) => ({ 'quorate.join': servers.address(slot) })
       const founder = await servers.start(0, bootstrap)
       const absent = await servers.start(1, through(0))

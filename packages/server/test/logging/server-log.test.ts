@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { it } from 'node:test'
+import { runScript, runWithFileLimit } from '../server-fixture.ts'
 
 /** A process that writes to its log before, while and after it finds that this can't be written. */
 const program = `
@@ -18,11 +18,7 @@ const program = `
 it('a process keeps running, and can exit, while the disk of its log is full', (context) => {
   const full = openSync('/dev/full', 'w')
   context.after(() => closeSync(full))
-  const { status, stderr } = spawnSync(
-    process.execPath,
-    ['--conditions=source', '--input-type=module', '-e', program],
-    { encoding: 'utf8', timeout: 20_000, killSignal: 'SIGKILL', stdio: ['ignore', full, 'pipe'] },
-  )
+  const { status, stderr } = runScript(program, { stdio: ['ignore', full, 'pipe'] })
   assert.equal(stderr, 'goes on')
   assert.equal(status, 0)
 })
@@ -41,10 +37,7 @@ const crowded = `
   await log.flush()`
 
 it('the log opens even if clients have taken all descriptors right after the start', () => {
-  const command = 'ulimit -n 96; exec "$0" --conditions=source --input-type=module -e "$1"'
-  const options = { encoding: 'utf8', timeout: 20_000 } as const
-  const { stdout, stderr } = spawnSync('sh', ['-c', command, process.execPath, crowded], options)
-  assert.equal(stderr, '')
+  const stdout = runWithFileLimit(96, '--input-type=module', '--eval', crowded)
   assert.match(stdout, /"code":"SERVER_SERVING"/)
 })
 
@@ -58,9 +51,7 @@ const host = `
   mock.timers.tick(1_000)`
 
 it('the log of an embedded server opens by itself', () => {
-  const args = ['--conditions=source', '--input-type=module', '-e', host]
-  const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 })
-  assert.match(stdout, /"code":"LOG_WRITE_FAILED"/)
+  assert.match(runScript(host).stdout, /"code":"LOG_WRITE_FAILED"/)
 })
 
 it('a warning about logins is written without waiting for the log to be opened', () => {
@@ -68,7 +59,5 @@ it('a warning about logins is written without waiting for the log to be opened',
   const script = `
     import { ServerLog } from ${JSON.stringify(import.meta.resolve('../../src/logging/server-log.ts'))}
     new ServerLog('info').write({ level: 'warn', code: 'CONFIG_AUTH_UNUSABLE', message: 'line 2' })`
-  const args = ['--conditions=source', '--input-type=module', '-e', script]
-  const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 })
-  assert.match(stdout, /"code":"CONFIG_AUTH_UNUSABLE"/)
+  assert.match(runScript(script).stdout, /"code":"CONFIG_AUTH_UNUSABLE"/)
 })

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { deflateSync } from 'node:zlib'
 import { adler32 } from '@quorate/protocol'
 import { vectorAdler32 } from '../../src/platform/vector-adler32.ts'
+import { runScript } from '../server-fixture.ts'
 
 const vector = vectorAdler32()
 
@@ -28,7 +28,6 @@ test('a process without WebAssembly has the same checksums', () => {
     import { vectorAdler32 } from '${import.meta.resolve('../../src/platform/vector-adler32.ts')}'
     delete globalThis.WebAssembly
     console.log(String(vectorAdler32()(1, Buffer.alloc(500, 7), 0, 500)))`
-  const words = ['--conditions=source', '--input-type=module', '--eval', program]
-  const said = execFileSync(process.execPath, words, { encoding: 'utf8' })
-  assert.equal(Number(said), vector(1, Buffer.alloc(500, 7), 0, 500))
+
+  assert.equal(Number(runScript(program).stdout), vector(1, Buffer.alloc(500, 7), 0, 500))
 })

@@ -19,8 +19,8 @@ import { readLogMarker } from '../../src/storage/log-marker.ts'
 import { missingDataWarnings } from '../../src/storage/missing-data.ts'
 import { TestEnsemble } from '../ensemble/test-ensemble.ts'
 import { LineLog } from '../line-log.ts'
-import { temporaryDirectory } from '../server-fixture.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
+import { temporaryDirectory } from '../server-fixture.ts'
 
 const root = temporaryDirectory()
 

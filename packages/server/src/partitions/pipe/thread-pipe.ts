@@ -25,30 +25,30 @@ export interface ThreadPipeOptions<In> {
 }
 
 export class ThreadPipe<In extends object, Out extends object> {
-  readonly #parts: ThreadPipeOptions<In>
+  readonly #options: ThreadPipeOptions<In>
   readonly #linkById = new Map<number, ThreadLink>()
   readonly #batch = new Uint8Array(batchBytesMax)
   readonly #view = new DataView(this.#batch.buffer)
   #length = 0
   #isFlushDue = false
 
-  constructor(parts: ThreadPipeOptions<In>) {
-    this.#parts = parts
-    parts.port.on('message', (message) => {
+  constructor(options: ThreadPipeOptions<In>) {
+    this.#options = options
+    options.port.on('message', (message) => {
       if (message instanceof Uint8Array) this.#deliver(message)
-      else parts.received(message)
+      else options.received(message)
     })
   }
 
   send(message: Out): void {
     this.#flush()
-    this.#parts.port.postMessage(message)
+    this.#options.port.postMessage(message)
   }
 
   /** Creates this end of a link. The other end is created with the same ID, before the first bytes are sent to it. */
   open(id: number): ThreadLink {
     const wire: LinkWire = {
-      enter: this.#parts.enter,
+      enter: this.#options.enter,
       sendData: (bytes, start, end) => this.#appendData(id, bytes, start, end),
       sendTaken: (count) => this.#append(id, Operation.taken, count),
       sendClosed: () => this.#append(id, Operation.closed, 0),
@@ -95,7 +95,7 @@ export class ThreadPipe<In extends object, Out extends object> {
     if (this.#length === 0) return
     const batch = this.#batch.slice(0, this.#length)
     this.#length = 0
-    this.#parts.port.postMessage(batch, batch.length < transferBytesMin ? [] : [batch.buffer])
+    this.#options.port.postMessage(batch, batch.length < transferBytesMin ? [] : [batch.buffer])
   }
 
   #deliver(batch: Uint8Array): void {

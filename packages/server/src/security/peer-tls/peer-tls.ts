@@ -20,6 +20,7 @@ import { HostAliases } from './host-aliases.ts'
 import type { Memberships } from './member-identities.ts'
 import { type IncomingPeer, PeerVerifier } from './peer-verifier.ts'
 import type { PeerSocketLink } from '../../network/peer-ports/peer-socket-link.ts'
+import { plainAddress } from '../../network/addresses.ts'
 
 export interface PeerTlsOptions {
   readonly config: PeerTlsConfig
@@ -89,8 +90,7 @@ export class PeerTls implements ConnectionUpgrade {
     const expire = (): void =>
       this.#refuse(handshake, `it did not finish the handshake within ${handshakeTimeoutMs} ms`)
     const handshake: Handshake = {
-      // A dual-stack port reports an IPv4 peer in IPv6 notation.
-      address: socket.remoteAddress?.replace(/^::ffff:(?=.*\.)/, '') ?? 'an unknown address',
+      address: plainAddress(socket.remoteAddress ?? 'an unknown address'),
       admission,
       // Input that arrived while this server was stalled is read first.
       deadline: setTimeout(() => setImmediate(expire), handshakeTimeoutMs),

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
@@ -10,10 +9,10 @@ import {
   type ClientPortHandler,
   type ClientPortOptions,
 } from '../../../src/network/client-port/client-port.ts'
-import type { ConnectionThrottleOptions } from '../../../src/network/client-port/connection-throttle.ts'
 import type { SocketLink } from '../../../src/network/client-port/socket-link.ts'
-import { exposeMocks } from '../../server-fixture.ts'
+import { exposeMocks, runWithFileLimit, standaloneConfig } from '../../server-fixture.ts'
 import { until } from '../../../../../harness/wait.ts'
+import { clientPortOptionsOf } from '../../../src/lifecycle/server-options.ts'
 
 /** Replaces the replica, and records what each link delivers. */
 class Recorder implements ClientPortHandler<Recording> {
@@ -71,17 +70,6 @@ interface Recording {
   hasDrained: boolean
 }
 
-const unlimited: ConnectionThrottleOptions = {
-  tokens: 0,
-  fillTimeMs: 1,
-  fillCount: 1,
-  freezeTimeMs: -1,
-  dropIncrease: 0,
-  dropDecrease: 0,
-  decreaseRatio: 0,
-  weights: undefined,
-}
-
 const openPorts: ClientPort<Recording>[] = []
 const openSockets: Socket[] = []
 
@@ -105,18 +93,7 @@ async function anyAddress(): Promise<string> {
 async function open(options: Partial<ClientPortOptions> = {}) {
   const recorder = new Recorder()
   const port = new ClientPort<Recording>(
-    {
-      address: '127.0.0.1',
-      port: 0,
-      backlog: -1,
-      maxByAddress: 0,
-      maxTotal: 0,
-      throttle: unlimited,
-      keepsAlive: false,
-      sessionlessTimeoutMs: 10_000,
-      juteMaxBuffer: 1_048_575,
-      ...options,
-    },
+    { ...clientPortOptionsOf(standaloneConfig('/data')), ...options },
     recorder,
   )
   openPorts.push(port)
@@ -349,10 +326,7 @@ describe('ClientPort', () => {
 
   it('leaves descriptors for other servers when clients open as many connections as they can', () => {
     const program = join(import.meta.dirname, 'exhausted-port.ts')
-    const command = 'ulimit -n 128; exec "$0" --conditions=source "$1"'
-    const options = { encoding: 'utf8', timeout: 20_000 } as const
-    const { stdout, stderr } = spawnSync('sh', ['-c', command, process.execPath, program], options)
-    assert.equal(stderr, '')
+    const stdout = runWithFileLimit(128, program)
     assert.ok(Number(stdout) >= 12, stdout)
   })
 

@@ -14,6 +14,7 @@ import type { HostPort, PeerLinkListener } from '@quorate/consensus'
 import { PeerDial } from '../../../src/network/peer-ports/peer-dial.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import { freePort } from '../../../../../harness/ports.ts'
+import { idleListener } from './test-peer-port.ts'
 
 const servers: Server[] = []
 /** Of each connection that a server of this test has taken. */
@@ -117,7 +118,7 @@ describe('PeerDial', () => {
         sockets,
         enter,
       }
-      const outcome = { opened: () => ({ received() {}, drained() {}, closed() {} }), failed() {} }
+      const outcome = { opened: () => idleListener, failed() {} }
       assert.ok(new PeerDial(parts, outcome))
     })
     assert.ok(timeoutMs !== undefined && timeoutMs >= 1_000)
@@ -168,17 +169,11 @@ describe('PeerDial', () => {
   it('reports nothing after it was cancelled', async () => {
     const listening = await listen('hello')
     const events: string[] = []
-    const parts = {
-      addresses: [listening],
-      connect,
-      timeoutMs: 5_000,
-      sockets,
-      enter: (event: () => void) => event(),
-    }
+    const parts = { addresses: [listening], connect, timeoutMs: 5_000, sockets, enter }
     const dialling = new PeerDial(parts, {
       opened() {
         events.push('opened')
-        return { received() {}, drained() {}, closed() {} }
+        return idleListener
       },
       failed: (reason) => events.push(reason),
     })

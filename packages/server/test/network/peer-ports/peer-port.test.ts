@@ -9,6 +9,7 @@ import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import type { ServerError } from '../../../src/lifecycle/server-error.ts'
 import { exposeMocks } from '../../server-fixture.ts'
 import { freePort } from '../../../../../harness/ports.ts'
+import { idleListener, testPeerPort } from './test-peer-port.ts'
 
 const sockets = new PeerSockets({ keepAliveDelayMs: 10_000 })
 const ports: PeerPort[] = []
@@ -17,32 +18,19 @@ afterEach(async () => {
   await sockets.closeAll()
 })
 
-interface Listening {
-  readonly port: PeerPort
-  readonly acceptedCount: () => number
-  readonly unavailable: Promise<ServerError>
-  /** The address that was opened late. */
-  readonly opened: Promise<string>
-}
-
-function peerPort(listensOnAllIps = false, over = sockets, bindAttemptsMax = 1): Listening {
+function peerPort(listensOnAllIps = false, over = sockets, bindAttemptsMax = 1) {
   let acceptedCount = 0
   const unavailable = Promise.withResolvers<ServerError>()
   const opened = Promise.withResolvers<string>()
-  const port = new PeerPort({
-    name: 'election',
+  const port = testPeerPort({
     listensOnAllIps,
     bindAttemptsMax,
-    lateBindIntervalMs: 5,
-    ownNameIntervalMs: 5,
     sockets: over,
-    enter: (event) => event(),
     accepted: (link) => {
       acceptedCount++
       link.close()
-      return { received() {}, drained() {}, closed() {} }
+      return idleListener
     },
-    acceptFailed() {},
     addressUnavailable: unavailable.resolve,
     addressOpened: opened.resolve,
   })

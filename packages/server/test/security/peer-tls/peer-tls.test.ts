@@ -10,13 +10,13 @@ import type { NameService } from '@quorate/client/internal'
 import { parseMembership, type PeerLink } from '@quorate/consensus'
 import type { TlsConfig } from '../../../src/config/security/tls-config.ts'
 import { PeerDial } from '../../../src/network/peer-ports/peer-dial.ts'
-import { PeerPort } from '../../../src/network/peer-ports/peer-port.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import { DevelopmentCa, type IssuedCertificate } from '../../../src/security/development-ca.ts'
 import { CertificateHosts } from '../../../src/security/peer-tls/certificate-hosts.ts'
 import { handshakesMax, PeerTls } from '../../../src/security/peer-tls/peer-tls.ts'
 import { LineLog } from '../../line-log.ts'
 import { freePort } from '../../../../../harness/ports.ts'
+import { idleListener, testPeerPort } from '../../network/peer-ports/test-peer-port.ts'
 
 const host = '127.0.0.1'
 const ca = await DevelopmentCa.create()
@@ -77,14 +77,9 @@ async function server(setup: Setup = {}) {
   const admitted = Promise.withResolvers<PeerLink>()
   const ended = Promise.withResolvers<string>()
   let text = ''
-  const listener = new PeerPort({
+  const listener = testPeerPort({
     name: 'quorum',
-    listensOnAllIps: false,
-    bindAttemptsMax: 1,
-    lateBindIntervalMs: 60_000,
-    ownNameIntervalMs: 60_000,
     sockets,
-    enter,
     accepted(link) {
       admitted.resolve(link)
       return {
@@ -96,7 +91,6 @@ async function server(setup: Setup = {}) {
     },
     acceptFailed: assert.fail,
     addressUnavailable: assert.fail,
-    addressOpened() {},
   })
   const port = await freePort()
   await listener.listen([{ host, port }])
@@ -313,7 +307,7 @@ describe('a dial with TLS', () => {
       const { promise, resolve } = Promise.withResolvers<string>()
       const opened = () => {
         resolve('opened')
-        return { received() {}, drained() {}, closed() {} }
+        return idleListener
       }
       const parts = { addresses: [{ host, port }], connect, timeoutMs: 60_000, sockets, enter }
       const dial = new PeerDial(parts, { opened, failed: resolve })
