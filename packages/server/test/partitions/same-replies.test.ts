@@ -143,14 +143,14 @@ async function transcript(server: RunningServer, requests: readonly Request[]): 
   return [...replies, ...events.toSorted()]
 }
 
+async function start(lines: string): Promise<RunningServer> {
+  const config = standaloneConfig(temporaryDirectory(), `forceSync=no\n${lines}`)
+  return await startServer({ config, log: new LineLog(), machine: { ...thisMachine } })
+}
+
 describe('a partitioned server', { timeout: 120_000 }, () => {
   let plain: RunningServer
   let partitioned: RunningServer
-
-  async function start(lines: string): Promise<RunningServer> {
-    const config = standaloneConfig(temporaryDirectory(), `forceSync=no\n${lines}`)
-    return await startServer({ config, log: new LineLog(), machine: { ...thisMachine } })
-  }
 
   before(async () => {
     plain = await start('')

@@ -82,7 +82,7 @@ describe('the engine of a data directory', () => {
     })
   })
 
-  it('is refused when a voter has lost the volume of its transaction log', (t) => {
+  it('is refused when a voter has lost the volume of its transaction log', () => {
     const root = temporaryDirectory()
     const config = { ...member('raft'), dataDir: `${root}/data`, dataLogDir: `${root}/log` }
     mkdirSync(`${config.dataDir}/version-2`, { recursive: true })

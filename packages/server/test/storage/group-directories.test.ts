@@ -5,7 +5,7 @@ import { NodeDisk } from '../../src/disk/node-disk.ts'
 import { GroupDirectories, realDirectoryTree } from '../../src/storage/group-directories.ts'
 import { temporaryDirectory } from '../server-fixture.ts'
 
-it('an interrupted deletion hides the group, and the next start finishes it', async (t) => {
+it('an interrupted deletion hides the group, and the next start finishes it', async () => {
   const root = temporaryDirectory()
   const places = { dataDir: `${root}/data`, dataLogDir: `${root}/log` }
   for (const group of [2, 10, 11])

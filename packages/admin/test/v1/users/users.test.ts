@@ -9,7 +9,7 @@ import { administratorLogin, startAdminServer } from '../../admin-fixture.ts'
 import { alice, text, TreeClient } from '../tree/tree-client.ts'
 import { temporaryDirectory } from '../../../../server/test/server-fixture.ts'
 
-it('applies enforce.auth, ip ACLs, quotas and the audit log', async (t) => {
+it('applies enforce.auth, ip ACLs, quotas and the audit log', async () => {
   const directory = temporaryDirectory()
   const auditFile = join(directory, 'audit.log')
   {
