@@ -5,6 +5,7 @@
  * 1. It writes at most once per event-loop iteration.
  * 2. When it ends, its lanes are closed before its barriers and calls fail.
  */
+import { assertInvariant } from '@quorate/protocol'
 import type { CallName, Outcome } from '../model/commands.ts'
 import type { StatZxid } from '../model/records.ts'
 import type { Environment } from '../ports/environment.ts'
@@ -102,6 +103,7 @@ export class Channel implements LinkListener, LaneCarrier {
   }
 
   ready(): void {
+    assertInvariant(!this.isReady && !this.#isEnded, 'a channel becomes ready once, before it ends')
     this.isReady = true
     this.#flush()
   }
@@ -124,12 +126,14 @@ export class Channel implements LinkListener, LaneCarrier {
     this.#search.close()
     this.#ended()
     for (const lane of this.#lanesById.values()) lane.ended('unavailable')
+    assertInvariant(!this.hasLanes, "a channel's lanes are closed before its barriers fail")
     for (const waiting of this.#barriersById.values()) for (const done of waiting) done(false)
     const outcome = refused('unavailable', `Group ${this.#plan.group} is unavailable: ${reason}`)
     for (const done of this.#callsById.values()) done(outcome)
   }
 
   #nextId(): number {
+    assertInvariant(!this.#isEnded, 'a channel that has ended is given no work')
     do this.#lastId = (this.#lastId % idMax) + 1
     while (this.#lanesById.has(this.#lastId))
     return this.#lastId

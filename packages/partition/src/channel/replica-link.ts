@@ -12,7 +12,7 @@ import type {
   PeerLink,
   PeerLinkListener,
 } from '@quorate/consensus'
-import { JuteError } from '@quorate/protocol'
+import { assertInvariant, JuteError } from '@quorate/protocol'
 import type { GroupId } from '../model/records.ts'
 import type { Environment } from '../ports/environment.ts'
 import { malformed } from './call-codec.ts'
@@ -73,8 +73,8 @@ export class ReplicaLink implements PeerLinkListener {
     })
   }
 
-  /** Call it only after `ready`. */
   flush(writer: MessageWriter): void {
+    assertInvariant(this.#isReady, 'messages are sent only after the replica has accepted the link')
     writer.flush(this.#link!)
     if (this.#link!.queuedBytes > queuedBytesMax)
       this.#fail(`more than ${queuedBytesMax} bytes are waiting to be sent`)

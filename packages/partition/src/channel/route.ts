@@ -6,6 +6,7 @@
  *    barriers and the position cover it.
  * 3. A channel becomes current only when its replica has applied everything that an earlier barrier or call has shown.
  */
+import { assertInvariant } from '@quorate/protocol'
 import type { CallName, Outcome } from '../model/commands.ts'
 import type { StatZxid } from '../model/records.ts'
 import type { Lane, LaneClient, LaneListener } from '../ports/groups.ts'
@@ -96,6 +97,7 @@ export class Route {
       if (!isReached) return
       if (this.#current !== replaced || this.#callCount !== callCount)
         return successor.ended('It came too early')
+      assertInvariant(successor.isReady, 'a channel becomes current only when it has caught up')
       this.#others.delete(successor)
       this.#others.add(replaced)
       this.#current = successor

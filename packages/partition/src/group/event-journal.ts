@@ -4,7 +4,7 @@
  * 1. A stay holds either all events of its unit from the activation until now or until its release, or none.
  * 2. Stays are forgotten after a fixed time. Above a fixed total size, the largest one loses its events.
  */
-import type { Acl, EventType, Zxid } from '@quorate/protocol'
+import { type Acl, assertInvariant, type EventType, type Zxid } from '@quorate/protocol'
 import type { Watcher } from '@quorate/tree'
 import type { GroupId, StatZxid } from '../model/records.ts'
 import type { Arrival } from '../ports/groups.ts'
@@ -55,6 +55,7 @@ export class EventJournal implements Watcher {
   }
 
   arrived(arrival: Arrival, nowMs: number): void {
+    assertInvariant(!this.#currentByUnit.has(arrival.unit), 'a unit leaves before it arrives again')
     const stay = { arrival, arrivedAtMs: nowMs, events: [], bytes: 0 }
     this.#stays.push(stay)
     this.#currentByUnit.set(arrival.unit, stay)
@@ -74,6 +75,7 @@ export class EventJournal implements Watcher {
     const isKept = (stay: Stay): boolean => nowMs - stay.arrivedAtMs < this.#limits.keptMs
     for (const stay of this.#stays) if (!isKept(stay)) this.#discardEvents(stay)
     this.#stays = this.#stays.filter(isKept)
+    assertInvariant(this.#stays.length > 0 || this.#bytes === 0, 'an empty journal has no size')
   }
 
   notify(

@@ -4,7 +4,7 @@
  * 1. A lane is dropped as soon as the replica applies a newer generation of its session. So its gateway never sees the transactions of the
  *    session's next connection, which a learner could mistake for the results of this lane's writes.
  */
-import { formatSessionId, type SessionId } from '@quorate/protocol'
+import { assertInvariant, formatSessionId, type SessionId } from '@quorate/protocol'
 import type { GroupService, ServerReplica } from '@quorate/replica'
 import type { LaneClient, LaneSession } from '../ports/groups.ts'
 import { attachmentKey, type Key, sessionKey, stored } from '../rules/control-keys.ts'
@@ -77,7 +77,8 @@ export class LaneTable implements LaneHost {
 
   laneEnded(lane: ServedLane): void {
     const key = this.#keysByLane.get(lane)
-    this.#keysByLane.delete(lane)
+    const wasOpen = this.#keysByLane.delete(lane)
+    assertInvariant(wasOpen, 'a lane ends once', lane.id)
     if (key !== undefined) {
       const others = this.#lanesByKey.get(key)!.filter((each) => each !== lane)
       if (others.length === 0) this.#lanesByKey.delete(key)

@@ -6,7 +6,7 @@
  * 3. A congested channel refuses long output, which drops its lane. So a burst of large replies does not close the other lanes.
  */
 import type { PeerLink, PeerLinkListener } from '@quorate/consensus'
-import { JuteError } from '@quorate/protocol'
+import { assertInvariant, JuteError } from '@quorate/protocol'
 import { encodeOutcome, malformed, refused } from '../channel/call-codec.ts'
 import { MessageReader, MessageWriter } from '../channel/message-stream.ts'
 import { channelVersion, type Message } from '../channel/messages.ts'
@@ -140,7 +140,7 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
       this.send({ type: 'position', id: 0, position: this.#sentPosition })
     else if (message.type === 'call')
       this.#calls.take(message.id, message.bytes.subarray(message.start, message.end))
-    else if (state === 'ready') this.#serve(message, this.#host.term!)
+    else if (state === 'ready') this.#serve(message)
     else throw malformed(`a ${message.type} message came on a direct channel`)
   }
 
@@ -169,7 +169,9 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
     }
   }
 
-  #serve(message: Message, term: GroupTerm): void {
+  #serve(message: Message): void {
+    const { term } = this.#host
+    assertInvariant(term !== undefined, 'the end of a term closes its channels')
     const { id } = message
     const lane = this.#lanesById.get(id)
     switch (message.type) {

@@ -5,7 +5,7 @@
  * 2. After a `LaneError`, every request except a ping is refused until the gateway resets the lane.
  * 3. Output counts as unread from one window on, until the gateway sends a receipt. The replica's limits for slow clients do the rest.
  */
-import { ErrorCode, type JuteReader, OpCode } from '@quorate/protocol'
+import { assertInvariant, ErrorCode, type JuteReader, OpCode } from '@quorate/protocol'
 import type {
   ClientConnection,
   ClientLink,
@@ -209,6 +209,10 @@ export class ServedLane implements ClientLink, LanePort {
       else this.#host.replica.received(this.connection!, entry, 0, entry.length)
     }
     waiting.splice(0, count)
+    assertInvariant(
+      this.isEnded || waiting.length > 0 || this.#waitingBytes === 0,
+      'all waiting input takes effect',
+    )
   }
 }
 

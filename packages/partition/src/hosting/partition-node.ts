@@ -7,6 +7,7 @@
  */
 import type { Dialling, DialListener, PeerLink, PeerLinkListener, Role } from '@quorate/consensus'
 import { rootHealthOf } from '@quorate/consensus/internal'
+import { assertInvariant } from '@quorate/protocol'
 import type { ServerDriver, ServerReplica, ServerReplicaParts } from '@quorate/replica'
 import type { Tree } from '@quorate/tree'
 import { partitionAdmin } from '../admin/partition-admin.ts'
@@ -282,6 +283,10 @@ export class PartitionNode {
 
   #review(): void {
     if (!this.#isRunning || this.#role === undefined) return
+    assertInvariant(
+      this.#role === 'leading' || this.#controller === undefined,
+      'the controller runs only while the root replica leads',
+    )
     this.placement.refresh()
     const problem = this.#problem()
     if (problem !== undefined) {

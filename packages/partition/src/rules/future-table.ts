@@ -1,5 +1,5 @@
 /** The control table as it will be after the leader's proposals in flight. It lasts for one term. */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { type Key, stored } from './control-keys.ts'
 
@@ -38,6 +38,7 @@ export class FutureTable {
   }
 
   proposed(zxid: Zxid, changes: ReadonlyMap<string, unknown>): void {
+    assertInvariant(zxid > this.#tree.lastZxid, 'a proposal follows the applied state', zxid)
     for (const [key, value] of changes) {
       this.#proposedByKey.delete(key)
       this.#proposedByKey.set(key, { zxid, value })

@@ -1,4 +1,5 @@
 /** A leader's pause of all changes, for a consistent backup. It is held in memory, so it ends with the term. */
+import { assertInvariant } from '@quorate/protocol'
 import type { StatZxid } from '../model/records.ts'
 
 export interface Pause {
@@ -30,6 +31,7 @@ export class WritePause {
   }
 
   begin(id: string, { pausedAt, durationMs }: { pausedAt: StatZxid; durationMs: number }): void {
+    assertInvariant(this.current === undefined, 'a group has one pause at a time', id)
     const pause = { id, pausedAt, untilMs: this.#clock.nowMs + durationMs, isResumed: false }
     this.#pauses = [...this.#pauses, pause].slice(-pausesKept)
   }

@@ -1,4 +1,5 @@
 /** Runs the recorded moves. Each kind of move has its own limit, so that no kind can keep another waiting. */
+import { assertInvariant } from '@quorate/protocol'
 import { type Move, rootGroup } from '../../model/records.ts'
 import type { ControlParts } from '../control-parts.ts'
 import { Mover } from './mover.ts'
@@ -50,6 +51,7 @@ export class MoveQueue {
   }
 
   async #run(unit: string, kind: Kind): Promise<void> {
+    assertInvariant(!this.#taken.has(unit), 'a unit has one mover at a time', unit)
     this.#taken.add(unit)
     this.#runningCountByKind[kind]++
     const mover = new Mover(this.#parts, unit)

@@ -6,7 +6,7 @@
  * 3. It commits only if source and target have the same digest, and every owner of an ephemeral is open and attached to the target.
  * 4. It freezes the source only while the target is at least as durable.
  */
-import { formatSessionId } from '@quorate/protocol'
+import { assertInvariant, formatSessionId } from '@quorate/protocol'
 import { moveObstacle } from '../../health/ensemble-health.ts'
 import type { Attempt, CallName, Calls, SessionKey } from '../../model/commands.ts'
 import { type GroupId, type Move, rootGroup } from '../../model/records.ts'
@@ -137,6 +137,8 @@ export class Mover {
   /** From the freeze to the commit. */
   async #switchOver({ from, to }: Move, own: Attempt, stream: PageStream): Promise<void> {
     const { environment, observer } = this.#parts
+    assertInvariant(stream.attempt === own.attempt, 'a mover copies only in its own attempt')
+    assertInvariant(this.#frozenAtMs === undefined, 'an attempt freezes its unit once')
     this.#frozenAtMs = environment.clock.nowMs
     const { frozenAt } = await this.#step('freeze', from, 'freeze', own, whileFrozen)
     observer?.('drain', own.unit)

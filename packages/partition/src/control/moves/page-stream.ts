@@ -1,5 +1,5 @@
 /** Carries the pages of one export to the target of a move, with a few imports in flight. */
-import type { Zxid } from '@quorate/protocol'
+import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { Attempt, Calls } from '../../model/commands.ts'
 import type { Move, StatZxid } from '../../model/records.ts'
 import type { Persistence } from '../caller.ts'
@@ -34,6 +34,7 @@ export class PageStream {
 
   /** The target has kept the copy for this attempt. */
   continueIn(attempt: Attempt): void {
+    assertInvariant(this.#imports.length === 0, 'an attempt inherits no imports in flight')
     this.#current = attempt
     this.pageCount = 0
   }

@@ -8,6 +8,7 @@
  * 2. A repeated command changes nothing, even if it arrives after later steps of the same attempt.
  * 3. Only `release` ends the service of a copy, and only `activate` begins it. The controller sends both after the commit.
  */
+import { assertInvariant } from '@quorate/protocol'
 import type { CopyCommands } from '../../model/commands.ts'
 import { type CopyRecord, isServed, rootGroup } from '../../model/records.ts'
 import { unitSize } from '../../transfer/unit-size.ts'
@@ -24,7 +25,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
     const copy = copyIn(draft, unit)
     if (copy === undefined) {
       if (attempt <= (draft.get(attemptFloorKey) ?? 0)) return staleAttempt(args)
-      draft.set(copyKey(unit), { state: 'staged', attempt, pageCount: 0 })
+      setCopy(draft, unit, { state: 'staged', attempt, pageCount: 0 })
       return { isStaged: true }
     }
     if (copy.attempt > attempt || isServed(copy.state)) return staleAttempt(args)
@@ -33,8 +34,8 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
       if (copy.pageCount !== undefined) return { isStaged: true }
     }
     const isStaged = purgeSlice(draft, unit)
-    if (isStaged) draft.set(copyKey(unit), { state: 'staged', attempt, pageCount: 0 })
-    else if (copy.attempt < attempt) draft.set(copyKey(unit), { state: 'staged', attempt })
+    if (isStaged) setCopy(draft, unit, { state: 'staged', attempt, pageCount: 0 })
+    else if (copy.attempt < attempt) setCopy(draft, unit, { state: 'staged', attempt })
     return { isStaged }
   },
 
@@ -47,7 +48,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
     if (page > copy.pageCount) return new Refused('busy', `Page ${copy.pageCount} is missing.`)
     if (draft.payload === undefined) return new Refused('invalid', 'The page is missing.')
     draft.effects = { page: { unit, bytes: draft.payload } }
-    draft.set(copyKey(unit), { ...copy, pageCount: page + 1 })
+    setCopy(draft, unit, { ...copy, pageCount: page + 1 })
     return {}
   },
 
@@ -62,7 +63,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
       if (leader.preparer.peek(platform.utf8Encode(unit))?.ownerKind !== 'none')
         return new Refused('invalid', 'Its top node has been deleted.')
     }
-    draft.set(copyKey(unit), { ...copy, state: 'frozen', attempt })
+    setCopy(draft, unit, { ...copy, state: 'frozen', attempt })
     return { frozenAt: draft.position }
   },
 
@@ -70,7 +71,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
     // The root group fences an earlier freeze by the unit's record, so it needs no copy record for that.
     const copy = draft.get(copyKey(unit))
     if (copy !== undefined && isServed(copy.state) && copy.attempt < attempt)
-      draft.set(copyKey(unit), { ...copy, state: 'active', attempt })
+      setCopy(draft, unit, { ...copy, state: 'active', attempt })
     return {}
   },
 
@@ -78,7 +79,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
     const copy = copyIn(draft, args.unit)
     if (copy?.attempt !== args.attempt || copy.pageCount !== args.pageCount)
       return staleAttempt(args)
-    draft.set(copyKey(args.unit), { ...copy, state: 'sealed' })
+    setCopy(draft, args.unit, { ...copy, state: 'sealed' })
     return {}
   },
 
@@ -88,7 +89,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
     if (copy?.pageCount === undefined) return staleAttempt(args)
     if (copy.attempt === attempt) return {}
     if (copy.attempt !== previous || previous > attempt) return staleAttempt(args)
-    draft.set(copyKey(unit), { state: 'staged', attempt, pageCount: 0 })
+    setCopy(draft, unit, { state: 'staged', attempt, pageCount: 0 })
     return {}
   },
 
@@ -100,7 +101,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
     if (copy.destination !== undefined) return { releasedAt: copy.destination.releasedAt }
     if (copy.state !== 'frozen') return staleAttempt(args)
     const releasedAt = draft.position
-    draft.set(copyKey(unit), { state: 'released', attempt, destination: { group: to, releasedAt } })
+    setCopy(draft, unit, { state: 'released', attempt, destination: { group: to, releasedAt } })
     return { releasedAt }
   },
 
@@ -111,7 +112,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
     if (copy.state === 'active') return {}
     if (copy.state !== 'sealed') return staleAttempt(args)
     draft.effects = { zxidOffset: Math.max(0, releasedAt + 1 - draft.zxid) }
-    draft.set(copyKey(unit), { state: 'active', attempt, origin: { group: from, releasedAt } })
+    setCopy(draft, unit, { state: 'active', attempt, origin: { group: from, releasedAt } })
     return {}
   },
 
@@ -122,9 +123,9 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
       if (isServed(copy.state) || copy.attempt > attempt) return staleAttempt(args)
       const isDone = purgeSlice(draft, unit)
       if (!isDone || draft.term.group === rootGroup) {
-        if (copy.state !== 'released') draft.set(copyKey(unit), { state: 'released', attempt })
-        else if (copy.attempt < attempt) draft.set(copyKey(unit), { ...copy, attempt })
-        if (isDone) draft.set(copyKey(unit), { ...draft.get(copyKey(unit))!, isPurged: true })
+        if (copy.state !== 'released') setCopy(draft, unit, { state: 'released', attempt })
+        else if (copy.attempt < attempt) setCopy(draft, unit, { ...copy, attempt })
+        if (isDone) setCopy(draft, unit, { ...draft.get(copyKey(unit))!, isPurged: true })
         return { isDone }
       }
     }
@@ -136,6 +137,20 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
 
 function copyIn(draft: Draft, unit: string): CopyRecord | undefined {
   return draft.get(copyKey(unit)) ?? (draft.term.group === rootGroup ? bornInRoot : undefined)
+}
+
+function setCopy(draft: Draft, unit: string, next: CopyRecord): void {
+  const { state = 'released', attempt = 0 } = copyIn(draft, unit) ?? {}
+  assertInvariant(next.attempt >= attempt, "a copy's attempt never falls", attempt, next.attempt)
+  const isRelease = state === 'frozen' && next.state === 'released'
+  const isActivation = state === 'sealed' && next.state === 'active'
+  assertInvariant(
+    isServed(state) === isServed(next.state) || isRelease || isActivation,
+    'only a release ends the service of a copy, and only an activation begins it',
+    state,
+    next.state,
+  )
+  draft.set(copyKey(unit), next)
 }
 
 /** Returns whether the slice is certain to be the last. Every proposal that can add to the copy also changes its record. */

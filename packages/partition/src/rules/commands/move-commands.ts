@@ -2,8 +2,9 @@
  * The root group's commands on a unit's record.
  *
  * 1. A unit has at most one move, and a move has one current attempt. Attempts rise, also from one move to the next.
- * 2. Only the current attempt can commit, and a committed move can only finish.
+ * 2. Only the current attempt can commit, which alone changes the unit's group, and a committed move can only finish.
  */
+import { assertInvariant } from '@quorate/protocol'
 import type { Attempt } from '../../model/commands.ts'
 import { type Move, rootGroup, type UnitRecord } from '../../model/records.ts'
 import { copyKey, groupKey, sessionIdOfKey, sessionKey, unitKey } from '../control-keys.ts'
@@ -152,6 +153,18 @@ export function staleAttempt({ unit, attempt }: Attempt): Refused {
 }
 
 function write(draft: Draft, unit: string, record: UnitRecord): void {
+  const { group, move } = draft.get(unitKey(unit)) ?? inRoot
+  const next = record.move
+  assertInvariant(
+    move?.phase !== 'committed' || next === undefined || next.attempt === move.attempt,
+    'a committed move can only finish',
+    unit,
+  )
+  assertInvariant(
+    record.group === group || (next?.phase === 'committed' && next.attempt === move?.attempt),
+    "only the commit of the current attempt changes a unit's group",
+    unit,
+  )
   draft.set(unitKey(unit), { ...record, changedAt: draft.zxid })
 }
 

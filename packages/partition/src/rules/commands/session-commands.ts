@@ -5,7 +5,7 @@
  * 2. A data group keeps no record of a closed session. Its ticket floor refuses the session's late attachments instead.
  * 3. No ephemeral is deleted from a frozen or sealed copy.
  */
-import type { SessionId } from '@quorate/protocol'
+import { assertInvariant, type SessionId } from '@quorate/protocol'
 import type { SessionKey } from '../../model/commands.ts'
 import type { GroupId, SessionRecord } from '../../model/records.ts'
 import {
@@ -27,7 +27,7 @@ export const rootSessionCommands: Deciders<
     const record = openRecord(draft, session)
     if (record === undefined) return closed(session)
     const next = { generation: record.generation + 1, groups: existingGroups(draft.term, record) }
-    draft.set(sessionKey(session), next)
+    setSession(draft, session, next)
     return { ...next, ticket: draft.zxid }
   },
 
@@ -46,7 +46,7 @@ export const rootSessionCommands: Deciders<
     if (record.closingAt === undefined) {
       if (!draft.term.leader.hasSession(sessionIdOfKey(session))) return closed(session)
       if (record.generation !== generation) return moved(session)
-      draft.set(sessionKey(session), { ...record, closingAt: draft.zxid, isCloseRequested: true })
+      setSession(draft, session, { ...record, closingAt: draft.zxid, isCloseRequested: true })
     }
     return { groups: existingGroups(draft.term, record), closingAt: record.closingAt ?? draft.zxid }
   },
@@ -104,14 +104,14 @@ export function endIfReady(term: TermState, session: SessionKey): void {
 export function markClosing(draft: Draft, session: SessionKey): void {
   const record = draft.get(sessionKey(session)) ?? newSession
   if (record.closingAt === undefined)
-    draft.set(sessionKey(session), { ...record, closingAt: draft.zxid })
+    setSession(draft, session, { ...record, closingAt: draft.zxid })
 }
 
 export function addGroup(draft: Draft, session: SessionKey, group: GroupId): void {
   const record = draft.get(sessionKey(session)) ?? newSession
   if (record.groups.includes(group)) return
   const groups = [...existingGroups(draft.term, record), group]
-  draft.set(sessionKey(session), { ...record, groups })
+  setSession(draft, session, { ...record, groups })
 }
 
 /** Undefined if the session is closing or gone. */
@@ -132,6 +132,13 @@ export function ownsFixedEphemeral(term: TermState, id: SessionId): boolean {
     const state = unit === undefined ? undefined : term.table.get(copyKey(unit))?.state
     return state === 'frozen' || state === 'sealed'
   })
+}
+
+function setSession(draft: Draft, session: SessionKey, next: SessionRecord): void {
+  const { closingAt, generation } = draft.get(sessionKey(session)) ?? newSession
+  assertInvariant(closingAt === undefined, "a closing session's record does not change", session)
+  assertInvariant(next.generation >= generation, "a session's generation never falls", session)
+  draft.set(sessionKey(session), next)
 }
 
 function closed(session: SessionKey): Refused {
