@@ -1,7 +1,6 @@
 /** The public API of the partition package. */
-export type { BackupParts } from './backup/backup-calls.ts'
+export { type BackupParts, setWritesStopped } from './backup/backup-calls.ts'
 export { openConsistentImage } from './backup/consistent-cut.ts'
-export { setWritesStopped } from './backup/stop-writes.ts'
 export * from './model/commands.ts'
 export * from './model/records.ts'
 export * from './model/settings.ts'

@@ -1,6 +1,6 @@
 /** The calls of a backup as promises that reject on a refusal. */
 import type { CallName, Calls } from '../model/commands.ts'
-import type { GroupId } from '../model/records.ts'
+import { type GroupId, rootGroup } from '../model/records.ts'
 import { PartitionError } from '../partition-error.ts'
 import type { Environment } from '../ports/environment.ts'
 import type { Groups } from '../ports/groups.ts'
@@ -41,4 +41,18 @@ export async function catchUp({ groups }: BackupParts, group: GroupId): Promise<
 export async function allEnded<T>(work: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(work)
   return Promise.all(work)
+}
+
+/**
+ * Stops or resumes the writes of clients in all groups, durably, so that a last backup misses no write. It can be repeated after a
+ * failure. The root group adds no group while it is stopped, so it stops first and resumes last.
+ * @throws PartitionError PARTITION_BACKUP_FAILED
+ */
+export async function setWritesStopped(parts: BackupParts, isStopped: boolean): Promise<void> {
+  if (isStopped) await ask(parts, rootGroup, 'stopWrites', { isStopped })
+  await catchUp(parts, rootGroup)
+  await allEnded(
+    parts.placement.groups.map(({ id }) => ask(parts, id, 'stopWrites', { isStopped })),
+  )
+  if (!isStopped) await ask(parts, rootGroup, 'stopWrites', { isStopped })
 }

@@ -1,6 +1,6 @@
 /** Calls to groups and timers as promises, for work that can be cancelled. After {@link Caller.cancel}, no promise settles. */
 import type { Appointment } from '@quorate/consensus'
-import type { CallName, Calls, Outcome } from '../model/commands.ts'
+import type { CallName, Calls, Outcome, Refusal } from '../model/commands.ts'
 import type { GroupId, StatZxid } from '../model/records.ts'
 import type { Environment } from '../ports/environment.ts'
 import type { Groups } from '../ports/groups.ts'
@@ -12,6 +12,16 @@ export interface Persistence {
   /** The time after which the call counts as `unavailable`. It may still take effect later. */
   readonly patienceMs: number
   readonly payload?: Uint8Array | undefined
+}
+
+/** Ends the current attempt of a move. The move continues from its record. */
+export class StepFailed extends Error {
+  readonly refusal: Refusal
+
+  constructor(refusal: Refusal, message: string) {
+    super(message)
+    this.refusal = refusal
+  }
 }
 
 export class Caller {
@@ -86,6 +96,19 @@ export class Caller {
       }
       send(backoffMsMin)
     })
+  }
+
+  /** @throws StepFailed */
+  async callOrThrow<Name extends CallName>(
+    group: GroupId,
+    name: Name,
+    args: Calls[Name]['args'],
+    persistence: Persistence,
+  ): Promise<Extract<Outcome<Name>, { ok: true }>> {
+    const outcome = await this.call(group, name, args, persistence)
+    if (outcome.ok) return outcome
+    const { refusal, message } = outcome
+    throw new StepFailed(refusal, `Group ${group} answered ${name} with "${refusal}". ${message}`)
   }
 }
 

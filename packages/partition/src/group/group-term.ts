@@ -1,6 +1,6 @@
 /** What a group's endpoint keeps while its replica serves one term. */
 import type { Clock } from '@quorate/consensus'
-import type { GroupService, ReplicaOptions, ServerReplica } from '@quorate/replica'
+import type { GroupService, ReplicaOptions } from '@quorate/replica'
 import { ImageQueries } from '../backup/image-queries.ts'
 import type { CopyRecord } from '../model/records.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
@@ -15,18 +15,14 @@ import type { WriteCounts } from './queries/write-counts.ts'
 import type { LaneHost } from './served-lane.ts'
 import { ServedUnits } from './served-units.ts'
 
-export interface GroupTermParts {
+export interface GroupTermParts extends Omit<LaneHost, 'units' | 'laneEnded'> {
   readonly isRoot: boolean
   readonly patterns: UnitPatterns
-  readonly replica: ServerReplica
   readonly service: GroupService
   readonly options: ReplicaOptions
   readonly clock: Clock
   readonly writes: WriteCounts
   readonly journalLimits: JournalLimits
-  readonly newToken: () => string
-  readonly later: (run: () => void) => void
-  readonly laneCongested: LaneHost['laneCongested']
 }
 
 const pageBytesMax = 256 * 1_024
@@ -52,7 +48,7 @@ export class GroupTerm {
     const units = new ServedUnits({ ...parts, tree, platform })
     this.service = service
     this.#clock = clock
-    this.lanes = new LaneTable({ ...parts, units })
+    this.lanes = new LaneTable({ ...parts, units }, service)
     this.#journal = new EventJournal(units, parts.journalLimits)
     this.handovers = new Handovers({
       service,

@@ -5,30 +5,23 @@
  *    session's next connection, which a learner could mistake for the results of this lane's writes.
  */
 import { assertInvariant, formatSessionId, type SessionId } from '@quorate/protocol'
-import type { GroupService, ServerReplica } from '@quorate/replica'
+import type { GroupService } from '@quorate/replica'
 import type { LaneClient, LaneSession } from '../ports/groups.ts'
 import { attachmentKey, type Key, sessionKey, stored } from '../rules/control-keys.ts'
 import { type LaneHost, type LaneOutlet, ServedLane } from './served-lane.ts'
-import type { ServedUnits } from './served-units.ts'
-
-export interface LaneTableParts extends Omit<LaneHost, 'laneEnded'> {
-  readonly service: GroupService
-}
 
 type GenerationKey = Key<{ readonly generation: number }>
 
-export class LaneTable implements LaneHost {
-  readonly replica: ServerReplica
-  readonly units: ServedUnits
-  readonly #parts: LaneTableParts
+export class LaneTable {
+  readonly #host: LaneHost
+  readonly #service: GroupService
   /** Each open lane, with the key of its session's record once the gateway has named the session. */
   readonly #keysByLane = new Map<ServedLane, GenerationKey | undefined>()
   readonly #lanesByKey = new Map<string, readonly ServedLane[]>()
 
-  constructor(parts: LaneTableParts) {
-    this.replica = parts.replica
-    this.units = parts.units
-    this.#parts = parts
+  constructor(host: Omit<LaneHost, 'laneEnded'>, service: GroupService) {
+    this.#host = { ...host, laneEnded: (lane) => this.#ended(lane) }
+    this.#service = service
   }
 
   all(): Iterable<ServedLane> {
@@ -37,14 +30,14 @@ export class LaneTable implements LaneHost {
 
   /** The lane may have been dropped already. */
   open(id: number, client: LaneClient, outlet: LaneOutlet): ServedLane {
-    const lane = new ServedLane(id, client, this, outlet)
+    const lane = new ServedLane(id, client, this.#host, outlet)
     const { session } = client
     this.#keysByLane.set(lane, undefined)
     if (session !== undefined) {
       this.#bind(lane, session.id)
-      if (!lane.isEnded) lane.connection = this.#parts.service.resume(lane, session)
-    } else if (this.units.isRoot) {
-      lane.connection = this.replica.clientConnected(lane)
+      if (!lane.isEnded) lane.connection = this.#service.resume(lane, session)
+    } else if (this.#host.units.isRoot) {
+      lane.connection = this.#host.replica.clientConnected(lane)
       if (lane.connection !== undefined) lane.identified(lane.connection.identities)
     }
     if (lane.connection === undefined) lane.drop()
@@ -53,7 +46,7 @@ export class LaneTable implements LaneHost {
 
   identify(lane: ServedLane, session: LaneSession): void {
     // The root group authenticates the client itself, and may already be ahead of the gateway.
-    if (!this.units.isRoot) lane.connection!.replaceIdentities(session.identities)
+    if (!this.#host.units.isRoot) lane.connection!.replaceIdentities(session.identities)
     lane.claim = { generation: session.generation, token: lane.claim.token }
     if (this.#keysByLane.get(lane) === undefined) this.#bind(lane, session.id)
   }
@@ -63,19 +56,13 @@ export class LaneTable implements LaneHost {
     for (const lane of this.#lanesByKey.get(key) ?? []) this.#dropIfStale(lane, key)
   }
 
-  newToken(): string {
-    return this.#parts.newToken()
+  /** The gateway has closed the lane. Its connection ends at once, because the next message may open the session's next lane. */
+  close(lane: ServedLane): void {
+    lane.end()
+    this.#host.replica.disconnected(lane.connection!)
   }
 
-  later(run: () => void): void {
-    this.#parts.later(run)
-  }
-
-  laneCongested(lane: ServedLane): void {
-    this.#parts.laneCongested(lane)
-  }
-
-  laneEnded(lane: ServedLane): void {
+  #ended(lane: ServedLane): void {
     const key = this.#keysByLane.get(lane)
     const wasOpen = this.#keysByLane.delete(lane)
     assertInvariant(wasOpen, 'a lane ends once', lane.id)
@@ -85,18 +72,19 @@ export class LaneTable implements LaneHost {
       else this.#lanesByKey.set(key, others)
     }
     const { connection } = lane
-    if (connection !== undefined) this.later(() => this.replica.disconnected(connection))
+    if (connection !== undefined)
+      this.#host.later(() => this.#host.replica.disconnected(connection))
   }
 
   #bind(lane: ServedLane, id: SessionId): void {
     const session = formatSessionId(id)
-    const key: string = this.units.isRoot ? sessionKey(session) : attachmentKey(session)
+    const key: string = this.#host.units.isRoot ? sessionKey(session) : attachmentKey(session)
     this.#keysByLane.set(lane, key)
     this.#lanesByKey.set(key, [...(this.#lanesByKey.get(key) ?? []), lane])
     this.#dropIfStale(lane, key)
   }
 
   #dropIfStale(lane: ServedLane, key: GenerationKey): void {
-    if ((stored(this.units.tree, key)?.generation ?? 0) > lane.claim.generation) lane.drop()
+    if ((stored(this.#host.units.tree, key)?.generation ?? 0) > lane.claim.generation) lane.drop()
   }
 }

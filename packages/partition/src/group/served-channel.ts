@@ -202,16 +202,10 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
       case 'receipt':
         return lane?.receiptCame()
       case 'close':
-        return lane === undefined ? undefined : this.#disconnect(lane, term)
+        return lane === undefined ? undefined : term.lanes.close(lane)
       default:
         throw malformed(`a gateway sent a ${message.type} message`)
     }
-  }
-
-  /** At once, because the gateway may open the session's next lane in its next message. */
-  #disconnect(lane: ServedLane, term: GroupTerm): void {
-    lane.end()
-    term.lanes.replica.disconnected(lane.connection!)
   }
 
   #sendOutcome(id: number, bytes: Uint8Array): boolean {

@@ -1,11 +1,11 @@
 /** Which paths a replica may show, according to its applied control table. */
-import { type Platform, spanEquals } from '@quorate/protocol'
+import { type Platform, slash, spanEquals } from '@quorate/protocol'
 import { absent, type Tree } from '@quorate/tree'
 import { type CopyRecord, isServed } from '../model/records.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import { copyOf, copyPrefix } from '../rules/control-keys.ts'
+import { findNode } from '../rules/unit-pins.ts'
 
-const slash = 0x2f
 const noUnit = new Uint8Array(0)
 
 /** The unit that its holder last found to be served. Most clients stay in one, so that their paths need not be decoded. */
@@ -57,7 +57,7 @@ export class ServedUnits {
     let count = 0
     for (const [key, copy] of this.tree.control.entries(prefix)) {
       if (isServed((copy as CopyRecord).state) !== served) continue
-      const top = this.find(key.slice(copyPrefix.length))
+      const top = findNode(this.tree, key.slice(copyPrefix.length))
       if (top !== absent) count += this.tree.znodes.descendantCount(top)
     }
     return count
@@ -65,18 +65,13 @@ export class ServedUnits {
 
   /** The served units that exist. */
   list(path = '/'): string[] {
-    const node = this.find(path)
+    const node = findNode(this.tree, path)
     if (node === absent) return []
     if (this.patterns.unitOf(path) !== undefined) return this.has(path) ? [path] : []
     if (!this.patterns.isAboveUnits(path)) return []
     const { znodes } = this.tree
     const children = Array.from(znodes.children(node), (child) => znodes.pathText(child))
     return children.flatMap((child) => this.list(child))
-  }
-
-  find(path: string): number {
-    const bytes = this.platform.utf8Encode(path)
-    return this.tree.znodes.find(bytes, 0, bytes.length)
   }
 }
 

@@ -11,15 +11,13 @@ import {
   JuteError,
   type JuteReader,
   type JuteWriter,
-  type Platform,
   type SessionId,
 } from '@quorate/protocol'
-import type { GroupLeader, LaneClaim, LeaderRules, PrepareTxn } from '@quorate/replica'
+import type { LaneClaim, LeaderRules, PrepareTxn } from '@quorate/replica'
 import type { RequestContext } from '@quorate/tree'
 import { decodeCall } from '../channel/call-codec.ts'
 import { type CommandName, type Commands, LaneError } from '../model/commands.ts'
-import { type GroupId, rootGroup } from '../model/records.ts'
-import type { UnitPatterns } from '../model/unit-patterns.ts'
+import { rootGroup } from '../model/records.ts'
 import { argumentProblem, isCommand } from './commands/arguments.ts'
 import { copyCommands } from './commands/copy-commands.ts'
 import { type Deciders, Draft, Refused, type TermState } from './commands/draft.ts'
@@ -38,13 +36,6 @@ import { sessionKey } from './control-keys.ts'
 import { FutureTable } from './future-table.ts'
 import { WriteGate } from './write-gate.ts'
 import { WritePause } from './write-pause.ts'
-
-export interface GroupRulesParts {
-  readonly group: GroupId
-  readonly patterns: UnitPatterns
-  readonly platform: Platform
-  readonly leader: GroupLeader
-}
 
 export interface UncheckedCall {
   readonly name: string
@@ -66,7 +57,7 @@ export class GroupRules implements LeaderRules {
   readonly #term: TermState
   readonly #gate: WriteGate
 
-  constructor(parts: GroupRulesParts) {
+  constructor(parts: Omit<TermState, 'table' | 'pause'>) {
     const { leader } = parts
     this.#term = { ...parts, table: new FutureTable(leader.tree), pause: new WritePause(leader) }
     this.#gate = new WriteGate(this.#term)

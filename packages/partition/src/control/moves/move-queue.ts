@@ -1,7 +1,7 @@
-/** Runs the recorded moves. Each kind of move has its own limit, so that no kind can keep another waiting. */
+/** Runs the recorded moves, and cleans up after abandoned ones. Each kind of move has its own limit, so that no kind can keep another waiting. */
 import { assertInvariant } from '@quorate/protocol'
-import { type Move, rootGroup } from '../../model/records.ts'
-import type { ControlParts } from '../control-parts.ts'
+import { type GroupId, type Move, rootGroup } from '../../model/records.ts'
+import { type ControlParts, patient } from '../control-parts.ts'
 import { Mover } from './mover.ts'
 
 /**
@@ -12,6 +12,7 @@ type Kind = 'urgent' | 'placement' | 'other'
 
 const runningMaxByKind: Readonly<Record<Kind, number>> = { urgent: 128, placement: 32, other: 8 }
 const retryMs = 500
+const sweepIntervalMs = 5_000
 
 export class MoveQueue {
   readonly #parts: ControlParts
@@ -87,4 +88,27 @@ function kindOf({ from, to, phase, restMs = 0, mayBeFrozen }: Move): Kind {
   if (phase !== 'copying' || mayBeFrozen === true || (to === rootGroup && restMs > 0))
     return 'urgent'
   return from === rootGroup ? 'placement' : 'other'
+}
+
+/** Deletes the copies that abandoned moves have left in groups that were unavailable at the time. */
+export async function sweepLeftoverCopies(parts: ControlParts): Promise<never> {
+  const { caller, placement, probes } = parts
+  for (;;) {
+    await caller.sleep(sweepIntervalMs)
+    const available = placement.groups.map(({ id }) => id).filter((id) => probes.isAvailable(id))
+    await Promise.all([rootGroup, ...available].map((group) => sweep(parts, group)))
+  }
+}
+
+async function sweep({ caller, placement }: ControlParts, group: GroupId): Promise<void> {
+  const listed = await caller.call(group, 'incomingCopies', {}, patient)
+  if (!listed.ok) return
+  for (const copy of listed.value.copies) {
+    // A deposed leader may not know the move yet. Any placement from after the attempt shows it until the move has finished.
+    if (placement.zxid < copy.attempt || placement.units.get(copy.unit)?.move?.to === group)
+      continue
+    let purged
+    do purged = await caller.call(group, 'purge', copy, patient)
+    while (purged.ok && !purged.value.isDone)
+  }
 }

@@ -11,10 +11,9 @@ import { moveObstacle } from '../../health/ensemble-health.ts'
 import type { Attempt, CallName, Calls, SessionKey } from '../../model/commands.ts'
 import { type GroupId, type Move, rootGroup } from '../../model/records.ts'
 import { ownersPerCommandMax } from '../../rules/commands/arguments.ts'
-import type { Persistence } from '../caller.ts'
+import { type Persistence, StepFailed } from '../caller.ts'
 import { type ControlParts, patient } from '../control-parts.ts'
 import type { MoveStep } from '../steps.ts'
-import { demand, StepFailed } from './move-calls.ts'
 import { PageStream } from './page-stream.ts'
 
 /** Clients wait while the unit is frozen, so a silent group ends the attempt sooner. */
@@ -136,7 +135,7 @@ export class Mover {
 
   /** From the freeze to the commit. */
   async #switchOver({ from, to }: Move, own: Attempt, stream: PageStream): Promise<void> {
-    const { environment, observer } = this.#parts
+    const { caller, environment, observer } = this.#parts
     assertInvariant(stream.attempt === own.attempt, 'a mover copies only in its own attempt')
     assertInvariant(this.#frozenAtMs === undefined, 'an attempt freezes its unit once')
     this.#frozenAtMs = environment.clock.nowMs
@@ -145,9 +144,9 @@ export class Mover {
     await stream.drain(frozenAt, whileFrozen)
     await this.#step('seal', to, 'seal', { ...own, pageCount: stream.pageCount }, whileFrozen)
     observer?.('compare', own.unit)
-    const [original, copy] = await Promise.all([
-      this.#call(from, 'unitDigest', own, whileFrozen),
-      this.#call(to, 'unitDigest', own, whileFrozen),
+    const [{ value: original }, { value: copy }] = await Promise.all([
+      caller.callOrThrow(from, 'unitDigest', own, whileFrozen),
+      caller.callOrThrow(to, 'unitDigest', own, whileFrozen),
     ])
     // The end of a session can delete ephemerals from the copy before it deletes them from the source.
     if (original.digest !== copy.digest || original.nodeCount !== copy.nodeCount)
@@ -204,7 +203,7 @@ export class Mover {
     })
   }
 
-  #step<Name extends CallName>(
+  async #step<Name extends CallName>(
     step: MoveStep,
     group: GroupId,
     name: Name,
@@ -212,16 +211,7 @@ export class Mover {
     persistence: Persistence = patient,
   ): Promise<Calls[Name]['result']> {
     this.#parts.observer?.(step, this.#unit)
-    return this.#call(group, name, args, persistence)
-  }
-
-  async #call<Name extends CallName>(
-    group: GroupId,
-    name: Name,
-    args: Calls[Name]['args'],
-    persistence: Persistence,
-  ): Promise<Calls[Name]['result']> {
-    return (await demand(this.#parts.caller, { group, name, args }, persistence)).value
+    return (await this.#parts.caller.callOrThrow(group, name, args, persistence)).value
   }
 }
 

@@ -2,9 +2,8 @@
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { Attempt, Calls } from '../../model/commands.ts'
 import type { Move, StatZxid } from '../../model/records.ts'
-import type { Persistence } from '../caller.ts'
+import { type Persistence, StepFailed } from '../caller.ts'
 import { type ControlParts, patient } from '../control-parts.ts'
-import { demand, StepFailed } from './move-calls.ts'
 
 const importsInFlightMax = 4
 /** If the backlog has not shrunk for this many pages, clients write faster than the copy runs, and only a freeze lets it finish. */
@@ -69,14 +68,13 @@ export class PageStream {
     const { caller, observer } = this.#parts
     const { unit } = this.#current
     const query = { unit, id: this.#id, sequence: this.#sequence++ }
-    const exported = { group: this.#move.from, name: 'exportPage', args: query } as const
-    const { value, payload } = await demand(caller, exported, persistence)
+    const { from, to } = this.#move
+    const { value, payload } = await caller.callOrThrow(from, 'exportPage', query, persistence)
     if (payload === undefined || payload.length === 0) return value
     await this.#settle(importsInFlightMax - 1)
     observer?.('import', unit)
     const args = { ...this.#current, page: this.pageCount++ }
-    const imported = { group: this.#move.to, name: 'importPage', args } as const
-    const result = demand(caller, imported, { ...persistence, payload })
+    const result = caller.callOrThrow(to, 'importPage', args, { ...persistence, payload })
     this.#imports.push(result.catch((error: unknown) => error))
     return value
   }

@@ -5,17 +5,19 @@
  * It looks at a unit when its top node, its quota or its record has changed. It walks all units only at the start of a term and when
  * the set of open groups changes, in slices and after the units that have changed.
  */
-import { absent } from '@quorate/tree'
+import { utf8Decode } from '@quorate/protocol'
+import { absent, type Tree } from '@quorate/tree'
 import { moveObstacle } from '../../health/ensemble-health.ts'
 import { type GroupId, rootGroup, type UnitRecord } from '../../model/records.ts'
+import type { UnitPatterns } from '../../model/unit-patterns.ts'
 import { findNode, hasQuota, limitedPath, whyUnitStays } from '../../rules/unit-pins.ts'
 import { type ControlParts, patient } from '../control-parts.ts'
 import { openGroups } from '../group-keeper.ts'
-import { unitsBelow } from './root-units.ts'
 
 /** The most moves that have been begun here and are not committed. The walk leaves half of them to changed units. */
 const begunMax = 32
 const unitsPerPollMax = 1_000
+const namesPerPage = 500
 const retryMs = 250
 const afterAbortMs = 3_000
 /** Gateways may still be handing a deleted unit's watches over to the root group, which needs its records. */
@@ -179,5 +181,27 @@ export class Placer {
     const count = (this.#unitCountByGroup.get(group) ?? 0) + change
     if (count === 0) this.#unitCountByGroup.delete(group)
     else this.#unitCountByGroup.set(group, count)
+  }
+}
+
+/**
+ * Lists the top nodes of all units, which the root group has either as the unit itself or as a stub. The tree may change between two
+ * steps. Nodes that are not units yield undefined, so that each step is short.
+ */
+function* unitsBelow(
+  tree: Tree,
+  patterns: UnitPatterns,
+  path = '/',
+): Generator<string | undefined> {
+  for (let after: Uint8Array | undefined; ;) {
+    const node = findNode(tree, path)
+    const names = node === absent ? [] : tree.znodes.childNames(node, after, namesPerPage)
+    for (const name of names) {
+      const child = `${path === '/' ? '' : path}/${utf8Decode(name, 0, name.length)}`
+      yield patterns.unitOf(child)
+      if (patterns.isAboveUnits(child)) yield* unitsBelow(tree, patterns, child)
+    }
+    if (names.length < namesPerPage) return
+    after = names.at(-1)
   }
 }

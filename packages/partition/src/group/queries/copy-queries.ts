@@ -9,6 +9,7 @@ import { absent } from '@quorate/tree'
 import { refused } from '../../channel/call-codec.ts'
 import type { Attempt, CopyQueries as Queries, Outcome } from '../../model/commands.ts'
 import { copyOf, incomingCopies } from '../../rules/control-keys.ts'
+import { findNode } from '../../rules/unit-pins.ts'
 import { UnitDigest } from '../../transfer/unit-digest.ts'
 import { UnitExporter } from '../../transfer/unit-exporter.ts'
 import { unitSize } from '../../transfer/unit-size.ts'
@@ -136,7 +137,7 @@ export class CopyQueries {
     const { tree, platform } = this.#units
     const { znodes } = tree
     const owners = new Set<SessionId>()
-    const top = this.#units.find(unit)
+    const top = findNode(this.#units.tree, unit)
     if (top === absent) return owners
     if (znodes.descendantCount(top) < tree.ephemeralCount) {
       for (const node of znodes.descendants(top))
