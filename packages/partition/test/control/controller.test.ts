@@ -5,8 +5,9 @@ import { absent } from '@quorate/tree'
 import { closeSession } from '../../src/control/close-session.ts'
 import { isServed } from '../../src/index.ts'
 import { copyOf, incomingCopies } from '../../src/rules/control-keys.ts'
+import { findNode } from '../../src/rules/unit-pins.ts'
 import { idOf } from '../rules/ruled-group.ts'
-import { find, subtreeAt } from '../transfer/group-tree.ts'
+import { subtreeAt } from '../transfer/group-tree.ts'
 import { UnreliableGroups } from './unreliable-groups.ts'
 
 const unit = '/t/a'
@@ -73,7 +74,7 @@ test('a move is aborted if its target fails, and the leftover copy is swept', as
   world.root.apply()
   world.down.clear()
   await world.until(() => copyOf(world.group(1).tree, unit) === undefined)
-  assert.equal(find(world.group(1).tree, unit), absent)
+  assert.equal(findNode(world.group(1).tree, unit), absent)
 })
 
 test('the copy is kept when an owner expires while the unit is frozen', async () => {
@@ -90,7 +91,7 @@ test('the copy is kept when an owner expires while the unit is frozen', async ()
     steps.filter((step) => step === 'stage' || step === 'unseal'),
     ['stage', 'unseal'],
   )
-  assert.equal(find(world.group(1).tree, lock.path), absent)
+  assert.equal(findNode(world.group(1).tree, lock.path), absent)
 })
 
 test('no ephemeral is deleted while one of the groups cannot block the session', async () => {
@@ -103,10 +104,10 @@ test('no ephemeral is deleted while one of the groups cannot block the session',
   let outcome: string | undefined
   closeSession(world, { session: idOf(1), generation: 0 }, (result) => (outcome = result))
   await world.pass(10_000)
-  assert.notEqual(find(world.group(1).tree, lock.path), absent)
+  assert.notEqual(findNode(world.group(1).tree, lock.path), absent)
   world.down.clear()
   await world.until(() => outcome === 'closed')
-  assert.equal(find(world.group(1).tree, lock.path), absent)
+  assert.equal(findNode(world.group(1).tree, lock.path), absent)
 })
 
 test('a close skips no group that its placement does not know yet', async () => {
@@ -120,7 +121,7 @@ test('a close skips no group that its placement does not know yet', async () => 
   let outcome: string | undefined
   closeSession(parts, { session: idOf(1), generation: 0 }, (result) => (outcome = result))
   await world.until(() => outcome === 'closed')
-  assert.equal(find(world.group(1).tree, lock.path), absent)
+  assert.equal(findNode(world.group(1).tree, lock.path), absent)
 })
 
 test('checkpoints stop when nothing advances, and keep the map of a silent group', async () => {

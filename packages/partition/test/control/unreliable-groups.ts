@@ -3,11 +3,10 @@
  * never. Channels in the simulator keep their order, so they seldom deliver a command as late as this does.
  */
 import { setImmediate } from 'node:timers/promises'
-import { formatSessionId, purePlatform } from '@quorate/protocol'
+import { formatSessionId } from '@quorate/protocol'
 import {
   type CallOptions,
   Controller,
-  type Environment,
   type Groups,
   partitionDefaults,
   type StepObserver,
@@ -19,42 +18,26 @@ import { UnitDigest } from '../../src/transfer/unit-digest.ts'
 import { UnitExporter } from '../../src/transfer/unit-exporter.ts'
 import { unitSize } from '../../src/transfer/unit-size.ts'
 import { patterns, RuledGroup } from '../rules/ruled-group.ts'
+import { VirtualEnvironment } from '../virtual-environment.ts'
 
 const unavailable = { ok: false, refusal: 'unavailable', message: 'No leader.' }
 
-export class UnreliableGroups {
-  nowMs = 0
+export class UnreliableGroups extends VirtualEnvironment {
   faultRate = 0
   readonly down = new Set<number>()
-  readonly codes: string[] = []
   readonly groupsById = new Map([[0, new RuledGroup(0)]])
   readonly root = this.group(0)
   readonly placement = new TreePlacement({ tree: () => this.root.tree })
-  readonly environment: Environment
+  readonly environment = this
   readonly groups: Groups
   /** Runs after every command. */
   check = (): void => {}
-  #events: { atMs: number; run: () => void }[] = []
   readonly #exports = new Map<string, { id: number; sequence: number; exporter: UnitExporter }>()
   #seed: number
 
   constructor(seed = 1) {
+    super()
     this.#seed = seed
-    const now = (): number => this.nowMs
-    this.environment = {
-      serverId: 1,
-      clock: {
-        get nowMs() {
-          return now()
-        },
-        after: (delayMs, run) => this.after(delayMs, run),
-      },
-      wallMs: now,
-      defer: (run) => void this.after(0, run),
-      random: () => this.random(),
-      platform: purePlatform,
-      report: ({ code }) => void this.codes.push(code),
-    }
     this.groups = {
       call: (id, name, args, done, options) =>
         this.#call(id, { name, args, ...options } as Call, done),
@@ -79,7 +62,7 @@ export class UnreliableGroups {
     return [...this.placement.units.values()].some(({ move }) => move !== undefined)
   }
 
-  random(): number {
+  override random(): number {
     return (this.#seed = (this.#seed * 48_271) % 2_147_483_647) / 2_147_483_647
   }
 
@@ -92,19 +75,12 @@ export class UnreliableGroups {
     return controller
   }
 
-  after(delayMs: number, run: () => void): { cancel(): void } {
-    const event = { atMs: this.nowMs + delayMs, run }
-    this.#events.splice(this.#events.findLastIndex(({ atMs }) => atMs <= event.atMs) + 1, 0, event)
-    return { cancel: () => void (this.#events = this.#events.filter((each) => each !== event)) }
-  }
-
   /** Fails after two minutes of virtual time. */
   async until(isMet: () => boolean): Promise<void> {
     const limitMs = this.nowMs + 120_000
     while (!isMet()) {
-      this.nowMs = this.#events[0]?.atMs ?? Infinity
-      if (this.nowMs > limitMs) throw new Error(`Never true: ${isMet.toString()}`)
-      while (this.#events[0]?.atMs === this.nowMs) this.#events.shift()!.run()
+      if (this.nextTimerAtMs > limitMs) throw new Error(`Never true: ${isMet.toString()}`)
+      this.run(this.nextTimerAtMs - this.nowMs)
       await setImmediate()
     }
   }

@@ -6,7 +6,6 @@ import {
   connectResponse,
   decode,
   encode,
-  purePlatform,
   type SessionId,
 } from '@quorate/protocol'
 import { replicaDefaults } from '@quorate/replica'
@@ -21,6 +20,7 @@ import type {
 } from '../../src/model/records.ts'
 import { UnitPatterns } from '../../src/model/unit-patterns.ts'
 import type { Placement } from '../../src/ports/placement.ts'
+import { VirtualEnvironment } from '../virtual-environment.ts'
 import { FakeClient } from './fake-client.ts'
 import { FakeGroups, type FakeLane } from './fake-groups.ts'
 
@@ -55,40 +55,27 @@ class FakePlacement implements Placement {
   }
 }
 
-export class GatewayBed {
+export class GatewayBed extends VirtualEnvironment {
   readonly groups: FakeGroups = new FakeGroups()
   readonly placement: FakePlacement = new FakePlacement()
   readonly gateway: Gateway
-  /** The codes that the gateway has logged. */
-  readonly logged: string[] = []
-  readonly #timers = new Set<{ readonly atMs: number; readonly run: () => void }>()
   readonly #deferred: (() => void)[] = []
-  readonly #clock = {
-    nowMs: 0,
-    after: (delayMs: number, run: () => void) => {
-      const timer = { atMs: this.#clock.nowMs + delayMs, run }
-      this.#timers.add(timer)
-      return { cancel: () => void this.#timers.delete(timer) }
-    },
-  }
 
   constructor(options: Partial<GatewayOptions> = {}, admin?: GatewayParts['admin']) {
+    super()
     this.gateway = new Gateway({
       admin,
       groups: this.groups,
       placement: this.placement,
       patterns: new UnitPatterns(['/t/*']),
       options: { ...replicaDefaults, tickTimeMs: 1_000, ...options },
-      environment: {
-        serverId: 1,
-        clock: this.#clock,
-        wallMs: () => 0,
-        defer: (run) => void this.#deferred.push(run),
-        random: () => 0,
-        platform: purePlatform,
-        report: ({ code }) => void this.logged.push(code),
-      },
+      environment: this,
     })
+  }
+
+  /** Deferred work runs in {@link settle}, between the barriers and calls. */
+  override defer(run: () => void): void {
+    this.#deferred.push(run)
   }
 
   lane(group: GroupId): FakeLane {
@@ -157,13 +144,10 @@ export class GatewayBed {
 
   /** Runs timers and ticks. */
   pass(durationMs: number): void {
-    const clock = this.#clock
-    for (const endMs = clock.nowMs + durationMs; clock.nowMs < endMs;) {
+    for (const endMs = this.nowMs + durationMs; this.nowMs < endMs;) {
       this.settle()
-      clock.nowMs += 10
-      for (const timer of this.#timers)
-        if (timer.atMs <= clock.nowMs && this.#timers.delete(timer)) timer.run()
-      if (clock.nowMs % 500 === 0) this.gateway.ticked()
+      this.run(10)
+      if (this.nowMs % 500 === 0) this.gateway.ticked()
     }
     this.settle()
   }

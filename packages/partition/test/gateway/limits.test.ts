@@ -63,7 +63,7 @@ for (const [bytes, code] of [
     client.read('/t/a')
     client.sendBytes(bytes)
     bed.lane(1).reply()
-    assert.deepEqual([client.take(), client.isClosed, bed.logged], [['Ok'], true, [code]])
+    assert.deepEqual([client.take(), client.isClosed, bed.codes], [['Ok'], true, [code]])
   })
 
 test('a client with too many unanswered requests is not read until they have been answered', () => {
@@ -103,7 +103,7 @@ test('a client that does not read is first no longer served, and then disconnect
   client.queuedBytes = 1_001
   bed.lane(1).event(EventType.nodeDeleted, '/t/a')
   bed.settle()
-  assert.deepEqual([client.isClosed, bed.logged], [true, ['PEER_DOES_NOT_READ']])
+  assert.deepEqual([client.isClosed, bed.codes], [true, ['PEER_DOES_NOT_READ']])
 })
 
 test('above the total of unread output, the client with the most is disconnected', () => {
@@ -127,7 +127,7 @@ test('too much held output first pauses the groups, and then closes the connecti
   bed.lane(2).reply()
   assert.ok(bed.lane(2).isPaused)
   while (bed.lane(2).isOpen) bed.lane(2).event(EventType.nodeCreated, '/t/b')
-  assert.deepEqual([client.take(), bed.logged], [[], ['GROUP_UNAVAILABLE']])
+  assert.deepEqual([client.take(), bed.codes], [[], ['GROUP_UNAVAILABLE']])
 })
 
 test('above the total of held output, a connection that holds more than one item is closed', () => {
@@ -149,7 +149,7 @@ test('above the total of long watched paths, the client with the most is disconn
   )
   bed.pass(500)
   assert.deepEqual(
-    [clients.map(({ isClosed }) => isClosed), bed.logged],
+    [clients.map(({ isClosed }) => isClosed), bed.codes],
     [[false, true], ['WATCH_LIMIT_REACHED']],
   )
 })
@@ -162,7 +162,7 @@ test('a request that waits for longer than the session timeout closes the connec
   bed.pass(timeoutMs)
   assert.ok(!client.isClosed)
   bed.pass(1_000)
-  assert.deepEqual(bed.logged, ['GROUP_UNAVAILABLE'])
+  assert.deepEqual(bed.codes, ['GROUP_UNAVAILABLE'])
 })
 
 test('silent connections are closed, with or without a session', () => {
@@ -170,7 +170,7 @@ test('silent connections are closed, with or without a session', () => {
   bed.connect()
   bed.open()
   bed.pass(21_000)
-  assert.deepEqual(bed.logged, ['CLIENT_SILENT', 'CLIENT_SILENT'])
+  assert.deepEqual(bed.codes, ['CLIENT_SILENT', 'CLIENT_SILENT'])
 })
 
 test('stopping closes all connections and their lanes', () => {

@@ -112,7 +112,7 @@ test('a write that has overtaken a refused request closes the connection', () =>
   client.set('/t/a')
   bed.lane(1).reply(LaneError.retry)
   bed.lane(1).reply()
-  assert.deepEqual([client.take(), bed.logged], [[], ['REQUEST_ORDER_LOST']])
+  assert.deepEqual([client.take(), bed.codes], [[], ['REQUEST_ORDER_LOST']])
 })
 
 test('a reply carries the newest checkpoint that all lanes have reached, and an event carries no zxid', () => {

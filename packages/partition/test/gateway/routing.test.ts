@@ -154,7 +154,7 @@ test('a client cannot send a command to a group', () => {
   const client = bed.connect()
   client.send(OpCode.partition, encode(string, '{}'))
   assert.deepEqual(client.take(), ['Unimplemented'])
-  assert.deepEqual([bed.lane(0).types, bed.logged], [[], ['UNKNOWN_OP']])
+  assert.deepEqual([bed.lane(0).types, bed.codes], [[], ['UNKNOWN_OP']])
 })
 
 test('the admin handler is called after the earlier replies, with the identities', () => {

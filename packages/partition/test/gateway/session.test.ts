@@ -67,7 +67,7 @@ for (const action of ['watch', 'set'] as const)
     client[action]('/t/a')
     if (action === 'watch') bed.lane(1).reply()
     bed.lane(1).end('unavailable')
-    assert.deepEqual([client.isClosed, bed.logged], [true, ['GROUP_UNAVAILABLE']])
+    assert.deepEqual([client.isClosed, bed.codes], [true, ['GROUP_UNAVAILABLE']])
   })
 
 test('requests and pings wait while the root group is unavailable', () => {
@@ -92,7 +92,7 @@ test('a client is disconnected when the root group has been unavailable for a th
   bed.withhold(0)
   bed.lane(0).end('unavailable')
   bed.pass(timeoutMs / 3)
-  assert.deepEqual([client.isClosed, bed.logged], [true, ['GROUP_UNAVAILABLE']])
+  assert.deepEqual([client.isClosed, bed.codes], [true, ['GROUP_UNAVAILABLE']])
 })
 
 test('a connection that its session has left does not reopen its root lane', () => {
@@ -101,7 +101,7 @@ test('a connection that its session has left does not reopen its root lane', () 
   bed.lane(0).end('unavailable')
   bed.placement.record = { generation: 1, groups: [] }
   bed.pass(10)
-  assert.deepEqual([bed.groups.lanes.length, bed.logged], [1, ['SESSION_MOVED']])
+  assert.deepEqual([bed.groups.lanes.length, bed.codes], [1, ['SESSION_MOVED']])
 })
 
 test('a client whose session is expiring is disconnected', () => {

@@ -84,7 +84,7 @@ test('a client is disconnected if the events that its watches missed are lost', 
   const client = bed.connectWatching('/t/a', 1)
   bed.lane(1).listener.released(handover)
   bed.lane(2).adoptions.shift()!.done('lost')
-  assert.deepEqual([client.isClosed, bed.logged], [true, ['WATCH_HANDOVER_FAILED']])
+  assert.deepEqual([client.isClosed, bed.codes], [true, ['WATCH_HANDOVER_FAILED']])
 })
 
 test('a recursive watch above units is also set in a group that is added meanwhile', () => {

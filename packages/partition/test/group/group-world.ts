@@ -7,7 +7,6 @@ import {
   type Calls,
   ChannelGroups,
   connectPipe,
-  type Environment,
   GroupEndpoint,
   type GroupEndpointParts,
   type GroupRecord,
@@ -15,43 +14,26 @@ import {
   UnitPatterns,
 } from '@quorate/partition'
 import { formatSessionId, purePlatform, type SessionId } from '@quorate/protocol'
-import { replicaDefaults, type ReplicaOptions, type ReplicaReport } from '@quorate/replica'
+import { replicaDefaults, type ReplicaOptions } from '@quorate/replica'
+import { VirtualEnvironment } from '../virtual-environment.ts'
 import { TestLane } from './test-lane.ts'
 
 export const patterns = new UnitPatterns(['/t/*'])
 
-export class GroupWorld {
-  readonly environment: Environment
+export class GroupWorld extends VirtualEnvironment {
   readonly groups: ChannelGroups
   readonly records: GroupRecord[] = []
-  readonly reports: ReplicaReport[] = []
   /** By "group/server". This server has the ID 1. */
   readonly acceptors = new Map<string, (link: PeerLink) => PeerLinkListener>()
   readonly endpoints = new Map<number, GroupEndpoint>()
   readonly dialled: string[] = []
-  nowMs = 0
   readonly #options: Partial<ReplicaOptions>
-  #timers: { readonly atMs: number; readonly run: () => void }[] = []
 
   constructor(options: Partial<ReplicaOptions> = {}) {
+    super()
     this.#options = options
-    const nowMs = () => this.nowMs
-    this.environment = {
-      serverId: 1,
-      clock: {
-        get nowMs() {
-          return nowMs()
-        },
-        after: (delayMs, run) => this.after(delayMs, run),
-      },
-      wallMs: () => 1_700_000_000_000 + this.nowMs,
-      defer: (run) => this.after(0, run),
-      random: () => 0,
-      platform: purePlatform,
-      report: (report) => this.reports.push(report),
-    }
     this.groups = new ChannelGroups({
-      environment: this.environment,
+      environment: this,
       placement: { groups: this.records },
       dial: (group, serverId, listener) => this.dial(group, serverId, listener),
     })
@@ -76,11 +58,11 @@ export class GroupWorld {
     this.dialled.push(key)
     const accept = this.acceptors.get(key)
     if (accept === undefined) return this.after(0, () => listener.failed('connection refused'))
-    return connectPipe((run) => this.environment.defer(run), listener, accept)
+    return connectPipe((run) => this.defer(run), listener, accept)
   }
 
   start(group: number, more: Partial<GroupEndpointParts> = {}, disk = new MemoryDisk()) {
-    const { environment } = this
+    const { clock } = this
     const endpoint: GroupEndpoint = new GroupEndpoint({
       group,
       patterns,
@@ -88,13 +70,13 @@ export class GroupWorld {
         options: { ...replicaDefaults, random: () => 0, ...this.#options },
         driver: {
           get monotonicMs() {
-            return environment.clock.nowMs
+            return clock.nowMs
           },
           get wallMs() {
-            return environment.wallMs()
+            return 1_700_000_000_000 + clock.nowMs
           },
           after: (delayMs, run) => this.after(delayMs, run),
-          requestTurnEnd: () => environment.defer(() => endpoint.replica.turnEnded()),
+          requestTurnEnd: () => this.defer(() => endpoint.replica.turnEnded()),
           writeSnapshot() {},
           abortSnapshot() {},
           report: (report) => this.reports.push(report),
@@ -116,24 +98,6 @@ export class GroupWorld {
     this.endpoints.set(group, endpoint)
     this.acceptors.set(`${group}/1`, (link) => endpoint.accept(link))
     return endpoint
-  }
-
-  after(delayMs: number, run: () => void) {
-    const timer = { atMs: this.nowMs + delayMs, run }
-    const later = this.#timers.findIndex(({ atMs }) => atMs > timer.atMs)
-    this.#timers.splice(later < 0 ? this.#timers.length : later, 0, timer)
-    return { cancel: () => void (this.#timers = this.#timers.filter((each) => each !== timer)) }
-  }
-
-  /** Runs everything that is due within `ms`. */
-  run(ms = 0): void {
-    const endMs = this.nowMs + ms
-    while (this.#timers[0] !== undefined && this.#timers[0].atMs <= endMs) {
-      const timer = this.#timers.shift()!
-      this.nowMs = timer.atMs
-      timer.run()
-    }
-    this.nowMs = endMs
   }
 
   /** Advances the clock until the callback has been called. */

@@ -7,6 +7,7 @@ import {
   purePlatform,
   type SessionId,
   sessionIdLow,
+  writeMultiHeader,
 } from '@quorate/protocol'
 import type { GroupLeader, LaneClaim, PrepareTxn } from '@quorate/replica'
 import { type CommandName, type Commands, type Outcome, UnitPatterns } from '../../src/index.ts'
@@ -104,17 +105,11 @@ export class RuledGroup extends GroupTree {
 
 function multiOf(operations: readonly Operation[]): JuteReader {
   const writer = new JuteWriter()
-  const writeHeader = (type: number): void => {
-    writer.writeInt(type)
-    writer.writeBoolean(type === -1)
-    writer.writeInt(-1)
+  for (const operation of operations) {
+    const { bytes } = requestOf(operation)
+    writeMultiHeader(writer, OpCode[operation.kind], false, -1)
+    writer.writeBytes(bytes, 0, bytes.length)
   }
-  const parts = operations.flatMap((operation) => {
-    writer.clear()
-    writeHeader(OpCode[operation.kind])
-    return [...writer.copy(), ...requestOf(operation).bytes]
-  })
-  writer.clear()
-  writeHeader(-1)
-  return new JuteReader(Uint8Array.from([...parts, ...writer.copy()]))
+  writeMultiHeader(writer, -1, true, -1)
+  return new JuteReader(writer.copy())
 }

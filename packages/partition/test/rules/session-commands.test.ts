@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { CreateMode, ErrorCode } from '@quorate/protocol'
 import { absent } from '@quorate/tree'
 import { LaneError, TreePlacement } from '../../src/index.ts'
-import { find } from '../transfer/group-tree.ts'
+import { findNode } from '../../src/rules/unit-pins.ts'
 import { MovingUnit, unit } from './moving-unit.ts'
 import { idOf } from './ruled-group.ts'
 
@@ -49,7 +49,7 @@ test('a closed session leaves no record, and its late attachment is refused', ()
   }
   root.must('finishClose', { session })
   root.must('finishClose', { session })
-  assert.equal(find(group.tree, lock.path), absent)
+  assert.equal(findNode(group.tree, lock.path), absent)
   assert.equal(root.tree.timeoutMsBySession.has(idOf(1)), false)
   for (const { tree } of world.groups)
     assert.deepEqual([...tree.control.entries('session/'), ...tree.control.entries('attach')], [])
@@ -68,7 +68,7 @@ test('no ephemeral is deleted from a frozen or sealed copy', () => {
   assert.deepEqual(root.must('attachOwners', { ...own, sessions: [session] }).closing, [session])
   world.complete(own)
   world.groups[1].must('cleanUp', closing)
-  assert.equal(find(world.groups[1].tree, lock.path), absent)
+  assert.equal(findNode(world.groups[1].tree, lock.path), absent)
 })
 
 test('the placement lists a session from its expiry to the end of its close', () => {

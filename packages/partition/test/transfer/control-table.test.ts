@@ -9,7 +9,8 @@ import {
   utf8Decode,
 } from '@quorate/protocol'
 import { absent, Tree } from '@quorate/tree'
-import { find, GroupTree, requestOf } from './group-tree.ts'
+import { findNode } from '../../src/rules/unit-pins.ts'
+import { GroupTree, requestOf } from './group-tree.ts'
 
 const entries: [string, unknown][] = [
   ['unit//a/100%2F', { group: 1 }],
@@ -51,14 +52,14 @@ test('a superuser may write at the path of the table only until the table is pro
   group.change({ changes: [['a', 1]] })
   for (const kind of ['create', 'delete', 'setData', 'setACL'] as const)
     assert.equal(group.write({ kind, path: '/zookeeper/partitions/a' }), ErrorCode.NoAuth)
-  assert.equal(find(group.apply().tree, '/zookeeper/partitions/x'), absent)
+  assert.equal(findNode(group.apply().tree, '/zookeeper/partitions/x'), absent)
 })
 
 test('Stats show the offset from the transaction that raises it, and it never falls', () => {
   const group = new GroupTree().change({ zxidOffset: 100 }).change({ zxidOffset: 50 })
   const { tree } = group.create('/a')
   assert.deepEqual(
-    [tree.lastZxid, tree.position, tree.znodes.czxid(find(tree, '/a'))],
+    [tree.lastZxid, tree.position, tree.znodes.czxid(findNode(tree, '/a'))],
     [3, 103, 103],
   )
 })

@@ -26,6 +26,7 @@ import {
   superIdentity,
   Tree,
 } from '@quorate/tree'
+import { findNode } from '../../src/rules/unit-pins.ts'
 
 export interface Operation {
   readonly kind: 'create' | 'delete' | 'setData' | 'setACL'
@@ -148,21 +149,16 @@ export class GroupTree {
   }
 }
 
-export function find(tree: Tree, path: string): number {
-  const bytes = utf8Encode(path)
-  return tree.znodes.find(bytes, 0, bytes.length)
-}
-
 /** Everything that a client can read of a node. */
 export function nodeAt(tree: Tree, path: string): unknown {
-  const node = find(tree, path)
+  const node = findNode(tree, path)
   const stat = new Uint8Array(68)
   tree.writeStat(node, stat, 0)
   return { stat, data: tree.znodes.dataCopy(node), acl: tree.acl(node), kind: tree.ownerKind(node) }
 }
 
 export function subtreeAt(tree: Tree, top: string): Map<string, unknown> {
-  const node = find(tree, top)
+  const node = findNode(tree, top)
   if (node === absent) return new Map()
   const paths = [node, ...tree.znodes.descendants(node)].map((each) => tree.znodes.pathText(each))
   return new Map(paths.map((path) => [path, nodeAt(tree, path)]))
