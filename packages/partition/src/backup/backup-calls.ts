@@ -1,4 +1,4 @@
-/** The calls of a backup as promises that reject on a refusal. */
+/** The calls of a backup, as promises that reject on a refusal. */
 import type { CallName, Calls } from '../model/commands.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import { PartitionError } from '../partition-error.ts'
@@ -38,7 +38,7 @@ export async function catchUp({ groups }: BackupParts, group: GroupId): Promise<
 }
 
 /** Like `Promise.all`, but it waits for all of them even if one fails, so that nothing is still running during the clean-up. */
-export async function allEnded<T>(work: readonly Promise<T>[]): Promise<T[]> {
+export async function settleAll<T>(work: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(work)
   return Promise.all(work)
 }
@@ -51,7 +51,7 @@ export async function allEnded<T>(work: readonly Promise<T>[]): Promise<T[]> {
 export async function setWritesStopped(parts: BackupParts, isStopped: boolean): Promise<void> {
   if (isStopped) await ask(parts, rootGroup, 'stopWrites', { isStopped })
   await catchUp(parts, rootGroup)
-  await allEnded(
+  await settleAll(
     parts.placement.groups.map(({ id }) => ask(parts, id, 'stopWrites', { isStopped })),
   )
   if (!isStopped) await ask(parts, rootGroup, 'stopWrites', { isStopped })

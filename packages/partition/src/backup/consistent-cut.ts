@@ -8,7 +8,7 @@
 import { type GroupId, rootGroup, type StatZxid } from '../model/records.ts'
 import { UnitPatterns } from '../model/unit-patterns.ts'
 import { PartitionError } from '../partition-error.ts'
-import { allEnded, ask, type BackupParts, catchUp, groupFailure } from './backup-calls.ts'
+import { settleAll, ask, type BackupParts, catchUp, groupFailure } from './backup-calls.ts'
 import { ImageReader } from './image-reader.ts'
 import { MergedImage } from './merged-image.ts'
 
@@ -51,13 +51,13 @@ class Cut {
     const parts = this.#parts
     try {
       // An unavailable group is found before any other one is paused.
-      await allEnded(ownersIn(this.#groupByUnit()).map((group) => catchUp(parts, group)))
+      await settleAll(ownersIn(this.#groupByUnit()).map((group) => catchUp(parts, group)))
       await this.#pause(rootGroup)
       const groupByUnit = this.#groupByUnit()
       const patterns = new UnitPatterns(parts.placement.layout?.patterns ?? [])
       const owners = ownersIn(groupByUnit)
-      await allEnded(owners.map((group) => this.#pause(group)))
-      const positions = await allEnded([rootGroup, ...owners].map((group) => this.#open(group)))
+      await settleAll(owners.map((group) => this.#pause(group)))
+      const positions = await settleAll([rootGroup, ...owners].map((group) => this.#open(group)))
       await this.#resume()
       const zxid = Math.max(...positions)
       return new MergedImage(parts, { readers: this.#readers, patterns, groupByUnit, zxid })
@@ -91,7 +91,7 @@ class Cut {
   async #resume(): Promise<void> {
     const pauses = [...this.#pausedAtByGroup]
     this.#pausedAtByGroup.clear()
-    await allEnded(
+    await settleAll(
       pauses.map(async ([group, pausedAt]) => {
         const { value } = await ask(this.#parts, group, 'resumeWrites', { id: this.#id })
         if (value.pausedAt !== pausedAt) throw groupFailure(group, 'its pause was interrupted')

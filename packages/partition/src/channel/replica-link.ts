@@ -1,7 +1,7 @@
 /**
  * One connection to one replica: the dial, the greeting and the heartbeats.
  *
- * 1. The listener hears `ready` at most once, then messages, and `ended` at most once. It is not called during the constructor or after
+ * 1. The listener receives `ready` at most once, then messages, and `ended` at most once. It is not called during the constructor or after
  *    `close`.
  * 2. Silence is counted in heartbeats and not in time, so that a pause of this server is not mistaken for a failure of the other.
  */
@@ -50,7 +50,7 @@ export class ReplicaLink implements PeerLinkListener {
   readonly #options: LinkOptions
   readonly #target: LinkTarget
   readonly #reader: MessageReader
-  readonly #greeter: MessageWriter
+  readonly #controlWriter: MessageWriter
   readonly #dialling: Dialling
   #listener: LinkListener | undefined
   #link: PeerLink | undefined
@@ -65,7 +65,7 @@ export class ReplicaLink implements PeerLinkListener {
     this.#listener = listener
     this.isLocal = target.serverId === environment.serverId
     this.#reader = new MessageReader(environment.platform, (message) => this.#handle(message))
-    this.#greeter = new MessageWriter(environment.platform)
+    this.#controlWriter = new MessageWriter(environment.platform)
     this.#scheduleBeat()
     this.#dialling = dial(target.group, target.serverId, {
       opened: (link) => this.#opened(link),
@@ -133,8 +133,8 @@ export class ReplicaLink implements PeerLinkListener {
   }
 
   #sendNow(message: Message): void {
-    this.#greeter.write(message)
-    this.#greeter.flush(this.#link!)
+    this.#controlWriter.write(message)
+    this.#controlWriter.flush(this.#link!)
   }
 
   #fail(problem: string): void {

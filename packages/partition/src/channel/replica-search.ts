@@ -27,7 +27,7 @@ export class ReplicaSearch {
   #timer: Appointment | undefined
   #isLastRound = false
 
-  /** The listener hears the link that was found. If there is none, it hears only `ended`. */
+  /** The listener receives the events of the link that was found, or only `ended` if there is none. */
   constructor(options: LinkOptions, plan: SearchPlan, listener: LinkListener) {
     this.#options = options
     this.#plan = plan

@@ -8,9 +8,9 @@ import type { Groups } from '../ports/groups.ts'
 const backoffMsMin = 5
 const backoffMsMax = 200
 
-export interface Persistence {
+export interface RetryOptions {
   /** The time after which the call counts as `unavailable`. It may still take effect later. */
-  readonly patienceMs: number
+  readonly timeoutMs: number
   readonly payload?: Uint8Array | undefined
 }
 
@@ -72,7 +72,7 @@ export class Caller {
     group: GroupId,
     name: Name,
     args: Calls[Name]['args'],
-    { patienceMs, payload }: Persistence,
+    { timeoutMs, payload }: RetryOptions,
   ): Promise<Outcome<Name>> {
     return new Promise((resolve) => {
       let last: Outcome<Name> = { ok: false, refusal: 'unavailable', message: 'No answer came.' }
@@ -82,7 +82,7 @@ export class Caller {
         cancelDeadline()
         resolve(last)
       }
-      const cancelDeadline = this.after(patienceMs, end)
+      const cancelDeadline = this.after(timeoutMs, end)
       const send = (backoffMs: number): void => {
         if (this.#isCancelled || isOver) return
         const done = (outcome: Outcome<Name>): void => {
@@ -103,9 +103,9 @@ export class Caller {
     group: GroupId,
     name: Name,
     args: Calls[Name]['args'],
-    persistence: Persistence,
+    retry: RetryOptions,
   ): Promise<Extract<Outcome<Name>, { ok: true }>> {
-    const outcome = await this.call(group, name, args, persistence)
+    const outcome = await this.call(group, name, args, retry)
     if (outcome.ok) return outcome
     const { refusal, message } = outcome
     throw new StepFailed(refusal, `Group ${group} answered ${name} with "${refusal}". ${message}`)

@@ -6,7 +6,7 @@
  */
 import type { Zxid } from '@quorate/protocol'
 import { type Checkpoint, type GroupId, rootGroup, type StatZxid } from '../model/records.ts'
-import { type ControlParts, patient } from './control-parts.ts'
+import { type ControlParts, defaultRetry } from './control-parts.ts'
 
 export async function logCheckpoints(parts: ControlParts): Promise<never> {
   const { caller, placement, probes, settings } = parts
@@ -23,7 +23,7 @@ export async function logCheckpoints(parts: ControlParts): Promise<never> {
     const isRootIdle = zxid === last?.zxid && sampledAt === zxid - 1
     const hasMapAdvanced = last?.mapZxid !== sampledAt && next.mapZxid !== last?.mapZxid
     if (!isRootIdle || hasMapAdvanced || haveGroupsAdvanced(next, last)) {
-      const outcome = await caller.call(rootGroup, 'checkpoint', next, patient)
+      const outcome = await caller.call(rootGroup, 'checkpoint', next, defaultRetry)
       sampledAt = outcome.ok ? zxid : undefined
     }
     await interval

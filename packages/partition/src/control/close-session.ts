@@ -26,7 +26,7 @@ export interface Closing {
   readonly closingAt: Zxid
 }
 
-const round = { patienceMs: 2_000 }
+const stepRetry = { timeoutMs: 2_000 }
 
 /**
  * Closes a session at its client's request, and keeps trying while groups are unavailable.
@@ -44,7 +44,7 @@ export function closeSession(
   const run = async (): Promise<'closed' | 'moved'> => {
     parts.observer?.('beginClose', args.session)
     let begun
-    do begun = await caller.call(rootGroup, 'beginClose', args, round)
+    do begun = await caller.call(rootGroup, 'beginClose', args, stepRetry)
     while (isTransient(begun))
     if (!begun.ok) return begun.refusal === 'moved' ? 'moved' : 'closed'
     const closing = { session: args.session, ...begun.value }
@@ -71,14 +71,14 @@ export async function finishClosing(
     observer?.(step, session)
     const existing = groups.filter((group) => !isRemoved(placement, group))
     const outcomes = await Promise.all(
-      existing.map((group) => caller.call(group, step, { session, closingAt }, round)),
+      existing.map((group) => caller.call(group, step, { session, closingAt }, stepRetry)),
     )
     return outcomes.every(({ ok }) => ok)
   }
   if (groups.length > 0 && !((await inAllGroups('block')) && (await inAllGroups('cleanUp'))))
     return false
   observer?.('finishClose', session)
-  return (await caller.call(rootGroup, 'finishClose', { session }, round)).ok
+  return (await caller.call(rootGroup, 'finishClose', { session }, stepRetry)).ok
 }
 
 /** A placement that is behind, as while the root replica reloads its tree, lacks a group that it does not know yet. */

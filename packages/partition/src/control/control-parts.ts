@@ -28,4 +28,4 @@ export interface ControlParts extends ControllerParts {
 }
 
 /** How long a task waits for a group before it gives way to other work. */
-export const patient = { patienceMs: 10_000 } as const
+export const defaultRetry = { timeoutMs: 10_000 } as const

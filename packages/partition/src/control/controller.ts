@@ -6,8 +6,8 @@ import { Balancer } from '../balancer/balancer.ts'
 import { rootGroup } from '../model/records.ts'
 import { Caller } from './caller.ts'
 import { logCheckpoints } from './checkpointer.ts'
-import { type ControllerParts, type ControlParts, patient } from './control-parts.ts'
-import { addMissingGroups, keepGroups } from './group-keeper.ts'
+import { type ControllerParts, type ControlParts, defaultRetry } from './control-parts.ts'
+import { addMissingGroups, maintainGroups } from './group-keeper.ts'
 import { GroupProbes } from './group-probes.ts'
 import { MoveQueue, sweepLeftoverCopies } from './moves/move-queue.ts'
 import { Placer } from './moves/placer.ts'
@@ -51,7 +51,7 @@ export class Controller {
     const { caller, placement, settings } = parts
     while (placement.layout === undefined) {
       const args = { patterns: settings.patterns.texts }
-      if (!(await caller.call(rootGroup, 'initialise', args, patient)).ok)
+      if (!(await caller.call(rootGroup, 'initialise', args, defaultRetry)).ok)
         await caller.sleep(tickMs)
     }
     await addMissingGroups(parts)
@@ -63,7 +63,7 @@ export class Controller {
     const { placement, environment, probes } = parts
     this.#subscriptions = [
       placement.listen((kind, unit) => {
-        if (unit !== undefined) this.#notice(unit)
+        if (unit !== undefined) this.#unitChanged(unit)
         else if (kind === 'session') this.#hasSessionChanged = true
         else if (kind !== 'group') return
         this.#schedulePoll()
@@ -72,18 +72,18 @@ export class Controller {
         this.#placer.pathChanged(environment.platform.utf8Decode(bytes, start, end)),
       ),
     ]
-    for (const unit of placement.units.keys()) this.#notice(unit)
+    for (const unit of placement.units.keys()) this.#unitChanged(unit)
     void probes.probeAll().then(() => this.#poll({ isTick: true }))
     void logCheckpoints(parts)
-    void keepGroups(parts)
+    void maintainGroups(parts)
     void sweepLeftoverCopies(parts)
     this.#balancer.start()
     this.#tick()
   }
 
-  #notice(unit: string): void {
-    this.#moves.notice(unit)
-    this.#placer.notice(unit)
+  #unitChanged(unit: string): void {
+    this.#moves.unitChanged(unit)
+    this.#placer.unitChanged(unit)
   }
 
   #tick(): void {

@@ -2,7 +2,7 @@
 import { chooseHosts } from '../balancer/choose-hosts.ts'
 import { type GroupId, type GroupRecord, rootGroup } from '../model/records.ts'
 import type { Placement } from '../ports/placement.ts'
-import { type ControlParts, patient } from './control-parts.ts'
+import { type ControlParts, defaultRetry } from './control-parts.ts'
 
 const intervalMs = 500
 /** An empty group stays this long, so that gateways receive the watches that it has handed over before their lanes close. */
@@ -15,7 +15,7 @@ export async function addMissingGroups(parts: ControlParts): Promise<void> {
   while (openGroups(placement).length < wanted) {
     const id = placement.layout!.nextGroupId
     const founders = chooseHosts(candidates(parts), placement.groups, settings.replicas)
-    if (!(await caller.call(rootGroup, 'addGroup', { id, founders }, patient)).ok) return
+    if (!(await caller.call(rootGroup, 'addGroup', { id, founders }, defaultRetry)).ok) return
     environment.report({
       level: 'info',
       code: 'GROUP_ADDED',
@@ -25,16 +25,16 @@ export async function addMissingGroups(parts: ControlParts): Promise<void> {
   }
 }
 
-export async function keepGroups(parts: ControlParts): Promise<never> {
+export async function maintainGroups(parts: ControlParts): Promise<never> {
   const { caller, placement, settings, environment } = parts
   const emptySinceMsByGroup = new Map<GroupId, number>()
   for (;;) {
     await addMissingGroups(parts)
     if (settings.groups !== 'auto')
       for (const id of openGroups(placement).slice(settings.groups))
-        await caller.call(rootGroup, 'retireGroup', { id }, patient)
+        await caller.call(rootGroup, 'retireGroup', { id }, defaultRetry)
     for (const { id } of placement.groups.filter((record) => isEmptyAndLost(parts, record)))
-      await caller.call(rootGroup, 'retireGroup', { id }, patient)
+      await caller.call(rootGroup, 'retireGroup', { id }, defaultRetry)
     for (const { id, isRetiring } of placement.groups) {
       const { nowMs } = environment.clock
       if (isRetiring !== true || isInUse(placement, id)) emptySinceMsByGroup.delete(id)
@@ -73,7 +73,7 @@ function isInUse(placement: Placement, id: GroupId): boolean {
 }
 
 async function remove({ caller, environment }: ControlParts, id: GroupId): Promise<boolean> {
-  const { ok } = await caller.call(rootGroup, 'removeGroup', { id }, patient)
+  const { ok } = await caller.call(rootGroup, 'removeGroup', { id }, defaultRetry)
   const message = `Removed data group ${id}, which was retiring and is empty.`
   if (ok)
     environment.report({ level: 'info', code: 'GROUP_REMOVED', message, fields: { group: id } })

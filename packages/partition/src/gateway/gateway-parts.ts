@@ -42,7 +42,7 @@ export interface GatewayParts {
   readonly requiresAdministrator?: boolean | undefined
   /** Default: `OpCode.partitionAdmin` is an unknown operation. */
   readonly admin?: AdminHandler | undefined
-  /** Is told the steps of the session closes that this gateway carries out. */
+  /** Is called before each step of a session close that this gateway carries out. */
   readonly observer?: StepObserver | undefined
 }
 

@@ -1,6 +1,8 @@
 /**
  * The events of the units that have recently arrived, for the watches that are still on their way from the previous group.
  *
+ * A stay is the time that one unit spends in this group.
+ *
  * 1. A stay holds either all events of its unit from the activation until now or until its release, or none.
  * 2. Stays are forgotten after a fixed time. Above a fixed total size, the largest one loses its events.
  */
@@ -26,7 +28,6 @@ export interface JournaledEvent {
   readonly acl: readonly Acl[]
 }
 
-/** One unit's time in this group. */
 export interface Stay {
   readonly arrival: Arrival
   readonly arrivedAtMs: number

@@ -81,12 +81,12 @@ export class Handovers {
     const inside: Watch[] = []
     for (const watch of tree.watches.watchesOf(connection))
       if (isWithin(top, watch[0], 0, watch[0].length)) inside.push(watch)
-    this.#handOn(lane, unit, departure, [...inside, ...this.#watchesAbove(connection, unit)])
+    this.#handOver(lane, unit, departure, [...inside, ...this.#watchesAbove(connection, unit)])
     for (const [path] of inside)
       tree.watches.remove(path, 0, path.length, connection, WatcherType.any)
   }
 
-  #handOn(lane: ServedLane, unit: string, departure: Departure, handed: readonly Watch[]): void {
+  #handOver(lane: ServedLane, unit: string, departure: Departure, handed: readonly Watch[]): void {
     if (handed.length === 0) return
     const watches = handed.map(([path, kind]) => ({ path: this.#text(path), kind }))
     const handover = { unit, to: departure.group, releasedAt: departure.releasedAt, watches }
@@ -133,7 +133,7 @@ export class Handovers {
       if (this.#mayRead(connection, event)) connection.sendEvent(event, path, 0, path.length)
     }
     if (stay.departure === undefined) return remaining
-    this.#handOn(lane, unit, stay.departure, remaining)
+    this.#handOver(lane, unit, stay.departure, remaining)
     return []
   }
 

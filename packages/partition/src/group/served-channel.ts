@@ -200,7 +200,7 @@ export class ServedChannel implements PeerLinkListener, LaneOutlet {
           ),
         )
       case 'receipt':
-        return lane?.receiptCame()
+        return lane?.receiptReceived()
       case 'close':
         return lane === undefined ? undefined : term.lanes.close(lane)
       default:

@@ -3,7 +3,8 @@
  *
  * 1. Input, and the messages that change the lane, take effect in order. While the replica does not read, they wait here.
  * 2. After a `LaneError`, every request except a ping is refused until the gateway resets the lane.
- * 3. Output counts as unread from one window on, until the gateway sends a receipt. The replica's limits for slow clients do the rest.
+ * 3. Once a lane has sent a full window, its output counts as unread until the gateway sends a receipt. The replica's limits for slow
+ *    clients then apply.
  */
 import { assertInvariant, ErrorCode, type JuteReader, OpCode } from '@quorate/protocol'
 import type {
@@ -94,7 +95,7 @@ export class ServedLane implements ClientLink, LanePort {
     this.claim = { generation: this.claim.generation, token: this.#host.newToken() }
   }
 
-  receiptCame(): void {
+  receiptReceived(): void {
     this.#unreadBytes -= this.#askedBytes
     this.#askedBytes = 0
     this.#askReceipt()

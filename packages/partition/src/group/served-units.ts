@@ -8,7 +8,7 @@ import { findNode } from '../rules/unit-pins.ts'
 
 const noUnit = new Uint8Array(0)
 
-/** The unit that its holder last found to be served. Most clients stay in one, so that their paths need not be decoded. */
+/** Caches the last unit that was found to be served. Most clients stay in one unit, so their paths need not be decoded. */
 export class LastUnit {
   bytes: Uint8Array = noUnit
   version = -1

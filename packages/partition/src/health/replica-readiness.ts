@@ -32,7 +32,7 @@ export interface ReadinessParts {
 type Verdict = 'passed' | 'leaderless' | 'failed'
 
 const pollMs = { first: 20, most: 250 }
-const leaderlessPatienceMs = 10_000
+const leaderlessWaitMsMax = 10_000
 
 export class ReplicaReadiness {
   readonly #parts: ReadinessParts
@@ -76,12 +76,12 @@ export class ReplicaReadiness {
   async #run(caller: Caller): Promise<void> {
     for (let delayMs = pollMs.first; ; delayMs = Math.min(2 * delayMs, pollMs.most)) {
       const own = await this.#ownVerdict()
-      const isServing = own === 'passed' || (own === 'leaderless' && this.#isPatienceOver)
+      const isServing = own === 'passed' || (own === 'leaderless' && this.#hasWaitedEnough)
       const shared = isServing && !this.#hasBeenReady ? await this.#leadersVerdict() : own
       if (this.#caller !== caller) return
       if (isServing) this.#state = this.#isAwaited ? 'joining' : 'catching-up'
       const verdict = worstOf([own, shared])
-      if (verdict === 'passed' || (verdict === 'leaderless' && this.#isPatienceOver)) break
+      if (verdict === 'passed' || (verdict === 'leaderless' && this.#hasWaitedEnough)) break
       if (verdict === 'leaderless' && this.#isLoaded)
         this.#leaderlessSinceMs ??= this.#parts.environment.clock.nowMs
       else if (own !== 'leaderless') this.#leaderlessSinceMs = undefined
@@ -92,9 +92,9 @@ export class ReplicaReadiness {
     this.#isAwaited = false
   }
 
-  get #isPatienceOver(): boolean {
+  get #hasWaitedEnough(): boolean {
     const { nowMs } = this.#parts.environment.clock
-    return this.#hasBeenReady || nowMs - (this.#leaderlessSinceMs ?? nowMs) >= leaderlessPatienceMs
+    return this.#hasBeenReady || nowMs - (this.#leaderlessSinceMs ?? nowMs) >= leaderlessWaitMsMax
   }
 
   /** Whether the local replicas serve. A leader's view may still be that of this server's previous process. */

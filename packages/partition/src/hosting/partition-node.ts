@@ -45,7 +45,7 @@ export interface PartitionNodeParts {
   /** The parts from which the server would build its replica if it were not partitioned. */
   readonly root: ServerReplicaParts
   readonly replicas: LocalReplicas
-  /** Is told of each step of a move or a session's close before it is taken. */
+  /** Is called before each step of a move or of a session close. */
   readonly observer?: StepObserver | undefined
   /** The members that must host no data group. Default, also for a result of undefined: the root group's observers. */
   readonly excludedServers?: (() => readonly number[] | undefined) | undefined

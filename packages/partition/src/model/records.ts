@@ -48,7 +48,7 @@ export interface Move {
   readonly attempt: Zxid
   readonly phase: 'copying' | 'committed' | 'aborted'
   readonly reason: string
-  /** How long the unit rests after the move. */
+  /** The cooldown after the move, during which only an operator or a delete moves the unit. */
   readonly restMs?: number
   /** An earlier attempt may have frozen the source. */
   readonly mayBeFrozen?: boolean

@@ -29,11 +29,11 @@ import {
   endIfReady,
   existingGroups,
   markClosing,
-  ownsFixedEphemeral,
+  ownsFrozenEphemeral,
   rootSessionCommands,
 } from './commands/session-commands.ts'
 import { sessionKey } from './control-keys.ts'
-import { FutureTable } from './future-table.ts'
+import { ProposedTable } from './proposed-table.ts'
 import { WriteGate } from './write-gate.ts'
 import { WritePause } from './write-pause.ts'
 
@@ -59,7 +59,7 @@ export class GroupRules implements LeaderRules {
 
   constructor(parts: Omit<TermState, 'table' | 'pause'>) {
     const { leader } = parts
-    this.#term = { ...parts, table: new FutureTable(leader.tree), pause: new WritePause(leader) }
+    this.#term = { ...parts, table: new ProposedTable(leader.tree), pause: new WritePause(leader) }
     this.#gate = new WriteGate(this.#term)
   }
 
@@ -106,7 +106,7 @@ export class GroupRules implements LeaderRules {
     const needsSteps =
       (record !== undefined && existingGroups(term, record).length > 0) ||
       term.pause.current !== undefined ||
-      ownsFixedEphemeral(term, session)
+      ownsFrozenEphemeral(term, session)
     // The controller finishes every closing record, so the mark also gets the record of an immediate close removed.
     const isMarked = needsSteps ? claim === undefined : record !== undefined
     if (isMarked && record?.closingAt === undefined)

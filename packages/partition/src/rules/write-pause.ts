@@ -13,7 +13,7 @@ const pausesKept = 16
 
 export class WritePause {
   readonly #clock: { readonly nowMs: number }
-  /** Oldest first. Only the last one can be in force; the others answer repeated commands. */
+  /** Oldest first. Only the last one can be active; the others answer repeated commands. */
   #pauses: readonly Pause[] = []
 
   constructor(clock: { readonly nowMs: number }) {

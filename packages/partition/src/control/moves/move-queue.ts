@@ -1,7 +1,7 @@
 /** Runs the recorded moves, and cleans up after abandoned ones. Each kind of move has its own limit, so that no kind can keep another waiting. */
 import { assertInvariant } from '@quorate/protocol'
 import { type GroupId, type Move, rootGroup } from '../../model/records.ts'
-import { type ControlParts, patient } from '../control-parts.ts'
+import { type ControlParts, defaultRetry } from '../control-parts.ts'
 import { Mover } from './mover.ts'
 
 /**
@@ -32,8 +32,7 @@ export class MoveQueue {
     this.#parts = parts
   }
 
-  /** The unit's record has changed. */
-  notice(unit: string): void {
+  unitChanged(unit: string): void {
     const move = this.#moveOf(unit)
     if (move === undefined) this.#delayed.delete(unit)
     else if (!this.#taken.has(unit)) this.#waitingByKind[kindOf(move)].add(unit)
@@ -64,7 +63,7 @@ export class MoveQueue {
       await this.#parts.caller.sleep(retryMs)
     }
     this.#taken.delete(unit)
-    this.notice(unit)
+    this.unitChanged(unit)
     this.poll()
   }
 
@@ -101,14 +100,14 @@ export async function sweepLeftoverCopies(parts: ControlParts): Promise<never> {
 }
 
 async function sweep({ caller, placement }: ControlParts, group: GroupId): Promise<void> {
-  const listed = await caller.call(group, 'incomingCopies', {}, patient)
+  const listed = await caller.call(group, 'incomingCopies', {}, defaultRetry)
   if (!listed.ok) return
   for (const copy of listed.value.copies) {
     // A deposed leader may not know the move yet. Any placement from after the attempt shows it until the move has finished.
     if (placement.zxid < copy.attempt || placement.units.get(copy.unit)?.move?.to === group)
       continue
     let purged
-    do purged = await caller.call(group, 'purge', copy, patient)
+    do purged = await caller.call(group, 'purge', copy, defaultRetry)
     while (purged.ok && !purged.value.isDone)
   }
 }

@@ -11,13 +11,13 @@ import { moveObstacle } from '../../health/ensemble-health.ts'
 import type { Attempt, CallName, Calls, SessionKey } from '../../model/commands.ts'
 import { type GroupId, type Move, rootGroup } from '../../model/records.ts'
 import { ownersPerCommandMax } from '../../rules/commands/arguments.ts'
-import { type Persistence, StepFailed } from '../caller.ts'
-import { type ControlParts, patient } from '../control-parts.ts'
+import { type RetryOptions, StepFailed } from '../caller.ts'
+import { type ControlParts, defaultRetry } from '../control-parts.ts'
 import type { MoveStep } from '../steps.ts'
 import { PageStream } from './page-stream.ts'
 
 /** Clients wait while the unit is frozen, so a silent group ends the attempt sooner. */
-const whileFrozen = { patienceMs: 2_000 }
+const whileFrozen = { timeoutMs: 2_000 }
 const failuresMax = 12
 const backoffMsMax = 1_000
 const durabilityPollMs = 100
@@ -29,7 +29,7 @@ export class Mover {
   #kept: { readonly stream: PageStream; readonly closing: readonly SessionKey[] } | undefined
   #failureCount = 0
   #lastFailure = ''
-  #isHopeless = false
+  #mustAbort = false
   #frozenAtMs: number | undefined
   #pauseMs: number | undefined
   #nodeCount: number | undefined
@@ -54,12 +54,12 @@ export class Mover {
         if (!(error instanceof StepFailed)) throw error
         this.#lastFailure = error.message
         if (move.phase !== 'copying') return false
-        if (this.#isHopeless) return error.refusal === 'stale'
+        if (this.#mustAbort) return error.refusal === 'stale'
         this.#failureCount++
         const isFinal =
           error.refusal === 'invalid' ||
           (error.refusal === 'unavailable' && this.#frozenAtMs === undefined)
-        this.#isHopeless = isFinal || this.#failureCount >= failuresMax
+        this.#mustAbort = isFinal || this.#failureCount >= failuresMax
       }
     }
   }
@@ -73,7 +73,7 @@ export class Mover {
     const kept = this.#kept
     this.#kept = undefined
     const recorded = { unit, attempt: move.attempt }
-    if (this.#isHopeless) {
+    if (this.#mustAbort) {
       kept?.stream.close()
       await this.#step('abort', rootGroup, 'abortMove', recorded)
       return
@@ -97,7 +97,7 @@ export class Mover {
   async #catchUp(move: Move, stream: PageStream): Promise<void> {
     const { caller, environment } = this.#parts
     await stream.catchUp()
-    const untilMs = environment.clock.nowMs + patient.patienceMs
+    const untilMs = environment.clock.nowMs + defaultRetry.timeoutMs
     for (;;) {
       const obstacle = moveObstacle(this.#parts, move)
       if (obstacle === undefined) return
@@ -111,7 +111,7 @@ export class Mover {
     return this.#kept?.stream === stream
   }
 
-  /** Waits for the sessions that spoilt the last attempt, or else for a growing time. */
+  /** Waits for the sessions that made the last attempt fail, or else for a growing time. */
   async #backOff(closing: readonly SessionKey[]): Promise<void> {
     const { caller, placement, environment } = this.#parts
     if (closing.length === 0)
@@ -196,9 +196,9 @@ export class Mover {
     await this.#step('finish', rootGroup, 'finishMove', own)
     const isDeleted = from === rootGroup && this.#parts.placement.aclOf(unit) === undefined
     environment.report({
-      level: this.#isHopeless && !isDeleted ? 'warn' : 'info',
+      level: this.#mustAbort && !isDeleted ? 'warn' : 'info',
       code: 'UNIT_MOVE_ABORTED',
-      message: `${JSON.stringify(unit)} was not moved from group ${from} to group ${to}. ${this.#isHopeless ? this.#lastFailure : 'The move was cancelled.'}`,
+      message: `${JSON.stringify(unit)} was not moved from group ${from} to group ${to}. ${this.#mustAbort ? this.#lastFailure : 'The move was cancelled.'}`,
       fields: { unit, from, to },
     })
   }
@@ -208,10 +208,10 @@ export class Mover {
     group: GroupId,
     name: Name,
     args: Calls[Name]['args'],
-    persistence: Persistence = patient,
+    retry: RetryOptions = defaultRetry,
   ): Promise<Calls[Name]['result']> {
     this.#parts.observer?.(step, this.#unit)
-    return (await this.#parts.caller.callOrThrow(group, name, args, persistence)).value
+    return (await this.#parts.caller.callOrThrow(group, name, args, retry)).value
   }
 }
 

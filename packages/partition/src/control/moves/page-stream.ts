@@ -2,8 +2,8 @@
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { Attempt, Calls } from '../../model/commands.ts'
 import type { Move, StatZxid } from '../../model/records.ts'
-import { type Persistence, StepFailed } from '../caller.ts'
-import { type ControlParts, patient } from '../control-parts.ts'
+import { type RetryOptions, StepFailed } from '../caller.ts'
+import { type ControlParts, defaultRetry } from '../control-parts.ts'
 
 const importsInFlightMax = 4
 /** If the backlog has not shrunk for this many pages, clients write faster than the copy runs, and only a freeze lets it finish. */
@@ -42,7 +42,7 @@ export class PageStream {
   async catchUp(): Promise<void> {
     let remainingMin = Infinity
     for (let stalled = 0; stalled < stalledPagesMax; stalled++) {
-      const { remainingCount, isWalked } = await this.#forward(patient)
+      const { remainingCount, isWalked } = await this.#forward(defaultRetry)
       if (remainingCount === 0) break
       if (!isWalked || remainingCount < remainingMin) stalled = 0
       if (isWalked) remainingMin = Math.min(remainingMin, remainingCount)
@@ -51,9 +51,9 @@ export class PageStream {
   }
 
   /** Copies the rest of a frozen unit. @throws StepFailed */
-  async drain(frozenAt: StatZxid, persistence: Persistence): Promise<void> {
+  async drain(frozenAt: StatZxid, retry: RetryOptions): Promise<void> {
     for (;;) {
-      const { remainingCount, position } = await this.#forward(persistence)
+      const { remainingCount, position } = await this.#forward(retry)
       if (position < frozenAt) throw new StepFailed('stale', 'The exporting replica is behind.')
       if (remainingCount === 0) return this.#settle(0)
     }
@@ -61,20 +61,20 @@ export class PageStream {
 
   close(): void {
     const args = { unit: this.#current.unit, id: this.#id }
-    void this.#parts.caller.call(this.#move.from, 'endExport', args, { patienceMs: 1_000 })
+    void this.#parts.caller.call(this.#move.from, 'endExport', args, { timeoutMs: 1_000 })
   }
 
-  async #forward(persistence: Persistence): Promise<Calls['exportPage']['result']> {
+  async #forward(retry: RetryOptions): Promise<Calls['exportPage']['result']> {
     const { caller, observer } = this.#parts
     const { unit } = this.#current
     const query = { unit, id: this.#id, sequence: this.#sequence++ }
     const { from, to } = this.#move
-    const { value, payload } = await caller.callOrThrow(from, 'exportPage', query, persistence)
+    const { value, payload } = await caller.callOrThrow(from, 'exportPage', query, retry)
     if (payload === undefined || payload.length === 0) return value
     await this.#settle(importsInFlightMax - 1)
     observer?.('import', unit)
     const args = { ...this.#current, page: this.pageCount++ }
-    const result = caller.callOrThrow(to, 'importPage', args, { ...persistence, payload })
+    const result = caller.callOrThrow(to, 'importPage', args, { ...retry, payload })
     this.#imports.push(result.catch((error: unknown) => error))
     return value
   }

@@ -11,7 +11,7 @@ import { moveObstacle } from '../../health/ensemble-health.ts'
 import { type GroupId, rootGroup, type UnitRecord } from '../../model/records.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'
 import { findNode, hasQuota, limitedPath, whyUnitStays } from '../../rules/unit-pins.ts'
-import { type ControlParts, patient } from '../control-parts.ts'
+import { type ControlParts, defaultRetry } from '../control-parts.ts'
 import { openGroups } from '../group-keeper.ts'
 
 /** The most moves that have been begun here and are not committed. The walk leaves half of them to changed units. */
@@ -56,7 +56,7 @@ export class Placer {
   }
 
   /** The unit's record has changed. */
-  notice(unit: string): void {
+  unitChanged(unit: string): void {
     const { placement, environment } = this.#parts
     const record = placement.units.get(unit)
     const move = record?.move
@@ -142,13 +142,13 @@ export class Placer {
     this.#begun.add(unit)
     const args = { unit, to, reason, restMs: 0, ifChangedAt }
     void caller
-      .call(rootGroup, 'beginMove', args, patient)
+      .call(rootGroup, 'beginMove', args, defaultRetry)
       .then(({ ok }) => ok || this.#refused(unit))
   }
 
   #refused(unit: string): void {
     this.#postpone(unit, retryMs)
-    this.notice(unit)
+    this.unitChanged(unit)
     this.#wake()
   }
 
@@ -161,7 +161,7 @@ export class Placer {
     this.#begun.add(unit)
     const args = { unit, changedAt }
     void caller
-      .call(rootGroup, 'forgetUnit', args, patient)
+      .call(rootGroup, 'forgetUnit', args, defaultRetry)
       .then(({ ok }) => ok || this.#refused(unit))
   }
 

@@ -1,5 +1,5 @@
 /**
- * Decides what happens to a connection's next request, and to each reply and event whose turn has come.
+ * Decides what happens to a connection's next request, and to each reply and event that no longer has to wait.
  *
  * 1. While a task prepares, answers or retries a request, no request is sent.
  * 2. After a refusal the lane refuses the later requests too. When all have been answered, they are sent again in the same order.

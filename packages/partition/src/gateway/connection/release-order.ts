@@ -8,7 +8,7 @@
  *    watches. The events that those have missed are then merged with the others by zxid.
  * 4. Handovers end in the order in which they began.
  *
- * This part only decides. The connection takes each item whose turn has come, and passes it on.
+ * This part only decides. The connection takes each item that no longer has to wait, and passes it on.
  */
 import { assertInvariant, ErrorCode, readLong } from '@quorate/protocol'
 import { Queue } from '@quorate/replica'

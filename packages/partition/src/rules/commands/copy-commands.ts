@@ -17,7 +17,7 @@ import { type Deciders, type Draft, Refused } from './draft.ts'
 import { currentIn, staleAttempt } from './move-commands.ts'
 
 const purgeCountMax = 2_000
-const bornInRoot: CopyRecord = { state: 'active', attempt: 0 }
+const createdInRoot: CopyRecord = { state: 'active', attempt: 0 }
 
 export const copyCommands: Deciders<keyof CopyCommands> = {
   stage(draft, args) {
@@ -136,7 +136,7 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
 }
 
 function copyIn(draft: Draft, unit: string): CopyRecord | undefined {
-  return draft.get(copyKey(unit)) ?? (draft.term.group === rootGroup ? bornInRoot : undefined)
+  return draft.get(copyKey(unit)) ?? (draft.term.group === rootGroup ? createdInRoot : undefined)
 }
 
 function setCopy(draft: Draft, unit: string, next: CopyRecord): void {

@@ -6,7 +6,7 @@ import type { CommandName, Commands, Refusal } from '../../model/commands.ts'
 import type { GroupId, StatZxid } from '../../model/records.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'
 import type { Key } from '../control-keys.ts'
-import type { FutureTable } from '../future-table.ts'
+import type { ProposedTable } from '../proposed-table.ts'
 import type { WritePause } from '../write-pause.ts'
 
 /** What the rules of one term decide against. */
@@ -15,7 +15,7 @@ export interface TermState {
   readonly patterns: UnitPatterns
   readonly platform: Platform
   readonly leader: GroupLeader
-  readonly table: FutureTable
+  readonly table: ProposedTable
   readonly pause: WritePause
 }
 

@@ -168,7 +168,7 @@ function write(draft: Draft, unit: string, record: UnitRecord): void {
   draft.set(unitKey(unit), { ...record, changedAt: draft.zxid })
 }
 
-/** A rest is never shortened. */
+/** A unit's cooldown is never shortened. */
 function restFor(draft: Draft, record: UnitRecord, restMs: number): { restUntilMs?: number } {
   if (restMs === 0) return {}
   return { restUntilMs: Math.max(record.restUntilMs ?? 0, draft.timeMs + restMs) }

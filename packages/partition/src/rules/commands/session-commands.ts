@@ -57,7 +57,7 @@ export const rootSessionCommands: Deciders<
     const isClosing = draft.get(sessionKey(session))?.closingAt !== undefined
     if (!isClosing && draft.term.leader.hasSession(id))
       return new Refused('invalid', `Session ${session} is not closing.`)
-    if (isClosing && ownsFixedEphemeral(draft.term, id)) return moving(session)
+    if (isClosing && ownsFrozenEphemeral(draft.term, id)) return moving(session)
     draft.delete(sessionKey(session))
     return {}
   },
@@ -83,7 +83,7 @@ export const attachmentCommands: Deciders<'attach' | 'block' | 'cleanUp'> = {
 
   cleanUp(draft, { session, closingAt }) {
     const id = sessionIdOfKey(session)
-    if (ownsFixedEphemeral(draft.term, id)) return moving(session)
+    if (ownsFrozenEphemeral(draft.term, id)) return moving(session)
     draft.effects = { cleanUp: id }
     draft.raise(ticketFloorKey, closingAt)
     draft.delete(attachmentKey(session))
@@ -95,7 +95,7 @@ export const attachmentCommands: Deciders<'attach' | 'block' | 'cleanUp'> = {
 export function endIfReady(term: TermState, session: SessionKey): void {
   const { leader, table } = term
   const id = sessionIdOfKey(session)
-  if (table.get(sessionKey(session))?.closingAt === undefined || ownsFixedEphemeral(term, id))
+  if (table.get(sessionKey(session))?.closingAt === undefined || ownsFrozenEphemeral(term, id))
     return
   if (leader.hasSession(id) || leader.preparer.futureEphemerals(id).length > 0)
     leader.closeSession(id)
@@ -126,7 +126,7 @@ export function existingGroups({ table }: TermState, record: SessionRecord): Gro
 }
 
 /** Whether the session owns an ephemeral in a frozen or sealed copy. */
-export function ownsFixedEphemeral(term: TermState, id: SessionId): boolean {
+export function ownsFrozenEphemeral(term: TermState, id: SessionId): boolean {
   return term.leader.preparer.futureEphemerals(id).some((path) => {
     const unit = term.patterns.unitOf(term.platform.utf8Decode(path, 0, path.length))
     const state = unit === undefined ? undefined : term.table.get(copyKey(unit))?.state

@@ -3,7 +3,7 @@ import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { type Key, stored } from './control-keys.ts'
 
-export class FutureTable {
+export class ProposedTable {
   readonly #tree: Tree
   /** The last proposed value of each key, in zxid order. Undefined stands for a deletion. */
   readonly #proposedByKey = new Map<string, { readonly zxid: Zxid; readonly value: unknown }>()
