@@ -2,8 +2,8 @@
  * One client connection of a gateway. It receives every event of the connection (input, lane output, a resumed task, a tick), records
  * it in the part that owns the state, and then lets the parts do whatever no longer has to wait.
  *
- * 1. Calls go in one direction. A part calls only the parts after it in this list, and never the connection:
- *    `Dispatcher`, `WatchRouter`, `ReleaseOrder`, `RequestQueue`, `ClientOutput`, `ClientSession`.
+ * 1. Calls go in one direction. A part calls only the parts after it in this list: `Dispatcher`, `WatchRouter`, `ReleaseOrder`,
+ *    `RequestQueue`, `ClientOutput`, `ClientSession`. It calls back only to report a new event from outside, or to schedule a flush.
  * 2. One event is handled at a time: `#advance` is never re-entered.
  * 3. Any part may decide to close the connection, but only `#endEvent` tears it down. So no part's state is cleared while it runs.
  */
