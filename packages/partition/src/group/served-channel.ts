@@ -12,7 +12,6 @@ import { MessageReader, MessageWriter } from '../channel/message-stream.ts'
 import { channelVersion, type Message } from '../channel/messages.ts'
 import type { GroupId } from '../model/records.ts'
 import { type CallHost, ChannelCalls } from './channel-calls.ts'
-import type { GroupTerm } from './group-term.ts'
 import type { LaneOutlet, ServedLane } from './served-lane.ts'
 
 /** How long a peer may take to send its `hello`. */
