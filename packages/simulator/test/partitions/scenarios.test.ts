@@ -60,3 +60,25 @@ for (const group of [0, 2])
       assert.equal(client.events.length, 31)
     })
   })
+
+test('a move does not block the close that it waits for, if the session has also written in the target', async () => {
+  await play({}, async (bed) => {
+    const owner = bed.connect()
+    await owner.ensure(['/units', '/units/a', '/units/b'])
+    await bed.move('/units/a', 1)
+    await bed.move('/units/b', 2)
+    for (const unit of ['/units/a', '/units/b'])
+      await owner.insist(create(`${unit}/owned`, CreateMode.ephemeral))
+    bed.stepObservers.add((step) => {
+      if (step === 'seal') bed.endSession(owner.session!)
+    })
+    const { session } = owner
+    bed.requestMove('/units/a', 2, bed.leaderOf(0))
+    await bed.until(
+      () => (bed.history.openSessions.has(session!) ? 'it is open' : undefined),
+      1_500,
+    )
+    await bed.move('/units/a', 2)
+    await bed.settle()
+  })
+})

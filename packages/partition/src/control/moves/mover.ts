@@ -82,8 +82,10 @@ export class Mover {
     const own = { unit, attempt }
     this.#frozenAtMs = undefined
     if (move.mayBeFrozen === true) await this.#step('thaw', move.from, 'thaw', own)
+    // A sealed copy blocks the close of its ephemerals' owners, so it is unsealed before the wait for them.
+    if (kept !== undefined) await this.#unseal(move, own, kept.stream)
     if (this.#failureCount > 0) await this.#backOff(kept?.closing ?? [])
-    const stream = await this.#prepareTarget(move, own, kept?.stream)
+    const stream = kept?.stream ?? (await this.#stage(move, own))
     try {
       await this.#catchUp(move, stream)
       await this.#switchOver(move, own, stream)
@@ -123,12 +125,12 @@ export class Mover {
     while (isClosing() && environment.clock.nowMs < untilMs) await caller.sleep(20)
   }
 
-  async #prepareTarget(move: Move, own: Attempt, kept?: PageStream): Promise<PageStream> {
-    if (kept !== undefined) {
-      await this.#step('unseal', move.to, 'unseal', { ...own, previous: kept.attempt })
-      kept.continueIn(own)
-      return kept
-    }
+  async #unseal(move: Move, own: Attempt, stream: PageStream): Promise<void> {
+    await this.#step('unseal', move.to, 'unseal', { ...own, previous: stream.attempt })
+    stream.continueIn(own)
+  }
+
+  async #stage(move: Move, own: Attempt): Promise<PageStream> {
     while (!(await this.#step('stage', move.to, 'stage', own)).isStaged) continue
     return new PageStream(this.#parts, move, own)
   }
