@@ -1,4 +1,4 @@
-/** The commands that look at files, run in this process, and the files that Apache ZooKeeper wrote for their tests. */
+/** Runs the offline commands in this process, and locates the fixtures that Apache ZooKeeper wrote. */
 import { readFileSync } from 'node:fs'
 import type { TextOutput } from '../src/terminal/text-output.ts'
 

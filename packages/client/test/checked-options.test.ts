@@ -6,7 +6,7 @@ import { FakeWorld } from './support/fake-world.ts'
 
 const password = new Uint8Array(16)
 
-/** As somebody without type checks does it. */
+/** Creates a client as an untyped caller would. */
 function make(servers: unknown, options: unknown): ZooKeeper {
   return new ZooKeeper(servers as string, options as ZooKeeperOptions<'utf8'>, new FakeWorld())
 }
@@ -44,7 +44,7 @@ it('what is thrown while a connection is opened ends the connection, and not the
   const world = new FakeWorld()
   const session = { id: 1n as SessionId, password: password.slice() }
   const zk = new ZooKeeper('a', { session, timeout: 3_000 }, world)
-  // Past the checks of the constructor: as a slip of ours would be.
+  // Bypasses the constructor's checks, as a bug in the client would.
   Object.assign(session, { id: 1 })
   const get = zk.get('/a')
   const refused = assert.rejects(get, { code: 'SessionExpired' })

@@ -1,4 +1,4 @@
-/** What clients of others in this language got wrong: each is a sentence here, and stays true. */
+/** Regression tests for bugs that were reported in other Node.js clients. */
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { beforeEach, it } from 'node:test'
@@ -27,12 +27,12 @@ it('no request has the xid 0, which servers that throttle take for no request at
   assert.equal(world.lastLink.requests()[0].xid, 1)
 })
 
-it('xids go from the last positive number to 1, past 0 and those that have a meaning of their own', () => {
+it('xids wrap from the largest positive number to 1, past 0 and those that have a meaning of their own', () => {
   const xids = new XidSequence(0x7fff_fffe)
   assert.deepEqual([xids.next(), xids.next(), xids.next()], [0x7fff_ffff, 1, 2])
 })
 
-it('an answer out of order ends the connection, and neither the process nor the session', async () => {
+it('an out-of-order reply ends the connection, but not the process or the session', async () => {
   await world.connect(zk)
   const { sessionId } = zk
   const get = zk.get('/a')
@@ -65,14 +65,14 @@ it(
   },
 )
 
-it('whatever bytes a peer sends, nothing is thrown into the socket, and the client goes on', async () => {
+it('no bytes from a peer cause an exception in the socket handler, and the client goes on', async () => {
   const bytes = fc.oneof(
     fc.uint8Array({ minLength: 1, maxLength: 200 }),
     fc.uint8Array({ maxLength: 60 }).map((body) => frame(body)),
     fc.constant(new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n')),
     fc.constant(new Uint8Array([0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x28])),
   )
-  // Few bytes are a session of days, which the client has until it closes.
+  // Random bytes can grant a session timeout of days, which lasts until the client closes.
   const welcome = encode(connectResponse, {
     protocolVersion: 0,
     timeOut: 0x1000_0000,
@@ -106,7 +106,7 @@ it('whatever bytes a peer sends, nothing is thrown into the socket, and the clie
   )
 })
 
-it('a session expires while the network is cut, without a word from any server', async () => {
+it('a session expires during a partition, without a reply from any server', async () => {
   await world.connect(zk)
   const states: string[] = []
   zk.on('state', ({ state }) => states.push(state))
@@ -115,7 +115,7 @@ it('a session expires while the network is cut, without a word from any server',
   assert.deepEqual(states, ['disconnected', 'expired'])
 })
 
-it('a client whose ensemble is gone does not wait for ever, and is of use again when it is back', async () => {
+it('calls fail while the ensemble is down, and the client recovers when it is back', async () => {
   const get = zk.get('/a').catch(({ code }: ZooKeeperError) => code)
   await world.advance((timeout * 4) / 3 + 1)
   assert.equal(await get, 'ConnectionLoss')
@@ -126,14 +126,14 @@ it('a client whose ensemble is gone does not wait for ever, and is of use again 
   assert.equal(await again, 'x')
 })
 
-it('connections that come and go, and are made twice, settle each call once and throw nothing', async () => {
+it('each call settles once despite reconnections and duplicate socket events and throw nothing', async () => {
   const settled: number[] = []
   for (let round = 0; round < 20; round++) {
     const settle = (): void => void settled.push(round)
     zk.get('/a').then(settle, settle)
     if (zk.state !== 'connected') world.lastLink.accept()
     await world.settle()
-    // Told of twice, as some platforms do.
+    // The event is reported twice, as on some platforms.
     world.lastLink.break(new Error('reset'))
     world.lastLink.break(new Error('reset again'))
     await world.advance(1_000)
@@ -150,7 +150,7 @@ it('connections that come and go, and are made twice, settle each call once and 
   assert.equal(zk.state, 'connected')
 })
 
-it('a watch that nobody reads any more is taken from the server', async () => {
+it('a watch without readers is removed from the server', async () => {
   await world.connect(zk)
   const changes = zk.watch('/a')
   await world.settle()
@@ -163,7 +163,7 @@ it('a watch that nobody reads any more is taken from the server', async () => {
   await left
 })
 
-it('a watch that was left before the server had set it is taken from the server, too', async () => {
+it('a watch that was abandoned before the server had set it is taken from the server, too', async () => {
   await world.connect(zk)
   const changes = zk.watch('/a')
   await world.settle()
@@ -222,7 +222,7 @@ it('the package installs without scripts, a compiler or third-party packages', a
   }
 })
 
-it('servers that come and go leave a client one connection, and not one more each time', async () => {
+it('server restarts do not leak connections', async () => {
   await world.connect(zk)
   for (let restart = 0; restart < 20; restart++) {
     world.lastLink.break()
@@ -234,7 +234,7 @@ it('servers that come and go leave a client one connection, and not one more eac
   }
 })
 
-/** How often a server is dialled in a minute that is met so, and then closes the connection. */
+/** Counts the dials in one minute to a server that behaves as given and then closes the connection. */
 async function dialsInMinute(meet: () => void): Promise<number> {
   zk.connect()
   for (let elapsedMs = 0; elapsedMs < 60_000; elapsedMs += 10) {
@@ -247,7 +247,7 @@ async function dialsInMinute(meet: () => void): Promise<number> {
   return world.links.length
 }
 
-it('a server that closes each connection at once is tried again at intervals, and not in a loop', async () => {
+it('a server that closes every connection is retried with backoff', async () => {
   const count = await dialsInMinute(() => void world.lastLink.open())
   assert.ok(count > 10 && count < 200, `it dialled ${count} times`)
 })

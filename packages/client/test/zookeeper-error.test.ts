@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { ZooKeeperError } from '../src/index.ts'
 
-it('says what is behind it, and whether it may have been carried out', () => {
+it('says what is behind it, and whether it may have been applied', () => {
   const cause = new Error('connect ECONNREFUSED 127.0.0.1:2181')
   const error = new ZooKeeperError('ConnectionLoss', { path: '/a', applied: 'unknown', cause })
   assert.equal(

@@ -113,7 +113,7 @@ describe('set and delete', () => {
   })
 
   it('send no version that the protocol would make another one', async () => {
-    // As 32 bits these are 0 and -1: a new node, and any.
+    // Truncated to 32 bits, these would be 0 and -1: the version of a new node, and any version.
     for (const version of [NaN, 0.5, 2 ** 32, 2 ** 32 - 1]) {
       const refused = {
         code: 'BadArguments',

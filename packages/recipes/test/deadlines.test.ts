@@ -1,4 +1,4 @@
-/** Every wait of every recipe ends by its deadline and by its signal, though nothing is heard of the servers any more. */
+/** Every wait of every recipe ends at its deadline or signal, even if the servers have stopped responding. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import type { CallOptions, ZooKeeper } from '@quorate/client/core'
@@ -40,7 +40,7 @@ type Call = (options: CallOptions) => Promise<unknown>
 
 const schema = { parse: (value: unknown) => value as number }
 
-/** What is done while the servers are there, and what is called when they are not. */
+/** A setup to run while the servers are reachable, which returns the call to make when they are not. */
 const calls: Readonly<Record<string, (zk: ZooKeeper) => Call | Promise<Call>>> = {
   'Mutex.acquire': (zk) => (options) => new Mutex(zk, '/m').acquire(options),
   'Mutex.tryAcquire': (zk) => (options) => new Mutex(zk, '/m').tryAcquire(options),
@@ -176,7 +176,7 @@ const calls: Readonly<Record<string, (zk: ZooKeeper) => Call | Promise<Call>>> =
   'Heartbeat.ready': (zk) => (options) => heartbeat(zk, '/f', { id: 'a' }).ready(options),
 }
 
-/** What became of a call: its error's code, or that it was answered. */
+/** The outcome of a call: its error code, or that it succeeded. */
 function outcomeOf(call: Promise<unknown>): { code?: string } {
   const outcome: { code?: string } = {}
   call.then(

@@ -1,4 +1,4 @@
-/** What goes on by itself outlasts a time in which the server takes no writes, as with a full disk: sessions live on in it. */
+/** Background work of recipes survives a period in which the server rejects writes but keeps its sessions, as with a full disk. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import type { ZooKeeper } from '@quorate/client/core'
@@ -83,7 +83,7 @@ describe('while the disk of the server is full', limits, () => {
     await until(async () => (await zk.exists('/block/node')) === null)
   })
 
-  it('a latch goes on taking part', async () => {
+  it('a latch continues taking part', async () => {
     await using latch = new LeaderLatch(zk, '/latch')
     await latch.start()
     const leadership = await latch.untilLeader()
@@ -129,7 +129,7 @@ describe('while the disk of the server is full', limits, () => {
     await until(async () => ((await zk.exists('/ttl/touch'))?.mzxid ?? 0) > touchedIn)
   })
 
-  it('a partitioner goes on with its shares', async () => {
+  it('a partitioner continues with its shares', async () => {
     await using partitioner = setPartitioner(zk, '/shards', { items: ['a', 'b'], settleMs: 0 })
     await partitioner.next()
     await fillDisk()

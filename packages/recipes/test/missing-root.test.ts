@@ -1,4 +1,4 @@
-/** Below a root that does not exist, as after a connect string with a new chroot, recipes say so: they make no root. */
+/** Recipes report a chroot that does not exist, and do not create it. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import type { CallOptions, ZooKeeper } from '@quorate/client/core'

@@ -1,4 +1,4 @@
-/** Recipes go on when their client has had as many calls under way as it may: the answers to these are let in meanwhile. */
+/** Recipes recover when their client has reached its limit of pending calls, because they let the replies arrive before they retry. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { after, before, describe, it } from 'node:test'
@@ -17,7 +17,7 @@ let server: TestServer
 before(async () => void (server = await startServer()))
 after(() => server.close())
 
-/** Node's world, which breaks under a client that is asked without end. The client looks at the clock for each call that fails. */
+/** Node's world, except that it throws if calls are retried endlessly. The client reads the clock for each failed call. */
 function boundedWorld(): World {
   let looksLeft = 20_000
   const nowMs = (): number => {
@@ -27,7 +27,7 @@ function boundedWorld(): World {
   return { ...nodeWorld, clock: { ...nodeWorld.clock, nowMs } }
 }
 
-/** Makes as many calls as may be under way. */
+/** Makes as many calls as may be pending. */
 function fill(zk: ZooKeeper): Promise<unknown> {
   const calls = Array.from({ length: pendingMax }, () => zk.exists('/'))
   return assert.rejects(zk.exists('/'), { code: 'Overloaded' }).then(() => Promise.all(calls))
@@ -37,7 +37,7 @@ function client(): ZooKeeper {
   return new ZooKeeper(server.connectString, { pendingMax }, boundedWorld())
 }
 
-describe('with too many calls under way', () => {
+describe('with too many calls in flight', () => {
   for (const kind of [queue, lockingQueue])
     it(`a ${kind.name} lists its items, and gives them`, limits, async () => {
       await using zk = client()

@@ -1,4 +1,4 @@
-/** What was started and closed has left nothing in the process: no socket, no timer, no memory. */
+/** A closed server or ensemble leaves no socket, timer or memory in the process. */
 import assert from 'node:assert/strict'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -14,7 +14,7 @@ import {
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 const limits = { timeout: 120_000 }
-/** Code that the engine compiles grows on for a while. A server that stays behind is four times that, and an ensemble fifty times. */
+/** Allows for compiled code, which keeps growing for a while. A leaked server is four times this size, and an ensemble fifty times. */
 const heapBytesMax = 65_536
 
 test('servers leave nothing behind', limits, async () => {
@@ -52,7 +52,7 @@ async function use(started: TestServer | TestEnsemble): Promise<void> {
 }
 
 async function leavesNothing(count: number, round: () => Promise<void>): Promise<void> {
-  // By then all code has been compiled, and every cache is there.
+  // Warm up, so that all code is compiled and all caches are filled.
   for (let i = 0; i < count / 2; i++) await round()
   const before = { heapBytes: await heapBytes(), resources: resources() }
   for (let i = 0; i < count; i++) await round()
@@ -67,7 +67,7 @@ function resources(): readonly string[] {
 }
 
 async function heapBytes(): Promise<number> {
-  // What was closed in this turn is free in a later one.
+  // Closed handles are released in a later event-loop iteration.
   for (let i = 0; i < 3; i++) {
     await new Promise((resolve) => setImmediate(resolve))
     collectGarbage()

@@ -18,5 +18,5 @@ test('a run that fails ends the command at once, whatever its other connections 
   assert.equal(code, 1)
 })
 
-/** The first read looks for the keys; the second is of the load, and fails. */
+/** The first read checks whether the keys exist. The second belongs to the load, and fails. */
 const errors = [ErrorCode.NoNode, ErrorCode.SystemError]

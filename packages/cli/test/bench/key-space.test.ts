@@ -13,7 +13,7 @@ import { EachKey, type KeyedRequest, KeySpace } from '../../src/bench/key-space.
 
 const keys = new KeySpace(1_234_567, 300)
 
-/** A reader behind length, xid and type of the request for `key`, after checking them. */
+/** Checks the length, xid and type of the request for `key`, and returns a reader for the rest. */
 function bodyOf(request: KeyedRequest, key: number, type: number): JuteReader {
   const target = new Uint8Array(request.length + 5)
   const end = request.write(target, 5, key)

@@ -45,7 +45,7 @@ test('load runs on several threads', async () => {
   assert.ok(Number(figures['operations']) > 0)
 })
 
-/** Packets that the server has had. */
+/** The number of packets that the server has received. */
 async function receivedCount(): Promise<number> {
   const answer = await fourLetterWord(server.port, 'srvr')
   return Number(/^Received: (\d+)$/m.exec(answer)![1])
@@ -57,7 +57,7 @@ for (const threads of ['1', '2'])
     const args = [...few, '--seconds', '3600', '--warm-up', '0', '--json']
     const words = ['bench', 'load', '--server', `127.0.0.1:${server.port}`, ...args]
     await using bench = await quorateFromSource.start(words)
-    // What comes before the measurement is much less.
+    // The setup sends far fewer packets than this.
     const enough = (await receivedCount()) + 500
     while ((await receivedCount()) < enough);
     bench.signal('SIGINT')
@@ -124,7 +124,7 @@ test('a probe of a node that is not there gives up in time', async () => {
   await assert.rejects(probing, /Could not read \/absent within 0.2 s/)
 })
 
-test('a probe of a server that gives a session and then stands still gives up in time', async () => {
+test('a probe of a server that gives a session and then stalls gives up in time', async () => {
   const silent = await startScriptedServer(() => 'none')
   const { host, port } = silent.address
   const probing = measure('probe', '--timeout', '0.2', '--server', `${host}:${port}`)

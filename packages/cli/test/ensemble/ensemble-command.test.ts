@@ -39,7 +39,7 @@ async function talk<R>(servers: string, work: (zk: ZooKeeper) => Promise<R>): Pr
   return await work(zk)
 }
 
-/** Through losses of the connection, which leave open whether a write has happened. */
+/** Retries after a connection loss, which leaves the outcome of the write unknown. */
 async function createWithRetries(zk: ZooKeeper, path: string, data: string): Promise<void> {
   for (;;) {
     try {
@@ -97,7 +97,7 @@ describe('quorate ensemble', () => {
     assert.doesNotMatch(readFileSync(join(scratch, 'words/server1/server.log'), 'utf8'), /Debugger/)
   })
 
-  it('goes on when nobody reads what it says', async () => {
+  it('continues when nobody reads what it says', async () => {
     await using first = await launch('unread', single)
     const { servers } = await serving(first)
     first.signal('SIGTERM')
@@ -109,7 +109,7 @@ describe('quorate ensemble', () => {
     assert.deepEqual(await exitOf(ensemble), { code: 0, errors: '' })
   })
 
-  it('goes on when the disk that its output goes to is full', async (t) => {
+  it('continues when the disk that its output goes to is full', async (t) => {
     await using first = await launch('full', single)
     const { servers } = await serving(first)
     first.signal('SIGTERM')
@@ -165,7 +165,7 @@ describe('quorate ensemble', () => {
     assert.deepEqual(await exitOf(ensemble), { code: 0, errors: '' })
   })
 
-  it('loses nothing when each of three is killed in turn, and a session goes on', async () => {
+  it('loses nothing when each of three is killed in turn, and a session continues', async () => {
     await using ensemble = await launch('turns', ['--size', '3', '--client-port', '0'])
     const { servers, pids } = await serving(ensemble)
     await talk(servers, async (zk) => {
@@ -195,7 +195,7 @@ describe('quorate ensemble', () => {
     assert.deepEqual(await exitOf(ensemble), { code: 0, errors: '' })
   })
 
-  it('exits with 2 for arguments that make no sense', async () => {
+  it('exits with 2 for arguments that are invalid', async () => {
     const { code, errors } = await exitOf(await launch('none', ['--size', '12']))
     assert.equal(code, 2)
     assert.match(errors, /Invalid --size "12": expected a whole number from 1 to 9/)

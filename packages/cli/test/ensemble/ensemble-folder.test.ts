@@ -27,11 +27,11 @@ function withElectionPort(plan: EnsemblePlan, electionPort: number): EnsemblePla
 
 interface MembershipChange {
   readonly version: string
-  /** The lines of those who are in it. */
+  /** The server lines of these members. */
   readonly voters: RegExp
 }
 
-/** As a server does, and `quorate recover`. */
+/** Writes the file as a server or `quorate recover` does. */
 function putInForce(
   folder: EnsembleFolder,
   { version, voters }: MembershipChange,

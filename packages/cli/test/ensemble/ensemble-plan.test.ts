@@ -31,7 +31,7 @@ describe('plan of an ensemble', () => {
     }
   })
 
-  it('makes a server alone a standalone one, without a notice', () => {
+  it('makes a standalone server a standalone one, without a notice', () => {
     const plan = planOf(1)
     const text = zooCfg(plan, plan.members[0], '/data')
     const { config, notices } = resolveConfig({ file: { path: 'zoo.cfg', text } })

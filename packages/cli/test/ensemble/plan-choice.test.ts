@@ -68,7 +68,7 @@ describe('choice of the plan', () => {
     )
   })
 
-  it('refuses observers of a server alone', async () => {
+  it('refuses observers of a standalone server', async () => {
     await assert.rejects(choosePlan(asked({ size: 1, observers: 1 }), undefined), {
       code: 'ENSEMBLE_CONTRADICTION',
     })

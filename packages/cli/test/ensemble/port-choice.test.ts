@@ -37,7 +37,7 @@ describe('port choice', () => {
     const client = connect(await ports.takeAny(0), '127.0.0.1')
     client.on('error', () => {})
     await once(client, 'connect')
-    // By the second one the connection has been accepted, too.
+    // After two iterations, the connection has also been accepted.
     await immediate()
     await immediate()
     await ports.release()

@@ -1,4 +1,4 @@
-/** Plans on ports that nobody listens on for tests, since none is started. */
+/** Sample plans. Their ports need not be free, because no server is started. */
 import type { EnsemblePlan } from '../../src/ensemble/ensemble-plan.ts'
 
 export function planOf(size: number, observers = 0): EnsemblePlan {

@@ -1,6 +1,6 @@
 /**
  * Stands in for the `quorate` command where a supervisor is tested: `server zoo.cfg --stop-with-stdin` listens on the
- * client port and answers `srvr`. What a file named `behaviour` beside the configuration says makes it difficult:
+ * client port and answers `srvr`. A file named `behaviour` beside the configuration makes it misbehave:
  * `refuse` its configuration, or be `deaf` to SIGTERM.
  */
 import { existsSync, readFileSync } from 'node:fs'

@@ -9,7 +9,7 @@ describe('restart delay', () => {
     assert.deepEqual(delays, [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000])
   })
 
-  it('begins anew for a member that has served for a while', () => {
+  it('begins again for a member that has served for a while', () => {
     const delay = new RestartDelay()
     for (let i = 0; i < 5; i++) delay.after(0)
     assert.equal(delay.after(60_000), 250)

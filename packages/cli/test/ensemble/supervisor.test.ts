@@ -113,7 +113,7 @@ describe('supervisor', () => {
     await lines.including(/server 1 is serving again as follower/)
   })
 
-  it('goes on with a member whose log was removed', async () => {
+  it('continues with a member whose log was removed', async () => {
     const { supervisor, lines, logs } = await supervise('removed')
     await supervisor.announce()
     rmSync(logs[0])
@@ -123,7 +123,7 @@ describe('supervisor', () => {
     await supervisor.stop()
   })
 
-  it('goes on when the folder of a member was removed, and starts it when that is back', async () => {
+  it('continues when the folder of a member was removed, and starts it when that is back', async () => {
     const { supervisor, lines, logs } = await supervise('lost-folder')
     await supervisor.announce()
     const directory = dirname(logs[0])

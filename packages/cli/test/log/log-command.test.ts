@@ -29,14 +29,14 @@ function put(name: string, bytes: Uint8Array): string {
   return path
 }
 
-/** The log with one bit of the fourth record turned. */
+/** The log with one bit of the fourth record flipped. */
 function damaged(): Buffer {
   const bytes = Buffer.from(whole)
   bytes[fourthStart + 20] ^= 1
   return bytes
 }
 
-/** What does not depend on the time zone that the tests run in, without the multis. */
+/** The parts of the listing that do not depend on the time zone, without the multis. */
 function comparable(text: string): readonly string[] {
   return text
     .split('\n')
@@ -70,7 +70,7 @@ describe('quorate log', () => {
     assert.deepEqual([second?.['path'], second?.['data']], ['/a', 'aGVsbG8='])
   })
 
-  it('prints up to the damage, says where it is, and goes on with the next file', async () => {
+  it('prints up to the damage, says where it is, and continues with the next file', async () => {
     const bad = put('damaged', damaged())
     const missing = join(root, 'missing')
     const { code, output, notices } = await log(bad, wholePath, missing)
@@ -166,7 +166,7 @@ describe('quorate log', () => {
 
   it('calls a whole record damaged that holds no transaction', async () => {
     const bytes = Buffer.from(whole)
-    // The path's length becomes that of more than there is, and the checksum fits.
+    // Make the path's length exceed the record, and keep the checksum valid.
     const start = recordStart(1)
     const length = bytes.readInt32BE(start + 8)
     bytes.writeInt32BE(0x00ff_ffff, start + 12 + 32)

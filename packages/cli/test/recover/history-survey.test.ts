@@ -1,4 +1,4 @@
-/** On what a server leaves behind, made with the writers of the log room. */
+/** Surveys of data directories that the log package's writers have produced. */
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -55,7 +55,7 @@ function setData(zxid: number, type: 'setData' | 'reconfig', data: string): Uint
 const survey = (dataDir: string) => surveyHistory({ dataDir, dataLogDir: dataDir })
 
 describe('the survey of a history', () => {
-  it('tells the last transaction, its time, the last membership, and epochs that no file has', async () => {
+  it('reports the last transaction, its time, the last membership, and epochs that no file has', async () => {
     const directory = await dataDirectory('whole')
     const at = makeZxid(2, 1)
     await append(directory, [

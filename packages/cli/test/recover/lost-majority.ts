@@ -51,7 +51,7 @@ export class LostMajority {
     return join(this.root, `server${id}`, 'data')
   }
 
-  /** As the ensemble began with it. */
+  /** The member's line in the initial configuration. */
   serverLine(id: number): string {
     return this.#lines[id - 1] ?? ''
   }
@@ -84,7 +84,7 @@ export class LostMajority {
     return message as string
   }
 
-  /** Starts a server, and waits until it has a role, or has looked so long that it has tried an absent one again. */
+  /** Starts a server, and waits until it has a role or has tried twice to reach the absent server. */
   async startAndAwaitElection({
     id,
     absentId,
@@ -118,7 +118,7 @@ export class LostMajority {
     rmSync(join(this.root, `server${id}`), { recursive: true })
   }
 
-  /** Through one server only; it serves when this begins. */
+  /** Runs `work` with a client that connects only to this server. */
   async through<R>(id: number, work: (zk: ZooKeeper) => Promise<R>): Promise<R> {
     await using zk = new ZooKeeper(`127.0.0.1:${this.port(id)}`)
     return await work(zk)

@@ -55,7 +55,7 @@ async function withLaggards(name: string, settings: string): Promise<LostMajorit
   const ensemble = await ensembleOf(name, five, settings)
   await ensemble.start(...ensemble.ids)
   await ensemble.through(1, create('/a'))
-  // Over another connection it must have arrived at both.
+  // The write must have reached both servers, as a new connection shows.
   await ensemble.through(2, (zk) => zk.sync('/a'))
   await ensemble.stop(2)
   await ensemble.through(1, create('/b'))
@@ -66,7 +66,7 @@ async function withLaggards(name: string, settings: string): Promise<LostMajorit
 }
 
 describe('quorate recover', () => {
-  it('lets two of five go on with what they had, and a lost one that comes back follows them', async () => {
+  it('lets two of five continue with what they had, and a lost one that comes back follows them', async () => {
     const ensemble = await withLaggards('five', 'reconfigEnabled=true')
     ensemble.destroy(3)
     ensemble.destroy(4)
@@ -121,7 +121,7 @@ describe('quorate recover', () => {
       assert.equal(await zk.get('/d'), '/d')
     })
     assert.deepEqual([await ensemble.mode(5), await ensemble.mode(1)], ['follower', 'leader'])
-    // It knows for good that it has no vote any more.
+    // The server has stored that it is no longer a voter.
     assert.match(readFileSync(ensemble.configuration(5), 'utf8'), /dynamicConfigFile=.*3e9/)
   })
 
@@ -158,7 +158,7 @@ describe('quorate recover', () => {
     })
   })
 
-  it('lets survivors go on whose configuration is never rewritten otherwise', async () => {
+  it('lets survivors continue whose configuration is never rewritten otherwise', async () => {
     const ensemble = await withLaggards('static', '')
     const survivors = [ensemble.configuration(1), ensemble.configuration(2)]
     const { output } = await recover('--plan', ...survivors)
@@ -229,7 +229,7 @@ describe('quorate recover', () => {
     const survivors = [ensemble.configuration(1), ensemble.configuration(2)]
     const first = await planOf(...survivors)
     const version = first.newMembership.version.slice(2)
-    // Server 1 has got its files by then, 2 gets none.
+    // Server 1 has received its files by then, and server 2 receives none.
     const obstacle = `${ensemble.configuration(2)}.dynamic.${version}.tmp`
     mkdirSync(obstacle)
     const failed = await recover('--commit', '--yes', ...survivors)
@@ -250,7 +250,7 @@ describe('quorate recover', () => {
     })
   })
 
-  it('goes on with a better history that turns up after a commit that failed half-way', async () => {
+  it('continues with a better history that turns up after a commit that failed half-way', async () => {
     const ensemble = await withLaggards('late', 'reconfigEnabled=true')
     const survivors = [ensemble.configuration(1), ensemble.configuration(2)]
     const { version } = (await planOf(...survivors)).newMembership
@@ -282,7 +282,7 @@ describe('quorate recover', () => {
     const survivor = ensemble.configuration(1)
     const { newEpoch } = await planOf(survivor)
     assert.equal((await recover('--commit', '--yes', survivor)).code, 0)
-    // As if the power had failed before the last write, and nobody had looked.
+    // Simulates an unnoticed power failure before the last write.
     const record = join(ensemble.dataDirectory(1), `recover-${newEpoch}`, 'recovery.json')
     writeFileSync(record, readFileSync(record, 'utf8').replace('finished', 'begun'))
     assert.equal((await planOf(survivor)).finishesEarlierCommit, true)
@@ -480,7 +480,7 @@ function lastLog(dataDirectory: string): string {
   return join(directory, name)
 }
 
-/** As they stand in the file that the server has written for them. */
+/** The lines as the server has written them to its file. */
 function serverLines(ensemble: LostMajority): string {
   const directory = join(ensemble.root, 'server1')
   const name = readdirSync(directory).find((file) => file.startsWith('zoo.cfg.dynamic.'))

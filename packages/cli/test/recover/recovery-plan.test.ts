@@ -65,7 +65,7 @@ describe('a recovery plan', () => {
     assert.throws(() => planRecovery([survivor(1, {})]), { code: 'RECOVER_MEMBERSHIP_UNKNOWN' })
   })
 
-  it('does not count servers that would not start, and goes on without them', () => {
+  it('does not count servers that would not start, and continues without them', () => {
     const plan = planRecovery([
       survivor(1, { lastZxid: zxid(1, 9), problem: 'damaged' }, five),
       survivor(2, { lastZxid: zxid(1, 8) }, five),
@@ -118,7 +118,7 @@ describe('a recovery plan', () => {
     assert.deepEqual([plan.hasQuorum, plan.isRepeated], [true, false])
   })
 
-  it('tells how to undo a commit when a disk turns up that it has gone on without', () => {
+  it('reports how to undo a commit when a disk turns up that it has gone on without', () => {
     const commit: CommitRecord = {
       state: 'finished',
       epoch: 1_001,

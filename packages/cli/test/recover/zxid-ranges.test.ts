@@ -22,7 +22,7 @@ describe('zxid ranges', () => {
     )
   })
 
-  it('take all up to a zxid as held, and go on from there', () => {
+  it('take all up to a zxid as held, and continue from there', () => {
     const ranges = new ZxidRanges()
     ranges.add(10, 0)
     ranges.add(11)

@@ -53,7 +53,7 @@ async function stoppingWithStalledLog(signal: NodeJS.Signals) {
 }
 
 describe('quorate server', () => {
-  it('serves without a configuration, tells its port, and stops for SIGTERM with 0', async () => {
+  it('serves without a configuration, reports its port, and stops for SIGTERM with 0', async () => {
     await using server = await launch(['--client-port', '0', '--data-dir', 'plain'])
     const { port } = await server.awaitLogRecord('SERVER_SERVING')
     assert.match(await fourLetterWord(port as number, 'srvr'), /Mode: standalone/)
@@ -109,7 +109,7 @@ describe('quorate server', () => {
     assert.equal((await exitOf(second)).code, 0)
   })
 
-  it('goes on at SIGQUIT, by which servers in Java are asked for their threads', async () => {
+  it('continues at SIGQUIT, by which servers in Java are asked for their threads', async () => {
     await using server = await launch(['--client-port', '0', '--data-dir', 'quit'])
     const { port } = await server.awaitLogRecord('SERVER_SERVING')
     server.signal('SIGQUIT')
@@ -204,7 +204,7 @@ describe('quorate server', () => {
     assert.match(errors, /is in use by process \d+.*DATA_DIRECTORY_IN_USE/)
   })
 
-  it('exits with 2 for a configuration or a command line that makes no sense', async () => {
+  it('exits with 2 for a configuration or a command line that is invalid', async () => {
     const file = join(root, 'bad.cfg')
     writeFileSync(file, 'dataDir=x\nclientPort=maybe\n')
     const ensemble = join(root, 'ensemble.cfg')

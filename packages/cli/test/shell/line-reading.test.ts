@@ -24,7 +24,7 @@ beforeEach(() => {
     print: (text: string) => void events.push(text),
     notice: (text: string) => void events.push(text),
   }
-  // Nobody listens there: a command waits for a connection.
+  // Nothing listens on that port, so a command waits for a connection.
   shell = new Shell(parseLaunchOptions(['-server', '127.0.0.1:1']), told, true)
 })
 afterEach(() => shell.close())
@@ -67,7 +67,7 @@ describe('a shell at a terminal', () => {
   it('leaves a command that waits at Ctrl-C', { timeout: 5_000 }, async () => {
     const ended = runTerminal(shell, { input, output })
     input.write('ls /\r')
-    // The command is under way when what comes behind its line is read.
+    // The command is still running when the input after its line is read.
     setImmediate(() => input.write(ctrlC))
     assert.equal(await ended, false)
   })

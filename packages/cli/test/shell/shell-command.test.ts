@@ -4,7 +4,7 @@ import { it } from 'node:test'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { exitOf } from '../command-run.ts'
 
-it('a script of the shell goes on when nobody reads its output any more', async () => {
+it('a script of the shell continues when nobody reads its output any more', async () => {
   await using shell = await quorateFromSource.start(['shell', '-server', '127.0.0.1:1'])
   shell.child.stdout!.destroy()
   shell.child.stdin!.end('printwatches\nprintwatches\nget no-path\n')

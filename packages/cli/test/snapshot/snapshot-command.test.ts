@@ -35,7 +35,7 @@ function put(name: string, bytes: Uint8Array): string {
 
 const snapshot = (...args: readonly string[]) => runTool(run, args)
 
-/** With right checksums again behind the digest and behind the zxid, where the file ends. */
+/** Recomputes the checksums after the digest and after the final zxid. */
 function resealed(bytes: Buffer): Buffer {
   const last = bytes.length - 13
   for (const seal of [last - 8 - 13, last]) {
@@ -108,7 +108,7 @@ describe('quorate snapshot', () => {
   })
 
   it('finds a digest that is not the one of the tree', async () => {
-    // The file says zxid a; by a name that says so too, its digest is that of its tree.
+    // The snapshot ends at zxid a. If its name says the same, its digest is compared with its tree.
     const bytes = Buffer.from(exact)
     bytes[bytes.lastIndexOf(Buffer.from('04da02386f', 'hex')) + 4] ^= 1
     const wrong = put('snapshot.a', resealed(bytes))

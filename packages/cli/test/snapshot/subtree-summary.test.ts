@@ -22,7 +22,7 @@ function levelOf(path: string): number {
   return path === '/' ? 0 : path.split('/').length - 1
 }
 
-/** The same from the definition, with all nodes at hand. */
+/** A reference implementation that has all nodes in memory. */
 function naiveRows(nodes: readonly Node[], { path: top, depthMax }: SummaryRange) {
   return nodes.flatMap(([path, dataBytes]) => {
     if (path !== top && !isBelow(path, top)) return []

@@ -38,7 +38,7 @@ beforeEach(() => {
   zk.on('state', ({ state }) => states.push(state))
 })
 
-/** The server's turn: looks at the token that came, and answers with one of its own. */
+/** Plays the server: reads the client's token, and replies with its own. */
 async function tokenAnswered(token: string | null, err = 0): Promise<string> {
   await world.settle()
   const [request, ...more] = world.lastLink.requests()
@@ -156,7 +156,7 @@ describe('a client with SASL', () => {
     assert.equal(value.value, 'x')
   })
 
-  it('tells the calls that wait for the next session when all servers refuse it', async () => {
+  it('reports the calls that wait for the next session when all servers refuse it', async () => {
     zk = new ZooKeeper('a:1,b:1', { timeout, sasl: mechanism, onExpired: 'renew' }, world)
     zk.connect()
     world.lastLink.accept()

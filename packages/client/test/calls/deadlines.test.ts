@@ -1,4 +1,4 @@
-/** Every call settles by its deadline or its signal, whatever the session is at. */
+/** Every call settles at its deadline or signal, in any state of the session. */
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
 import { describe, it } from 'node:test'
@@ -133,7 +133,7 @@ it('a call that is made while the client closes is refused at once, and those be
   assert.equal(zk.state, 'closed')
 })
 
-it('a call without a deadline settles when the session is over, though no server ever answers', async () => {
+it('a call without a deadline settles when the session ends, even if no server answers', async () => {
   const world = new FakeWorld()
   const zk = new ZooKeeper('a', { timeout }, world)
   const first = outcomeOf(zk.get('/a'), world)

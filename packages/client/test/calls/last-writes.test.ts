@@ -33,7 +33,7 @@ async function start(options: { readonly onExpired?: 'renew'; readonly servers?:
   await world.connect(zk, { id: lost.id, outcomes })
 }
 
-/** The connection is lost with what was sent on it, and the next server knows no such session. */
+/** Drops the connection with its requests in flight, and lets the next server reject the session. */
 async function expire(): Promise<void> {
   await world.settle()
   world.lastLink.break(new Error('cut'))
@@ -47,7 +47,7 @@ async function dialled(): Promise<void> {
   while (world.lastLink.isClosed) await world.advance(50)
 }
 
-/** A server takes the session that asks. */
+/** Accepts the session that queries the outcomes. */
 async function taken(terms: typeof outcomes | null = outcomes): Promise<FakeLink> {
   await dialled()
   const { lastLink } = world

@@ -30,8 +30,8 @@ it('share their alarms, and each ends at its own deadline', async () => {
 })
 
 /**
- * Timers that are due run before anything else does, however late that is. So a call must have ended when the loop has come round behind a
- * timer that was due 50 ms later: on a busy machine as on a quiet one.
+ * Due timers always run first, however late. So a call must have ended by the event-loop iteration after a
+ * timer that was due 50 ms later, whether the machine is busy or idle.
  */
 it('end within 50 ms of a loop that is free', async () => {
   const server = createServer((socket) => socket.on('error', () => {}))

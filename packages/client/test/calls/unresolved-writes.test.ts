@@ -63,7 +63,7 @@ const applied = { state: OutcomeState.applied, zxid: 101, err: 0, body: null }
 const never = { state: OutcomeState.neverApplied, zxid: 0, err: 0, body: null }
 const unknown = { state: OutcomeState.unknown, zxid: 0, err: 0, body: null }
 
-/** Answers the question that is there with these outcomes, in the order of what was asked. */
+/** Answers the pending outcome query with these outcomes, in the order of its writes. */
 async function tell(
   link: FakeLink,
   outcomes: readonly Omit<OutcomeAnswer, 'xid'>[],
@@ -81,7 +81,7 @@ beforeEach(() => {
 })
 
 describe('a write that was lost with its connection', () => {
-  it('is settled with what its reply would have said', async () => {
+  it('is settled with the result of its lost reply', async () => {
     const first = await connected()
     const created = settled(zk.create('/a-', 'x', { sequential: true }))
     const set = settled(zk.set('/b', 'x'))
@@ -365,7 +365,7 @@ describe('writes on their way', () => {
 })
 
 describe('a session that was taken over', () => {
-  it('sends nothing before no request of its former owner can be carried out any more', async () => {
+  it('sends nothing before no request of its former owner can be applied any more', async () => {
     const session = { id: 0x1234n as never, password: new Uint8Array(16).fill(7) }
     const other = new ZooKeeper('a', { session }, world)
     const call = settled(other.create('/a', 'x'))
@@ -385,7 +385,7 @@ describe('a session that was taken over', () => {
     assert.deepEqual(call, {})
   })
 
-  it('gives a write up that servers close connections for, and then those behind it go on', async () => {
+  it('gives up a write that makes servers close the connection, and then sends the later ones', async () => {
     await connected()
     const poison = settled(zk.create('/too-large'))
     const behind = settled(zk.create('/b'))

@@ -14,7 +14,7 @@ function text(data: Uint8Array | null): string {
   return Buffer.from(data!).toString()
 }
 
-/** As a schema of zod is: it has `encode` and `decode` beside `parse`, and they are of no use to a codec. */
+/** Like a zod schema, it has `encode` and `decode` beside `parse`, and a codec must not use them. */
 const port = {
   parse(value: unknown): { port: number } {
     const { port: number } = value as { port?: unknown }

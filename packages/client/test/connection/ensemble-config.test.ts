@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { memberAddresses, parseEnsembleConfig } from '../../src/connection/ensemble-config.ts'
 
-it('tells the servers, their roles and where they are', () => {
+it('reports the servers, their roles and where they are', () => {
   const text = [
     'server.1=zk1:2888:3888:participant;0.0.0.0:2181',
     'server.2=zk2:2888:3888|10.0.0.2:2889:3889:observer;client2:2182',

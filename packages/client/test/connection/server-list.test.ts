@@ -34,7 +34,7 @@ function serversOf(...hosts: readonly string[]): { host: string; port: number }[
   return hosts.map((host) => ({ host, port: 1 }))
 }
 
-/** A small generator of even random numbers. */
+/** A small generator of uniform random numbers. */
 function even(seed: number): { next(): number } {
   let state = seed
   return {

@@ -1,4 +1,4 @@
-/** What a client says when its first connection is long in coming. */
+/** What a client reports when its first connection takes too long. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { beforeEach, it } from 'node:test'

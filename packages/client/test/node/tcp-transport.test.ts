@@ -30,7 +30,7 @@ it('speaks over a socket, and closes it', async () => {
   assert.equal(zk.state, 'closed')
 })
 
-it('tells why no server could be reached', async () => {
+it('reports why no server could be reached', async () => {
   const port = await freePort()
   const { code } = await refusalOf(new ZooKeeper(`127.0.0.1:${port}`))
   assert.equal(code, 'ECONNREFUSED')
@@ -69,7 +69,7 @@ function turnAway(socket: Socket): void {
   socket.destroy()
 }
 
-/** Tells the addresses of a name always in the same order. */
+/** Always returns the addresses of a name in the same order. */
 function lookUpBoth(
   _host: string,
   _options: unknown,

@@ -26,7 +26,7 @@ beforeEach(async () => {
   sizes = []
 })
 
-/** A server with these children, each of which holds its own path, or has what `odd` says. */
+/** Serves these children. Each holds its own path, unless `odd` overrides its result. */
 function answers(
   names: readonly string[],
   odd: Readonly<Record<string, MultiResult>> = {},

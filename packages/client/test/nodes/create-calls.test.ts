@@ -96,7 +96,7 @@ describe('createParents', () => {
     await made
   })
 
-  it('does not go on for ever where parents vanish', async () => {
+  it('does not continue forever where parents vanish', async () => {
     const made = assert.rejects(zk.create('/a/b', '', { createParents: true }), { code: 'NoNode' })
     await serve(world, {
       [OpCode.create](request) {
@@ -165,7 +165,7 @@ describe('a protected create', () => {
     assert.equal(syncs, 1)
   })
 
-  it('does not take what a lost session left behind for its own', async () => {
+  it('does not mistake the node of a lost session for its own', async () => {
     const made = zk.create('/lock-', '', { protected: true, ephemeral: true })
     await lost(true)
     nodes.set(created[0], 0x99n)

@@ -107,7 +107,7 @@ it('starts over when a node comes or goes meanwhile', async () => {
   assert.equal(tree.paths.size, 0)
 })
 
-it('gives up on a tree that grows for ever, and on one that is not there', async () => {
+it('gives up on a tree that grows forever, and on one that is not there', async () => {
   const tree = new PathTree('/a')
   let count = 0
   tree.before = () => void tree.paths.add(`/a/${count++}`)

@@ -18,7 +18,7 @@ import { type Answers, reconnected, serve } from '../support/scripted-server.ts'
 
 let world: FakeWorld
 let zk: ZooKeeper
-/** The node of the server: none when undefined. */
+/** The server's node, or undefined if it does not exist. */
 let node: { value: string; stat: Stat } | undefined
 /** Runs before each write that the server sees. */
 let beforeWrite: () => void
@@ -135,7 +135,7 @@ describe('update', () => {
     })
   })
 
-  it('goes on when somebody else creates or deletes the node', async () => {
+  it('continues when somebody else creates or deletes the node', async () => {
     node = undefined
     beforeWrite = () => {
       if (writes === 0) node = { value: '20', stat: { ...someStat, version: 0 } }

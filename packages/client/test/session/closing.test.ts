@@ -1,4 +1,4 @@
-/** How a client takes its leave: of the session, or of the object alone. */
+/** Closing a client, with or without ending its session. */
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
 import { beforeEach, describe, it } from 'node:test'
@@ -18,7 +18,7 @@ beforeEach(() => {
   zk = new ZooKeeper('a:1,b:2,c:3', { timeout }, world)
 })
 
-/** The server's turn: whatever was asked has worked. */
+/** Plays the server: every pending request succeeds. */
 async function answerAll(): Promise<void> {
   await world.settle()
   for (const { xid } of world.lastLink.requests())
@@ -26,7 +26,7 @@ async function answerAll(): Promise<void> {
   await world.settle()
 }
 
-/** The server answers the create that is open. Returns what it is asked then. */
+/** Answers the pending create, and returns the requests that follow it. */
 async function createAnswered(): Promise<ReturnType<FakeWorld['lastLink']['requests']>[number]> {
   await world.settle()
   const [create] = world.lastLink.requests()
@@ -41,7 +41,7 @@ async function readTwice(client: ZooKeeper): Promise<void> {
 }
 
 describe('closing', () => {
-  it('waits for the answers that are due, and tells the server', async () => {
+  it('waits for the answers that are due, and reports the server', async () => {
     await world.connect(zk)
     const create = zk.create('/a')
     const closed = zk.close()

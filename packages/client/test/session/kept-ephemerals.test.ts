@@ -1,4 +1,4 @@
-/** Kept ephemeral nodes that are written or deleted just when the session is lost, or while they are put back. */
+/** Kept ephemeral nodes that are written or deleted as the session is lost, or while they are being restored. */
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import {
@@ -47,7 +47,7 @@ async function answered(type: number, reply: Reply): Promise<SeenRequest> {
   return request
 }
 
-/** The server forgets the session, and gives another one. */
+/** The server rejects the session, and grants a new one. */
 async function renewed(id = 2n): Promise<void> {
   await world.settle()
   await world.loseSession()
@@ -55,7 +55,7 @@ async function renewed(id = 2n): Promise<void> {
   await world.settle()
 }
 
-/** Answers what was asked, in its order. */
+/** Answers the pending requests in order. */
 async function answerEach(...replies: readonly Reply[]): Promise<void> {
   await world.settle()
   const requests = world.lastLink.requests()
@@ -64,7 +64,7 @@ async function answerEach(...replies: readonly Reply[]): Promise<void> {
   await world.settle()
 }
 
-/** What another session is told of the only write that was left. */
+/** Answers the new session's query for the outcome of the only unresolved write. */
 function outcome(answer: Omit<OutcomeAnswer, 'xid'>, question: SeenRequest): Reply {
   const [{ xid }] = question.body(outcomesRequest).questions
   return { body: encode(outcomesResponse, [{ ...answer, xid }]) }
@@ -180,7 +180,7 @@ describe('a kept ephemeral node', () => {
     await answered(OpCode.create, { body: pathBody('/k') })
     await created
     await world.loseSession()
-    // Without a quorum there is a session that this server alone knows, and no change.
+    // Without a quorum, the server grants a local session and accepts no writes.
     world.lastLink.accept({ id: 4n, readOnly: true })
     await answerEach({ err: ErrorCode.NotReadOnly })
     world.lastLink.break()

@@ -1,4 +1,4 @@
-/** Calls of several steps, on a real server in this process, when the client is closed behind them. */
+/** Multi-step calls that are in flight when the client is closed, on a real server in this process. */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { startServer, type TestServer } from '@quorate/testkit'

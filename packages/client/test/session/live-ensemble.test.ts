@@ -7,7 +7,7 @@ import { nodeWorld, type StateChange, ZooKeeper } from '../../src/node/index.ts'
 
 const timeout = 60_000
 
-/** The next change of state that is like this. */
+/** The next state change that matches. */
 function state(zk: ZooKeeper, isLike: (change: StateChange) => boolean): Promise<StateChange> {
   return new Promise((resolve) => {
     const stop = zk.on('state', (change) => {
@@ -48,11 +48,11 @@ describe('a client that takes read-only servers', { timeout }, () => {
     const operator = await leader.client()
     await operator.create('/a', 'value')
     await ensemble.partition([lonely])
-    // A while later it serves readers.
+    // After a while, the server enters read-only mode.
     await using reader = new ZooKeeper(lonely.connectString, { readOnly: true })
     assert.equal(await reader.get('/a'), 'value')
     await reader.close()
-    // The list stays in its order with these numbers: the lonely one comes first.
+    // These random numbers keep the list in order, so the partitioned server comes first.
     const world = { ...nodeWorld, random: { next: () => 0.99 } }
     const others = ensemble.members.filter((member) => member !== lonely)
     const servers = [lonely, ...others].map((member) => member.connectString).join(',')

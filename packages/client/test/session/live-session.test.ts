@@ -85,7 +85,7 @@ describe('a session that expires', { timeout }, () => {
         code: 'SessionExpired',
         applied: 'no',
       })
-      // The request goes out when this turn is over, and gets lost.
+      // The request is sent at the end of this event-loop iteration, and is lost.
       await new Promise<void>((resolve) => zk.world.clock.afterTurn(resolve))
       await server.expire(zk)
       assert.equal((await set).version, 1)
@@ -185,7 +185,7 @@ describe('many watches', { timeout }, () => {
     ]
     assert.deepEqual(told.toSorted(), expected.toSorted())
 
-    // The others are still there, and the ones that were told are not.
+    // The watches that fired are gone, and the others remain.
     await observer.set(`${root}/${names[0]}`, 'new')
     await observer.set(`${root}/${changed[0]}`, 'newer')
     await zk.sync()
@@ -195,7 +195,7 @@ describe('many watches', { timeout }, () => {
   })
 })
 
-/** A way to the server that can be cut. */
+/** A route to the server that the test can cut. */
 class Proxy {
   readonly #listening: Server
   readonly #sockets = new Set<Socket>()
@@ -223,7 +223,7 @@ class Proxy {
     this.#sockets.clear()
   }
 
-  /** What the server says on the present connections gets lost. */
+  /** Drops the server's replies on the current connections. */
   keepFromClient(): void {
     for (const { far, near } of this.#joined) far.unpipe(near).resume()
   }

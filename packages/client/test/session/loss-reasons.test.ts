@@ -1,4 +1,4 @@
-/** Sessions that are lost in each of the ways there are, on real servers. */
+/** Each reason for the loss of a session, on real servers. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import {
@@ -12,7 +12,7 @@ import {
 import { SessionLoss, type SessionLossReason } from '../../src/index.ts'
 import { ZooKeeper, type ZooKeeperOptions } from '../../src/node/index.ts'
 
-/** Of a client whose time the test moves. */
+/** The loss of the session of a client on a virtual clock. */
 const timeout = 30_000
 
 async function assertLost(zk: ZooKeeper, reason: SessionLossReason): Promise<void> {
@@ -49,7 +49,7 @@ const waysToLose: Readonly<
 }
 
 for (const [reason, lose] of Object.entries(waysToLose))
-  it(`each reason for the loss of a session is told as what it is: ${reason}`, async () => {
+  it(`each reason for the loss of a session is reported correctly: ${reason}`, async () => {
     await using server = await startInMemoryServer()
     const zk = await server.client({ timeout })
     await lose(server, zk)

@@ -149,7 +149,7 @@ describe('a session on a server that is cut off from its ensemble', () => {
     await world.connect(zk, { id: 1n, readOnly: true })
   })
 
-  /** The link that the search opened last, with its question. */
+  /** The link that the search for a read-write server opened last, and what it sent. */
   async function asked(): Promise<FakeWorld['lastLink']> {
     const link = world.lastLink
     assert.equal(zk.isReadOnly, true)
@@ -181,7 +181,7 @@ describe('a session on a server that is cut off from its ensemble', () => {
     assert.equal(world.links.length, 4)
   })
 
-  it('goes on looking when a server does not answer, and when it cannot be reached', async () => {
+  it('continues looking when a server does not answer, and when it cannot be reached', async () => {
     await world.advance(100)
     const silent = await asked()
     await world.advance(1000)

@@ -112,7 +112,7 @@ describe('an expired session', () => {
     })
   })
 
-  it('is laid to the stall of this process when there was one', async () => {
+  it('is attributed to a pause of this process if there was one', async () => {
     await start({})
     world.stall(timeout * 1.5)
     await world.loseSession()
@@ -147,7 +147,7 @@ describe('an expired session', () => {
 })
 
 describe('a client that renews its session', () => {
-  it('asks in the new one what was being read, and writes nothing anew', async () => {
+  it('asks in the new one what was being read, and writes nothing again', async () => {
     await start({ onExpired: 'renew' })
     const [asked, sent] = [settled(zk.get('/a')), settled(zk.set('/b', 'x'))]
     await world.settle()
@@ -168,7 +168,7 @@ describe('a client that renews its session', () => {
     assert.deepEqual([asked.value, waiting.value], ['x', null])
   })
 
-  it('makes a new one, and calls made from the moment of the loss on go there', async () => {
+  it('opens a new session, which receives all calls made after the loss', async () => {
     await start({ onExpired: 'renew' })
     await world.loseSession()
     const get = zk.get('/a')
@@ -189,7 +189,7 @@ describe('a client that renews its session', () => {
     assert.ok(renewals[0]?.cause instanceof SessionLoss)
   })
 
-  it('goes on trying while there is no server, though nobody calls', async () => {
+  it('keeps trying to connect even if no call is waiting', async () => {
     await start({ onExpired: 'renew' })
     for (let ms = 0; ms < timeout * 4; ms += 500) {
       if (!world.lastLink.isClosed) world.lastLink.break()
@@ -351,7 +351,7 @@ describe('a client that renews its session', () => {
     assert.deepEqual(seen.slice(5), [2n])
   })
 
-  it('ends the hook of a session that is lost again, and does not let it go on in the next one', async () => {
+  it('ends the hook of a session that is lost again, and does not let it continue in the next one', async () => {
     await start({
       async onExpired(client) {
         await client.get('/name')

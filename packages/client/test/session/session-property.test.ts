@@ -15,7 +15,7 @@ import { ModelServer } from '../support/model-server.ts'
 const timeout = 3_000
 const paths = ['/a', '/b/c', '/b/d']
 
-/** What was called, and what came of it. */
+/** A call and its outcome. */
 interface Seen {
   readonly kind: 'get' | 'set'
   readonly path: string
@@ -82,7 +82,7 @@ class Run {
   }
   readonly zk: ZooKeeper
   readonly calls: Seen[] = []
-  /** The changes that the stream told, and the gaps. */
+  /** The changes and gaps that the stream has reported. */
   readonly told: WatchedChange[] = []
   wasIdle = false
   readonly #stream: AsyncIterableIterator<WatchedChange>
@@ -131,7 +131,7 @@ class Run {
         break
       case 'stall':
         this.#fake.stall(step.ms)
-        // Nobody is on time who stands still.
+        // A paused process cannot meet its deadlines.
         for (const call of this.calls) if (call.dueAtMs < this.#nowMs) call.dueAtMs = this.#nowMs
         break
       case 'others':
@@ -140,7 +140,7 @@ class Run {
     await this.#fake.settle()
   }
 
-  /** The network is well again, for as long as everything takes. */
+  /** Heals the network for long enough that everything settles. */
   async heal(): Promise<void> {
     for (let i = 0; i < 40; i++) {
       for (let j = 0; j < 3; j++) {
@@ -241,8 +241,8 @@ function checkCalls({ calls, server }: Run): void {
 }
 
 /**
- * A watch tells once that what was read has changed, and only then. It goes with a session that is not renewed; when no
- * server was found for a new session for its whole timeout, it may tell so without need.
+ * A watch fires once, and only if the data that was read has changed. It ends with a session that is not renewed. It may
+ * fire spuriously if a renewed session reached no server for its whole timeout.
  */
 function checkWatches({ calls, server, zk, wasIdle }: Run): void {
   for (const call of calls) {
@@ -254,8 +254,8 @@ function checkWatches({ calls, server, zk, wasIdle }: Run): void {
 }
 
 /**
- * What a stream does not tell lies in a gap, and nothing is told twice. What one-shot watches of the same nodes are told
- * late, without a zxid, comes behind the gap.
+ * Every change that a stream misses lies in a gap, and none is reported twice. Late events without a zxid, for one-shot
+ * watches on the same nodes, come after the gap.
  */
 function checkStream({ told, server, zk }: Run): void {
   const changes = told.filter((change) => change.type !== 'gap' && change.zxid !== undefined)

@@ -275,7 +275,7 @@ describe('a connection', () => {
 describe('a lost connection', () => {
   beforeEach(() => world.connect(zk))
 
-  it('keeps the reads, and tells of writes that nobody knows', async () => {
+  it('keeps the reads, and reports writes that nobody knows', async () => {
     const before = world.lastLink
     const get = zk.get('/a')
     const set = settled(zk.set('/b', 'x'))
@@ -399,7 +399,7 @@ describe('a lost connection', () => {
     world.lastLink.event(EventType.nodeCreated, '/a')
     const types: (string | undefined)[] = []
     while (types.at(-1) !== 'nodeCreated') types.push((await stream.next()).value?.type)
-    // What changed before the watch was set is not told: everything is to be read again after that.
+    // Changes from before the watch was set are not reported, so the application must read everything again.
     assert.ok(types.length > 1)
     assert.ok(types.slice(0, -1).every((type) => type === 'gap'))
   })
@@ -472,7 +472,7 @@ describe('a call', () => {
     assert.deepEqual([sent.error?.code, sent.error?.applied], ['OperationTimeout', 'unknown'])
     assert.equal(read.error?.applied, 'no')
 
-    // The late answers are of no interest, and do no harm.
+    // The late replies are ignored.
     for (const { xid } of world.lastLink.requests()) world.lastLink.reply(xid, { body: statBody })
     assert.equal(zk.state, 'connected')
   })

@@ -1,5 +1,5 @@
 /**
- * A world without sockets and timers: a test opens links, says what the server answers, and moves the clock. Nothing
+ * A `World` without sockets or timers. The test opens links, supplies the server's replies and advances the clock. Nothing
  * happens by itself, so every run is the same.
  */
 import { setImmediate as microtasksDone } from 'node:timers/promises'
@@ -75,7 +75,7 @@ export class FakeLink implements Link {
       readonly timeOut?: number
       readonly readOnly?: boolean
       readonly capabilities?: number
-      /** Of a server that tells outcomes. */
+      /** Set for a server that reports the outcomes of writes. */
       readonly outcomes?: OutcomeTerms
     } = {},
   ): ConnectRequest {
@@ -101,7 +101,7 @@ export class FakeLink implements Link {
     return request
   }
 
-  /** The requests that came since the last look. */
+  /** The requests received since the last call. */
   requests(): readonly SeenRequest[] {
     return this.#unread
       .splice(0)
@@ -172,7 +172,7 @@ export class FakeWorld implements World {
     await this.settle()
   }
 
-  /** The connection is lost, and the next server does not know the session any more. Another link is dialled already when this resolves. */
+  /** Drops the connection, and lets the next server reject the session. A renewing client has dialled again when this resolves. */
   async loseSession(redialMs = 100): Promise<void> {
     this.lastLink.break()
     await this.advance(redialMs)
@@ -180,7 +180,7 @@ export class FakeWorld implements World {
     await this.settle()
   }
 
-  /** Lets everything happen that can happen now. */
+  /** Runs all pending callbacks and promises. */
   async settle(): Promise<void> {
     do {
       await microtasksDone()
@@ -206,7 +206,7 @@ export class FakeWorld implements World {
     await this.settle()
   }
 
-  /** The process stood still: time passed, and no alarm rang meanwhile. */
+  /** Simulates a pause of the process: time passes, but no timer fires. */
   stall(ms: number): void {
     this.#nowMs += ms
   }

@@ -1,9 +1,9 @@
 /**
- * A server of a few nodes for the client to talk to over links that a script breaks: dials are refused or left alone, bytes
- * get lost from any offset on, in either direction, and answers wait until they are let through.
+ * A small model of a server, whose links a script can break. Dials are refused or ignored, bytes
+ * are lost from any offset in either direction, and replies wait until they are released.
  *
- * It keeps the protocol's promises: requests of a connection are carried out and answered in their order, an event is
- * sent before the answer to any later read, and watches that are set anew tell at once what was missed.
+ * It keeps the protocol's guarantees: a connection's requests are executed and answered in order, an event is
+ * sent before the reply to any later read, and restored watches fire at once for the changes that they missed.
  */
 import {
   addWatchRequest,
@@ -33,7 +33,7 @@ import { eventFrame, replyFrame } from './fake-world.ts'
 import { someStat } from './records.ts'
 
 const addWatchRecursive = 1
-/** What servers write into the header of an event that they tell late. */
+/** The zxid in the header of an event for a missed change. */
 const noZxid = -1
 
 interface Node {
@@ -42,7 +42,7 @@ interface Node {
   version: number
 }
 
-/** What became of a set that the server carried out. */
+/** The result of a set that the server has executed. */
 export interface AppliedSet {
   readonly path: string
   readonly value: string
@@ -51,7 +51,7 @@ export interface AppliedSet {
 
 export class ModelServer implements Transport {
   readonly nodes = new Map<string, Node>()
-  /** All sets, those of others included, in their order. */
+  /** All sets in order, including those of other clients. */
   readonly applied: AppliedSet[] = []
   readonly #links: ModelLink[] = []
   readonly #sessions = new Set<bigint>()
@@ -132,7 +132,7 @@ export class ModelLink implements Link {
     if (this.#state === 'dialed') this.#lose(new Error('refused'))
   }
 
-  /** From so many bytes more on, those of one direction or of both get lost, and the connection with them. */
+  /** After this many more bytes, the data in one or both directions is lost, and the connection breaks. */
   cutAfter({ toServer, toClient }: { readonly toServer: number; readonly toClient: number }): void {
     this.#bytesToServer = Math.min(this.#bytesToServer, toServer)
     this.#bytesToClient = Math.min(this.#bytesToClient, toClient)
@@ -171,7 +171,7 @@ export class ModelLink implements Link {
     if (isWatched) this.#tell(path, this.#server.zxid)
   }
 
-  /** The server knows no session any more: what was served so far goes out before the connection ends. */
+  /** The server forgets the session. Earlier replies are delivered before the connection ends. */
   forget(): void {
     this.#dataWatches.clear()
     this.#persistentWatches.clear()

@@ -1,4 +1,4 @@
-/** A server of a few lines: what it answers is said by op code. */
+/** A minimal server that answers each request according to its op code. */
 import assert from 'node:assert/strict'
 import type { FakeWorld, Reply, SeenRequest } from './fake-world.ts'
 

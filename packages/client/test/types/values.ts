@@ -1,4 +1,4 @@
-/** What the compiler makes of codecs. The functions are compiled with the tests and never called: their types are the test. */
+/** Type tests for codecs. The functions are compiled with the tests and never called. */
 import type { ClientCodec, ValueAt, ZooKeeper } from '../../src/index.ts'
 
 /** Each is assignable to the other, and neither is `any`. */
@@ -40,7 +40,7 @@ export async function ofTheClient(
   is<Database>()(await schema.get('/a'))
   is<Date>()((await own.getWithStat('/a')).value)
   await schema.set('/a', { host: 'x' })
-  // @ts-expect-error a number is no host
+  // @ts-expect-error a number is not a valid host
   await schema.set('/a', { host: 1 })
   // @ts-expect-error the client writes strings
   await text.create('/a', 7)
@@ -90,7 +90,7 @@ export function ofAnyPath(path: string): void {
   is<Uint8Array | null | Date | string>()(undefined as unknown as Values)
 }
 
-/** What works with any client names its codecs at the call. */
+/** Code that accepts any client names its codec in each call. */
 export async function ofAnyClient(zk: ZooKeeper<ClientCodec>): Promise<Uint8Array | null> {
   await zk.create('/a', new Uint8Array(1), { codec: 'bytes', sequential: true })
   return zk.get('/a', { codec: 'bytes' })

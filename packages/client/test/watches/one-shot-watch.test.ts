@@ -16,7 +16,7 @@ import { reconnected, serve } from '../support/scripted-server.ts'
 
 let world: FakeWorld
 let zk: ZooKeeper
-/** The types of the watches that were taken away. */
+/** The types of the watches that were removed. */
 let removed: number[]
 
 beforeEach(async () => {
@@ -43,7 +43,7 @@ async function served<T>(call: Promise<T>): Promise<T> {
 }
 
 describe('a value with a promise of its change', () => {
-  it('sets the watch with the read, and tells the change', async () => {
+  it('sets the watch with the read, and reports the change', async () => {
     const read = zk.getAndWatch('/a')
     await world.settle()
     const [request] = world.lastLink.requests()

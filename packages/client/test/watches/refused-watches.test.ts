@@ -1,4 +1,4 @@
-/** Watches that a new connection is told of are requests like others: refused by busy servers, and lost with the connection. */
+/** The requests that restore watches on a new connection can be refused by a busy server, or lost with the connection. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { ErrorCode, EventType, OpCode, setWatchesRequest } from '@quorate/protocol'
@@ -52,7 +52,7 @@ it('a stream whose watch a busy server refuses asks for it again, and says that 
 it('watches that were not set again before the connection was lost, too, are told all that they missed', async () => {
   const world = new FakeWorld()
   const zk = new ZooKeeper('a', {}, world)
-  // More than one request takes.
+  // More watches than fit in one request.
   const paths = ['a', 'b'].map((name) => `/${name.repeat(100_000)}`)
   const reads = paths.map((path) => zk.get(path, { watch: true }))
   world.lastLink.accept()

@@ -1,16 +1,16 @@
-/** Watches that come and go. A server has one of a kind on a path for all listeners of a session: when one leaves, the others go on to hear. */
+/** A server keeps one watch per kind and path for all listeners of a session. When one listener leaves, the others must still be notified. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
 
 interface Listening {
-  /** Told when there was a change. */
+  /** Resolves when a change is reported. */
   readonly heard: Promise<unknown>
   leave(): unknown
 }
 
-/** Each begins to listen to changes of `/x` or of its children, and resolves when that is known to have begun. */
+/** Each starts to listen for changes of `/x` or its children, and resolves once the watch is set. */
 const ways: Readonly<Record<string, (zk: ZooKeeper) => Promise<Listening>>> = {
   getAndWatch: async (zk) => listening(await zk.getAndWatch('/x')),
   existsAndWatch: async (zk) => listening(await zk.existsAndWatch('/x')),

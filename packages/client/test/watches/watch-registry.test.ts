@@ -84,7 +84,7 @@ describe('removal', () => {
   })
 })
 
-describe('registration anew', () => {
+describe('registration again', () => {
   it('splits into requests below 128 KiB that hold every watch once', () => {
     const registry = new WatchRegistry<ChangeListener>()
     const kinds: readonly WatchKind[] = [

@@ -38,7 +38,7 @@ it('takes the watch away once, when the loop is left', async () => {
   assert.deepEqual(await stream.next(), { done: true, value: undefined })
 })
 
-it('tells what was there before its error, and the error once', async () => {
+it('reports what was there before its error, and the error once', async () => {
   const stream = new WatchStream('/a', async () => {})
   stream.push(change('/a'))
   stream.finish(new ZooKeeperError('SessionExpired'))

@@ -65,7 +65,7 @@ describe('DoubleBarrier', { timeout: 60_000 }, () => {
 
   it('takes back a member that gives up entering', async () => {
     const zk = await server.client()
-    // On a slow machine the deadline passes before the barrier makes it.
+    // On a slow machine, the deadline may pass before the barrier has created its node.
     await zk.create('/double/alone', '', { createParents: true })
     const barrier = new DoubleBarrier(zk, '/double/alone', 2)
     await assert.rejects(barrier.enter({ deadlineMs: 20 }), { code: 'OperationTimeout' })
@@ -130,7 +130,7 @@ describe('DoubleBarrier', { timeout: 60_000 }, () => {
     const barrier = new DoubleBarrier(zk, '/b', 2)
     const refused = assert.rejects(barrier.enter())
     await restarted.advance(1_000)
-    // The client gives its session up, which the servers begin anew with when they come back.
+    // The client gives up its session, but the restarted servers restore it with a full timeout.
     await restarted.stop()
     await restarted.advance(14_000)
     await restarted.start()
@@ -141,7 +141,7 @@ describe('DoubleBarrier', { timeout: 60_000 }, () => {
     await again
   })
 
-  it('refuses a number of members that makes no sense', async () => {
+  it('refuses a number of members that is invalid', async () => {
     const zk = await server.client()
     assert.throws(() => new DoubleBarrier(zk, '/double', 0), RangeError)
   })
@@ -152,7 +152,7 @@ describe('DoubleBarrier', { timeout: 60_000 }, () => {
     const other = await restarted.client({ timeout: 60_000 })
     const barrier = new DoubleBarrier(zk, '/b', 1)
     await barrier.enter()
-    // The client gives its session up, which the servers begin anew with when they come back.
+    // The client gives up its session, but the restarted servers restore it with a full timeout.
     await restarted.stop()
     await restarted.advance(14_000)
     await restarted.start()

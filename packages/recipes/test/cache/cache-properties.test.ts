@@ -1,4 +1,4 @@
-/** The cache against the tree: random changes, cut connections, and every copy that says it is exact. */
+/** Compares the cache with the tree whenever it claims to be exact, under random changes and connection losses. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import {
@@ -42,7 +42,7 @@ const step = oneof(
 type Step = typeof step extends Arbitrary<infer S> ? S : never
 type Content = Readonly<Record<string, string>>
 
-/** What the tree held after each transaction of the only one that changes it. */
+/** The contents of the tree after each transaction of the only writer. */
 class History {
   readonly #states: { readonly zxid: Zxid; readonly content: Content }[] = []
 
@@ -55,7 +55,7 @@ class History {
   }
 }
 
-/** Makes each change if it is possible, and writes down what came of it. */
+/** Applies each change that is possible, and records the result. */
 class Writer {
   readonly history = new History()
   readonly #root: string
@@ -94,7 +94,7 @@ function content(of: Cache<string>): Content {
   return Object.fromEntries([...of.nodes()].map(({ path: at, value }) => [at, value]))
 }
 
-/** Follows the changes from the beginning: what they make of nothing has to be the cache's content. */
+/** Replays the cache's changes from an empty tree. The result must equal the cache's content. */
 async function replay(changes: AsyncIterable<CacheChange<string>>, into: Map<string, string>) {
   for await (const change of changes) {
     if (change.type === 'added') assert.ok(!into.has(change.path), `${change.path} added twice`)
@@ -104,7 +104,7 @@ async function replay(changes: AsyncIterable<CacheChange<string>>, into: Map<str
   }
 }
 
-/** Lets what has arrived be handled, and the cache look how far it has come. */
+/** Lets the client handle its input, and the cache update its zxid. */
 async function turns(amount: number): Promise<void> {
   for (let i = 0; i < amount; i++) await new Promise((resolve) => setImmediate(resolve))
 }
@@ -140,7 +140,7 @@ test(
         await tree.close()
         await Promise.all([replayed, watching])
         assert.deepEqual(Object.fromEntries(told), content(tree))
-        // Writes are written down when they are answered, the copies are looked at whenever: judge at the end.
+        // Writes are recorded only when they are answered, and copies are taken at any time, so compare them at the end.
         for (const look of looks) assert.deepEqual(look.content, work.history.at(look.zxid))
         exactCount += looks.length
       }),

@@ -34,7 +34,7 @@ beforeEach(() => {
   root = `/cache${++count}`
 })
 afterEach(async () => {
-  // As `await using` does it: a client waits for what is asked of it.
+  // Close them as `await using` would, because a closing client waits for its pending calls.
   for (const one of open.splice(0).toReversed()) await one[Symbol.asyncDispose]()
 })
 
@@ -71,7 +71,7 @@ function inShort(change: CacheChange<unknown>): unknown {
   }
 }
 
-/** Node's clock; what a turn of its puts off for another turn waits while it is paused. */
+/** Node's clock, except that callbacks deferred to a later iteration wait while it is paused. */
 class PausedClock implements Clock {
   reached: Promise<void> = Promise.resolve()
   #kept: (() => void)[] | undefined
@@ -111,7 +111,7 @@ class PausedClock implements Clock {
   }
 }
 
-/** Node's sockets, of which what a frame begins can be told before what follows it. */
+/** Node's transport, except that it can deliver the first frame of a chunk separately. */
 class FrameByFrame implements Transport {
   #isSlow = false
 
@@ -121,7 +121,7 @@ class FrameByFrame implements Transport {
       const bytes = received.shift()
       if (bytes === undefined) return
       listener.received(bytes)
-      // More turns than a cache takes to see how far it is.
+      // More iterations than a cache needs to update its zxid.
       setTimeout(tell, 20)
     }
     return nodeWorld.transport.dial(address, {
@@ -200,7 +200,7 @@ describe('a cache', () => {
     assert.deepEqual(tree.children(), [])
   })
 
-  it('tells what was added, changed and removed, with old and new values', limits, async () => {
+  it('reports what was added, changed and removed, with old and new values', limits, async () => {
     await zk.create(root, 'r')
     const tree = opened(cache(other, root))
     await tree.ready()
@@ -292,7 +292,7 @@ describe('a cache', () => {
     assert.deepEqual(await take(changes, 1), [['added', '', 2]])
   })
 
-  it('goes on without the nodes that it may not read', limits, async () => {
+  it('continues without the nodes that it may not read', limits, async () => {
     const owner = await server.client()
     await owner.addAuth('digest', 'bob:secret')
     await zk.create(root, '')
@@ -384,7 +384,7 @@ describe('a cache', () => {
 })
 
 describe('a cache whose connection is lost', () => {
-  it('tells the differences once it has another one', limits, async () => {
+  it('reports the differences once it has another one', limits, async () => {
     const cut = await server.client()
     await zk.create(root, 'r')
     for (const name of ['changed', 'removed', 'replaced', 'same'])
@@ -424,7 +424,7 @@ describe('a cache whose connection is lost', () => {
     await assert.rejects(tree.sync(), { code: 'SessionExpired' })
   })
 
-  it('goes on with the session that follows a lost one', limits, async () => {
+  it('continues with the session that follows a lost one', limits, async () => {
     const renewed = await server.client({ onExpired: 'renew' })
     await zk.create(root, '1')
     const tree = opened(cache(renewed, root))

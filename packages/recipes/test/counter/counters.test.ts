@@ -30,7 +30,7 @@ describe('an atomic number', () => {
     assert.equal(await counters[0].get(), 40)
   })
 
-  it('tells the value before and after', limits, async () => {
+  it('reports the value before and after', limits, async () => {
     const one = atomicInteger(zk, path, { initial: 5 })
     assert.deepEqual(await one.add(3), { before: 5, after: 8 })
     assert.deepEqual(await one.subtract(10), { before: 8, after: -2 })
@@ -103,7 +103,7 @@ describe('an atomic number', () => {
     }
     const contended = atomicValue(zk, path, { codec: slow, initial: '', attemptsMax: 2 })
     await change()
-    // Each look is followed by a change of the other before the write is sent: by a write queued first.
+    // After each read, the other client's write is queued first, so that every attempt conflicts.
     await assert.rejects(
       contended.update((value) => {
         void zk.set(path, `between ${++calls}`)

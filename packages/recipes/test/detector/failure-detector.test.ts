@@ -81,7 +81,7 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     await zk.create('/detector/late').catch(() => {})
     await zk.create('/detector/late/a', '', { ephemeral: true })
     await untilStatus(detector, 'a', 'alive')
-    // Until it was heard often enough to have something to compare a silence with.
+    // Wait until there are enough heartbeats to estimate their interval.
     while (detector.phi('a') === 0) await zk.set('/detector/late/a', '1')
     await untilStatus(detector, 'a', 'suspected')
     await zk.set('/detector/late/a', '2')
@@ -125,7 +125,7 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
       await zk.set('/stalled/a', '')
       await memory.advance(200)
     }
-    // A member is late after 1,382 ms. Time has passed in which no alarm rang, and the first thing heard is of another one.
+    // A member is late after 1,382 ms. The process was paused, and the first heartbeat afterwards is from another member.
     const { clock } = zk.world
     const nowMs = clock.nowMs.bind(clock)
     t.mock.method(clock, 'nowMs', () => nowMs() + 1_100)
@@ -136,7 +136,7 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     assert.equal(detector.members.get('a'), 'suspected')
   })
 
-  it('refuses settings that make no sense', async () => {
+  it('refuses settings that are invalid', async () => {
     const zk = await server.client()
     assert.throws(() => failureDetector(zk, '/detector', { threshold: 0 }), RangeError)
     assert.throws(() => heartbeat(zk, '/detector', { id: 'a', intervalMs: 0 }), RangeError)

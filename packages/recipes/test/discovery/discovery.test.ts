@@ -205,7 +205,7 @@ describe('a provider', () => {
     while (provider.next().id === 'b') await new Promise((resolve) => setImmediate(resolve))
   })
 
-  it('goes on with what it saw last while its connection is lost', limits, async () => {
+  it('continues with what it saw last while its connection is lost', limits, async () => {
     await using provider = await provided(2, 'roundRobin')
     server.dropConnections(other)
     assert.equal(ids(provider, 2), 'ab')

@@ -7,10 +7,10 @@ import { Barrier } from '../../src/index.ts'
 
 const createContainer = 19
 const unimplemented = -6
-/** Of Apache's connect request, which says nothing of what a client can do beyond. */
+/** The length of Apache ZooKeeper's connect request, which has no capabilities. */
 const connectLength = 45
 
-/** Servers before 3.5.3 do not know containers, and close the connection of who asks for what they do not know. */
+/** Servers before 3.5.3 do not support containers, and close the connection after an unknown request. */
 const oldWorld: World = {
   ...nodeWorld,
   transport: {
@@ -32,7 +32,7 @@ const oldWorld: World = {
         link.close()
         setImmediate(() => {
           listener.received(new Uint8Array(reply.buffer))
-          // Behind what the client makes of the answer.
+          // Close only after the client has handled the reply.
           queueMicrotask(() => process.nextTick(() => listener.closed(new Error('closed'))))
         })
       }

@@ -8,7 +8,7 @@ import { onDeleted } from '../../src/foundation/deletion-watches.ts'
 import { Mutex } from '../../src/index.ts'
 import { collectGarbage } from '../support/collect-garbage.ts'
 
-/** Returns what the recipes used the view by. */
+/** Returns the view that the recipes have used. */
 async function lockOnce(view: ZooKeeper): Promise<WeakRef<BytesClient>> {
   await new Mutex(view, '/mutex').run(() => {})
   await view.close()

@@ -85,7 +85,7 @@ describe('an own node', () => {
     lossy.pause()
     const answered = zk.exists('/own')
     const other = await server.client()
-    // By the time that this one is answered, the request before is on its way.
+    // Once this is answered, the earlier request has been sent.
     await other.sync('/own')
     assert.ok(node.isHeld)
     stalledMs = 30_000

@@ -51,7 +51,7 @@ describe('a protected create', () => {
     assert.deepEqual(await run.zk.children(parent), [name])
   })
 
-  it('leaves nothing behind when it is aborted on its way', async () => {
+  it('leaves no node behind when it is aborted in flight', async () => {
     await using run = await connected()
     const parent = '/aborted'
     await run.zk.create(parent)

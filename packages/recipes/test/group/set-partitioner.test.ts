@@ -1,27 +1,14 @@
 import assert from 'node:assert/strict'
-import { after, before, beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import type { ZooKeeper } from '@quorate/client'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { startInMemoryServer } from '@quorate/testkit'
 import { setPartitioner, type SetPartitioner } from '../../src/index.ts'
+import { other, path, server, useTwoClients, zk } from '../support/two-clients.ts'
 
 const limits = { timeout: 20_000 }
 const items = ['a', 'b', 'c', 'd', 'e']
 
-let server: TestServer
-let zk: ZooKeeper
-let other: ZooKeeper
-let path = ''
-let count = 0
-
-before(async () => {
-  server = await startServer()
-  zk = await server.client()
-  other = await server.client()
-})
-after(() => server.close())
-beforeEach(() => {
-  path = `/shards/n${++count}`
-})
+useTwoClients('/shards')
 
 function joined(client: ZooKeeper, identifier: string): SetPartitioner {
   return setPartitioner(client, path, { items, identifier, settleMs: 20 })

@@ -21,7 +21,7 @@ async function started(path: string, id: string) {
   return { zk, latch }
 }
 
-/** What ends its states. */
+/** Reads the latch's states until they end. */
 async function untilEnd(latch: LeaderLatch): Promise<void> {
   for await (const { isLeader } of latch.states()) assert.equal(isLeader, false)
 }
@@ -45,7 +45,7 @@ describe('LeaderLatch', { timeout: 60_000 }, () => {
     assert.equal(await b.latch.leader(), undefined)
   })
 
-  it('tells its states, from the present one to its end', async () => {
+  it('reports its states, from the present one to its end', async () => {
     const { latch, zk } = await started('/latch/states', 'a')
     const states: boolean[] = []
     for await (const { isLeader, leadership } of latch.states()) {
@@ -98,7 +98,7 @@ describe('LeaderLatch', { timeout: 60_000 }, () => {
     await b.latch.close()
   })
 
-  it('goes on in the new session of a client that has one', async () => {
+  it('continues in the new session of a client that has one', async () => {
     const zk = await server.client({ onExpired: 'renew' })
     const latch = new LeaderLatch(zk, '/latch/renewed')
     await latch.start()
@@ -123,7 +123,7 @@ describe('LeaderLatch', { timeout: 60_000 }, () => {
     await other.latch.close()
   })
 
-  it('gives up waiting, and goes on taking part', async () => {
+  it('gives up waiting, and continues taking part', async () => {
     const [a, b] = [await started('/latch/wait', 'a'), await started('/latch/wait', 'b')]
     await a.latch.untilLeader()
     await assert.rejects(b.latch.untilLeader({ deadlineMs: 10 }), { code: 'OperationTimeout' })

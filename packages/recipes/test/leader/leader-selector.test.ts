@@ -39,7 +39,7 @@ describe('runAsLeader', { timeout: 60_000 }, () => {
     )
   })
 
-  it('tells the task when the leadership is lost', async () => {
+  it('reports the task when the leadership is lost', async () => {
     const zk = await server.client()
     const reason = await runAsLeader(zk, '/task/lost', async (leadership) => {
       await zk.delete(leadership.path)
@@ -135,7 +135,7 @@ describe('LeaderSelector', { timeout: 60_000 }, () => {
     await assert.rejects(selector.start(), /of the task/)
   })
 
-  it('goes on when its task fails of a lost session', async () => {
+  it('continues when its task fails of a lost session', async () => {
     await using memory = await startInMemoryServer()
     const zk = await memory.client({ timeout: 10_000, onExpired: 'renew' })
     await zk.create('/data')

@@ -56,7 +56,7 @@ describe('MultiLock', { timeout: 60_000 }, () => {
     await held.release()
   })
 
-  it('begins anew when a lock is lost while it waits for the next one', async () => {
+  it('begins again when a lock is lost while it waits for the next one', async () => {
     await using own = await startInMemoryServer()
     const zk = await own.client({ timeout: 10_000, onExpired: 'renew' })
     const other = await own.client({ timeout: 60_000 })

@@ -13,7 +13,7 @@ let server: TestServer
 before(async () => void (server = await startServer()))
 after(() => server.close())
 
-/** Resolves when so many stand in the line. */
+/** Resolves when the lock has this many contenders. */
 function lineOf(mutex: Mutex, count: number): Promise<void> {
   return until(async () => (await mutex.contenders()).length === count)
 }
@@ -197,7 +197,7 @@ describe('Mutex', { timeout: 60_000 }, () => {
       bytesClient(zk).on('change', ({ path }) => told.push(path))
       const acquired = new Mutex(zk, '/mutex/herd').acquire()
       await lineOf(mutex, i + 2)
-      // What the wait for the one ahead needs is on its way before this.
+      // The watch on the previous contender is requested before this read.
       await zk.exists('/')
       waiters.push({ zk, told, acquired })
     }

@@ -68,7 +68,7 @@ describe('ReentrantMutex', { timeout: 60_000 }, () => {
     assert.ok(held.isHeld)
   })
 
-  it('stands in the line anew when the lock was lost', async () => {
+  it('stands in the line again when the lock was lost', async () => {
     const zk = await server.client()
     const mutex = new ReentrantMutex(zk, '/reentrant/lost')
     const first = await mutex.acquire()

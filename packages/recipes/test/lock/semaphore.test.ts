@@ -96,12 +96,12 @@ describe('Semaphore', { timeout: 60_000 }, () => {
     await assert.rejects(lost.guarded.delete('/x'), { code: 'LockLost' })
   })
 
-  it('is acquired in the next session, whatever was under way when the last one was lost', async () => {
+  it('is acquired in the next session, whatever was in flight when the last one was lost', async () => {
     for (let turns = 0; turns < 14; turns++) {
       await using own = await startInMemoryServer()
       const zk = await own.client({ timeout: 10_000, onExpired: 'renew' })
       const semaphore = new Semaphore(zk, '/semaphore', 2)
-      // Afterwards the nodes above are there.
+      // This creates the parent nodes.
       await (await semaphore.acquire()).release()
       const acquiring = semaphore.acquire()
       for (let i = 0; i < turns; i++) await new Promise((resolve) => setImmediate(resolve))
@@ -114,7 +114,7 @@ describe('Semaphore', { timeout: 60_000 }, () => {
     }
   })
 
-  it('refuses a number of leases that makes no sense', async () => {
+  it('refuses a number of leases that is invalid', async () => {
     const zk = await server.client()
     for (const count of [0, -1, 1.5, Number.NaN])
       assert.throws(() => new Semaphore(zk, '/semaphore', count), RangeError)

@@ -13,7 +13,7 @@ const tooLarge = 'x'.repeat(2_000_000)
 
 useTwoClients('/kept')
 
-/** Waits until the other client sees the node so. */
+/** Waits until the value that the other client sees satisfies the condition. */
 async function untilValue(isSo: (value: string | undefined) => boolean): Promise<void> {
   await using seen = cache(other, path, { scope: 'node' })
   await seen.ready()
@@ -166,7 +166,7 @@ describe('a persistent node', () => {
     assert.equal(await other.get(path), 'second')
   })
 
-  it('tells why it cannot be there', limits, async () => {
+  it('reports why it cannot be there', limits, async () => {
     const node = persistentNode(zk, '/zookeeper/x/y', 'me', { acl: [] })
     await assert.rejects(node.ready(), { code: 'InvalidACL' })
     await node.close()

@@ -24,7 +24,7 @@ describe('an item whose lock was lost', () => {
     assert.equal(await jobs.count(), 0)
   })
 
-  it('is free for others though its session goes on', async () => {
+  it('is free for others though its session continues', async () => {
     await using server = await startInMemoryServer()
     const zk = await server.client({ timeout: 10_000 })
     const other = await server.client({ timeout: 60_000 })
@@ -97,7 +97,7 @@ describe('the lock of an item', () => {
   })
 })
 
-/** The client, each of whose named calls is made once without its answer. */
+/** Wraps the client so that each named call is applied once without delivering its reply. */
 function failingOnce(client: BytesClient, errors: Record<string, ZooKeeperError>): BytesClient {
   const left = new Map(Object.entries(errors))
   return new Proxy(client, {

@@ -1,4 +1,4 @@
-/** Node's world, which knows the alarms that are still to go off: each of them keeps a process alive. */
+/** Node's world, which also tracks the pending timers, because each of them keeps a process alive. */
 import { type Alarm, nodeWorld, type World } from '@quorate/client'
 
 export class AlarmWorld implements World {
@@ -25,7 +25,7 @@ export class AlarmWorld implements World {
   }
   readonly #pending = new Set<{ readonly delayMs: number }>()
 
-  /** Whether there is an alarm that was set to so many milliseconds. */
+  /** Whether a timer with this delay is pending. */
   isSet(delayMs: number): boolean {
     return [...this.#pending].some((alarm) => alarm.delayMs === delayMs)
   }

@@ -1,4 +1,4 @@
-/** Watches over a critical section: how many are in it, and whether their tokens grow. */
+/** Checks a critical section: the number of holders, and that their fencing tokens increase. */
 export class Exclusion {
   readonly tokens: number[] = []
   mostInside = 0
@@ -8,7 +8,7 @@ export class Exclusion {
     this.#insideCount++
     this.mostInside = Math.max(this.mostInside, this.#insideCount)
     this.tokens.push(token)
-    // Whoever else is let in comes in meanwhile.
+    // Give any other holder time to enter.
     await new Promise((resolve) => setImmediate(resolve))
     this.#insideCount--
   }

@@ -45,12 +45,12 @@ export class LossyWorld implements World {
     this.#isSilent = true
   }
 
-  /** Connections that are made from now on are heard again. */
+  /** Lets new connections carry data again. */
   speak(): void {
     this.#isSilent = false
   }
 
-  /** What the servers say waits, as for a process that is paused; what it has to say itself goes out. */
+  /** Holds back the servers' data, as for a paused process. The client's own data is still sent. */
   pause(): void {
     this.#kept ??= []
   }

@@ -1,4 +1,4 @@
-/** One server for the tests of a file, two clients of it, and for each test a path that no other has used. */
+/** A shared server with two clients, and an unused path for each test. */
 import { after, before, beforeEach } from 'node:test'
 import type { ZooKeeper } from '@quorate/client/core'
 import { startServer, type TestServer } from '@quorate/testkit'
@@ -8,8 +8,12 @@ export let zk: ZooKeeper
 export let other: ZooKeeper
 export let path = ''
 
-/** To be called once, at the top of the file. */
+let isInUse = false
+
+/** Call this at the top of the file. Test files that run in one process share the server. */
 export function useTwoClients(parent: string): void {
+  if (isInUse) return
+  isInUse = true
   let count = 0
   before(async () => {
     server = await startServer()

@@ -1,9 +1,9 @@
-/** A client that hears of no write what became of it, as one whose connection is lost again and again to servers that remember no outcomes. */
+/** A client that never learns the outcome of a write, as if it kept losing connections to servers that do not record outcomes. */
 import { type ZooKeeper, ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client/core'
 
 /**
- * All writes of the client are made. Pauses are as long as they can be.
- * @param code of what is said instead of the answers
+ * All of the client's writes are applied. Retry pauses have their maximum length.
+ * @param code the error that replaces each reply
  */
 export function unsureClient(
   zk: ZooKeeper,

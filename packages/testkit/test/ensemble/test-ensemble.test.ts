@@ -120,7 +120,7 @@ test(
   },
 )
 
-test('writes go on while the disk of one follower is slow', limits, async () => {
+test('writes continue while the disk of one follower is slow', limits, async () => {
   await using ensemble = await startEnsemble(3)
   const leader = await ensemble.leader()
   const follower = ensemble.members.find(({ mode }) => mode === 'follower')!

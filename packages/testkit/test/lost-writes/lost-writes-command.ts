@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 import type { LostWritesOptions, LostWritesReport } from './lost-writes-run.ts'
 
-/** Prints what came of the run, and fails the process when there were problems. */
+/** Prints the report, and sets a failing exit code if there were problems. */
 export async function runLostWritesCommand(
   run: (options: LostWritesOptions) => Promise<LostWritesReport>,
   defaults: { readonly cutsPerKill: number },

@@ -1,9 +1,9 @@
 /**
- * A client writes through connections that are cut at random bytes, while leaders are killed now and then; what it was told is then held
- * against what is there.
+ * A client writes through connections that are cut at random bytes, while leaders are occasionally killed. Its results are then compared
+ * with the tree.
  *
- * 1. No promise is rejected that leaves its caller in doubt.
- * 2. Each write is carried out once, in the order in which it was asked for, and is told its own result.
+ * 1. No write is rejected with an unknown outcome.
+ * 2. Each write is applied once, in the order of the calls, and gets its own result.
  */
 import { nodeWorld } from '@quorate/client'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client/core'
@@ -14,13 +14,13 @@ export interface LostWritesOptions {
   readonly seed: number
   /** Connections to cut. */
   readonly cutsMin: number
-  /** So many cuts between two kills of a leader; Infinity: none is killed. */
+  /** The number of cuts between two kills of a leader, or Infinity for no kills. */
   readonly cutsPerKill: number
   readonly wallMsMax: number
   readonly progress?: (text: string) => void
 }
 
-/** Servers behind which connections are cut. */
+/** The servers whose connections are cut. */
 export interface CutServers {
   readonly ports: readonly number[]
   /** Kills the leader, starts it again, and resolves when all serve. */
@@ -82,7 +82,7 @@ class LostWritesRun {
   #killCount = 0
   #writeCount = 0
   #versions = 0
-  /** Ends of the paths of sequential nodes, by the number of the write. */
+  /** The suffixes of the sequential nodes, by the number of their write. */
   readonly #names = new Map<number, string>()
   readonly #deleted = new Set<number>()
 
@@ -127,12 +127,12 @@ class LostWritesRun {
   #nextCut(): Cut | undefined {
     if (!this.#isCutting) return undefined
     const direction = this.#random() < 0.5 ? 'toServer' : 'toClient'
-    // Most cuts come while there is something to cut: shortly behind the welcome.
+    // Most cuts come shortly after the handshake, while requests are in flight.
     const bytes = 1 + Math.floor(this.#random() ** 2 * cutBytesMost)
     return { direction, bytes }
   }
 
-  /** A client that comes back at once. */
+  /** A client that reconnects without delay. */
   #client(): ZooKeeper {
     const servers = addressesOf(this.#proxies.map(({ port }) => port))
     const random = { next: () => this.#random() * 0.02 }
@@ -160,7 +160,7 @@ class LostWritesRun {
     await this.#servers.killLeader()
   }
 
-  /** Asks for the next write, and looks at what comes of it. Writes are asked for in the order of their numbers. */
+  /** Makes the next write and checks its result. Writes are made in the order of their numbers. */
   async #write(zk: ZooKeeper): Promise<void> {
     const number = this.#writeCount++
     try {
@@ -180,7 +180,7 @@ class LostWritesRun {
     this.#names.set(number, path.slice('/queue/'.length))
   }
 
-  /** Each is one version more than the one before, if none was lost or carried out twice. */
+  /** If no write was lost or applied twice, each has the version after the previous one. */
   async #setVersion(zk: ZooKeeper, number: number): Promise<void> {
     const version = ++this.#versions
     const stat = await zk.set('/version', String(number), { version: version - 1 })
@@ -231,7 +231,7 @@ function addressesOf(ports: readonly number[]): string {
   return ports.map((port) => `127.0.0.1:${port}`).join(',')
 }
 
-/** A small generator of numbers of at least 0 and below 1. */
+/** A small generator of random numbers in [0, 1). */
 function mulberry32(seed: number): () => number {
   let state = seed >>> 0
   return () => {

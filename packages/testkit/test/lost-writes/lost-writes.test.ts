@@ -6,7 +6,7 @@ import { runLostWrites } from './lost-writes-run.ts'
 const wallMsMax = 60_000
 
 test(
-  'no write is in doubt, lost or carried out twice, wherever connections are cut and leaders die',
+  'no write is in doubt, lost or applied twice when connections are cut and leaders die',
   { timeout: 2 * wallMsMax },
   async () => {
     const report = await runLostWrites({ seed: 7, cutsMin: 300, cutsPerKill: 100, wallMsMax })

@@ -67,7 +67,7 @@ test('a server is killed at once, however many writes its slow disk holds', limi
   await Promise.all([held, behind])
 })
 
-test('a stopped server finishes what is under way', limits, async () => {
+test('a stopped server finishes what is in flight', limits, async () => {
   await using server = await startServer()
   const zk = await server.client()
   await zk.create('/before', '')
@@ -123,26 +123,30 @@ test(
   },
 )
 
-test('a server alone whose disk is full serves reads until there is room', limits, async () => {
-  await using server = await startServer()
-  const zk = await server.client()
-  await zk.create('/kept', 'yes')
-  await zk.create('/mine', '', { ephemeral: true })
-  const { sessionId } = zk
-  server.failDisk('ENOSPC')
-  await assert.rejects(zk.create('/refused', ''), { code: 'NotReadOnly' })
-  assert.equal(server.mode, 'read-only')
-  assert.equal(await zk.get('/kept'), 'yes')
-  const other = await server.client()
-  assert.equal(await other.get('/kept'), 'yes')
-  await other.close()
-  server.repairDisk()
-  while (!takesWrites(server)) await setImmediate()
-  await zk.create('/taken', '')
-  assert.equal(zk.sessionId, sessionId)
-  assert.equal(await zk.exists('/refused'), null)
-  assert.notEqual(await zk.exists('/mine'), null)
-})
+test(
+  'a standalone server whose disk is full serves reads until there is room',
+  limits,
+  async () => {
+    await using server = await startServer()
+    const zk = await server.client()
+    await zk.create('/kept', 'yes')
+    await zk.create('/mine', '', { ephemeral: true })
+    const { sessionId } = zk
+    server.failDisk('ENOSPC')
+    await assert.rejects(zk.create('/refused', ''), { code: 'NotReadOnly' })
+    assert.equal(server.mode, 'read-only')
+    assert.equal(await zk.get('/kept'), 'yes')
+    const other = await server.client()
+    assert.equal(await other.get('/kept'), 'yes')
+    await other.close()
+    server.repairDisk()
+    while (!takesWrites(server)) await setImmediate()
+    await zk.create('/taken', '')
+    assert.equal(zk.sessionId, sessionId)
+    assert.equal(await zk.exists('/refused'), null)
+    assert.notEqual(await zk.exists('/mine'), null)
+  },
+)
 
 test('starts and ends that are asked for together follow each other', limits, async () => {
   await using server = await startServer()

@@ -174,7 +174,7 @@ test(
 )
 
 test(
-  'a client that stood still too long has lost its session without having noticed',
+  'a client that stalled too long has lost its session without having noticed',
   limits,
   async () => {
     await using server = await startServer()
@@ -191,7 +191,7 @@ test(
 )
 
 test(
-  'a client that stands still answers no call, and answers all of them afterwards',
+  'a client that stalls answers no call, and answers all of them afterwards',
   limits,
   async () => {
     await using server = await startServer()
