@@ -18,13 +18,11 @@ import {
   sharedValue,
 } from '../src/index.ts'
 
-const limits = { timeout: 20_000 }
+/** For the whole suite, whose tests each wait for the server to notice the free space. */
+const limits = { timeout: 120_000 }
 
 let server: TestServer
 let zk: ZooKeeper
-before(async () => void (server = await startServer()))
-after(() => server.close())
-beforeEach(async () => void (zk = await server.client()))
 
 async function fillDisk(): Promise<void> {
   server.failDisk('ENOSPC')
@@ -37,6 +35,10 @@ async function makeRoom(): Promise<void> {
 }
 
 describe('while the disk of the server is full', limits, () => {
+  before(async () => void (server = await startServer()))
+  after(() => server.close())
+  beforeEach(async () => void (zk = await server.client()))
+
   it('a lock that was released goes as soon as it can', async () => {
     const held = await new Mutex(zk, '/mutex').acquire()
     await fillDisk()
@@ -83,7 +85,7 @@ describe('while the disk of the server is full', limits, () => {
     await until(async () => (await zk.exists('/block/node')) === null)
   })
 
-  it('a latch continues taking part', async () => {
+  it('a latch stays in the election', async () => {
     await using latch = new LeaderLatch(zk, '/latch')
     await latch.start()
     const leadership = await latch.untilLeader()

@@ -135,7 +135,7 @@ describe('LeaderSelector', { timeout: 60_000 }, () => {
     await assert.rejects(selector.start(), /of the task/)
   })
 
-  it('continues when its task fails of a lost session', async () => {
+  it('continues when its task fails because of a lost session', async () => {
     await using memory = await startInMemoryServer()
     const zk = await memory.client({ timeout: 10_000, onExpired: 'renew' })
     await zk.create('/data')
