@@ -44,10 +44,10 @@ function bug(name: string, explanation: string, ...edits: SourceEdit[]): Planted
   return { name, explanation, edits, hasPartitions: true, race: raceByBug.get(name) }
 }
 
-const freshness = 'gateway/ordering/read-freshness'
-const inFlight = 'gateway/ordering/requests-in-flight'
-const releaseOrder = 'gateway/ordering/release-order'
-const headerZxid = 'gateway/ordering/header-zxid'
+const freshness = 'gateway/connection/read-freshness'
+const requestQueue = 'gateway/connection/request-queue'
+const releaseOrder = 'gateway/connection/release-order'
+const output = 'gateway/connection/client-output'
 const restoration = 'gateway/watches/watch-restoration'
 const writeGate = 'rules/write-gate'
 const sessionCommands = 'rules/commands/session-commands'
@@ -102,7 +102,7 @@ const boundaryBugs = [
     'root-election-disconnects',
     'An election in the root group disconnects clients that use only data groups.',
     edit(
-      'gateway/connection/request-flow',
+      'gateway/connection/gateway-connection',
       'else if (this.#hasLostState(lane))',
       'else if (lane.group === rootGroup || this.#hasLostState(lane))',
     ),
@@ -132,13 +132,13 @@ const orderBugs = [
   bug(
     'pipelined-across-groups',
     'A request is sent to another group before the earlier requests have been answered.',
-    edit(inFlight, 'return group !== this.lane?.group', 'return false'),
+    edit(requestQueue, 'return group !== this.#lane?.group', 'return false'),
   ),
   bug(
     'write-overtakes-retried-read',
     'A write is sent while a read of another unit may still be refused.',
-    edit(inFlight, '!this.#couldShowInRetriedRead(request) && ', ''),
-    edit('gateway/ordering/dispatcher', 'if (!isLaneError(err) && (', 'if (false && ('),
+    edit(requestQueue, '!this.#couldShowInRetriedRead(request) && ', ''),
+    edit('gateway/connection/dispatcher', 'if (!isLaneError(err) && (', 'if (false && ('),
   ),
   bug(
     'lane-not-poisoned',
@@ -151,18 +151,18 @@ const watchBugs = [
   bug(
     'reply-before-foreign-events',
     'A reply does not wait for the events of the other groups in which the client has watches.',
-    edit(releaseOrder, 'this.isIdle && !this.#hasWatchesBeside(lane)', 'this.isIdle'),
+    edit(releaseOrder, '!this.isIdle || this.#hasWatchesBeside(lane)', '!this.isIdle'),
   ),
   bug(
     'reply-before-handover',
     'A reply does not wait for watches that are moving between groups.',
-    edit(releaseOrder, '!areSynced || this.#handovers.pendingCount > 0', '!areSynced'),
-    edit(releaseOrder, ' && this.#handovers.pendingCount === 0', ''),
+    edit(releaseOrder, '!areSynced || this.#handovers.length > 0', '!areSynced'),
+    edit(releaseOrder, ' && this.#handovers.length === 0', ''),
   ),
   bug(
     'request-before-handover',
     "A request goes to a unit's new group while the client's watches are still in the old one.",
-    edit('gateway/ordering/dispatcher', 'handovers.isAwaited(request.unit, group)', 'false'),
+    edit('gateway/connection/dispatcher', 'this.#watches.isAwaited(request.unit, group)', 'false'),
   ),
   bug(
     'watches-left-behind',
@@ -177,7 +177,7 @@ const watchBugs = [
   bug(
     'missed-events-appended',
     'The events that adopted watches have missed follow the later events of a recursive watch.',
-    edit(releaseOrder, 'this.#withEventsInOrder([...lane.held])', '[...lane.held]'),
+    edit(releaseOrder, 'this.#withEventsInOrder([...queue])', '[...queue]'),
   ),
   bug(
     'arrival-not-held',
@@ -187,7 +187,7 @@ const watchBugs = [
   bug(
     'recursive-watch-in-root-only',
     'A recursive watch above units is not set in the data groups.',
-    edit('gateway/watches/recursive-watches', 'yield* this.spread([watch.path])', ''),
+    edit('gateway/connection/watch-router', 'yield* this.#spread([watch.path])', ''),
   ),
   bug(
     'events-of-hidden-copies',
@@ -197,13 +197,13 @@ const watchBugs = [
   bug(
     'header-ahead-of-events',
     'Reply headers carry a checkpoint whose events the client has not been sent.',
-    edit(headerZxid, 'if (this.#isReached(checkpoints[at]!))', 'if (true)'),
-    edit('gateway/ordering/delivery', 'if (isUpToDate()) header', 'header'),
+    edit(output, 'if (this.#isReached(checkpoints[at]!))', 'if (true)'),
+    edit(output, 'if (isUpToDate) this', 'this'),
   ),
   bug(
     'header-advances-in-restoration',
     'The checkpoint in reply headers advances before all watches have been restored.',
-    edit(headerZxid, 'if (this.isRestoring) return', ''),
+    edit(output, 'if (this.#isRestoring) return', ''),
   ),
   bug(
     'restored-at-highest-position',
@@ -234,7 +234,7 @@ const sessionBugs = [
   bug(
     'reconnect-not-fenced',
     "A reconnect does not raise the session's generation in its data groups.",
-    edit('gateway/session/attachments', 'tasks.all(groups.map(', 'tasks.all([].map('),
+    edit('gateway/connection/client-session', 'tasks.all(groups.map(', 'tasks.all([].map('),
   ),
   bug(
     'clean-up-without-block',
