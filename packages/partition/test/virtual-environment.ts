@@ -1,5 +1,5 @@
 /** The environment of server 1, on a clock that only the test advances. */
-import type { Appointment, Clock, LogCode } from '@quorate/consensus'
+import type { Appointment, Clock } from '@quorate/consensus'
 import { type Platform, purePlatform } from '@quorate/protocol'
 import type { ReplicaReport } from '@quorate/replica'
 import type { Environment } from '../src/ports/environment.ts'
@@ -8,7 +8,7 @@ export class VirtualEnvironment implements Environment, Clock {
   readonly serverId = 1
   readonly clock: Clock = this
   readonly platform: Platform = purePlatform
-  readonly reports: ReplicaReport<LogCode>[] = []
+  readonly reports: ReplicaReport[] = []
   nowMs = 0
   /** In the order in which they are due. */
   #timers: { readonly atMs: number; readonly run: () => void }[] = []
@@ -30,7 +30,7 @@ export class VirtualEnvironment implements Environment, Clock {
     return 0
   }
 
-  report(report: ReplicaReport<LogCode>): void {
+  report(report: ReplicaReport): void {
     this.reports.push(report)
   }
 

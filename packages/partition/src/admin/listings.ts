@@ -1,4 +1,5 @@
 /** Combines the placement map and a reading of the load into the replies that list groups and units. */
+import { ownerOf } from '../model/owners.ts'
 import { type GroupId, type GroupRecord, rootGroup } from '../model/records.ts'
 import type { PartitionSettings } from '../model/settings.ts'
 import type { Placement } from '../ports/placement.ts'
@@ -44,9 +45,11 @@ export function unitPageOf(request: AdminCalls['units']['args'], listed: Listed)
   const { after = '', limit = unitPageLengthMax, group } = request
   const rest = allUnits(listed)
     .filter(listed.mayList ?? always)
-    .filter((unit) => unit > after && (group === undefined || groupOf(unit, listed) === group))
+    .filter(
+      (unit) => unit > after && (group === undefined || ownerOf(listed.placement, unit) === group),
+    )
     .toSorted()
-  const page = leading(rest, limit)
+  const page = firstUnits(rest, limit)
   const next = page.length < rest.length ? page.at(-1)! : null
   return { units: page.map((unit) => summaryOf(unit, listed)), next }
 }
@@ -56,7 +59,7 @@ export function overviewOf(settings: PartitionSettings, listed: Listed): Partiti
   const units = allUnits(listed)
   const countByGroup = new Map<GroupId, number>()
   for (const unit of units) {
-    const group = groupOf(unit, listed)
+    const group = ownerOf(listed.placement, unit)
     countByGroup.set(group, (countByGroup.get(group) ?? 0) + 1)
   }
   const root = reading.get(rootGroup)?.status
@@ -71,10 +74,10 @@ export function overviewOf(settings: PartitionSettings, listed: Listed): Partiti
       ...groupSummaryOf(record, reading.get(record.id)),
       unitCount: countByGroup.get(record.id) ?? 0,
     })),
-    busiestUnits: leading(busiest(reading).filter(mayList), busiestCount).map((unit) =>
+    busiestUnits: firstUnits(busiest(reading).filter(mayList), busiestCount).map((unit) =>
       summaryOf(unit, listed),
     ),
-    moves: leading(moving.filter(mayList), movesMax).map((unit) => placeOf(unit, listed)),
+    moves: firstUnits(moving.filter(mayList), movesMax).map((unit) => placeOf(unit, listed)),
     moveCount: moving.length,
     // The reasons name units.
     decisions: units.every(mayList) ? placement.decisions.toReversed() : [],
@@ -85,10 +88,6 @@ export function overviewOf(settings: PartitionSettings, listed: Listed): Partiti
 function allUnits({ placement, reading }: Listed): string[] {
   const inRoot = [...(reading.get(rootGroup)?.loadByUnit.keys() ?? [])]
   return [...placement.units.keys(), ...inRoot.filter((unit) => !placement.units.has(unit))]
-}
-
-function groupOf(unit: string, { placement }: Listed): GroupId {
-  return placement.units.get(unit)?.group ?? rootGroup
 }
 
 function summaryOf(unit: string, listed: Listed): UnitSummary {
@@ -105,7 +104,7 @@ function busiest(reading: Reading): string[] {
 }
 
 /** At least one unit, if there is one. */
-function leading(units: readonly string[], countMax: number): string[] {
+function firstUnits(units: readonly string[], countMax: number): string[] {
   const kept: string[] = []
   let length = 0
   for (const unit of units) {

@@ -4,9 +4,7 @@ import { LoadMeter, type LoadSample } from '../balancer/load-meter.ts'
 import { Survey } from '../balancer/survey.ts'
 import type { GroupStatus } from '../model/commands.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'
-import type { Environment } from '../ports/environment.ts'
-import type { Groups } from '../ports/groups.ts'
-import type { Placement } from '../ports/placement.ts'
+import type { GroupAccess } from '../ports/group-access.ts'
 import type { MeasuredLoad } from './admin-messages.ts'
 
 /** The time between the two samples of a first measurement. */
@@ -27,21 +25,15 @@ export interface GroupReading {
 /** A group that did not answer is absent. */
 export type Reading = ReadonlyMap<GroupId, GroupReading>
 
-interface ProbeParts {
-  readonly environment: Environment
-  readonly groups: Groups
-  readonly placement: Placement
-}
-
 export class LoadProbe {
-  readonly #parts: ProbeParts
+  readonly #parts: GroupAccess
   readonly #survey: Survey
   readonly #meter = new LoadMeter(1)
   #reading: Promise<Reading> | undefined
   #isMeasuring = false
   #measuredAtMs = -Infinity
 
-  constructor(parts: ProbeParts) {
+  constructor(parts: GroupAccess) {
     this.#parts = parts
     this.#survey = new Survey(parts)
   }

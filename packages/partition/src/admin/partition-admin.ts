@@ -12,9 +12,7 @@ import { whyLessDurable } from '../health/ensemble-health.ts'
 import type { Refusal } from '../model/commands.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'
 import type { PartitionSettings } from '../model/settings.ts'
-import type { Environment } from '../ports/environment.ts'
-import type { Groups } from '../ports/groups.ts'
-import type { Placement } from '../ports/placement.ts'
+import type { GroupAccess } from '../ports/group-access.ts'
 import { findNode } from '../rules/unit-pins.ts'
 import type { AdminCall, AdminErrorCode, AdminReply, UnitPlace } from './admin-messages.ts'
 import { overviewOf, placeOf, unitPageOf } from './listings.ts'
@@ -22,12 +20,9 @@ import { LoadProbe } from './load-probe.ts'
 import { parseAdminCall } from './parse-admin-call.ts'
 
 /** How long a unit stays where an operator has put it. */
-const manualRestMs = 3_600_000
+const manualCooldownMs = 3_600_000
 
-export interface AdminParts {
-  readonly environment: Environment
-  readonly groups: Groups
-  readonly placement: Placement
+export interface AdminParts extends GroupAccess {
   readonly settings: PartitionSettings
   /** The root group's tree and settings, for the ACLs above the units. */
   readonly tree: () => Tree
@@ -138,7 +133,7 @@ class PartitionAdmin {
     const isNew = before.group !== to && !isOnItsWay
     const obstacle = isNew ? await this.#whyLessDurable({ from: before.group, to }) : undefined
     if (obstacle !== undefined) return failure('PARTITION_BUSY', obstacle)
-    const args = { unit, to, reason: 'An operator asked for it.', restMs: manualRestMs }
+    const args = { unit, to, reason: 'An operator asked for it.', restMs: manualCooldownMs }
     const outcome = await this.#survey.call(rootGroup, 'beginMove', args)
     if (!outcome.ok) return refusalOf(outcome.refusal, outcome.message)
     if (isNew) {

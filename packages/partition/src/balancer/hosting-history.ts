@@ -61,7 +61,8 @@ export class HostingHistory {
         record,
         isChangeOverdue: changingMs >= failedAfter * this.#intervalMs,
         members: status && { ...status, leaderId: status.serverId },
-        isLeaderResting: !isSettled || this.#isPausing(record.id, transferPauseMin.optional, nowMs),
+        isLeaderCoolingDown:
+          !isSettled || this.#isPausing(record.id, transferPauseMin.optional, nowMs),
       }
     })
     const servers = this.#servers(sample)

@@ -52,8 +52,8 @@ export class LoadHistory {
     const units = sample.units.map(({ unit, nodeCount }) => {
       const record = records.get(unit)
       const isSettled = record?.group === id && record.move === undefined
-      const isResting = !isSettled || (record.restUntilMs ?? 0) > wallMs
-      return { unit, nodeCount, writesPerSecond: this.#meter.unitRate(unit) ?? 0, isResting }
+      const isCoolingDown = !isSettled || (record.restUntilMs ?? 0) > wallMs
+      return { unit, nodeCount, writesPerSecond: this.#meter.unitRate(unit) ?? 0, isCoolingDown }
     })
     // The status also counts placeholders, the control table and copies that are not served.
     const listedCount = units.reduce((sum, { nodeCount }) => sum + nodeCount, 0)

@@ -3,24 +3,20 @@ import type { EnsembleHealth } from '../health/ensemble-health.ts'
 import type { CallName, Calls } from '../model/commands.ts'
 import { type Decision, type GroupId, rootGroup } from '../model/records.ts'
 import type { PartitionSettings } from '../model/settings.ts'
-import type { Environment } from '../ports/environment.ts'
-import type { Groups } from '../ports/groups.ts'
-import type { Placement } from '../ports/placement.ts'
+import type { GroupAccess } from '../ports/group-access.ts'
 import { chooseHosts } from './choose-hosts.ts'
 import type { HostingStep, LeaderMove, LoadStep, Obstacle } from './decisions/step.ts'
 import { Survey } from './survey.ts'
 import type { HostingView, Members } from './decisions/view.ts'
 
 /** The intervals for which a unit stays where the balancer has put it. */
-const restIntervals = 12
+const cooldownIntervals = 12
 
-export interface BalancerParts {
-  readonly environment: Environment
-  readonly groups: Groups
-  readonly placement: Placement
+export interface BalancerParts extends GroupAccess {
   readonly settings: Omit<PartitionSettings, 'patterns'>
   /** The members of the root group that must host no data group, because they are leaving or must never vote. */
   readonly excludedServers?: (() => readonly number[]) | undefined
+  /** Without it, all groups count as equally durable. */
   readonly health?: (() => EnsembleHealth | undefined) | undefined
 }
 
@@ -54,7 +50,7 @@ export class StepRunner {
       return
     }
     const { placement, settings } = this.#parts
-    const restMs = restIntervals * settings.balanceIntervalMs
+    const restMs = cooldownIntervals * settings.balanceIntervalMs
     const results = await Promise.all(
       step.moves.map(({ unit, from, to }) =>
         this.#call(rootGroup, 'beginMove', {

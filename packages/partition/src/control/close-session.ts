@@ -7,16 +7,12 @@
 import { formatSessionId, type SessionId, type Zxid } from '@quorate/protocol'
 import type { SessionKey } from '../model/commands.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'
-import type { Environment } from '../ports/environment.ts'
-import type { Groups } from '../ports/groups.ts'
+import type { GroupAccess } from '../ports/group-access.ts'
 import type { Placement } from '../ports/placement.ts'
 import { Caller, isTransient } from './caller.ts'
 import type { StepObserver } from './steps.ts'
 
-export interface CloseParts {
-  readonly groups: Groups
-  readonly placement: Placement
-  readonly environment: Environment
+export interface CloseParts extends GroupAccess {
   readonly observer?: StepObserver | undefined
 }
 

@@ -1,24 +1,16 @@
 /** What the controller's tasks share during one term of the root leader. */
-import type { EnsembleHealth } from '../health/ensemble-health.ts'
+import type { BalancerParts } from '../balancer/step-runner.ts'
 import type { PartitionSettings } from '../model/settings.ts'
-import type { Environment } from '../ports/environment.ts'
-import type { Groups } from '../ports/groups.ts'
 import type { TreePlacement } from '../rules/tree-placement.ts'
 import type { Caller } from './caller.ts'
 import type { GroupProbes } from './group-probes.ts'
 import type { StepObserver } from './steps.ts'
 
-export interface ControllerParts {
-  readonly environment: Environment
-  readonly groups: Groups
+export interface ControllerParts extends BalancerParts {
   readonly placement: TreePlacement
   readonly settings: PartitionSettings
   /** The voters of the root group. */
   readonly voters: () => readonly number[]
-  /** The members of the root group that must host no data group. */
-  readonly excludedServers?: (() => readonly number[]) | undefined
-  /** Without it, all groups count as equally durable. */
-  readonly health?: (() => EnsembleHealth | undefined) | undefined
   readonly observer?: StepObserver | undefined
 }
 

@@ -1,5 +1,6 @@
 /** Keeps the configured number of data groups, replaces empty groups that are lost, and removes retiring groups once they are empty. */
 import { chooseHosts } from '../balancer/choose-hosts.ts'
+import { isInUse } from '../model/owners.ts'
 import { type GroupId, type GroupRecord, rootGroup } from '../model/records.ts'
 import type { Placement } from '../ports/placement.ts'
 import { type ControlParts, defaultRetry } from './control-parts.ts'
@@ -64,12 +65,6 @@ function isEmptyAndLost(parts: ControlParts, { id, hosts, isRetiring }: GroupRec
   if (isRetiring === true || probes.isAvailable(id) || probes.isStarting(id)) return false
   const members = health?.()?.members ?? hosts
   return hosts.some((host) => !members.includes(host)) && !isInUse(placement, id)
-}
-
-function isInUse(placement: Placement, id: GroupId): boolean {
-  for (const { group, move } of placement.units.values())
-    if (group === id || move?.from === id || move?.to === id) return true
-  return false
 }
 
 async function remove({ caller, environment }: ControlParts, id: GroupId): Promise<boolean> {

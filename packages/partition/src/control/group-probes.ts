@@ -1,14 +1,8 @@
 /** Finds out which data groups are available, and how far each has committed. A group has at most one probe in flight. */
 import type { Zxid } from '@quorate/protocol'
 import type { GroupId, StatZxid } from '../model/records.ts'
-import type { Environment } from '../ports/environment.ts'
-import type { Placement } from '../ports/placement.ts'
+import type { GroupAccess } from '../ports/group-access.ts'
 import type { Caller } from './caller.ts'
-
-interface ProbeParts {
-  readonly environment: Environment
-  readonly placement: Placement
-}
 
 export interface Sample {
   readonly position: StatZxid
@@ -27,11 +21,11 @@ interface Probe {
 const silenceMs = 3_000
 
 export class GroupProbes {
-  readonly #parts: ProbeParts
+  readonly #parts: GroupAccess
   readonly #caller: Caller
   readonly #probesByGroup = new Map<GroupId, Probe>()
 
-  constructor(parts: ProbeParts, caller: Caller) {
+  constructor(parts: GroupAccess, caller: Caller) {
     this.#parts = parts
     this.#caller = caller
   }

@@ -3,9 +3,7 @@ import type { ReplicaOptions } from '@quorate/replica'
 import type { Identity } from '@quorate/tree'
 import type { StepObserver } from '../control/steps.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
-import type { Environment } from '../ports/environment.ts'
-import type { Groups } from '../ports/groups.ts'
-import type { Placement } from '../ports/placement.ts'
+import type { GroupAccess } from '../ports/group-access.ts'
 
 /** The gateway applies the root replica's limits to the client connections. */
 export type GatewayOptions = Pick<
@@ -32,10 +30,7 @@ export interface AdminRequest {
 /** Answers `OpCode.partitionAdmin`. It calls `done` once, with the reply's JSON or an `ErrorCode`. */
 export type AdminHandler = (request: AdminRequest, done: (reply: string | number) => void) => void
 
-export interface GatewayParts {
-  readonly environment: Environment
-  readonly groups: Groups
-  readonly placement: Placement
+export interface GatewayParts extends GroupAccess {
   readonly patterns: UnitPatterns
   readonly options: GatewayOptions
   /** See `PartitionSettings`. Default: false. */

@@ -4,10 +4,10 @@
  */
 import type { SessionId } from '@quorate/protocol'
 import { type ClientLink, ReplyBuffers, SilentConnections, UnreadOutput } from '@quorate/replica'
+import { isInUse } from '../model/owners.ts'
 import type { PlacementChange } from '../ports/placement.ts'
 import { type ConnectionHost, GatewayConnection } from './connection/gateway-connection.ts'
 import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
-import { emptiedGroups } from './routing/owners.ts'
 import { GatewayTraffic, type SharedResources } from './shared-resources.ts'
 
 export type { GatewayConnection }
@@ -169,7 +169,8 @@ export class Gateway {
     const { placement } = this.#shared
     for (const id of placement.closingSessions)
       this.#connectionsBySession.get(id)?.closeIfSessionEnded()
-    for (const group of emptiedGroups(placement))
-      for (const connection of this.#connections) connection.leave(group)
+    for (const { id, isRetiring } of placement.groups)
+      if (isRetiring === true && !isInUse(placement, id))
+        for (const connection of this.#connections) connection.leave(id)
   }
 }

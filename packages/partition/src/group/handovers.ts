@@ -10,6 +10,7 @@ import { Perms, WatcherType } from '@quorate/protocol'
 import type { ClientConnection, GroupService, ReplicaOptions } from '@quorate/replica'
 import { isAllowed } from '@quorate/tree'
 import type { Adoption } from '../channel/messages.ts'
+import { isAtOrBelow } from '../model/owners.ts'
 import { type CopyRecord, isServed } from '../model/records.ts'
 import type { Handover } from '../ports/groups.ts'
 import { copyOf, copyPrefix } from '../rules/control-keys.ts'
@@ -108,7 +109,7 @@ export class Handovers {
     const tops = above.map(([path]) => this.#text(path))
     const plans = journal.stays
       .map((stay) => {
-        const covering = above.filter((_, i) => isBelow(stay.arrival.unit, tops[i]!))
+        const covering = above.filter((_, i) => isAtOrBelow(stay.arrival.unit, tops[i]!))
         return { stay, late: stay === own ? [...inside, ...covering] : covering }
       })
       .filter(({ late }) => late.length > 0)
@@ -144,7 +145,7 @@ export class Handovers {
     for (const [key, copy] of units.tree.control.entries(copyPrefix)) {
       const unit = key.slice(copyPrefix.length)
       const { state, origin } = copy as CopyRecord
-      if (isServed(state) && origin !== undefined && isBelow(unit, path) && !recent.has(unit))
+      if (isServed(state) && origin !== undefined && isAtOrBelow(unit, path) && !recent.has(unit))
         return true
     }
     return false
@@ -171,8 +172,4 @@ export class Handovers {
   #text(path: Uint8Array): string {
     return this.#parts.units.platform.utf8Decode(path, 0, path.length)
   }
-}
-
-function isBelow(unit: string, path: string): boolean {
-  return path === '/' || unit.startsWith(`${path}/`)
 }

@@ -47,8 +47,8 @@ test('the pause doubles after each transfer of a group whose leader does not cha
   const history = new HostingHistory(intervalMs)
   const attempts: number[] = []
   for (let now = 0; now < 2_000; now++) {
-    const { isLeaderResting } = observe(history, now, [2]).groups[0]
-    if (!isLeaderResting && history.beginTransfer(1, now * intervalMs)) attempts.push(now)
+    const { isLeaderCoolingDown } = observe(history, now, [2]).groups[0]
+    if (!isLeaderCoolingDown && history.beginTransfer(1, now * intervalMs)) attempts.push(now)
   }
   assert.deepEqual(attempts, [2, 8, 20, 44, 92, 188, 380, 764, 1_484])
 })

@@ -51,7 +51,7 @@ test('a unit returns when it gets a quota, and leaves when it loses it', async (
   await placed(world, [unit])
 })
 
-test('a recalled unit rests in the root group, and its records go after its deletion', async () => {
+test('a recalled unit stays in the root group, and its records go after its deletion', async () => {
   const world = withUnits([unit])
   world.control(1)
   await placed(world, [unit])

@@ -13,8 +13,8 @@ export function decideLeaders(view: HostingView): LeaderMove | undefined {
   const leaders = [rootLeaderId, ...groups.map(({ members }) => members?.leaderId)]
   const ledBy = (serverId: number): number => leaders.filter((id) => id === serverId).length
   const ready = servers.filter(({ health, isExcluded }) => health === 'ready' && !isExcluded)
-  const options = groups.flatMap(({ record, members, isLeaderResting }) => {
-    if (members === undefined || isLeaderResting || record.isRetiring === true) return []
+  const options = groups.flatMap(({ record, members, isLeaderCoolingDown }) => {
+    if (members === undefined || isLeaderCoolingDown || record.isRetiring === true) return []
     if (!members.voters.every((id) => isInSync(members, id))) return []
     const { leaderId: from, voters } = members
     return ready

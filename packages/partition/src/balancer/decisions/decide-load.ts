@@ -3,7 +3,7 @@
  *
  * 1. A group is added when the demand exceeds the number of groups, and retired only when the demand has long been well below the
  *    number that remains. A steady load therefore never adds and retires in turn.
- * 2. The last group is never retired, nor one with a resting unit.
+ * 2. The last group is never retired, nor one with a unit in its cooldown.
  */
 import type { PartitionSettings } from '../../model/settings.ts'
 import { type Measure, planMoves, totalOf, wideBand } from './plan-moves.ts'
@@ -67,7 +67,7 @@ function addGroup({ groups, sustainedDemand }: LoadView, policy: LoadPolicy): Lo
 function retireGroup({ groups, peakDemand }: LoadView, policy: LoadPolicy): LoadStep | undefined {
   const remaining = groups.length - 1
   const group = groups
-    .filter(({ units }) => !units.some(({ isResting }) => isResting))
+    .filter(({ units }) => !units.some(({ isCoolingDown }) => isCoolingDown))
     .toSorted((a, b) => a.nodeCount - b.nodeCount || b.id - a.id)[0]
   if (group === undefined || remaining === 0) return undefined
   const isEmpty = group.units.length === 0

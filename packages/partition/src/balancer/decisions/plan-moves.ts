@@ -73,7 +73,7 @@ class Plan {
       writes: group.writesPerSecond,
       unlisted: group[measure] - totalOf(group.units, measure),
       units: group.units
-        .filter((unit) => !unit.isResting && unit[measure] > 0)
+        .filter((unit) => !unit.isCoolingDown && unit[measure] > 0)
         .toSorted((a, b) => b[measure] - a[measure]),
     }))
   }

@@ -21,7 +21,7 @@ export interface HostedGroup {
   /** Undefined while the group has no leader. */
   readonly members: Members | undefined
   /** Its leadership changed recently, or a transfer was tried. */
-  readonly isLeaderResting: boolean
+  readonly isLeaderCoolingDown: boolean
   /** Its change of replicas has lasted as long as a server takes to count as failed. */
   readonly isChangeOverdue: boolean
 }
@@ -42,7 +42,7 @@ export interface Load {
 export interface UnitView extends Load {
   readonly unit: string
   /** It must stay where it is for now. */
-  readonly isResting: boolean
+  readonly isCoolingDown: boolean
 }
 
 /** The group's load includes that of units which are too small to be listed. */

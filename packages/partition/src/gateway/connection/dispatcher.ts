@@ -7,6 +7,7 @@
  */
 import { assertInvariant, ErrorCode, OpCode, readInt32, writeLong } from '@quorate/protocol'
 import { LaneError } from '../../model/commands.ts'
+import { ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import { answerComposite } from '../fan-out/composite-requests.ts'
 import { refuseQuota } from '../fan-out/quota-guard.ts'
@@ -20,7 +21,6 @@ import {
   isLastReply,
   zxidAt,
 } from '../routing/frames.ts'
-import { ownerOf } from '../routing/owners.ts'
 import type { Request } from '../routing/request.ts'
 import { kindsFiredBy } from '../watches/lane-watches.ts'
 import type { ClientOutput } from './client-output.ts'

@@ -12,11 +12,11 @@
  */
 import { assertInvariant, JuteReader, readInt32, writeInt32, Xid } from '@quorate/protocol'
 import { Queue } from '@quorate/replica'
+import { isAtOrBelow } from '../../model/owners.ts'
 import type { GroupId } from '../../model/records.ts'
 import type { Handover } from '../../ports/groups.ts'
 import { copyOf } from '../routing/frames.ts'
 import type { MultiOperation } from '../routing/multi-operations.ts'
-import { isAtOrBelow } from '../routing/owners.ts'
 import { RequestClassifier } from '../routing/request-classifier.ts'
 import type { Moment, Request } from '../routing/request.ts'
 import type { SharedResources } from '../shared-resources.ts'

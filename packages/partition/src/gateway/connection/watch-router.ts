@@ -15,11 +15,11 @@ import {
   WatcherType,
   watchTypeRequest,
 } from '@quorate/protocol'
+import { isAtOrBelow, isGroupKnown, ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { HandedWatch, Handover } from '../../ports/groups.ts'
 import { askOwner, tryAsk } from '../fan-out/group-requests.ts'
 import { emptyReply, errorOf, requestFrame } from '../routing/frames.ts'
-import { isAtOrBelow, isGroupKnown, ownerOf } from '../routing/owners.ts'
 import { recursiveAboveUnits, type Watch, watchBit } from '../watches/lane-watches.ts'
 import { type RestoredWatches, restoreWatches } from '../watches/watch-restoration.ts'
 import type { ClientSession } from './client-session.ts'

@@ -1,9 +1,9 @@
 /** Sends the parts of a composite request. Each part follows a barrier, so it sees everything that was committed before. */
+import { ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { errorOf, isLaneError } from '../routing/frames.ts'
-import { ownerOf } from '../routing/owners.ts'
 import type { Watch } from '../watches/lane-watches.ts'
 
 /**

@@ -8,11 +8,11 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { CallName, Calls } from '../../model/commands.ts'
+import { isAtOrBelow, isGroupKnown, ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { errorOf, replyBody, replyFrame, requestFrame } from '../routing/frames.ts'
-import { isAtOrBelow, isGroupKnown, ownerOf } from '../routing/owners.ts'
 import { askOwner } from './group-requests.ts'
 
 /** A sum is exact only if no unit moved during its round. If units keep moving for this many rounds, it may be off by such a unit. */

@@ -12,6 +12,7 @@ import {
   vector,
   type Zxid,
 } from '@quorate/protocol'
+import { ownerOf } from '../../model/owners.ts'
 import { type Checkpoint, type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { UnitPatterns } from '../../model/unit-patterns.ts'
 import type { Placement } from '../../ports/placement.ts'
@@ -19,7 +20,6 @@ import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { tryAsk } from '../fan-out/group-requests.ts'
 import { errorOf } from '../routing/frames.ts'
-import { ownerOf } from '../routing/owners.ts'
 import { type Watch, watchBit } from './lane-watches.ts'
 
 interface RestoredWatch extends Watch {

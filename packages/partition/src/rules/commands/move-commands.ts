@@ -35,7 +35,7 @@ export const moveCommands: Deciders<
     const { leader, platform } = draft.term
     const top = leader.preparer.peek(platform.utf8Encode(unit))
     if (top === undefined) return new Refused('invalid', `The unit ${name} does not exist.`)
-    const rest = restFor(draft, record, restMs)
+    const rest = cooldownFor(draft, record, restMs)
     if (move === undefined && from === to) {
       if (restMs > 0) write(draft, unit, { ...record, ...rest })
       return {}
@@ -117,7 +117,7 @@ export const moveCommands: Deciders<
     const record = draft.get(unitKey(args.unit))
     if (record?.move?.attempt !== args.attempt) return {}
     const { move, ...settled } = record
-    write(draft, args.unit, { ...settled, ...restFor(draft, record, move.restMs ?? 0) })
+    write(draft, args.unit, { ...settled, ...cooldownFor(draft, record, move.restMs ?? 0) })
     return {}
   },
 
@@ -169,7 +169,7 @@ function write(draft: Draft, unit: string, record: UnitRecord): void {
 }
 
 /** A unit's cooldown is never shortened. */
-function restFor(draft: Draft, record: UnitRecord, restMs: number): { restUntilMs?: number } {
+function cooldownFor(draft: Draft, record: UnitRecord, restMs: number): { restUntilMs?: number } {
   if (restMs === 0) return {}
   return { restUntilMs: Math.max(record.restUntilMs ?? 0, draft.timeMs + restMs) }
 }

@@ -26,9 +26,12 @@ test('no leadership moves while a voter is down', () => {
   assert.equal(decideLeaders(model.view), undefined)
 })
 
-test('a resting leader stays', () => {
+test('a leader in its cooldown stays', () => {
   const { view } = fiveGroups()
-  const groups = view.groups.map((group) => ({ ...group, isLeaderResting: group.record.id !== 4 }))
+  const groups = view.groups.map((group) => ({
+    ...group,
+    isLeaderCoolingDown: group.record.id !== 4,
+  }))
   assert.deepEqual(decideLeaders({ ...view, groups }), {
     action: 'move-leader',
     group: 4,

@@ -9,8 +9,13 @@ import type { LoadedGroup, UnitView } from '../../../src/balancer/decisions/view
 const policy = { groupsMax: 8, groupWritesPerSecond: 1_000, groupNodeCount: 10_000 }
 const runs = { seed: 26, numRuns: 300 }
 
-function unit(name: string, writesPerSecond: number, nodeCount = 1, isResting = false): UnitView {
-  return { unit: `/t/${name}`, writesPerSecond, nodeCount, isResting }
+function unit(
+  name: string,
+  writesPerSecond: number,
+  nodeCount = 1,
+  isCoolingDown = false,
+): UnitView {
+  return { unit: `/t/${name}`, writesPerSecond, nodeCount, isCoolingDown }
 }
 
 function group(id: number, units: readonly UnitView[]): LoadedGroup {
@@ -50,7 +55,7 @@ function after(groups: readonly LoadedGroup[], step: LoadStep): LoadedGroup[] {
   for (const { unit: name, from, to } of step.moves) {
     const entry = all.find(({ each }) => each.unit === name)!
     assert.equal(entry.id, from)
-    assert.equal(entry.each.isResting, false)
+    assert.equal(entry.each.isCoolingDown, false)
     entry.id = to
   }
   return groups.map(({ id }) =>
@@ -150,7 +155,7 @@ test('a move is explained with its figures', () => {
   })
 })
 
-test('nothing moves under a light load, or while the units rest', () => {
+test('nothing moves under a light load, or during the cooldown', () => {
   assert.equal(decide(groupsOf([40, 50], [1])), undefined)
   const resting = group(1, [unit('a', 400, 1, true), unit('b', 500, 1, true)])
   assert.equal(decide([resting, group(2, [unit('c', 100)])]), undefined)
@@ -169,7 +174,7 @@ test('small units make room for a large one that fits nowhere', () => {
   assert.ok(skewOf(settled(groups, true)) <= 1.5)
 })
 
-test('a group retires only after a long time of low demand, and never with a resting unit', () => {
+test('a group retires only after a long time of low demand, and never with a unit in its cooldown', () => {
   const groups = groupsOf([20, 20], [20])
   assert.equal(decide(groups), undefined)
   assert.equal(decide(groups, 0.6), undefined)

@@ -13,7 +13,7 @@ interface ModelGroup {
   observers: number[]
 }
 
-const calm = { isLeaderResting: false, isChangeOverdue: false }
+const calm = { isLeaderCoolingDown: false, isChangeOverdue: false }
 
 export class HostingModel {
   readonly groups: ModelGroup[]
