@@ -1,84 +1,114 @@
-/** Apache ZooKeeper as Debian packages it, run from its jars. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { compileLauncher, launcherClass } from './apache-launcher.ts'
+/** Apache ZooKeeper as Debian packages it, tuned for a quick start. It is not suitable for benchmarks. */
+import { hash } from 'node:crypto'
+import { existsSync, linkSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Command } from './child-program.ts'
+import { classPath, javaCommand, nettyJars } from './foreign-programs.ts'
+import { serverMetrics } from './four-letter-words.ts'
 import { installForeignPrograms } from './install.ts'
+import { freePorts } from './ports.ts'
+import { repositoryRoot } from './repository.ts'
+import { runChecked } from './run-program.ts'
 import { type ServerKind, type ServerOptions, ServerProcess } from './server-process.ts'
 
-const javaDirectory = '/usr/share/java'
+const launcherSource = join(import.meta.dirname, 'ApacheLauncher.java')
 
-/** What the server needs besides what the manifest of zookeeper.jar names. */
+/** The manifest of zookeeper.jar names the server's other dependencies. */
 const serverJars = [
-  'slf4j-simple',
-  'zookeeper',
-  'snappy-java',
-  'metrics-core',
-  'commons-cli',
-  'netty-codec',
-  'netty-resolver',
-  'netty-transport-native-unix-common',
-  'jetty9-server',
-  'jetty9-servlet',
-  'jetty9-util',
-  'jetty9-http',
-  'jetty9-io',
-  'jetty9-security',
-  'servlet-api',
-]
+  ['slf4j-simple', 'zookeeper', 'snappy-java', 'metrics-core', 'commons-cli', ...nettyJars],
+  ['server', 'servlet', 'util', 'http', 'io', 'security'].map((part) => `jetty9-${part}`),
+  ['servlet-api'],
+].flat()
 
-const jvmSettings = [
-  '-XX:+UseSerialGC',
-  '-XX:TieredStopAtLevel=1',
-  '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
-  // These say how a learner is brought up to date, which no figure tells.
-  '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.Learner=info',
-  '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.LearnerHandler=debug',
-]
-
-export const java = '/usr/bin/java'
-
-/** Those of the named jars that are installed, as a class path. */
-export function classPath(jars: readonly string[]): string {
-  return jars
-    .map((jar) => join(javaDirectory, `${jar}.jar`))
-    .filter((file) => existsSync(file))
-    .join(':')
+const logLevels = {
+  'org.slf4j.simpleLogger.defaultLogLevel': 'warn',
+  // Only these logs show how a learner was synchronised.
+  'org.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.Learner': 'info',
+  'org.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.LearnerHandler': 'debug',
 }
+
+/** Some of Debian's jars use log4j directly, which warns at every start unless it finds settings. */
+const log4jSettings = `log4j.rootLogger=WARN, CONSOLE
+log4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender
+log4j.appender.CONSOLE.layout=org.apache.log4j.SimpleLayout
+`
+
+const version = hash('sha256', readFileSync(launcherSource, 'utf8') + log4jSettings)
+const cache = join(repositoryRoot, 'node_modules/.cache/apache-launcher', version)
+const launcherJar = join(cache, 'launcher.jar')
+const classArchive = join(cache, 'classes.jsa')
+let built: Promise<void> | undefined
 
 export const apache: ServerKind = {
   name: 'apache',
-  command(configurationFile, options) {
-    const properties = Object.entries(options.properties ?? {})
-    const jars = classPath(serverJars)
-    return {
-      command: java,
-      args: [
-        `-Xmx${options.heapMb ?? 384}m`,
-        ...jvmSettings,
-        ...properties.map(([name, value]) => `-D${name}=${value}`),
-        '-cp',
-        `${log4jDirectory(configurationFile)}:${compileLauncher(jars)}:${jars}`,
-        launcherClass,
-        configurationFile,
-      ],
-    }
-  },
+  prepare: () => (built ??= buildLauncher()),
+  command: (file, options) =>
+    launcherCommand(`-XX:SharedArchiveFile=${classArchive}`, file, options),
+}
+
+function launcherCommand(archiveFlag: string, file: string, options: ServerOptions): Command {
+  const { properties, heapMb = 384 } = options
+  const args = [
+    archiveFlag,
+    '-cp',
+    `${launcherJar}:${classPath(serverJars)}`,
+    'ApacheLauncher',
+    file,
+  ]
+  return javaCommand(args, { properties: { ...logLevels, ...properties }, heapMb })
 }
 
 export function startApache(options: ServerOptions = {}): Promise<ServerProcess> {
-  installForeignPrograms()
   return ServerProcess.start(apache, options)
 }
 
-/** Some of Debian's jars talk to log4j directly, which complains on every start when it finds no settings. */
-function log4jDirectory(configurationFile: string): string {
-  const directory = join(dirname(configurationFile), 'log4j')
-  mkdirSync(directory, { recursive: true })
-  writeFileSync(
-    join(directory, 'log4j.properties'),
-    'log4j.rootLogger=WARN, CONSOLE\n' +
-      'log4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender\n' +
-      'log4j.appender.CONSOLE.layout=org.apache.log4j.SimpleLayout\n',
-  )
-  return directory
+/**
+ * Builds the launcher's jar once for all test processes, with a class data sharing archive that saves about a third of the CPU time of
+ * each start. The JVM ignores an archive that does not match the installed JDK and jars.
+ */
+async function buildLauncher(): Promise<void> {
+  installForeignPrograms()
+  if (existsSync(classArchive)) return
+  mkdirSync(cache, { recursive: true })
+  const directory = mkdtempSync(join(cache, 'build-'))
+  const [classes, jar, archive] = [
+    join(directory, 'classes'),
+    join(directory, 'jar'),
+    join(directory, 'archive'),
+  ]
+  await runChecked([
+    '/usr/bin/javac',
+    '-proc:none',
+    '-cp',
+    classPath(serverJars),
+    '-d',
+    classes,
+    launcherSource,
+  ])
+  writeFileSync(join(classes, 'log4j.properties'), log4jSettings)
+  await runChecked(['/usr/bin/jar', 'cf', jar, '-C', classes, '.'])
+  publish(jar, launcherJar)
+
+  // An ensemble of one server loads most of the classes that a larger one needs.
+  const [port = 0, quorumPort, electionPort] = await freePorts(3)
+  const member = `server.1=127.0.0.1:${quorumPort}:${electionPort};127.0.0.1:${port}`
+  const configuration = ['standaloneEnabled=false', 'initLimit=10', 'syncLimit=5', member]
+  const recorder: ServerKind = {
+    name: 'apache',
+    command: (file) => launcherCommand(`-XX:ArchiveClassesAtExit=${archive}`, file, {}),
+  }
+  await using server = new ServerProcess(recorder, { id: 1, port }, { directory, configuration })
+  await server.restart()
+  await serverMetrics(port)
+  await server.stop(120_000)
+  publish(archive, classArchive)
+}
+
+/** Another process may be building at the same time. The first file stays, because the archive records the jar's modification time. */
+function publish(file: string, target: string): void {
+  try {
+    linkSync(file, target)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+  }
 }

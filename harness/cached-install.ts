@@ -1,21 +1,18 @@
-/**
- * Packages of npm that a test needs and that are no dependencies of this workspace: installed once for a clone, below
- * node_modules/.cache, when a test needs them first.
- */
+/** Installs npm packages that a test needs and the workspace does not depend on. They are installed once, under node_modules/.cache. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { repositoryRoot } from './repository.ts'
 
 export interface CachedInstall {
-  /** Of the folder: it has all in it that the result depends on. */
+  /** The name of the directory. It must include everything that the result depends on. */
   readonly name: string
   /** As `name@version`. */
   readonly packages: readonly string[]
-  /** Said to `npm install` beside them. */
+  /** Further arguments of `npm install`. */
   readonly args: readonly string[]
   readonly environment?: NodeJS.ProcessEnv
-  /** What has to be there, for the message when it is not. */
+  /** The prerequisites, for the error message. */
   readonly wants: string
 }
 
@@ -28,7 +25,7 @@ export const impatient: readonly string[] = [
 
 const timeoutMs = 240_000
 
-/** @returns the folder `node_modules` that has them. @throws Error with what npm said, when they can't be installed */
+/** @returns the `node_modules` directory. @throws Error with npm's output if the installation fails */
 export function installOnce(install: CachedInstall): string {
   const cache = join(repositoryRoot, 'node_modules', '.cache')
   const directory = join(cache, install.name)
@@ -56,7 +53,7 @@ function installIn(directory: string, { packages, args, environment, wants }: Ca
   )
   if (status === 0) return
   const said = `${stdout ?? ''}${stderr ?? ''}`.trim().split('\n').slice(-15).join('\n')
-  throw new Error(`npm can't install ${packages.join(' and ')} (it wants ${wants}):\n${said}`, {
+  throw new Error(`npm can't install ${packages.join(' and ')} (it needs ${wants}):\n${said}`, {
     cause: error,
   })
 }

@@ -1,4 +1,4 @@
-/** Certificates of the day, made by openssl: an authority, a server on the loopback interface, and clients. */
+/** Short-lived certificates made by openssl, for servers on the loopback interface and their clients. */
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,14 +6,14 @@ import { join } from 'node:path'
 export interface CertificateFiles {
   readonly cert: string
   readonly key: string
-  /** Both in one file, as the key store of a Java server takes them. */
+  /** The key and the certificate in one PEM file, which is a key store for a Java server. */
   readonly store: string
 }
 
 export class CertificateAuthority {
   readonly #folder: string
 
-  /** @param folder an empty one, for all the files */
+  /** @param folder an empty directory for all the files */
   constructor(folder: string) {
     this.#folder = folder
     const subject = ['-subj', '/CN=authority', '-addext', 'basicConstraints=critical,CA:TRUE']

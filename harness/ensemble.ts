@@ -1,7 +1,6 @@
 /** A static ensemble on the loopback interface. Each member can be a different kind of server. */
 import { join } from 'node:path'
 import { EnsembleMember, type KindName, type MemberSettings } from './ensemble-member.ts'
-import { installForeignPrograms } from './install.ts'
 import { freePorts } from './ports.ts'
 import { ServerGroup } from './server-group.ts'
 import { type ServerKind, type ServerOptions, withDefaults } from './server-process.ts'
@@ -15,6 +14,8 @@ export interface EnsembleOptions extends Omit<ServerOptions, 'dataDirectory'> {
   /** The hosts of a server's quorum and election ports. Default: 127.0.0.1. */
   readonly peerHosts?: (id: number) => readonly string[]
 }
+
+export const threeServers: EnsembleOptions = { voters: ['quorate', 'quorate', 'quorate'] }
 
 const ensembleDefaults = [
   'tickTime=1000',
@@ -42,7 +43,7 @@ export class Ensemble extends ServerGroup<EnsembleMember> {
   static async create(options: EnsembleOptions): Promise<Ensemble> {
     const { voters, observers = [] } = options
     const kinds = [...voters, ...observers]
-    if (kinds.includes('apache')) installForeignPrograms()
+
     const ports = await freePorts(3 * kinds.length)
     const settings = kinds.map((kind, i): MemberSettings => ({
       id: i + 1,
@@ -74,6 +75,15 @@ export class Ensemble extends ServerGroup<EnsembleMember> {
   async startInOrder(electors: readonly number[]): Promise<void> {
     await startAll(electors.map((id) => this.member(id)))
     await startAll(this.members.filter(({ isRunning }) => !isRunning))
+  }
+
+  /** Kills the member, by default the leader, and restarts it once the others have a leader. Returns when all serve. */
+  async killAndRestart(member?: EnsembleMember): Promise<void> {
+    const victim = member ?? (await this.awaitLeader())
+    await victim.kill()
+    await this.awaitLeader()
+    await victim.start()
+    await this.awaitServing()
   }
 
   member(id: number): EnsembleMember {

@@ -1,6 +1,5 @@
 /**
- * Sees to the foreign programs that the tests run against: Debian packages, installed with apt-get when they are
- * missing and this process may do so.
+ * Installs the third-party programs that the tests use. They are Debian packages, and installing a missing one needs root.
  *
  *     node --conditions=source harness/install.ts
  */
@@ -9,7 +8,7 @@ import { existsSync } from 'node:fs'
 
 interface ForeignPackage {
   readonly name: string
-  /** A file that is there when the package is. */
+  /** A file that shows whether the package is installed. */
   readonly file: string
   readonly purpose: string
 }

@@ -1,16 +1,19 @@
 /**
- * Several networks on the loopback interface, each with an address for every server, that can be cut one by one: from then on packets
- * to and from its addresses are lost. It needs to be root, ip and nft.
+ * Several networks on the loopback interface, each with an address for every server. Cutting a network drops all packets to and from its
+ * addresses. It needs root, ip and nft.
  *
- * Connections within a network have both their ends in it, as they have on machines with two interfaces: servers look at the other
- * end's address to find out whether it can still be reached.
+ * Both ends of a connection are in the same network, as on machines with two interfaces, because servers use the peer's address to check
+ * whether it is reachable.
  */
 import { runChecked, tryCommand } from './run-program.ts'
 
+let createdCount = 0
+
 export class LoopbackNetworks {
-  readonly #table = `quorate_loopback_${process.pid}`
-  /** Of 1 to 254: so that runs side by side don't meet. */
-  readonly #second = 1 + (process.pid % 254)
+  readonly #serial = createdCount++
+  readonly #table = `quorate_loopback_${process.pid}_${this.#serial}`
+  /** The second byte of the addresses, from 1 to 254. It differs between instances that exist at the same time. */
+  readonly #second = 1 + ((process.pid + this.#serial) % 254)
 
   readonly #count: number
 
@@ -19,7 +22,7 @@ export class LoopbackNetworks {
   }
 
   /**
-   * @param count of networks, whose numbers begin with 1
+   * @param count the number of networks, which are numbered from 1
    * @throws Error when packets can't be dropped here
    */
   static async create(count: number): Promise<LoopbackNetworks> {

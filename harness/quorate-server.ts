@@ -1,6 +1,7 @@
 /** Runs the `quorate` command, as a server or with any other arguments. */
 import { join } from 'node:path'
 import { ChildProgram, type Command, type ProgramOptions } from './child-program.ts'
+import { propertyFlags } from './foreign-programs.ts'
 import { repositoryRoot } from './repository.ts'
 import { type ProgramResult, type ProgramRun, runProgram } from './run-program.ts'
 import { type ServerKind, type ServerOptions, ServerProcess } from './server-process.ts'
@@ -23,8 +24,8 @@ export class QuorateProgram implements ServerKind {
   commandLine(args: readonly string[], { properties }: ServerOptions = {}): Command {
     const [command, ...rest] = [...this.prefix, ...args]
     // Quorate reads system properties from the same variable as Apache's start scripts.
-    const flags = Object.entries(properties ?? {}).map(([name, value]) => `-D${name}=${value}`)
-    return { command: command!, args: rest, environment: { JVMFLAGS: flags.join(' ') } }
+    const environment = { JVMFLAGS: propertyFlags(properties).join(' ') }
+    return { command: command!, args: rest, environment }
   }
 
   /** Starts `quorate ARGS…`. */

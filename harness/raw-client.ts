@@ -153,6 +153,12 @@ export class RawClient {
   }
 }
 
+export async function acceptsConnections(port: number, options: Dial = {}): Promise<boolean> {
+  const client = await RawClient.connect(port, options).catch(() => undefined)
+  client?.destroy()
+  return client !== undefined
+}
+
 /** Whether a session can be opened now. The session is closed again. */
 export async function acceptsSessions(port: number, options: Dial = {}): Promise<boolean> {
   let client: RawClient | undefined

@@ -27,6 +27,8 @@ export interface SessionStart extends Dial {
   readonly password?: Uint8Array
 }
 
+type NodeData = string | Uint8Array | null
+
 export interface RawReply {
   readonly zxid: number
   readonly err: number
@@ -39,7 +41,7 @@ export class ClosedError extends Error {
   override readonly name = 'ClosedError'
 }
 
-export class RawSession {
+export class RawSession implements AsyncDisposable {
   readonly client: RawClient
   readonly sessionId: SessionId
   readonly password: Uint8Array
@@ -112,12 +114,12 @@ export class RawSession {
     return decode(response, body)
   }
 
-  sendCreate(path: string, data = '', flags = 0): number {
-    const node = { path, data: Buffer.from(data), acl: openAcl, flags }
-    return this.send(OpCode.create, createRequest, node)
+  sendCreate(path: string, data: NodeData = '', flags = 0): number {
+    const bytes = typeof data === 'string' ? Buffer.from(data) : data
+    return this.send(OpCode.create, createRequest, { path, data: bytes, acl: openAcl, flags })
   }
 
-  create(path: string, data = '', flags = 0): Promise<RawReply> {
+  create(path: string, data: NodeData = '', flags = 0): Promise<RawReply> {
     this.sendCreate(path, data, flags)
     return this.reply()
   }
@@ -148,6 +150,17 @@ export class RawSession {
     this.client.sendRequest(++this.#xid, OpCode.closeSession)
     await this.client.awaitClose(10_000)
     this.client.destroy()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  /** Drops the connection, and resumes the session on a new one. @throws Error as {@link open} does */
+  moveTo(port: number): Promise<RawSession> {
+    this.abandon()
+    const { sessionId, password, timeOut } = this
+    return RawSession.open(port, { sessionId, password, timeOut })
   }
 
   /** Drops the connection without closing the session. */

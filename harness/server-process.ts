@@ -39,6 +39,8 @@ export interface ServerIdentity {
 /** How one kind of server is run. */
 export interface ServerKind {
   readonly name: string
+  /** Installs or builds what the command needs. It is called before every start. */
+  prepare?(): Promise<void>
   command(configurationFile: string, options: ServerOptions): Command
 }
 
@@ -145,6 +147,7 @@ export class ServerProcess implements AsyncDisposable {
   /** Starts the process, and does not wait for it to serve. */
   async start(): Promise<void> {
     if (this.isRunning) throw new Error(`${this.name} is already running`)
+    await this.serverKind.prepare?.()
     const { wrapper = [], args = [], environment } = this.#options
     const own = this.serverKind.command(this.configurationFile, this.#options)
     const [command, ...rest] = [...wrapper, own.command, ...own.args, ...args]

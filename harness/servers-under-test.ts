@@ -1,6 +1,5 @@
 /**
- * The servers that a parametrised test runs against. `INTEROP_SERVERS=apache` proves the test itself; both is
- * `apache,quorate`. The default is ours for programs of others, and both for our own client and recipes.
+ * The servers that a parameterised test runs against. `INTEROP_SERVERS=apache` validates the test itself, and `apache,quorate` runs both.
  */
 import { startApache } from './apache-server.ts'
 import { startQuorate } from './quorate-server.ts'
@@ -16,10 +15,10 @@ const known: Readonly<Record<string, ServerUnderTest>> = {
   quorate: { name: 'Quorate', start: startQuorate },
 }
 
-/** For programs of others, which work on Apache's servers by themselves. */
+/** For third-party programs, which are known to work with Apache ZooKeeper. */
 export const serversUnderTest: readonly ServerUnderTest[] = serversOr('quorate')
 
-/** For our client and our recipes, which have to work on either. */
+/** For Quorate's client and recipes, which must work with both. */
 export const serversOfEitherKind: readonly ServerUnderTest[] = serversOr('apache,quorate')
 
 function serversOr(fallback: string): readonly ServerUnderTest[] {

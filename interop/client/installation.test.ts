@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { type TestServer, startServer } from '@quorate/testkit'
-import { installProject, packTarballs } from '../../scripts/package-tarballs.ts'
 import { impatient, installOnce } from '../../harness/cached-install.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { installProject, packTarballs } from '../../scripts/package-tarballs.ts'
 
 const versions = new Set(['22.15.0', process.versions.node, '26.15.1'])
 /** From the start of the process to the answer. */
@@ -24,13 +24,12 @@ console.log(process.version, Math.ceil(performance.now()))
 await zk.close()
 `
 
-let project = ''
+const project = scratchDirectory('installation')
 let server: TestServer
 
 describe('the client in a project of its own', () => {
   before(
     async () => {
-      project = mkdtempSync(join(tmpdir(), 'quorate-installation-'))
       const tarballs = await packTarballs(['client'], project)
       const args = ['--offline', `--cache=${join(project, '.npm')}`]
       await installProject({
@@ -45,10 +44,7 @@ describe('the client in a project of its own', () => {
     },
     { timeout: 120_000 },
   )
-  after(async () => {
-    await server.close()
-    rmSync(project, { recursive: true, force: true })
-  })
+  after(() => server.close())
 
   for (const version of versions)
     test(

@@ -1,13 +1,13 @@
 /** Our client over TLS and with SASL, against Apache ZooKeeper. */
 import assert from 'node:assert/strict'
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type Acl, Perms, type TlsOptions, ZooKeeper } from '@quorate/client'
 import { startApache } from '../../harness/apache-server.ts'
 import { CertificateAuthority } from '../../harness/certificates.ts'
 import { freePorts } from '../../harness/ports.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 
 const timeout = 60_000
@@ -26,14 +26,12 @@ async function names(zk: ZooKeeper, scheme: string): Promise<readonly string[]> 
 }
 
 describe('our client against a secured Apache ZooKeeper', { timeout: 180_000 }, () => {
-  let folder: string
-  let authority: CertificateAuthority
+  const folder = scratchDirectory('security')
+  const authority = new CertificateAuthority(folder)
   let server: ServerProcess
   let secureAddress: string
 
   before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'interop-security-'))
-    authority = new CertificateAuthority(folder)
     const jaasFile = join(folder, 'jaas.conf')
     writeFileSync(jaasFile, jaas)
     const [securePort] = await freePorts(1)
@@ -52,7 +50,6 @@ describe('our client against a secured Apache ZooKeeper', { timeout: 180_000 }, 
   })
   after(async () => {
     await server.dispose()
-    rmSync(folder, { recursive: true, force: true })
   })
 
   function tlsOf(name: string): TlsOptions {

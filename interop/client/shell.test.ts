@@ -1,13 +1,13 @@
 /** Our shell prints what Apache's command line prints, line by line, and ends as scripts need it. */
 import assert from 'node:assert/strict'
-import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { transcript } from '../foreign/transcript.ts'
-import { classPath, java, startApache } from '../../harness/apache-server.ts'
-import { repositoryRoot } from '../../harness/repository.ts'
-import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
+import { startApache } from '../../harness/apache-server.ts'
+import { runZkCliScript } from '../../harness/foreign-programs.ts'
+import { quorate } from '../../harness/quorate-server.ts'
+import type { ProgramResult } from '../../harness/run-program.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { serversUnderTest } from '../../harness/servers-under-test.ts'
+import { transcript } from '../foreign/transcript.ts'
 
 const properties = { 'zookeeper.extendedTypesEnabled': 'true' }
 
@@ -72,31 +72,12 @@ const conversations: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 
-function apacheShell(server: ServerProcess, commands: readonly string[]): Promise<ProgramResult> {
-  const main = 'org.apache.zookeeper.ZooKeeperMain'
-  const options = ['-waitforconnection', '-server', server.address]
-  return runProgram({
-    command: java,
-    args: [
-      '-XX:TieredStopAtLevel=1',
-      '-cp',
-      classPath(['slf4j-nop', 'zookeeper']),
-      main,
-      ...options,
-    ],
-    input: [...commands, 'quit', ''].join('\n'),
-    timeoutMs: 40_000,
-  })
-}
-
 function ourShell(
   server: ServerProcess,
   args: readonly string[],
   input: readonly string[] = [],
 ): Promise<ProgramResult> {
-  return runProgram({
-    command: join(repositoryRoot, 'node_modules', '.bin', 'quorate'),
-    args: ['shell', '-server', server.address, ...args],
+  return quorate.run(['shell', '-server', server.address, ...args], {
     input: input.map((line) => `${line}\n`).join(''),
     timeoutMs: 40_000,
   })
@@ -114,7 +95,7 @@ describe('our shell beside zkCli', () => {
 
   for (const [name, commands] of Object.entries(conversations))
     test(name, { timeout: 90_000 }, async () => {
-      const reference = transcript(await apacheShell(server, commands))
+      const reference = transcript(await runZkCliScript(server.address, commands))
       const ours = transcript(await ourShell(server, [], [...commands, 'quit']))
       assert.deepEqual(ours.errors, reference.errors)
       assert.deepEqual(

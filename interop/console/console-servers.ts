@@ -1,13 +1,10 @@
 /** The servers whose consoles the browser tests open. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ChildProgram } from '../../harness/child-program.ts'
-import { eventually } from '../../harness/wait.ts'
 import { freePort } from '../../harness/ports.ts'
-import { startQuorate } from '../../harness/quorate-server.ts'
-import { repositoryRoot } from '../../harness/repository.ts'
+import { quorate, startQuorate } from '../../harness/quorate-server.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
+import { eventually } from '../../harness/wait.ts'
 
 export interface Standalone {
   /** The address of the console, with a trailing slash. */
@@ -48,23 +45,14 @@ export interface LocalEnsemble {
 
 /** Runs the command behind `npm start`, on free ports. */
 export async function startLocalEnsemble(args: readonly string[] = []): Promise<LocalEnsemble> {
-  const directory = mkdtempSync(join(tmpdir(), 'interop-console-'))
-  const logFile = join(directory, 'output.log')
-  const program = await ChildProgram.start({
-    command: join(repositoryRoot, 'node_modules/.bin/quorate'),
-    args: ['ensemble', '--client-port', '0', '--data-dir', join(directory, 'data'), ...args],
-    logFile,
-  })
-  const stop = async (): Promise<void> => {
-    await program.stop()
-    rmSync(directory, { recursive: true, force: true })
-  }
+  const directory = scratchDirectory('console')
+  const program = await quorate.start(
+    ['ensemble', '--client-port', '0', '--data-dir', join(directory, 'data'), ...args],
+    { logFile: join(directory, 'output.log') },
+  )
+  const stop = (): Promise<void> => program.stop()
   try {
-    const wait = { what: 'the ensemble', timeoutMs: 60_000, explain: () => program.logTail() }
-    const output = await eventually(wait, () => {
-      const text = readFileSync(logFile, 'utf8')
-      return text.includes('Ctrl-C') ? text : undefined
-    })
+    const { input: output } = await program.awaitOutput(/Ctrl-C/)
     const members = [...output.matchAll(/^server (\d+) +(\w+) .*process (\d+).*$/gm)].map(
       ([line, id, role, pid]) => ({
         id: Number(id),

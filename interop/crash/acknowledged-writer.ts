@@ -1,11 +1,9 @@
 /**
- * A client that writes without pause and remembers what it was promised. Every write is one multi that counts up a
- * node (setData with the version it expects) and creates a sequential child, so that the versions, the number of
- * children and their names tell afterwards whether each write happened, and how often.
+ * A client that writes continuously and remembers what was acknowledged. Each write is a multi that increments a node (setData with the
+ * expected version) and creates a sequential child, so the version and the children show afterwards how often each write was applied.
  */
 import {
   CreateMode,
-  createRequest,
   decode,
   getChildren2Response,
   getDataResponse,
@@ -15,18 +13,42 @@ import {
   openAcl,
   pathWatchRequest,
 } from '@quorate/protocol'
+import { create } from '../../harness/node-calls.ts'
 import { ClosedError, RawSession } from '../../harness/raw-session.ts'
 
-/** Requests on the way at once. */
+/** The number of requests in flight. */
 const pipelineDepth = 8
+
+/**
+ * Runs the writers until each has had a write acknowledged and `writeCount` have been in total. Then calls `kill`, and waits for their
+ * connections to close.
+ */
+export async function writeUntilKilled(
+  writers: readonly AcknowledgedWriter[],
+  plan: { readonly port: number; readonly writeCount: number; readonly kill: () => Promise<void> },
+): Promise<void> {
+  const ready = Promise.withResolvers<void>()
+  const silent = new Set(writers)
+  let writesLeft = plan.writeCount
+  const writing = Promise.all(
+    writers.map((writer) =>
+      writer.writeUntilClosed(plan.port, () => {
+        silent.delete(writer)
+        if (--writesLeft <= 0 && silent.size === 0) ready.resolve()
+      }),
+    ),
+  )
+  await Promise.race([ready.promise, writing])
+  await Promise.all([plan.kill(), writing])
+}
 
 export class AcknowledgedWriter {
   readonly path: string
-  /** Writes that were sent in this or earlier lives of the server. */
+  /** Writes that were sent to this or an earlier server process. */
   #sentCount = 0
-  /** Of them, how many were answered with success, in order. */
+  /** How many of them were acknowledged. */
   #acknowledgedCount = 0
-  /** How many had happened when the last life began. */
+  /** How many had been applied at the last verification. */
   #confirmedCount = 0
 
   constructor(path: string) {
@@ -38,14 +60,11 @@ export class AcknowledgedWriter {
   }
 
   async prepare(port: number): Promise<void> {
-    const session = await RawSession.open(port)
-    const request = { path: this.path, data: null, acl: openAcl, flags: CreateMode.persistent }
-    const { err } = await session.call(OpCode.create, createRequest, request)
-    if (err !== 0) throw new Error(`${this.path} cannot be created: ${err}`)
-    await session.close()
+    await using session = await RawSession.open(port)
+    await create(session, this.path)
   }
 
-  /** Writes until the server goes away, which it may not before the first write was acknowledged. */
+  /** Writes until the server closes the connection. */
   async writeUntilClosed(port: number, onAcknowledged: () => void): Promise<void> {
     const session = await RawSession.open(port)
     this.#sentCount = this.#confirmedCount
@@ -68,7 +87,7 @@ export class AcknowledgedWriter {
     }
   }
 
-  /** @throws Error when an acknowledged write is lost, one happened twice, or some that was never sent is there */
+  /** @throws Error when an acknowledged write is lost, a write was applied twice, or one appears that was never sent */
   async verify(port: number): Promise<void> {
     const session = await RawSession.open(port)
     const request = { path: this.path, watch: false }

@@ -1,22 +1,13 @@
 /** No reply leaves before a sync that covers its transaction: read from the system calls of the server. */
 import assert from 'node:assert/strict'
-import {
-  constants,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  rmSync,
-  statSync,
-} from 'node:fs'
-import { tmpdir } from 'node:os'
+import { constants, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
 import { installForeignPrograms } from '../../harness/install.ts'
 import { RawSession } from '../../harness/raw-session.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import { serversUnderTest } from '../../harness/servers-under-test.ts'
-import { parseTrace, straceWords, type SystemCall } from './system-call-trace.ts'
+import { parseTrace, straceArgs, type SystemCall } from './system-call-trace.ts'
 
 const logPath = /\/log\.[0-9a-f]+$/
 const sessionCount = 3
@@ -28,11 +19,9 @@ async function writeMarkers(port: number, number: number): Promise<readonly stri
   const markers = Array.from({ length: writesPerSession }, (_, i) => `/marker-${number}-${i}-`)
   let sentCount = 0
   for (let acknowledgedCount = 0; acknowledgedCount < markers.length; acknowledgedCount++) {
-    for (; sentCount < Math.min(markers.length, acknowledgedCount + pipelineDepth); sentCount++) {
-      const path = markers[sentCount]!
-      const fields = { data: null, acl: openAcl, flags: CreateMode.persistent }
-      session.send(OpCode.create, createRequest, { path, ...fields })
-    }
+    for (; sentCount < Math.min(markers.length, acknowledgedCount + pipelineDepth); sentCount++)
+      session.sendCreate(markers[sentCount]!, null)
+
     assert.equal((await session.reply()).err, 0)
   }
   await session.close()
@@ -78,31 +67,21 @@ for (const underTest of serversUnderTest)
       { timeout: 120_000 },
       async () => {
         installForeignPrograms()
-        const directory = mkdtempSync(join(tmpdir(), 'interop-trace-'))
-        const traceFile = join(directory, 'trace')
-        try {
-          const server = await underTest.start({
-            configuration: [setting],
-            wrapper: ['strace', ...straceWords, traceFile],
-          })
-          let markers: readonly string[]
-          let isWriteDurable: boolean
-          try {
-            const numbers = Array.from({ length: sessionCount }, (_, i) => i)
-            const perSession = numbers.map((number) => writeMarkers(server.port, number))
-            markers = (await Promise.all(perSession)).flat()
-            isWriteDurable = hasDurableWrites(server.pid)
-            await server.stop()
-          } finally {
-            await server.dispose()
-          }
-          if (underTest.name === 'Quorate')
-            assert.equal(`quorate.directLog=${isWriteDurable}`, setting)
-          const calls = parseTrace(readFileSync(traceFile, 'latin1'))
-          const early = markers.filter((marker) => !isCovered(calls, marker, isWriteDurable))
-          assert.deepEqual(early, [], 'answered before their transaction was synced')
-        } finally {
-          rmSync(directory, { recursive: true, force: true })
-        }
+        const traceFile = join(scratchDirectory('trace'), 'trace')
+        await using server = await underTest.start({
+          configuration: [setting],
+          wrapper: ['strace', ...straceArgs, traceFile],
+        })
+        const perSession = Array.from({ length: sessionCount }, (_, i) =>
+          writeMarkers(server.port, i),
+        )
+        const markers = (await Promise.all(perSession)).flat()
+        const isWriteDurable = hasDurableWrites(server.pid)
+        await server.stop()
+        if (underTest.name === 'Quorate')
+          assert.equal(`quorate.directLog=${isWriteDurable}`, setting)
+        const calls = parseTrace(readFileSync(traceFile, 'latin1'))
+        const early = markers.filter((marker) => !isCovered(calls, marker, isWriteDurable))
+        assert.deepEqual(early, [], 'answered before their transaction was synced')
       },
     )

@@ -1,17 +1,11 @@
-/** A stall is not a death: a server that was stopped for longer than a session's timeout hears its buffered pings first. */
+/** A server that was suspended for longer than a session's timeout reads the buffered pings before it expires sessions. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import {
-  CreateMode,
-  createRequest,
-  OpCode,
-  openAcl,
-  pathWatchRequest,
-  statResponse,
-} from '@quorate/protocol'
-import { RawSession } from '../../harness/raw-session.ts'
+import { OpCode, pathWatchRequest, statResponse } from '@quorate/protocol'
+import { create, ephemeral } from '../../harness/node-calls.ts'
 import { startQuorate } from '../../harness/quorate-server.ts'
+import { RawSession } from '../../harness/raw-session.ts'
 
 /** Long enough for a test that waits for its turn on a busy machine. */
 const sessionTimeoutMs = 2_000
@@ -21,31 +15,25 @@ test(
   'a session whose pings waited in the socket survives a stall',
   { timeout: 60_000 },
   async () => {
-    const server = await startQuorate({
+    await using server = await startQuorate({
       configuration: ['tickTime=500', `minSessionTimeout=${sessionTimeoutMs}`],
     })
-    try {
-      const session = await RawSession.open(server.port, { timeOut: sessionTimeoutMs })
-      const fields = { data: null, acl: openAcl, flags: CreateMode.ephemeral }
-      const created = await session.call(OpCode.create, createRequest, { path: '/mine', ...fields })
-      assert.equal(created.err, 0)
-      server.program.signal('SIGSTOP')
-      const pings = pingRegularly(session, stallMs)
-      await pings
-      server.program.signal('SIGCONT')
-      // Every buffered ping is answered, and the session's node is still there.
-      for (let i = 0; i < Math.floor(stallMs / pingIntervalMs); i++) await session.reply()
-      const { stat } = await session.ask(
-        OpCode.exists,
-        pathWatchRequest,
-        { path: '/mine', watch: false },
-        statResponse,
-      )
-      assert.equal(stat.ephemeralOwner, BigInt(session.sessionId))
-      await session.close()
-    } finally {
-      await server.dispose()
-    }
+
+    const session = await RawSession.open(server.port, { timeOut: sessionTimeoutMs })
+    await create(session, '/mine', ephemeral)
+    server.program.signal('SIGSTOP')
+    await pingRegularly(session, stallMs)
+    server.resume()
+    // Every buffered ping is answered, and the session's node is still there.
+    for (let i = 0; i < Math.floor(stallMs / pingIntervalMs); i++) await session.reply()
+    const { stat } = await session.ask(
+      OpCode.exists,
+      pathWatchRequest,
+      { path: '/mine', watch: false },
+      statResponse,
+    )
+    assert.equal(stat.ephemeralOwner, BigInt(session.sessionId))
+    await session.close()
   },
 )
 

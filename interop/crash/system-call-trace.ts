@@ -4,7 +4,7 @@
  */
 
 /** Arguments for strace, to be followed by the file to write and the command. */
-export const straceWords: readonly string[] = [
+export const straceArgs: readonly string[] = [
   // The server stays the child of the test, and strace becomes a stranger: signals reach the server itself.
   '-D',
   '-f',

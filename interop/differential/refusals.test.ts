@@ -1,18 +1,8 @@
-/**
- * Requests that the reference takes and must not: they crash it, leak, or pass by its access control. They cannot be
- * sent to both servers side by side, so ours is asked alone.
- */
+/** Requests that crash Apache ZooKeeper, make it leak or bypass its access control. They are sent to Quorate only. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
-import {
-  createRequest,
-  createTtlRequest,
-  ErrorCode,
-  OpCode,
-  openAcl,
-  pathVersionRequest,
-  pathWatchRequest,
-} from '@quorate/protocol'
+import { createTtlRequest, ErrorCode, OpCode, openAcl, pathVersionRequest } from '@quorate/protocol'
+import { create, existsAt } from '../../harness/node-calls.ts'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
@@ -50,24 +40,16 @@ describe('our server refuses', () => {
         const request = { path: '/ttl', data: null, acl: openAcl, flags, ttl: -1 }
         const { err } = await session.call(OpCode.createTTL, createTtlRequest, request)
         assert.equal(err, ErrorCode.BadArguments)
-        const read = { path: '/ttl', watch: false }
-        assert.equal(
-          (await session.call(OpCode.exists, pathWatchRequest, read)).err,
-          ErrorCode.NoNode,
-        )
+        assert.equal(await session.get('/ttl'), ErrorCode.NoNode)
         await session.close()
       },
     )
 
-  test('deleteContainer from a client, which passes by access control', { timeout }, async () => {
-    const request = { path: '/kept', data: null, acl: openAcl, flags: 0 }
-    assert.equal((await session.call(OpCode.create, createRequest, request)).err, 0)
+  test('deleteContainer from a client, which bypasses access control', { timeout }, async () => {
+    await create(session, '/kept')
     const body = Buffer.concat([Buffer.from([0, 0, 0, 5]), Buffer.from('/kept')])
     assert.deepEqual(await errorOf(OpCode.deleteContainer, body), [ErrorCode.Unimplemented, false])
-    const other = await RawSession.open(server.port)
-    const read = { path: '/kept', watch: false }
-    assert.equal((await other.call(OpCode.exists, pathWatchRequest, read)).err, 0)
-    await other.close()
+    assert.ok(await existsAt(server, '/kept'))
   })
 
   test('createSession from a client', { timeout }, async () => {

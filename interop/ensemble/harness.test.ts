@@ -1,19 +1,11 @@
-/** The harness for ensembles itself, proven with Apache's servers alone. */
+/** Tests the ensemble harness itself, with Apache servers only. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
-import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { RawSession } from '../../harness/raw-session.ts'
+import { createAt } from '../../harness/node-calls.ts'
 
 const timeout = 120_000
-
-async function create(port: number, path: string): Promise<void> {
-  const session = await RawSession.open(port)
-  const request = { path, data: null, acl: openAcl, flags: CreateMode.persistent }
-  assert.equal((await session.call(OpCode.create, createRequest, request)).err, 0)
-  await session.close()
-}
 
 describe('an ensemble of three Apache servers in the harness', () => {
   let ensemble: Ensemble
@@ -32,7 +24,7 @@ describe('an ensemble of three Apache servers in the harness', () => {
   })
 
   test('shows equal zxids after a write', { timeout }, async () => {
-    await create(ensemble.member(1).port, '/written')
+    await createAt(ensemble.member(1), '/written')
     const zxid = await ensemble.awaitEqualZxids()
     assert.ok(zxid & 0xffff_ffffn)
   })
@@ -42,14 +34,14 @@ describe('an ensemble of three Apache servers in the harness', () => {
     await old.kill()
     const next = await ensemble.awaitLeader()
     assert.notEqual(next.id, old.id)
-    await create(next.port, '/without')
+    await createAt(next, '/without')
     await old.start()
     await old.awaitServing('follower')
     await ensemble.awaitEqualZxids()
     assert.match(old.log(), /Getting a (diff from the|snapshot from) leader|Truncating log/)
   })
 
-  test('goes on without a leader that stands still', { timeout }, async () => {
+  test('goes on without a leader that is suspended', { timeout }, async () => {
     const old = await ensemble.awaitLeader()
     await old.suspend()
     assert.equal(await old.state(), undefined)

@@ -1,16 +1,14 @@
-/** A leader whose disk has become slow hands over to another one, and follows. Its syncs are held up by strace, one by one. */
+/** A leader whose disk has become slow hands over to another server. strace delays each of its syncs. */
 import assert from 'node:assert/strict'
-import { spawn, type ChildProcess } from 'node:child_process'
-import { on } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
+import { ChildProgram } from '../../harness/child-program.ts'
 import { consensusEngines, consensusLine } from '../../harness/consensus.ts'
-import { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
-import { eventually } from '../../harness/wait.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 import { installForeignPrograms } from '../../harness/install.ts'
+import { reconnect } from '../../harness/node-calls.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 
 const timeout = 120_000
@@ -18,20 +16,16 @@ const syncMs = 3_000
 const lagMs = 500
 
 /** Every sync on the threads of the process takes longer from now on. */
-async function slowDown(pid: number): Promise<ChildProcess> {
+async function slowDown(pid: number): Promise<ChildProgram> {
   // What the event loop itself writes goes into the page cache, and waits for no disk.
   const threads = readdirSync(`/proc/${pid}/task`).filter((id) => id !== String(pid))
   // A direct write of the log is its sync.
   const calls = 'fdatasync,fsync,pwrite64'
   const inject = `inject=${calls}:delay_enter=${syncMs * 1_000}`
   const args = [...threads.flatMap((id) => ['-p', id]), '-e', `trace=${calls}`, '-e', inject]
-  const tracer = spawn('strace', args, { stdio: ['ignore', 'ignore', 'pipe'] })
-  let said = ''
-  for await (const [text] of on(tracer.stderr, 'data')) {
-    said += String(text)
-    if (threads.every((id) => said.includes(`${id} attached`))) break
-  }
-  tracer.stderr.resume()
+  const tracer = await ChildProgram.start({ command: 'strace', args })
+  const isAttached = (id: string): boolean => tracer.errors.includes(`${id} attached`)
+  await tracer.eventually('strace to attach', () => threads.every(isAttached) || undefined)
   return tracer
 }
 
@@ -40,45 +34,32 @@ for (const consensus of consensusEngines)
     let ensemble: Ensemble
     let slow: EnsembleMember
     let session: RawSession
-    let tracer: ChildProcess | undefined
+    let tracer: ChildProgram | undefined
     let writtenCount = 0
-    /** Between two acknowledged writes, at most. */
+    /** The longest gap between two acknowledged writes. */
     let longestMs = 0
     before(async () => {
       installForeignPrograms()
-      ensemble = await Ensemble.create({
+      ensemble = await Ensemble.start({
         voters: ['quorate', 'quorate', 'quorate'],
         configuration: [`quorate.leaderDiskLag=${lagMs}`, consensusLine(consensus)],
       })
-      await ensemble.startInOrder([2, 3])
+
       slow = await ensemble.awaitLeader()
       assert.notEqual(slow.id, 1)
       session = await RawSession.open(ensemble.member(1).port)
     })
     after(async () => {
-      tracer?.kill('SIGKILL')
+      await tracer?.kill()
       session.abandon()
       await ensemble.dispose()
     })
 
-    /** Writes once; while nobody leads the client comes again with its session. */
+    /** Attempts one write, and reconnects if the connection is lost. */
     async function write(): Promise<void> {
-      const path = `/n${writtenCount}`
-      const request = {
-        path,
-        data: new Uint8Array(100),
-        acl: openAcl,
-        flags: CreateMode.persistent,
-      }
-      try {
-        const { err } = await session.call(OpCode.create, createRequest, request)
-        if (err === 0) writtenCount++
-      } catch {
-        const { sessionId, password } = session
-        session = await eventually({ what: 'the session', timeoutMs: 30_000 }, () =>
-          RawSession.open(ensemble.member(1).port, { sessionId, password }).catch(() => undefined),
-        )
-      }
+      const reply = await session.create(`/n${writtenCount}`, 'x'.repeat(100)).catch(() => {})
+      if (reply === undefined) session = await reconnect(session, ensemble.member(1))
+      else if (reply.err === 0) writtenCount++
     }
 
     async function writeFor(durationMs: number): Promise<void> {
@@ -108,7 +89,7 @@ for (const consensus of consensusEngines)
       { timeout },
       async () => {
         const leader = await ensemble.awaitLeader()
-        tracer?.kill('SIGTERM')
+        tracer?.signal('SIGTERM')
         await slow.awaitServing('follower')
         await writeFor(3_000)
         assert.equal((await ensemble.leader())?.id, leader.id)

@@ -18,8 +18,8 @@ import { join } from 'node:path'
 import { digestId } from '@quorate/protocol'
 import { Prng } from '@quorate/simulator'
 import { type Consensus, consensusLine } from '../../harness/consensus.ts'
-import { eventually } from '../../harness/wait.ts'
 import type { Mode } from '../../harness/four-letter-words.ts'
+import { eventually } from '../../harness/wait.ts'
 import { chooseDiskKind, FaultDisk, sweepDisks } from './disk/fault-disk.ts'
 import { FaultMember } from './fault-member.ts'
 import { checkClients } from './judgement/client-checks.ts'
@@ -75,9 +75,7 @@ const configuration: readonly string[] = [
   'tickTime=500',
   'initLimit=20',
   'syncLimit=4',
-  'maxClientCnxns=0',
-  'admin.enableServer=false',
-  '4lw.commands.whitelist=*',
+
   // Many snapshots, and a log that asks the disk for room often.
   'snapCount=1000',
   'preAllocSize=64',
@@ -216,12 +214,12 @@ class FaultRun {
           network,
           configuration: [...configuration, consensusLine(this.#options.consensus)],
           properties,
-          failed: ({ name }) => this.#found(`${name} ended, and nobody had asked it to`),
+          failed: ({ name }) => this.#found(`${name} exited unexpectedly`),
         }),
       )
     }
     this.#load = new Load({
-      addresses: new Map(this.#members.map(({ name, address }) => [name, address])),
+      addresses: new Map(this.#members.map(({ name, host, port }) => [name, { host, port }])),
       random: this.#random.fork('load'),
       clientCount,
       loadPerSecond,

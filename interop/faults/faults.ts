@@ -139,7 +139,8 @@ function pauseKind(
     mostMs: 7_000,
     async begin(scene, random) {
       const member = await draw(scene, random)
-      member.suspend()
+      // A thread that waits for a frozen disk cannot stop, so this does not wait for it.
+      if (member.isRunning) member.program.signal('SIGSTOP')
       return {
         what: member.name,
         async end() {

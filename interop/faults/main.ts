@@ -1,16 +1,16 @@
 /**
- * Real servers under real faults, judged by the simulation's checkers. A long run is many short ones, each with its own seed.
+ * Runs server processes under faults, and checks them with the simulator's checkers.
  *
  *     npm run interop:faults -- --seed 1 --minutes 2
  *     npm run interop:faults -- --seed 1 --minutes 120 --voters 5 --observers 1
  */
 import { parseArgs } from 'node:util'
 import { parseConsensus } from '../../harness/consensus.ts'
+import { printCounts, shortRuns, wholeNumber } from '../long-run.ts'
 import { runFaults, type RunResult } from './fault-run.ts'
 import { networkChoices, type NetworkChoice } from './network/choice.ts'
 
-/** What a run sees has to fit into memory, and a problem into somebody's head. */
-const runMostMinutes = 4
+const runMinutesMax = 4
 
 const { values } = parseArgs({
   options: {
@@ -22,12 +22,10 @@ const { values } = parseArgs({
     network: { type: 'string', default: 'auto' },
   },
 })
-const firstSeed = wholeNumber('seed', 0)
-const minutes = Number(values.minutes)
-if (!(minutes > 0)) throw new Error(`found --minutes ${values.minutes}; expected a number above 0`)
+
 const consensus = parseConsensus(values.consensus)
-const voterCount = wholeNumber('voters', 1)
-const observerCount = wholeNumber('observers', 0)
+const voterCount = wholeNumber('voters', values.voters, 1)
+const observerCount = wholeNumber('observers', values.observers)
 const network = networkChoices.find((choice) => choice === values.network)
 if (network === undefined)
   throw new Error(`found --network ${values.network}; expected ${networkChoices.join(', ')}`)
@@ -36,9 +34,8 @@ const totals = new Map<string, number>()
 let operationCount = 0
 let failedCount = 0
 let runCount = 0
-for (let leftMinutes = minutes; leftMinutes > 0.01; leftMinutes -= runMostMinutes) {
-  const seed = firstSeed + runCount++
-  const runMinutes = Math.min(runMostMinutes, leftMinutes)
+for (const { seed, minutes: runMinutes } of shortRuns(values, runMinutesMax)) {
+  runCount++
   console.log(`seed ${seed}: ${voterCount} voters, ${observerCount} observers, ${runMinutes} min`)
   const result = await runFaults({
     seed,
@@ -57,8 +54,7 @@ for (let leftMinutes = minutes; leftMinutes > 0.01; leftMinutes -= runMostMinute
 console.log(
   `\n${runCount - failedCount} of ${runCount} runs passed; ${operationCount} operations judged`,
 )
-for (const [name, count] of [...totals].toSorted(([a], [b]) => (a < b ? -1 : 1)))
-  console.log(`${String(count).padStart(6)}  ${name}`)
+printCounts([...totals].toSorted(([a], [b]) => (a < b ? -1 : 1)))
 process.exitCode = failedCount === 0 ? 0 : 1
 
 function report(
@@ -79,11 +75,4 @@ function report(
   console.log(
     `  again: npm run interop:faults -- --seed ${run.seed} --minutes ${run.runMinutes} --consensus ${consensus} --voters ${voterCount} --observers ${observerCount} --network ${run.network}`,
   )
-}
-
-function wholeNumber(name: 'seed' | 'voters' | 'observers', least: number): number {
-  const value = Number(values[name])
-  if (!Number.isInteger(value) || value < least)
-    throw new Error(`found --${name} ${values[name]}; expected a whole number, at least ${least}`)
-  return value
 }

@@ -1,40 +1,43 @@
-/** Clients of others on an ensemble whose servers are killed: what was acknowledged to them is there, and their sessions live. */
+/** Third-party clients keep their sessions and their acknowledged writes while servers are killed. */
 import assert from 'node:assert/strict'
 import { fork, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { after, before, describe, test, type TestContext } from 'node:test'
+import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { type Client, CreateMode, createClient, Exception } from 'node-zookeeper-client'
-import { classPath, java } from '../../harness/apache-server.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { eventually } from '../../harness/wait.ts'
+import { python, runZkCli, zkCliCommand } from '../../harness/foreign-programs.ts'
 import { installForeignPrograms } from '../../harness/install.ts'
+import { exists } from '../../harness/node-calls.ts'
 import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
-import { killInTurn } from '../../harness/rolling-kills.ts'
+import { eventually } from '../../harness/wait.ts'
+
 import { installAddon } from './addon.ts'
 import type { WriterMessage } from './addon-writer.ts'
-import { python } from './kazoo-client.ts'
 
 const timeout = 180_000
 const kills = 4
-const javaWords = [
-  '-Xmx64m',
-  '-XX:+UseSerialGC',
-  '-XX:TieredStopAtLevel=1',
-  '-cp',
-  classPath(['slf4j-nop', 'zookeeper']),
-  'org.apache.zookeeper.ZooKeeperMain',
-]
 
-/** Calls `create` with ever new names until the kills are over, and once more then; the names for which it has come true. */
+/** Kills and restarts the leader and a follower in turn, and awaits `recovered` after each restart. */
+async function killInTurn(ensemble: Ensemble, recovered: () => Promise<unknown>): Promise<void> {
+  for (let i = 0; i < kills; i++) {
+    const leader = await ensemble.awaitLeader()
+    const follower = ensemble.members.find((member) => member !== leader)
+    await ensemble.killAndRestart(i % 2 === 0 ? leader : follower)
+    await recovered()
+  }
+}
+
+/** Calls `create` with new names during the kills, and once more afterwards. @returns the acknowledged names */
 async function createDuringKills(
   ensemble: Ensemble,
   prefix: string,
   create: (name: string) => Promise<boolean>,
 ): Promise<readonly string[]> {
   const acknowledged: string[] = []
-  /** A client may find servers again only after seconds, and the next is to be killed while it writes. */
+  /** A client can take seconds to reconnect, and the next kill must happen while it writes. */
   const wroteAgain = (): Promise<true> => {
     const count = acknowledged.length
     return eventually({ what: `more nodes ${prefix}`, timeoutMs: 60_000 }, () =>
@@ -42,7 +45,7 @@ async function createDuringKills(
     )
   }
   const state = { isOver: false }
-  const over = killInTurn(ensemble, kills, wroteAgain).finally(() => (state.isOver = true))
+  const over = killInTurn(ensemble, wroteAgain).finally(() => (state.isOver = true))
   const createNext = async (i: number): Promise<void> => {
     if (await create(`${prefix}${i}`)) acknowledged.push(`${prefix}${i}`)
   }
@@ -61,25 +64,15 @@ function connected(servers: string): Promise<Client> {
   })
 }
 
-/** Gives a command, and waits until what is printed from then on matches. @returns the first group of the match */
-type Ask = (command: string, answer: RegExp) => Promise<string>
-
-/** One zkCli, and so one Java client, until the test ends. */
-function startZkCli(servers: string, context: TestContext): Ask {
-  const child = spawn(java, [...javaWords, '-waitforconnection', '-server', servers])
-  context.after(() => child.kill('SIGKILL'))
-  let printed = ''
-  for (const input of [child.stdout, child.stderr])
-    createInterface({ input }).on('line', (line) => (printed += `${line}\n`))
-  return (command, answer) => {
-    printed = ''
-    child.stdin.write(`${command}\n`)
-    const wait = { what: `zkCli to answer ${command}`, timeoutMs: 60_000, explain: () => printed }
-    return eventually(wait, () => {
-      assert.equal(child.exitCode, null, `zkCli has ended:\n${printed}`)
-      return answer.exec(printed)?.[1]
-    })
-  }
+/** Enters a command in zkCli, and waits until what it prints next matches. @returns the first group of the match */
+function askZkCli(zkCli: ChildProgram, command: string, answer: RegExp): Promise<string> {
+  const [outputStart, errorsStart] = [zkCli.output.length, zkCli.errors.length]
+  const wholeLines = (text: string): string => text.slice(0, text.lastIndexOf('\n') + 1)
+  zkCli.write(`${command}\n`)
+  return zkCli.eventually(`zkCli to answer ${command}`, () => {
+    const printed = [zkCli.output.slice(outputStart), zkCli.errors.slice(errorsStart)]
+    return answer.exec(printed.map(wholeLines).join(''))?.[1]
+  })
 }
 
 describe('while servers are killed', () => {
@@ -140,29 +133,29 @@ describe('while servers are killed', () => {
     },
   )
 
-  /** What a writer in a process of its own says, from its first acknowledged node to its report. */
+  /** A client in a process of its own, which reports each acknowledged write and finally a summary. */
   interface Writer {
     /** The last message. */
-    readonly said: () => WriterMessage | undefined
+    readonly latest: () => WriterMessage | undefined
     readonly end: () => void
   }
 
-  /** Kills servers while it writes, and looks whether its session lives and all is there that was acknowledged. */
+  /** Kills servers while the writer runs, and checks that it keeps its session and its acknowledged writes. */
   async function writeThroughKills(name: string, prefix: string, writer: Writer): Promise<void> {
     const wrote = (count: number): Promise<true> =>
       eventually({ what: `${count} writes of ${name}`, timeoutMs: 60_000 }, () => {
-        const said = writer.said()
-        return typeof said === 'number' && said >= count ? true : undefined
+        const latest = writer.latest()
+        return typeof latest === 'number' && latest >= count ? true : undefined
       })
     await wrote(0)
     // It may pause for seconds when it has tried all servers in vain. The write under way may have been acknowledged before.
-    await killInTurn(ensemble, kills, () => wrote((writer.said() as number) + 2))
+    await killInTurn(ensemble, () => wrote((writer.latest() as number) + 2))
     writer.end()
     const { acknowledged, sessions } = await eventually(
       { what: `the report of ${name}`, timeoutMs: 60_000 },
       () => {
-        const said = writer.said()
-        return typeof said === 'object' ? said : undefined
+        const latest = writer.latest()
+        return typeof latest === 'object' ? latest : undefined
       },
     )
     assert.ok(sessions.length > 1, `${sessions.length} connections`)
@@ -176,10 +169,10 @@ describe('while servers are killed', () => {
     const args = [addon, ensemble.connectString, 'addon-']
     const child = fork(script, args, { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
     context.after(() => child.kill('SIGKILL'))
-    let said: WriterMessage | undefined
-    child.on('message', (message: WriterMessage) => (said = message))
+    let latest: WriterMessage | undefined
+    child.on('message', (message: WriterMessage) => (latest = message))
     await writeThroughKills('the addon', 'addon-', {
-      said: () => said,
+      latest: () => latest,
       end: () => child.send('end'),
     })
   })
@@ -190,18 +183,20 @@ describe('while servers are killed', () => {
       stdio: ['pipe', 'pipe', 'ignore'],
     })
     context.after(() => child.kill('SIGKILL'))
-    let said: WriterMessage | undefined
+    let latest: WriterMessage | undefined
     createInterface({ input: child.stdout }).on('line', (line) => {
-      said = JSON.parse(line) as WriterMessage
+      latest = JSON.parse(line) as WriterMessage
     })
     await writeThroughKills('kazoo', 'kazoo-', {
-      said: () => said,
+      latest: () => latest,
       end: () => child.stdin.end('end\n'),
     })
   })
 
-  test('zkCli keeps its session and what it wrote', { timeout }, async (context) => {
-    const ask = startZkCli(ensemble.connectString, context)
+  test('zkCli keeps its session and what it wrote', { timeout }, async () => {
+    const args = ['-waitforconnection', '-server', ensemble.connectString]
+    await using zkCli = await ChildProgram.start(zkCliCommand(args))
+    const ask = (command: string, answer: RegExp) => askZkCli(zkCli, command, answer)
     const ownerOf = (path: string): Promise<string> =>
       ask(`stat ${path}`, /^ephemeralOwner = (0x[0-9a-f]+)$/m)
     await ask('create -e /java-before', /^(Created) /m)
@@ -225,7 +220,7 @@ describe('while servers are killed', () => {
     assert.deepEqual(await found('java-'), new Set([...acknowledged, 'java-before', 'java-after']))
   })
 
-  /** Runs a command a node, and notes those that were created. */
+  /** Runs one command for each node, and checks the nodes that it reported as created. */
   async function createOneByOne(
     prefix: string,
     run: (path: string) => Promise<ProgramResult>,
@@ -259,12 +254,7 @@ describe('while servers are killed', () => {
   test('zkCli is never told of a write that is lost', { timeout }, () =>
     createOneByOne(
       'cli-',
-      (path) =>
-        runProgram({
-          command: java,
-          args: [...javaWords, '-server', ensemble.connectString, 'create', path],
-          timeoutMs: 60_000,
-        }),
+      (path) => runZkCli(['-server', ensemble.connectString, 'create', path]),
       ({ output, errors }) => /Created \/cli-/.test(output + errors),
     ),
   )

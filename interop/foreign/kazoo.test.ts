@@ -1,9 +1,10 @@
-/** kazoo, the Python client: one script a scenario, each on a fresh server. */
+/** kazoo, the Python client: each scenario runs in a process of its own. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
+import { join } from 'node:path'
+import { runPython } from '../../harness/foreign-programs.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { serversUnderTest } from '../../harness/servers-under-test.ts'
-import { runKazooScript } from './kazoo-client.ts'
 
 const scenariosByScript = {
   'basics.py': ['nodes', 'watches', 'transaction', 'ephemerals', 'acls'],
@@ -21,7 +22,11 @@ for (const underTest of serversUnderTest)
     for (const [script, scenarios] of Object.entries(scenariosByScript))
       for (const scenario of scenarios)
         test(scenario, { timeout: 70_000 }, async () => {
-          const result = await runKazooScript(script, [server.address, scenario])
+          const result = await runPython([
+            join(import.meta.dirname, 'kazoo', script),
+            server.address,
+            scenario,
+          ])
           assert.equal(result.output, 'passed\n', result.errors)
         })
   })

@@ -1,8 +1,8 @@
 /** Apache's command line prints the same against our server as against its own. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { classPath, java, startApache } from '../../harness/apache-server.ts'
-import { runProgram } from '../../harness/run-program.ts'
+import { startApache } from '../../harness/apache-server.ts'
+import { runZkCliScript } from '../../harness/foreign-programs.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { serversUnderTest } from '../../harness/servers-under-test.ts'
 import { type Transcript, transcript } from './transcript.ts'
@@ -74,21 +74,7 @@ const conversations: Readonly<Record<string, readonly string[]>> = {
 }
 
 async function converse(server: ServerProcess, commands: readonly string[]): Promise<Transcript> {
-  const result = await runProgram({
-    command: java,
-    args: [
-      '-XX:TieredStopAtLevel=1',
-      '-cp',
-      classPath(['slf4j-nop', 'zookeeper']),
-      'org.apache.zookeeper.ZooKeeperMain',
-      '-waitforconnection',
-      '-server',
-      server.address,
-    ],
-    input: ['printwatches off', ...commands, 'quit', ''].join('\n'),
-    timeoutMs: 40_000,
-  })
-  return transcript(result)
+  return transcript(await runZkCliScript(server.address, ['printwatches off', ...commands]))
 }
 
 for (const underTest of serversUnderTest)

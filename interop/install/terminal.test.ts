@@ -1,18 +1,16 @@
 /** The command on a terminal, which `script` from util-linux provides. */
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, describe, it, type TestContext } from 'node:test'
+import { describe, it, type TestContext } from 'node:test'
 import { stripVTControlCharacters } from 'node:util'
-import { eventually } from '../../harness/wait.ts'
-import { repositoryRoot } from '../../harness/repository.ts'
+import { ChildProgram } from '../../harness/child-program.ts'
 import { fourLetterWord } from '../../harness/four-letter-words.ts'
+import { repositoryRoot } from '../../harness/repository.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { eventually } from '../../harness/wait.ts'
 
-const scratch = mkdtempSync(join(tmpdir(), 'quorate-terminal-'))
-after(() => rmSync(scratch, { recursive: true, force: true }))
+const scratch = scratchDirectory('terminal')
 
 const timeoutMs = 60_000
 const server = '"$QUORATE" server --client-port 0'
@@ -20,29 +18,24 @@ const server = '"$QUORATE" server --client-port 0'
 /** @param command replaces the terminal's shell */
 async function onTerminal(context: TestContext, command: string) {
   const directory = mkdtempSync(join(scratch, 'run-'))
-  const env = {
-    ...process.env,
+  const environment = {
     QUORATE: join(repositoryRoot, 'packages/cli/bin/quorate'),
     SHELL: '/bin/sh',
     TERM: 'xterm',
     QUORATE_IGNORES_SIGHUP: undefined,
   }
-  const terminal = spawn('script', ['-qfec', `echo "pid $$."; exec ${command}`, '/dev/null'], {
-    cwd: directory,
-    env,
-  })
-  const exited = once(terminal, 'exit')
-  let screen = ''
-  terminal.stdout.setEncoding('utf8').on('data', (text: string) => (screen += text))
+  const args = ['-qfec', `echo "pid $$."; exec ${command}`, '/dev/null']
+  const terminal = await ChildProgram.start({ command: 'script', args, directory, environment })
+  const { exited } = terminal
   const shown = (pattern: RegExp) =>
-    eventually(
-      { what: `${pattern} on the terminal`, timeoutMs },
-      () => pattern.exec(stripVTControlCharacters(screen)) ?? undefined,
+    terminal.eventually(
+      `${pattern} on the terminal`,
+      () => pattern.exec(stripVTControlCharacters(terminal.output)) ?? undefined,
     )
   const pid = Number((await shown(/pid (\d+)\./))[1])
   context.after(async () => {
     try {
-      if (terminal.exitCode === null) process.kill(pid, 'SIGTERM')
+      if (terminal.isRunning) process.kill(pid, 'SIGTERM')
     } catch (error) {
       // The command ends before its terminal does, for example a benchmark whose server was stopped.
       if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
@@ -58,7 +51,7 @@ describe('on a terminal', () => {
     await shown(/^\d\d:\d\d:\d\d\.\d{3} INFO {2}.* SERVER_SERVING/m)
     process.kill(pid, 'SIGHUP')
     await shown(/SERVER_STOPPED/)
-    assert.deepEqual(await exited, [0, null])
+    assert.deepEqual(await exited, { code: 0, signal: null })
   })
 
   it('a server under nohup logs JSON and survives SIGHUP', async (context) => {

@@ -1,50 +1,46 @@
 /** Apache ZooKeeper starts from a directory that `quorate restore` has built, and works with `quorate export` and `import`. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { startApache } from '../../harness/apache-server.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import { run as exportCommand } from '../../packages/cli/src/export/export-command.ts'
 import { run as importCommand } from '../../packages/cli/src/import/import-command.ts'
 import { run as restoreCommand } from '../../packages/cli/src/restore/restore-command.ts'
 import { fixture, fixturePath, runTool } from '../../packages/cli/test/tool-run.ts'
-import { startApache } from '../../harness/apache-server.ts'
 
 test(
   'Apache ZooKeeper serves a restored snapshot, and imports and exports a subtree',
   { timeout: 90_000 },
-  async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'interop-backup-'))
-    t.after(() => rmSync(folder, { recursive: true }))
+  async () => {
+    const folder = scratchDirectory('backup')
     const [config, dataDirectory] = [join(folder, 'zoo.cfg'), join(folder, 'data')]
     writeFileSync(config, `dataDir=${dataDirectory}\nclientPort=0\nextendedTypesEnabled=true\n`)
     const restored = await runTool(restoreCommand, [fixturePath('snapshot.a.from-3.9.6'), config])
     assert.match(restored.output, /11 nodes\.\nEnds 1 session and deletes 1 ephemeral node/)
-    const server = await startApache({
+    await using server = await startApache({
       dataDirectory,
       properties: { 'zookeeper.extendedTypesEnabled': 'true' },
     })
-    try {
-      const address = ['--server', server.address]
-      const whole = await runTool(exportCommand, ['/', ...address])
-      assert.ok(
-        (JSON.parse(whole.output) as { nodes: unknown[] }).nodes.length > 1,
-        whole.notices.join(),
-      )
-      assert.doesNotMatch(whole.notices.join(), /ephemeral/)
-      const imported = await runTool(importCommand, [
-        fixturePath('export-v1.json'),
-        '--to',
-        '/copy',
-        ...address,
-      ])
-      assert.deepEqual(imported.notices, [])
-      const { output, notices } = await runTool(exportCommand, ['/copy', ...address])
-      const sample = fixture('export-v1.json').toString().replaceAll('"/app', '"/copy')
-      assert.equal(output, sample.replaceAll(/"type":"\w+",("ttl":\d+,)?/g, ''))
-      assert.match(notices.join(), /does not report node types/)
-    } finally {
-      await server.dispose()
-    }
+
+    const address = ['--server', server.address]
+    const whole = await runTool(exportCommand, ['/', ...address])
+    assert.ok(
+      (JSON.parse(whole.output) as { nodes: unknown[] }).nodes.length > 1,
+      whole.notices.join(),
+    )
+    assert.doesNotMatch(whole.notices.join(), /ephemeral/)
+    const imported = await runTool(importCommand, [
+      fixturePath('export-v1.json'),
+      '--to',
+      '/copy',
+      ...address,
+    ])
+    assert.deepEqual(imported.notices, [])
+    const { output, notices } = await runTool(exportCommand, ['/copy', ...address])
+    const sample = fixture('export-v1.json').toString().replaceAll('"/app', '"/copy')
+    assert.equal(output, sample.replaceAll(/"type":"\w+",("ttl":\d+,)?/g, ''))
+    assert.match(notices.join(), /does not report node types/)
   },
 )

@@ -3,56 +3,36 @@
  * on, because without them a server takes TTL nodes for the ephemerals of sessions that never were (see the README).
  */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { digestId, getEphemeralsRequest, getEphemeralsResponse, OpCode } from '@quorate/protocol'
+import { getEphemeralsRequest, getEphemeralsResponse, OpCode } from '@quorate/protocol'
 import { startApache } from '../../harness/apache-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { serversUnderTest, type ServerUnderTest } from '../../harness/servers-under-test.ts'
+import { mixedProperties, superUser } from '../mixed/mixed-options.ts'
 import { writeSampleTree } from './sample-tree.ts'
 import { dumpTree, type NodeDump } from './tree-dump.ts'
 
-const superUser = 'super:secret'
 const apacheUnderTest: ServerUnderTest = { name: 'Apache ZooKeeper', start: startApache }
 type End = 'stop' | 'kill'
 
-function serverOptions(dataDirectory: string): Parameters<ServerUnderTest['start']>[0] {
-  return {
-    dataDirectory,
-    configuration: ['tickTime=2000', 'snapCount=100'],
-    properties: {
-      'zookeeper.extendedTypesEnabled': 'true',
-      'zookeeper.DigestAuthenticationProvider.superDigest': digestId(superUser),
-      'znode.container.checkIntervalMs': '86400000',
-    },
-  }
-}
-
-/** Lets the servers follow each other on one data directory; each must show what the one before it showed. */
+/** Runs the servers one after another on one data directory. Each must serve the tree that its predecessor left. */
 async function handDown(chain: readonly ServerUnderTest[], end: End): Promise<void> {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'interop-interchange-'))
-  let server: ServerProcess | undefined
+  const dataDirectory = scratchDirectory('interchange')
+  const options = { dataDirectory, configuration: ['snapCount=100'], properties: mixedProperties }
   let inherited: readonly NodeDump[] | undefined
   let owner: RawSession | undefined
-  try {
-    for (const [i, underTest] of chain.entries()) {
-      server = await underTest.start(serverOptions(dataDirectory))
-      const dump = await dumpTree(server.port, superUser)
-      if (inherited !== undefined) assert.deepEqual(dump, inherited, `what ${underTest.name} found`)
-      if (owner !== undefined) await endSession(server, owner)
-      owner = await RawSession.open(server.port, { timeOut: 40_000 })
-      await writeSampleTree(owner, `/sample${i}`)
-      owner.abandon()
-      inherited = await dumpTree(server.port, superUser)
-      await server[end]()
-      await server.dispose()
-    }
-  } finally {
-    await server?.dispose()
-    rmSync(dataDirectory, { recursive: true, force: true })
+  for (const [i, underTest] of chain.entries()) {
+    await using server = await underTest.start(options)
+    const dump = await dumpTree(server.port, superUser)
+    if (inherited !== undefined) assert.deepEqual(dump, inherited, `what ${underTest.name} found`)
+    if (owner !== undefined) await endSession(server, owner)
+    owner = await RawSession.open(server.port, { timeOut: 40_000 })
+    await writeSampleTree(owner, `/sample${i}`)
+    owner.abandon()
+    inherited = await dumpTree(server.port, superUser)
+    await server[end]()
   }
 }
 

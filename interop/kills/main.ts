@@ -1,14 +1,14 @@
 /**
- * Recipes in processes that are killed and stopped, on servers that are. A long run is many short ones, each with its own seed.
+ * Runs all recipes while client and server processes are killed and suspended.
  *
  *     npm run interop:kills -- --seed 1 --minutes 10
  */
 import { parseArgs } from 'node:util'
 import { parseConsensus } from '../../harness/consensus.ts'
+import { printCounts, shortRuns } from '../long-run.ts'
 import { runKills } from './kill-run.ts'
 
-/** What a run sees has to fit into memory. */
-const runMostMinutes = 2
+const runMinutesMax = 2
 
 const { values } = parseArgs({
   options: {
@@ -17,19 +17,13 @@ const { values } = parseArgs({
     minutes: { type: 'string', default: '2' },
   },
 })
-const [firstSeed, minutes] = [Number(values.seed), Number(values.minutes)]
-if (!Number.isInteger(firstSeed) || !(minutes > 0))
-  throw new Error(
-    `found --seed ${values.seed} --minutes ${values.minutes}; expected a whole number, and one above 0`,
-  )
 
 const consensus = parseConsensus(values.consensus)
 const totals = new Map<string, number>()
 let runCount = 0
 let failedCount = 0
-for (let leftMinutes = minutes; leftMinutes > 0.01; leftMinutes -= runMostMinutes) {
-  const seed = firstSeed + runCount++
-  const runMinutes = Math.min(runMostMinutes, leftMinutes)
+for (const { seed, minutes: runMinutes } of shortRuns(values, runMinutesMax)) {
+  runCount++
   console.log(`seed ${seed}: ${runMinutes} min`)
   const { problems, figures, faultCounts, keptAt } = await runKills({
     seed,
@@ -48,5 +42,5 @@ for (let leftMinutes = minutes; leftMinutes > 0.01; leftMinutes -= runMostMinute
   )
 }
 console.log(`\n${runCount - failedCount} of ${runCount} runs passed`)
-for (const [name, count] of totals) console.log(`${String(count).padStart(8)}  ${name}`)
+printCounts(totals)
 process.exitCode = failedCount === 0 ? 0 : 1

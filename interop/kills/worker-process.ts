@@ -1,6 +1,5 @@
 /** A worker, seen from the run: its process, which can be killed and stopped, and its journal. */
 import { join } from 'node:path'
-import { existsSync, readFileSync } from 'node:fs'
 import { ChildProgram } from '../../harness/child-program.ts'
 import { Journal } from './journal.ts'
 import { nowUs } from './words.ts'
@@ -23,7 +22,7 @@ export class WorkerProcess {
   readonly journal: Journal
   readonly pauses: Pause[] = []
   readonly #program: ChildProgram
-  readonly #outputFile: string
+
   #stoppedAtUs: number | undefined
   #killedAtUs: number | undefined
   #isMeantToEnd = false
@@ -33,21 +32,20 @@ export class WorkerProcess {
     plan: Omit<WorkerPlan, 'journalFile'>,
   ): Promise<WorkerProcess> {
     const journalFile = join(directory, `${plan.name}.jsonl`)
-    const outputFile = join(directory, `${plan.name}.log`)
+
     const full: WorkerPlan = { ...plan, journalFile }
     const child = await ChildProgram.start({
       command: process.execPath,
       args: ['--conditions=source', program, JSON.stringify(full)],
-      logFile: outputFile,
+      logFile: join(directory, `${plan.name}.log`),
     })
-    return new WorkerProcess(plan.name, child, new Journal(journalFile), outputFile)
+    return new WorkerProcess(plan.name, child, new Journal(journalFile))
   }
 
-  private constructor(name: string, child: ChildProgram, journal: Journal, outputFile: string) {
+  private constructor(name: string, child: ChildProgram, journal: Journal) {
     this.name = name
     this.#program = child
     this.journal = journal
-    this.#outputFile = outputFile
   }
 
   get isRunning(): boolean {
@@ -61,7 +59,7 @@ export class WorkerProcess {
 
   /** The output of a worker that ended by itself or printed an unexpected warning. */
   get problem(): string | undefined {
-    const output = existsSync(this.#outputFile) ? readFileSync(this.#outputFile, 'utf8').trim() : ''
+    const output = this.#program.output.trim()
     if (!this.isRunning && !this.#isMeantToEnd) return `${this.name} ended by itself: ${output}`
     const unexpected = output.replaceAll(unreachableWarning, '').trim()
     return unexpected === '' ? undefined : `${this.name} says ${unexpected}`

@@ -1,14 +1,14 @@
 /** A real Prometheus with the files of deploy/, scraping three servers that have only a metrics port. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { ChildProgram } from '../../harness/child-program.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { eventually } from '../../harness/wait.ts'
 import { freePort } from '../../harness/ports.ts'
 import { runProgram } from '../../harness/run-program.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { eventually } from '../../harness/wait.ts'
 
 const deploy = join(import.meta.dirname, '../../deploy')
 
@@ -33,7 +33,7 @@ describe('promtool', () => {
 })
 
 describe('Prometheus scraping an ensemble', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'interop-prometheus-'))
+  const directory = scratchDirectory('prometheus')
   let ensemble: Ensemble | undefined
   let prometheus: ChildProgram | undefined
   let address: string
@@ -68,11 +68,8 @@ describe('Prometheus scraping an ensemble', () => {
       ],
     })
     targets = await Promise.all(
-      ensemble.members.map((member) =>
-        eventually(
-          { what: 'the metrics port', timeoutMs: 60_000, explain: () => member.log() },
-          () => /http:\/\/([\d.:]+)\/metrics/.exec(member.log())?.[1],
-        ),
+      ensemble.members.map(
+        async ({ program }) => (await program.awaitOutput(/http:\/\/([\d.:]+)\/metrics/))[1]!,
       ),
     )
     address = `127.0.0.1:${await freePort()}`
@@ -98,7 +95,6 @@ describe('Prometheus scraping an ensemble', () => {
   after(async () => {
     await prometheus?.kill()
     await ensemble?.dispose()
-    rmSync(directory, { recursive: true, force: true })
   })
 
   it('sees one leader with two followers, and no alert', async () => {

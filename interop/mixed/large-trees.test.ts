@@ -8,9 +8,10 @@ import { mixedOptions } from './mixed-options.ts'
 const timeout = 180_000
 
 test('large trees are listed and deleted alike at both kinds of server', { timeout }, async () => {
+  await using ensemble = await Ensemble.start(
+    mixedOptions({ voters: ['quorate', 'quorate', 'apache'] }),
+  )
   await using disposables = new AsyncDisposableStack()
-  const ensemble = await Ensemble.start(mixedOptions({ voters: ['quorate', 'quorate', 'apache'] }))
-  disposables.defer(() => ensemble.dispose())
   const clients = [1, 3].map((id) =>
     disposables.use(new ZooKeeper(`127.0.0.1:${ensemble.member(id).port}`, { timeout: 30_000 })),
   )

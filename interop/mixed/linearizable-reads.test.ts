@@ -1,11 +1,10 @@
-/** Linearizable reads at a server of ours with Apache's around it: behind a write that fails where Apache leads, by pings where we lead. */
+/** Linearizable reads in a mixed ensemble. Under an Apache leader they use a failing write, and under a Quorate leader they use pings. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { fourLetterWord } from '../../harness/four-letter-words.ts'
-import { mixedOptions } from './mixed-options.ts'
-import type { Mix } from './node-calls.ts'
+import { serverState } from '../../harness/four-letter-words.ts'
+import { type Mix, mixedOptions } from './mixed-options.ts'
 
 const timeout = 180_000
 const roundCount = 50
@@ -37,15 +36,13 @@ const cases: readonly Case[] = [
 ]
 
 async function lastCounterAt(port: number): Promise<number> {
-  const [, zxid] = /^Zxid: (0x[0-9a-f]+)$/m.exec(await fourLetterWord(port, 'srvr'))!
-  return Number(BigInt(zxid!) & 0xffff_ffffn)
+  return Number((await serverState(port))!.zxid & 0xffff_ffffn)
 }
 
 for (const { name, voters, writesAt, readsAt, txnsPerRead } of cases)
   test(`for a linearizable read ${name}`, { timeout }, async () => {
+    await using ensemble = await Ensemble.start(mixedOptions({ voters }))
     await using disposables = new AsyncDisposableStack()
-    const ensemble = await Ensemble.start(mixedOptions({ voters }))
-    disposables.defer(() => ensemble.dispose())
     const [writer, reader] = [writesAt, readsAt].map((id) =>
       disposables.use(new ZooKeeper(`127.0.0.1:${ensemble.member(id).port}`, { timeout: 30_000 })),
     ) as [ZooKeeper, ZooKeeper]

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { nodeWorld } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
-import { CuttingProxy } from '../../packages/testkit/test/lost-writes/cutting-proxy.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
+import { type Cut, TcpProxy } from '../../harness/tcp-proxy.ts'
+
 import { mixedOptions } from './mixed-options.ts'
 
 const timeout = 180_000
@@ -18,24 +19,21 @@ test(
   'under Apache’s leader no write is in doubt, lost or carried out twice',
   { timeout },
   async () => {
-    await using disposables = new AsyncDisposableStack()
-    const ensemble = await Ensemble.start(
+    await using ensemble = await Ensemble.start(
       mixedOptions({ voters: ['quorate', 'quorate', 'apache'] }),
     )
-    disposables.defer(() => ensemble.dispose())
+    await using disposables = new AsyncDisposableStack()
     let isCutting = true
     let connectionCount = 0
-    const plan = {
-      next() {
-        if (!isCutting) return undefined
-        const direction = Math.random() < 0.5 ? ('toServer' as const) : ('toClient' as const)
-        const part = ++connectionCount % longEvery === 0 ? 1 : Math.random() ** 2
-        return { direction, bytes: Math.ceil(part * cutBytesMost) }
-      },
+    const nextCut = (): Cut | undefined => {
+      if (!isCutting) return undefined
+      const direction = Math.random() < 0.5 ? ('toServer' as const) : ('toClient' as const)
+      const part = ++connectionCount % longEvery === 0 ? 1 : Math.random() ** 2
+      return { direction, bytes: Math.ceil(part * cutBytesMost) }
     }
-    const proxies: CuttingProxy[] = []
+    const proxies: TcpProxy[] = []
     for (const id of [1, 2])
-      proxies.push(disposables.use(await CuttingProxy.start(ensemble.member(id).port, plan)))
+      proxies.push(disposables.use(await TcpProxy.start(ensemble.member(id).port, { nextCut })))
     const servers = proxies.map(({ port }) => `127.0.0.1:${port}`).join(',')
     const random = { next: () => Math.random() * 0.02 }
     const zk = disposables.use(

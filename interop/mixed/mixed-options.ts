@@ -1,13 +1,20 @@
-/** What all members of mixed ensembles are configured with, so that every kind of node can be made and read. */
+/** The settings of mixed ensembles, which allow every type of node to be created and read. */
 import { digestId } from '@quorate/protocol'
+import type { KindName } from '../../harness/ensemble-member.ts'
 import type { EnsembleOptions } from '../../harness/ensemble.ts'
+
+export interface Mix {
+  /** The last voter is the leader. */
+  readonly voters: readonly KindName[]
+  readonly observers: readonly KindName[]
+}
 
 export const superUser = 'super:secret'
 
 export const mixedProperties: Readonly<Record<string, string>> = {
   'zookeeper.extendedTypesEnabled': 'true',
   'zookeeper.DigestAuthenticationProvider.superDigest': digestId(superUser),
-  // Containers that were used may go at any moment otherwise.
+  // Otherwise an empty container could be deleted at any moment.
   'znode.container.checkIntervalMs': '86400000',
 }
 

@@ -2,20 +2,18 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after, before, describe, test } from 'node:test'
-import {
-  getDataResponse,
-  OpCode,
-  pathRecord,
-  pathWatchRequest,
-  reconfigRequest,
-} from '@quorate/protocol'
-import { Ensemble } from '../../harness/ensemble.ts'
+import { getDataResponse, OpCode, reconfigRequest } from '@quorate/protocol'
 import type { EnsembleMember, KindName } from '../../harness/ensemble-member.ts'
-import { eventually } from '../../harness/wait.ts'
-import { RawSession } from '../../harness/raw-session.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { runZkCliScript } from '../../harness/foreign-programs.ts'
+import { sync } from '../../harness/node-calls.ts'
 import { freePorts } from '../../harness/ports.ts'
+import { quorate } from '../../harness/quorate-server.ts'
+import { RawSession } from '../../harness/raw-session.ts'
+import type { ProgramResult } from '../../harness/run-program.ts'
+import { eventually } from '../../harness/wait.ts'
 import { authenticate } from '../interchange/tree-dump.ts'
-import { runCommands } from './command-lines.ts'
+
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
 import { mixedOptions, superUser } from './mixed-options.ts'
 
@@ -38,13 +36,22 @@ async function reconfigure(member: EnsembleMember, change: Change): Promise<stri
   return Buffer.from(data!).toString()
 }
 
+/** Runs the commands in the shell of that kind of server, as the superuser. */
+function runCommands(
+  kind: KindName,
+  address: string,
+  commands: readonly string[],
+): Promise<ProgramResult> {
+  const script = [`addauth digest ${superUser}`, ...commands]
+  if (kind === 'apache') return runZkCliScript(address, script)
+  const input = [...script, 'quit', ''].join('\n')
+  return quorate.run(['shell', '-waitforconnection', '-server', address], { input })
+}
+
 async function configurationAt(member: EnsembleMember): Promise<string> {
-  const session = await RawSession.open(member.port)
-  await session.call(OpCode.sync, pathRecord, { path: '/' })
-  const request = { path: '/zookeeper/config', watch: false }
-  const { data } = await session.ask(OpCode.getData, pathWatchRequest, request, getDataResponse)
-  await session.close()
-  return Buffer.from(data!).toString()
+  await using session = await RawSession.open(member.port)
+  await sync(session)
+  return String(await session.get('/zookeeper/config'))
 }
 
 function serverLine(member: EnsembleMember, role: 'participant' | 'observer'): string {

@@ -8,8 +8,8 @@ import { test } from 'node:test'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import { resolveConfig, type RunningServer, startServer } from '@quorate/server'
-import { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 import { assertEqualTrees } from './equal-trees.ts'
 import { mixedOptions } from './mixed-options.ts'
 
@@ -51,8 +51,7 @@ async function assertAllThere(ensemble: Ensemble, prefix: string): Promise<void>
 }
 
 test('a server of ours follows an Apache leader whose epoch ends', { timeout }, async () => {
-  await using disposables = new AsyncDisposableStack()
-  const ensemble = await Ensemble.create(
+  await using ensemble = await Ensemble.create(
     mixedOptions({
       voters: ['quorate', 'apache', 'apache'],
       properties: {
@@ -62,10 +61,10 @@ test('a server of ours follows an Apache leader whose epoch ends', { timeout }, 
       },
     }),
   )
-  disposables.defer(() => ensemble.dispose())
+
   await ensemble.startInOrder([2, 3])
   const ours = ensemble.member(1)
-  const zk = disposables.use(new ZooKeeper(ours.address, { timeout: 30_000 }))
+  await using zk = new ZooKeeper(ours.address, { timeout: 30_000 })
   assertRolledOver(await createNodes(zk, '/after-apache-'), 0xffff_ffff)
   await assertAllThere(ensemble, '/after-apache-')
 })
@@ -87,9 +86,10 @@ function startWithShortEpochs(
 }
 
 test('Apache’s servers follow a leader of ours whose epoch ends', { timeout }, async () => {
+  await using ensemble = await Ensemble.create(
+    mixedOptions({ voters: ['apache', 'apache', 'quorate'] }),
+  )
   await using disposables = new AsyncDisposableStack()
-  const ensemble = await Ensemble.create(mixedOptions({ voters: ['apache', 'apache', 'quorate'] }))
-  disposables.defer(() => ensemble.dispose())
   const ours = ensemble.member(3)
   const server = await startWithShortEpochs(ours, leftCount)
   let isOurs = true

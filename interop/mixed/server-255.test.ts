@@ -4,10 +4,15 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Ensemble } from '../../harness/ensemble.ts'
-import type { EnsembleMember } from '../../harness/ensemble-member.ts'
-import { eventually } from '../../harness/wait.ts'
+import {
+  create,
+  ephemeral,
+  existsAt,
+  openLongSession,
+  shortSessionMs,
+} from '../../harness/node-calls.ts'
 import { RawSession } from '../../harness/raw-session.ts'
-import { create, ephemeral, isThere, longSessionMs, shortSessionMs, sync } from './node-calls.ts'
+import { until } from '../../harness/wait.ts'
 
 const timeout = 180_000
 
@@ -18,12 +23,11 @@ for (const [leaderKind, electors] of [
   test(
     `ephemerals of server 255 end with their session; ${leaderKind} leads`,
     { timeout },
-    async (t) => {
-      const ensemble = await Ensemble.create({
+    async () => {
+      await using ensemble = await Ensemble.create({
         voters: ['apache', 'apache', 'quorate'],
         properties: { 'zookeeper.extendedTypesEnabled': 'true' },
       })
-      t.after(() => ensemble.dispose())
       const server255 = ensemble.member(3)
       writeFileSync(join(server255.dataDirectory, 'myid'), '255\n')
       for (const { configurationFile } of ensemble.members) {
@@ -33,18 +37,19 @@ for (const [leaderKind, electors] of [
       await ensemble.startInOrder(electors)
       assert.equal((await ensemble.awaitLeader()).kind, leaderKind)
 
-      const closed = await RawSession.open(server255.port, { timeOut: longSessionMs })
+      const closed = await openLongSession(server255)
       await create(closed, '/closed', ephemeral)
-      for (const member of ensemble.members) assert.ok(await has(member, '/closed'), member.name)
+      for (const member of ensemble.members)
+        assert.ok(await existsAt(member, '/closed'), member.name)
       await closed.close()
-      for (const member of ensemble.members) assert.ok(!(await has(member, '/closed')), member.name)
+      for (const member of ensemble.members)
+        assert.ok(!(await existsAt(member, '/closed')), member.name)
 
       const expired = await RawSession.open(server255.port, { timeOut: shortSessionMs })
       await create(expired, '/expired', ephemeral)
       expired.abandon()
       for (const member of ensemble.members) {
-        const wait = { what: `/expired to be deleted on ${member.name}`, timeoutMs: 60_000 }
-        await eventually(wait, async () => ((await has(member, '/expired')) ? undefined : true))
+        await until(async () => !(await existsAt(member, '/expired')))
         assert.doesNotMatch(
           member.log(),
           /IllegalArgumentException|DIGEST_MISMATCH|digest mismatch/i,
@@ -52,11 +57,3 @@ for (const [leaderKind, electors] of [
       }
     },
   )
-
-async function has(member: EnsembleMember, path: string): Promise<boolean> {
-  const session = await RawSession.open(member.port, { timeOut: longSessionMs })
-  await sync(session)
-  const isFound = await isThere(session, path)
-  await session.close()
-  return isFound
-}

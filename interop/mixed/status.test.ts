@@ -1,15 +1,14 @@
 /** `quorate status` on an ensemble with an Apache member and the default whitelist. */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { runCommand } from '../../packages/cli/test/command-run.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
+import { runCommand } from '../../packages/cli/test/command-run.ts'
 
 it('discovers a mixed ensemble through its Apache member', { timeout: 180_000 }, async (t) => {
-  const ensemble = await Ensemble.start({
+  await using ensemble = await Ensemble.start({
     voters: ['apache', 'quorate', 'quorate'],
     configuration: ['4lw.commands.whitelist=srvr'],
   })
-  t.after(() => ensemble.dispose())
   const args = ['status', ensemble.members[0]!.address, '--timeout', '20000']
   const healthy = await runCommand(args)
   assert.equal(healthy.code, 0, healthy.stdout + healthy.stderr)

@@ -3,11 +3,10 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { CreateMode, createRequest, OpCode, openAcl } from '@quorate/protocol'
-import { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember, KindName } from '../../harness/ensemble-member.ts'
-import { eventually } from '../../harness/wait.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 import { RawSession } from '../../harness/raw-session.ts'
+import { eventually } from '../../harness/wait.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from './equal-trees.ts'
 import { mixedOptions } from './mixed-options.ts'
 import { synchronisation } from './synchronisation-log.ts'
@@ -16,7 +15,7 @@ const timeout = 120_000
 const longSessionMs = 120_000
 const requestsAtOnce = 100
 
-/** More than this many transactions a leader has to read from its disk. */
+/** A leader keeps this many transactions in memory, and reads older ones from its disk. */
 const commitLogCount = 500
 /** What a leader of ours, or of Apache's, logs when it sends more than it has in memory. */
 const fromDisk = /using diff-from-disk|Use txnlog and committedLog/
@@ -26,52 +25,47 @@ const directions: readonly (readonly [leader: KindName, learner: KindName])[] = 
   ['quorate', 'apache'],
 ]
 
-function childOf(path: string) {
-  const fields = { data: Buffer.alloc(100, 'x'), acl: openAcl }
-  return { path, ...fields, flags: CreateMode.persistent } as const
-}
+const data = 'x'.repeat(100)
 
 async function writeNodes(member: EnsembleMember, root: string, count: number): Promise<void> {
   const session = await RawSession.open(member.port, { timeOut: longSessionMs })
-  assert.equal((await session.call(OpCode.create, createRequest, childOf(root))).err, 0)
+  assert.equal((await session.create(root, data)).err, 0)
   for (let done = 0; done < count; done += requestsAtOnce) {
     const some = Math.min(requestsAtOnce, count - done)
-    for (let i = 0; i < some; i++)
-      session.send(OpCode.create, createRequest, childOf(`${root}/${done + i}`))
+    for (let i = 0; i < some; i++) session.sendCreate(`${root}/${done + i}`, data)
     for (let i = 0; i < some; i++) assert.equal((await session.reply()).err, 0)
   }
   await session.close()
 }
 
-interface Away {
+interface Downtime {
   /** Happens while the learner is down. */
   readonly meanwhile: (ensemble: Ensemble, learner: EnsembleMember) => Promise<void>
   readonly properties?: Readonly<Record<string, string>>
 }
 
 /** Server 3 leads, server 1 goes away and comes back. */
-async function goAway([leaderKind, learnerKind]: readonly [KindName, KindName], away: Away) {
+async function restartLearner(
+  [leaderKind, learnerKind]: readonly [KindName, KindName],
+  downtime: Downtime,
+) {
   const voters = [learnerKind, leaderKind, leaderKind]
-  const properties = away.properties ?? {}
-  const ensemble = await Ensemble.start(mixedOptions({ voters, properties }))
-  try {
-    const [leader, learner] = [ensemble.member(3), ensemble.member(1)]
-    await writeNodes(leader, '/before', 20)
-    await ensemble.awaitEqualZxids()
-    await learner.stop()
-    await away.meanwhile(ensemble, learner)
-    const logStart = leader.log().length
-    await learner.start()
-    await learner.awaitServing('follower')
-    await assertEqualTrees(ensemble)
-    await writeNodes(learner, '/afterwards', 20)
-    await assertEqualTrees(ensemble)
-    await assertNoDigestDiffers(ensemble)
-    const how = synchronisation(leader, learner, logStart)
-    return how === 'DIFF' && fromDisk.test(leader.log().slice(logStart)) ? 'DIFF from disk' : how
-  } finally {
-    await ensemble.dispose()
-  }
+  const properties = downtime.properties ?? {}
+  await using ensemble = await Ensemble.start(mixedOptions({ voters, properties }))
+  const [leader, learner] = [ensemble.member(3), ensemble.member(1)]
+  await writeNodes(leader, '/before', 20)
+  await ensemble.awaitEqualZxids()
+  await learner.stop()
+  await downtime.meanwhile(ensemble, learner)
+  const logStart = leader.log().length
+  await learner.start()
+  await learner.awaitServing('follower')
+  await assertEqualTrees(ensemble)
+  await writeNodes(learner, '/afterwards', 20)
+  await assertEqualTrees(ensemble)
+  await assertNoDigestDiffers(ensemble)
+  const how = synchronisation(leader, learner, logStart)
+  return how === 'DIFF' && fromDisk.test(leader.log().slice(logStart)) ? 'DIFF from disk' : how
 }
 
 /** Whether the bytes are in a log file of the server. */
@@ -86,66 +80,62 @@ function hasLogged(member: EnsembleMember, text: string): boolean {
  * Server 3 leads and logs a proposal that nobody else gets; it dies, the others elect a leader, and it comes back.
  * @param between happens while server 3 is down and the others serve
  */
-async function comeBackWithAProposal(
+async function rejoinWithProposal(
   [leaderKind, learnerKind]: readonly [KindName, KindName],
   between: (ensemble: Ensemble) => Promise<void>,
 ) {
   const voters = [leaderKind, leaderKind, learnerKind]
-  const ensemble = await Ensemble.start(mixedOptions({ voters }))
-  try {
-    const others = [ensemble.member(1), ensemble.member(2)]
-    const old = ensemble.member(3)
-    await writeNodes(old, '/before', 20)
-    const session = await RawSession.open(old.port, { timeOut: longSessionMs })
-    await ensemble.awaitEqualZxids()
-    // They are killed as they stand: a proposal that has reached their sockets is never read.
-    await Promise.all(others.map((other) => other.suspend()))
-    session.send(OpCode.create, createRequest, childOf('/never-committed'))
-    const wait = { what: 'the proposal to be logged', timeoutMs: 5_000 }
-    await eventually(wait, () => hasLogged(old, '/never-committed') || undefined)
-    await Promise.all([old.kill(), ...others.map((other) => other.kill())])
-    session.abandon()
-    for (const other of others) await other.start()
-    const leader = await ensemble.awaitLeader()
-    await ensemble.awaitServing()
-    await between(ensemble)
-    const logStart = leader.log().length
-    await old.start()
-    await old.awaitServing('follower')
-    const tree = await assertEqualTrees(ensemble)
-    assert.ok(tree.every(({ path }) => path !== '/never-committed'))
-    await writeNodes(old, '/afterwards', 20)
-    await assertEqualTrees(ensemble)
-    await assertNoDigestDiffers(ensemble)
-    return synchronisation(leader, old, logStart)
-  } finally {
-    await ensemble.dispose()
-  }
+  await using ensemble = await Ensemble.start(mixedOptions({ voters }))
+  const others = [ensemble.member(1), ensemble.member(2)]
+  const old = ensemble.member(3)
+  await writeNodes(old, '/before', 20)
+  const session = await RawSession.open(old.port, { timeOut: longSessionMs })
+  await ensemble.awaitEqualZxids()
+  // They are killed while suspended, so they never read the proposal from their sockets.
+  await Promise.all(others.map((other) => other.suspend()))
+  session.sendCreate('/never-committed', data)
+  const wait = { what: 'the proposal to be logged', timeoutMs: 5_000 }
+  await eventually(wait, () => hasLogged(old, '/never-committed') || undefined)
+  await Promise.all([old.kill(), ...others.map((other) => other.kill())])
+  session.abandon()
+  for (const other of others) await other.start()
+  const leader = await ensemble.awaitLeader()
+  await ensemble.awaitServing()
+  await between(ensemble)
+  const logStart = leader.log().length
+  await old.start()
+  await old.awaitServing('follower')
+  const tree = await assertEqualTrees(ensemble)
+  assert.ok(tree.every(({ path }) => path !== '/never-committed'))
+  await writeNodes(old, '/afterwards', 20)
+  await assertEqualTrees(ensemble)
+  await assertNoDigestDiffers(ensemble)
+  return synchronisation(leader, old, logStart)
 }
 
 for (const direction of directions)
-  describe(`${direction[1]} learns from ${direction[0]}`, () => {
+  describe(`${direction[1]} learns from ${direction[0]}`, { concurrency: 2 }, () => {
     test('nothing, when nothing has happened', { timeout }, async () => {
-      const how = await goAway(direction, { meanwhile: () => Promise.resolve() })
+      const how = await restartLearner(direction, { meanwhile: () => Promise.resolve() })
       assert.equal(how, 'DIFF')
     })
 
     test('by DIFF, what the leader has in memory', { timeout }, async () => {
-      const how = await goAway(direction, {
+      const how = await restartLearner(direction, {
         meanwhile: (ensemble) => writeNodes(ensemble.member(2), '/meanwhile', 50),
       })
       assert.equal(how, 'DIFF')
     })
 
     test('by DIFF, what the leader has on its disk only', { timeout }, async () => {
-      const how = await goAway(direction, {
+      const how = await restartLearner(direction, {
         meanwhile: (ensemble) => writeNodes(ensemble.member(2), '/meanwhile', commitLogCount + 300),
       })
       assert.equal(how, 'DIFF from disk')
     })
 
     test('by SNAP, when that was too much to read from the disk', { timeout }, async () => {
-      const how = await goAway(direction, {
+      const how = await restartLearner(direction, {
         properties: { 'zookeeper.snapshotSizeFactor': '-1' },
         meanwhile: (ensemble) => writeNodes(ensemble.member(2), '/meanwhile', commitLogCount + 300),
       })
@@ -153,7 +143,7 @@ for (const direction of directions)
     })
 
     test('all of it by SNAP, when its disk is lost', { timeout }, async () => {
-      const how = await goAway(direction, {
+      const how = await restartLearner(direction, {
         async meanwhile(ensemble, learner) {
           await writeNodes(ensemble.member(2), '/meanwhile', commitLogCount + 300)
           rmSync(join(learner.dataDirectory, 'version-2'), { recursive: true })
@@ -163,12 +153,12 @@ for (const direction of directions)
     })
 
     test('by TRUNC, to drop a proposal that only it has', { timeout }, async () => {
-      const how = await comeBackWithAProposal(direction, () => Promise.resolve())
+      const how = await rejoinWithProposal(direction, () => Promise.resolve())
       assert.equal(how, 'TRUNC')
     })
 
     test('to drop such a proposal when there is a new history', { timeout }, async () => {
-      await comeBackWithAProposal(direction, (ensemble) =>
+      await rejoinWithProposal(direction, (ensemble) =>
         writeNodes(ensemble.member(1), '/meanwhile', 50),
       )
     })

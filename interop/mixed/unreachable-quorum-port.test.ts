@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
-import { test } from 'node:test'
-import { Ensemble } from '../../harness/ensemble.ts'
+import { createServer } from 'node:net'
+import { describe, test } from 'node:test'
 import type { KindName } from '../../harness/ensemble-member.ts'
-import { eventually } from '../../harness/wait.ts'
-import { RawSession } from '../../harness/raw-session.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { createAt, existsAt } from '../../harness/node-calls.ts'
 import { freePorts } from '../../harness/ports.ts'
-import { create, isThere, sync } from './node-calls.ts'
+import { acceptsConnections } from '../../harness/raw-client.ts'
+import { until } from '../../harness/wait.ts'
 
 const timeout = 180_000
 const configuration = ['tickTime=1000', 'initLimit=8']
@@ -21,10 +21,9 @@ const cases: readonly (readonly ['refuses connections' | 'never answers', ...Kin
   ['refuses connections', 'quorate', 'quorate', 'apache'],
 ]
 
-for (const [failure, ...voters] of cases)
+function testCase([failure, ...voters]: (typeof cases)[number]): void {
   test(`${voters.join(', ')} serve when the last one's port ${failure}`, { timeout }, async (t) => {
-    const ensemble = await Ensemble.create({ voters, configuration })
-    t.after(() => ensemble.dispose())
+    await using ensemble = await Ensemble.create({ voters, configuration })
     const [first, second, third] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
     const [wrongPort] = await freePorts(1)
     for (const { configurationFile } of [first, second]) {
@@ -40,9 +39,7 @@ for (const [failure, ...voters] of cases)
 
     // Server 3 is looking before the others start, so they elect it first.
     await third.start()
-    await eventually({ what: 'server 3 to listen', timeoutMs: 60_000 }, () =>
-      isListening(third.settings.electionPort),
-    )
+    await until(() => acceptsConnections(third.settings.electionPort))
     await Promise.all([first.start(), second.start()])
     await ensemble.awaitServing()
     assert.ok(ensemble.members.some((member) => member.log().includes('LEADER_AVOIDED')))
@@ -52,9 +49,7 @@ for (const [failure, ...voters] of cases)
     // Between Quorate servers, the survivor also misses the write and has to fetch it from server 3.
     const mustFetch = !voters.includes('apache')
     if (mustFetch) await survivor.kill()
-    const writer = await RawSession.open(third.port)
-    await create(writer, '/written')
-    await writer.close()
+    await createAt(third, '/written')
 
     // Apache ZooKeeper keeps voting for itself, so a quorum that needs its vote cannot elect another server.
     if (third.kind === 'apache') return
@@ -63,18 +58,10 @@ for (const [failure, ...voters] of cases)
     await survivor.awaitServing('leader')
     assert.equal(survivor.log().includes('HISTORY_FETCHED'), mustFetch)
     await third.awaitServing('follower')
-    const reader = await RawSession.open(survivor.port)
-    await sync(reader)
-    assert.ok(await isThere(reader, '/written'))
-    await reader.close()
-  })
-
-function isListening(port: number): Promise<true | undefined> {
-  return new Promise((resolve) => {
-    const socket = connect(port, '127.0.0.1', () => {
-      socket.destroy()
-      resolve(true)
-    })
-    socket.on('error', () => resolve(undefined))
+    assert.ok(await existsAt(survivor, '/written'))
   })
 }
+
+describe('an unreachable quorum port', { concurrency: 2 }, () => {
+  for (const each of cases) testCase(each)
+})

@@ -6,21 +6,15 @@ import { test } from 'node:test'
 import { childPath, ZooKeeper } from '@quorate/client'
 import { digestId } from '@quorate/protocol'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { eventually } from '../../harness/wait.ts'
-import { repositoryRoot } from '../../harness/repository.ts'
 import { freePorts } from '../../harness/ports.ts'
-import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
+import { quorate } from '../../harness/quorate-server.ts'
+import { eventually } from '../../harness/wait.ts'
 
 const units = ['/t/a', '/t/b', '/t/c'] as const
 const counters = [...units, '/plain'] as const
 
-function quorate(...args: readonly string[]): Promise<ProgramResult> {
-  const command = join(repositoryRoot, 'node_modules', '.bin', 'quorate')
-  return runProgram({ command, args, timeoutMs: 60_000 })
-}
-
 async function succeeds(...args: readonly string[]): Promise<string> {
-  const { status, output, errors } = await quorate(...args)
+  const { status, output, errors } = await quorate.run(args)
   assert.equal(status, 0, errors)
   return output
 }
@@ -149,14 +143,14 @@ for (const [size, consensus, storage] of [
 
     await t.test('the merged ensemble has every acknowledged write', async () => {
       setPartitioned(ensemble, false)
-      const refused = await quorate(
+      const refused = await quorate.run([
         'restore',
         file('cut'),
         ...configs,
         '--replace',
         '--logs',
         versionFolder,
-      )
+      ])
       assert.match(refused.errors, /partitioned ensemble/)
       await succeeds('restore', file('merged'), ...configs, '--replace')
       assert.equal(existsSync(join(first.dataDirectory, 'groups')), false)

@@ -3,14 +3,14 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { OpCode, setDataRequest } from '@quorate/protocol'
-import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
-import { java } from '../../harness/apache-server.ts'
 import { ChildProgram } from '../../harness/child-program.ts'
 import type { Ensemble } from '../../harness/ensemble.ts'
-import { eventually } from '../../harness/wait.ts'
+import { reconnect } from '../../harness/node-calls.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { TcpProxy } from '../../harness/tcp-proxy.ts'
-import { javaWords } from '../recipes/contenders.ts'
+import { eventually } from '../../harness/wait.ts'
+import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
+import { clientCommand } from '../recipes/contenders.ts'
 import { dataGroupCount, hasSpreadLeaders, startPartitioned } from './partitioned-ensemble.ts'
 
 const timeout = 240_000
@@ -50,12 +50,10 @@ test(
   { timeout },
   async (t) => {
     const { zk } = operator
-    const proxy = await TcpProxy.start(ensemble.member(1).port)
-    t.after(() => proxy.close())
+    await using proxy = await TcpProxy.start(ensemble.member(1).port)
     const source = join(import.meta.dirname, 'programs', 'WatchRestorer.java')
     const program = await ChildProgram.start({
-      command: java,
-      args: [...javaWords(source), proxy.address, ...watchedParents],
+      ...clientCommand(source, [proxy.address, ...watchedParents]),
       logFile: join(ensemble.member(1).directory, 'watches.log'),
     })
     t.after(() => program.kill())

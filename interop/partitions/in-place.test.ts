@@ -4,14 +4,14 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { digestId } from '@quorate/protocol'
-import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
-import { Ensemble } from '../../harness/ensemble.ts'
-import { eventually } from '../../harness/wait.ts'
+import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { installForeignPrograms } from '../../harness/install.ts'
 import { RawSession } from '../../harness/raw-session.ts'
+import { eventually } from '../../harness/wait.ts'
+import { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
 import { writeSampleTree } from '../interchange/sample-tree.ts'
 import { dumpTree, type NodeDump } from '../interchange/tree-dump.ts'
-import { partitionSettings, threeServers } from './partitioned-ensemble.ts'
+import { partitionSettings } from './partitioned-ensemble.ts'
 
 const timeout = 240_000
 const timeoutMs = 60_000

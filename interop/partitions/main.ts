@@ -5,6 +5,7 @@
  */
 import { parseArgs } from 'node:util'
 import { consensusEngines, parseConsensus } from '../../harness/consensus.ts'
+import { printCounts, wholeNumber } from '../long-run.ts'
 import { runRecipes } from './recipe-run.ts'
 
 const { values } = parseArgs({
@@ -14,14 +15,12 @@ const { values } = parseArgs({
   },
 })
 const engines = values.consensus.split(',').map(parseConsensus)
-const killCount = Number(values.kills)
-if (!Number.isInteger(killCount) || killCount < 0)
-  throw new Error(`--kills must be a whole number, but is "${values.kills}".`)
+const killCount = wholeNumber('kills', values.kills)
 
 for (const consensus of engines) {
   const { problems, figures, keptAt } = await runRecipes({ consensus, killCount })
   console.log(`${consensus}: ${problems.length === 0 ? 'passed' : 'FAILED'}`)
-  for (const [name, count] of figures) console.log(`${String(count).padStart(8)}  ${name}`)
+  printCounts(figures)
   if (problems.length === 0) continue
   for (const problem of problems) console.log(`  PROBLEM: ${problem}`)
   console.log(`  journals and logs: ${keptAt}`)

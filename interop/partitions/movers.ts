@@ -1,14 +1,11 @@
 /** Moves units between all groups, including the root, without a pause: one by the command, and two more by the request behind it. */
-import { join } from 'node:path'
+import { quorate } from '../../harness/quorate-server.ts'
 import type { PartitionOperator } from '../../bench/partitions/partition-operator.ts'
-import { repositoryRoot } from '../../harness/repository.ts'
-import { runProgram } from '../../harness/run-program.ts'
 import { dataGroupCount } from './partitioned-ensemble.ts'
 
 /** @returns whether the unit has arrived */
 type Move = (unit: string, to: number) => Promise<boolean>
 
-const command = join(repositoryRoot, 'node_modules', '.bin', 'quorate')
 const commandTimeoutMs = 90_000
 /** The command reports these when a server is killed at the wrong moment. */
 const interrupted = /PARTITION_MOVE_ABANDONED|SERVER_UNREACHABLE/
@@ -65,7 +62,7 @@ export class Movers {
 
   async #moveByCommand(unit: string, to: number): Promise<boolean> {
     const args = ['partitions', 'move', unit, String(to), '--server', this.#connectString]
-    const { status, errors } = await runProgram({ command, args, timeoutMs: commandTimeoutMs })
+    const { status, errors } = await quorate.run(args, { timeoutMs: commandTimeoutMs })
     if (status === 0) this.commandCount++
     else if (!interrupted.test(errors))
       throw new Error(`quorate ${args.join(' ')} exited with ${status}: ${errors}`)

@@ -1,6 +1,6 @@
 /** Three server processes whose units are the children of `/tenants`. */
 import { type Consensus, consensusLine } from '../../harness/consensus.ts'
-import { Ensemble, type EnsembleOptions } from '../../harness/ensemble.ts'
+import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 
 export const dataGroupCount = 3
 
@@ -10,8 +10,6 @@ export const partitionSettings: ReadonlyMap<string, string> = new Map([
   // The balancer moves one leader per interval.
   ['quorate.partitions.balanceIntervalMs', '500'],
 ])
-
-export const threeServers: EnsembleOptions = { voters: ['quorate', 'quorate', 'quorate'] }
 
 export function startPartitioned(consensus: Consensus = 'zab'): Promise<Ensemble> {
   const lines = [...partitionSettings].map(([key, value]) => `${key}=${value}`)

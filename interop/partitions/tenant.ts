@@ -2,11 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ZooKeeper } from '@quorate/client'
-import { java } from '../../harness/apache-server.ts'
 import { ChildProgram } from '../../harness/child-program.ts'
 import { eventually } from '../../harness/wait.ts'
-import { installForeignPrograms } from '../../harness/install.ts'
-import { javaWords } from '../recipes/contenders.ts'
+import { clientCommand } from '../recipes/contenders.ts'
 import {
   type Entry,
   exclusiveRecipes,
@@ -40,16 +38,12 @@ export class Tenant {
 
   /** The units must exist. */
   async start(zk: ZooKeeper, connectString: string): Promise<void> {
-    installForeignPrograms()
     for (const recipe of exclusiveRecipes) await zk.create(this.#counter(recipe), '0')
-    const [command, ...args] =
-      this.library === 'kazoo'
-        ? ['/usr/bin/python3', join(programs, 'kazoo_tenant.py')]
-        : [java, ...javaWords(join(programs, 'CuratorTenant.java'))]
+    const source = this.library === 'kazoo' ? 'kazoo_tenant.py' : 'CuratorTenant.java'
+    const args = [connectString, this.#file('journal'), this.#file('stop')]
     writeFileSync(this.#file('journal'), '')
     this.#program = await ChildProgram.start({
-      command,
-      args: [...args, connectString, this.#file('journal'), this.#file('stop')],
+      ...clientCommand(join(programs, source), args),
       logFile: this.#file('log'),
     })
   }

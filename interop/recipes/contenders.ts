@@ -1,8 +1,9 @@
 /** Runs contenders of other libraries: kazoo's in Python, Curator's in Java. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { classPath, java } from '../../harness/apache-server.ts'
-import { installCurator, installForeignPrograms } from '../../harness/install.ts'
+import type { Command } from '../../harness/child-program.ts'
+import { classPath, javaCommand, python } from '../../harness/foreign-programs.ts'
+import { installCurator } from '../../harness/install.ts'
 import { runProgram } from '../../harness/run-program.ts'
 
 export interface Contention {
@@ -41,51 +42,33 @@ const curatorJars = [
 ]
 
 export async function runKazoo(contention: Contention): Promise<void> {
-  await runPython('kazoo_contender.py', contention)
+  await runContender('kazoo_contender.py', contention)
 }
 
 export async function runCurator(contention: Contention): Promise<void> {
-  await runJava('CuratorContender.java', contention)
+  await runContender('CuratorContender.java', contention)
 }
 
 /** The recipes that share data, where nobody contends. */
 export async function useKazoo(contention: Contention): Promise<void> {
-  await runPython('kazoo_data.py', contention)
+  await runContender('kazoo_data.py', contention)
 }
 
 export async function useCurator(contention: Contention): Promise<void> {
-  await runJava('CuratorData.java', contention)
+  await runContender('CuratorData.java', contention)
 }
 
-async function runPython(program: string, contention: Contention): Promise<void> {
-  installForeignPrograms()
-  await run('/usr/bin/python3', [join(programs, program)], contention)
-}
-
-async function runJava(program: string, contention: Contention): Promise<void> {
-  await run(java, javaWords(join(programs, program)), contention)
-}
-
-/** The arguments with which Java compiles a source file in memory and runs it, with Curator and ZooKeeper's client. */
-export function javaWords(sourceFile: string): readonly string[] {
+/** The command that runs a Python program with kazoo, or a Java source file with Curator and ZooKeeper's client. */
+export function clientCommand(sourceFile: string, args: readonly string[]): Command {
   installCurator()
-  return [
-    '-Xmx128m',
-    '-XX:+UseSerialGC',
-    '-XX:TieredStopAtLevel=1',
-    '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
-    '-cp',
-    classPath(curatorJars),
-    sourceFile,
-  ]
+  if (sourceFile.endsWith('.py')) return { command: python, args: [sourceFile, ...args] }
+  const properties = { 'org.slf4j.simpleLogger.defaultLogLevel': 'warn' }
+  return javaCommand(['-cp', classPath(curatorJars), sourceFile, ...args], { properties })
 }
 
-async function run(
-  command: string,
-  program: readonly string[],
-  { address, recipe, path, rounds }: Contention,
-): Promise<void> {
-  const args = [...program, address, recipe, path, String(rounds)]
-  const result = await runProgram({ command, args, timeoutMs })
+async function runContender(program: string, contention: Contention): Promise<void> {
+  const { address, recipe, path, rounds } = contention
+  const command = clientCommand(join(programs, program), [address, recipe, path, String(rounds)])
+  const result = await runProgram({ ...command, timeoutMs })
   assert.equal(result.output, 'passed\n', result.errors)
 }

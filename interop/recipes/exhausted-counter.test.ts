@@ -1,16 +1,15 @@
 /** The recipes on real servers whose sequence counters reach 2147483647. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { exhaustedCounterCases } from '../../packages/recipes/test/support/exhausted-counter-cases.ts'
-import { classPath, java } from '../../harness/apache-server.ts'
+import { classPath, javaCommand } from '../../harness/foreign-programs.ts'
 import { installForeignPrograms } from '../../harness/install.ts'
 import { runProgram } from '../../harness/run-program.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
+import { exhaustedCounterCases } from '../../packages/recipes/test/support/exhausted-counter-cases.ts'
 
 const timeout = 60_000
 
@@ -22,20 +21,19 @@ async function writeSnapshot(directory: string): Promise<void> {
   ])
   const jars = classPath(['slf4j-simple', 'zookeeper', 'snappy-java', 'metrics-core'])
   const program = join(import.meta.dirname, 'programs/ExhaustedCounters.java')
-  const args = ['-XX:TieredStopAtLevel=1', '-cp', jars, program, directory, '/numbers', ...paths]
-  const result = await runProgram({ command: java, args, timeoutMs: timeout })
+  const args = ['-cp', jars, program, directory, '/numbers', ...paths]
+  const result = await runProgram({ ...javaCommand(args), timeoutMs: timeout })
   assert.equal(result.output, 'written\n', result.errors)
 }
 
 for (const underTest of serversOfEitherKind)
   describe(`exhausted sequence counters on ${underTest.name}`, { timeout: 600_000 }, () => {
-    let dataDirectory: string
     let server: ServerProcess
     let zk: ZooKeeper
     let other: ZooKeeper
 
     before(async () => {
-      dataDirectory = mkdtempSync(join(tmpdir(), 'interop-counters-'))
+      const dataDirectory = scratchDirectory('counters')
       await writeSnapshot(dataDirectory)
       server = await underTest.start({ dataDirectory })
       zk = new ZooKeeper(server.address)
@@ -44,7 +42,6 @@ for (const underTest of serversOfEitherKind)
     after(async () => {
       await Promise.all([zk.close(), other.close()])
       await server.dispose()
-      rmSync(dataDirectory, { recursive: true })
     })
 
     test("Apache's counter stays at its limit, and Quorate's wraps", { timeout }, async () => {

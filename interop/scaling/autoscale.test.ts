@@ -3,46 +3,37 @@
  * a slow machine as on a fast one, and without reads the measured load is zero.
  */
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, it } from 'node:test'
+import { it } from 'node:test'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client'
-import { ChildProgram } from '../../harness/child-program.ts'
-import { eventually } from '../../harness/wait.ts'
-import { repositoryRoot } from '../../harness/repository.ts'
+import { quorate } from '../../harness/quorate-server.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 
-const scratch = mkdtempSync(join(tmpdir(), 'quorate-autoscale-'))
-after(() => rmSync(scratch, { recursive: true, force: true }))
+const scratch = scratchDirectory('autoscale')
 
+const timeoutMs = 120_000
 const tuning = { targetUtilization: 1, sustainMs: 1_500, cooldownMs: 8_000 }
 
 async function launch(name: string, ...args: readonly string[]) {
   const folder = join(scratch, name)
-  const logFile = join(mkdtempSync(`${folder}-`), 'output')
   const flags = Object.entries(tuning).map(([key, value]) => `-Dquorate.autoscale.${key}=${value}`)
-  const program = await ChildProgram.start({
-    command: join(repositoryRoot, 'node_modules', '.bin', 'quorate'),
-    args: ['ensemble', '--data-dir', folder, '--client-port', '0', ...args],
-    environment: { JVMFLAGS: flags.join(' ') },
-    logFile,
-  })
-  const output = (): string => readFileSync(logFile, 'utf8')
-  const until = <R>(what: string, probe: () => Promise<R | undefined> | R | undefined) =>
-    eventually({ what, timeoutMs: 120_000, explain: output }, () => {
-      assert.ok(program.isRunning, output())
-      return probe()
-    })
+  const program = await quorate.start(
+    ['ensemble', '--data-dir', folder, '--client-port', '0', ...args],
+    {
+      environment: { JVMFLAGS: flags.join(' ') },
+      logFile: `${folder}.log`,
+    },
+  )
   return {
     folder,
     program,
-    until,
-    all: (pattern: RegExp) => [...output().matchAll(pattern)].map((match) => match[1]!),
-    line: (pattern: RegExp) => until(String(pattern), () => pattern.exec(output())?.at(-1)),
+    all: (pattern: RegExp) => [...program.output.matchAll(pattern)].map((match) => match[1]!),
+    line: async (pattern: RegExp) => (await program.awaitOutput(pattern, timeoutMs)).at(-1)!,
     async stop() {
       program.signal('SIGTERM')
       await program.exited
-      assert.equal(program.exitCode, 0, output())
+      assert.equal(program.exitCode, 0, program.output)
     },
   }
 }
@@ -77,9 +68,10 @@ it('adds observers under read load and removes them afterwards, without flapping
   const reading = Promise.all(clients.map((client) => read(client, loaded.signal)))
   for (const slot of [1, 2]) {
     const port = await ensemble.line(new RegExp(`observer ${slot} has joined .*?:(\\d+) `))
-    await ensemble.until(
+    await ensemble.program.eventually(
       `a client to move to observer ${slot}`,
       () => usedPorts.has(Number(port)) || undefined,
+      timeoutMs,
     )
   }
   assert.equal(await memberCount(clients[0]!), 5)

@@ -1,9 +1,8 @@
 /** Apache ZooKeeper and Quorate write the same audit entries for the same requests. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import {
   authPacket,
   createRequest,
@@ -22,10 +21,10 @@ import {
 import { startApache } from '../../harness/apache-server.ts'
 import { startQuorate } from '../../harness/quorate-server.ts'
 import { RawSession } from '../../harness/raw-session.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'interop-audit-'))
-after(() => rmSync(folder, { recursive: true }))
+const folder = scratchDirectory('audit')
 
 const node = { data: null, acl: openAcl }
 
@@ -36,10 +35,7 @@ const twice = async (request: () => Promise<unknown>): Promise<void> => {
 
 async function makeRequests(port: number): Promise<void> {
   const session = await RawSession.open(port, { timeOut: 30_000 })
-  for (const flags of [0, 1, 2, 3])
-    await twice(() =>
-      session.call(OpCode.create, createRequest, { ...node, path: `/n${flags}`, flags }),
-    )
+  for (const flags of [0, 1, 2, 3]) await twice(() => session.create(`/n${flags}`, null, flags))
   await session.call(OpCode.createContainer, createRequest, {
     ...node,
     path: '/c',
@@ -77,12 +73,9 @@ async function makeRequests(port: number): Promise<void> {
 
 /** Sorted, and with sorted users, because Apache ZooKeeper takes users and ephemeral nodes from hash sets. */
 async function entriesOf(server: ServerProcess, file: string): Promise<readonly string[]> {
-  try {
-    await makeRequests(server.port)
-    await server.stop()
-  } finally {
-    await server.dispose()
-  }
+  await using running = server
+  await makeRequests(running.port)
+  await running.stop()
   const entries = readFileSync(file, 'utf8').match(/\b(?:session|user)=.*\tresult=\w+$/gm) ?? []
   return entries
     .map((entry) => entry.replace(/^session=0x[\da-f]+/, 'session=ID'))

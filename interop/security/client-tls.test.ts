@@ -1,22 +1,19 @@
 /** Three clients with mutual TLS, and a burst of handshakes, against an ensemble of Quorate servers. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { classPath, java } from '../../harness/apache-server.ts'
 import { CertificateAuthority } from '../../harness/certificates.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { installForeignPrograms } from '../../harness/install.ts'
-import { startQuorate } from '../../harness/quorate-server.ts'
+import { runPython, runZkCliScript } from '../../harness/foreign-programs.ts'
 import { freePorts } from '../../harness/ports.ts'
+import { startQuorate } from '../../harness/quorate-server.ts'
 import { runProgram } from '../../harness/run-program.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 
 const timeout = 120_000
-const folder = mkdtempSync(join(tmpdir(), 'interop-client-tls-'))
-after(() => rmSync(folder, { recursive: true, force: true }))
+const folder = scratchDirectory('client-tls')
 
 const authority = new CertificateAuthority(folder)
 const stores = [
@@ -43,7 +40,6 @@ describe('mutual TLS on secureClientPort', () => {
   let address: string
 
   before(async () => {
-    installForeignPrograms()
     const [port] = await freePorts(1)
     address = `127.0.0.1:${port}`
     const secure = [`secureClientPort=${port}`, 'secureClientPortAddress=127.0.0.1']
@@ -52,31 +48,20 @@ describe('mutual TLS on secureClientPort', () => {
   after(() => server.dispose())
 
   test('gives zkCli the x509 identity', { timeout }, async () => {
-    const properties = [
-      'client.secure=true',
-      'clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty',
-      `ssl.keyStore.location=${alice.store}`,
-      `ssl.trustStore.location=${authority.cert}`,
-    ].map((property) => `-Dzookeeper.${property}`)
-    const jvm = ['-Xmx64m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
-    const netty = ['netty-codec', 'netty-resolver', 'netty-transport-native-unix-common']
-    const jars = classPath(['slf4j-nop', 'zookeeper', 'commons-cli', ...netty])
-    const main = ['-cp', jars, 'org.apache.zookeeper.ZooKeeperMain']
-    const { output, errors } = await runProgram({
-      command: java,
-      args: [...jvm, ...properties, ...main, '-waitforconnection', '-server', address],
-      input: 'create /java x auth::cdrwa\ngetAcl /java\nquit\n',
-      timeoutMs: timeout,
-    })
+    const properties = {
+      'zookeeper.client.secure': 'true',
+      'zookeeper.clientCnxnSocket': 'org.apache.zookeeper.ClientCnxnSocketNetty',
+      'zookeeper.ssl.keyStore.location': alice.store,
+      'zookeeper.ssl.trustStore.location': authority.cert,
+    }
+    const commands = ['create /java x auth::cdrwa', 'getAcl /java']
+    const { output, errors } = await runZkCliScript(address, commands, { properties })
     assert.match(output + errors, /'x509,'CN=alice\n: cdrwa/)
   })
 
   test('gives kazoo the x509 identity', { timeout }, async () => {
-    const { output, errors } = await runProgram({
-      command: '/usr/bin/python3',
-      args: ['-c', kazooProgram, address, tls.ca, tls.cert, tls.key],
-      timeoutMs: timeout,
-    })
+    const args = ['-c', kazooProgram, address, tls.ca, tls.cert, tls.key]
+    const { output, errors } = await runPython(args)
     assert.equal(output, 'x509:CN=alice\n', errors)
   })
 

@@ -4,17 +4,16 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startApache } from '../../harness/apache-server.ts'
+import type { Command } from '../../harness/child-program.ts'
+import { propertyFlags } from '../../harness/foreign-programs.ts'
 import { Kdc } from '../../harness/kdc.ts'
-import { runProgram } from '../../harness/run-program.ts'
+import { quorate } from '../../harness/quorate-server.ts'
 
-const program = join(import.meta.dirname, '../../packages/cli/bin/quorate')
-
-async function run(args: readonly string[], variables: readonly string[] = []): Promise<string> {
-  const { status, output, errors } = await runProgram({
-    command: 'env',
-    args: [...variables, process.execPath, program, ...args],
-    timeoutMs: 60_000,
-  })
+async function run(
+  args: readonly string[],
+  environment: Command['environment'] = {},
+): Promise<string> {
+  const { status, output, errors } = await quorate.run(args, { environment })
   assert.equal(status, 0, errors)
   return output
 }
@@ -37,7 +36,7 @@ test(
       'java.security.auth.login.config': file('jaas.conf'),
       'java.security.krb5.conf': kdc.indentedConfigFile(),
     }
-    const apache = await startApache({
+    await using apache = await startApache({
       configuration: [
         ...readFileSync(file('server-localhost.cfg'), 'utf8').match(/^ssl\..*/gm)!,
         'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory',
@@ -49,7 +48,7 @@ test(
       ],
       properties,
     })
-    t.after(() => apache.dispose())
+
     const connection = [
       '--server',
       `localhost:${apache.port}`,
@@ -59,11 +58,9 @@ test(
       file('client-admin.pem'),
     ]
 
-    const flags = Object.entries(properties).map(([name, value]) => `-D${name}=${value}`)
-    const identities = await run(
-      ['shell', ...connection, 'whoami'],
-      [`CLIENT_JVMFLAGS=${flags.join(' ')}`],
-    )
+    const identities = await run(['shell', ...connection, 'whoami'], {
+      CLIENT_JVMFLAGS: propertyFlags(properties).join(' '),
+    })
     assert.match(identities, /x509: CN=admin/)
     assert.match(identities, /sasl: alice/)
 
@@ -74,10 +71,10 @@ test(
     writeFileSync(file('bare.conf'), text.replaceAll(/^ *(?:default_realm|kdc) =.*$/gm, ''))
     const address = /^ *kdc = (.*)$/m.exec(text)![1]
     const realm = `-Djava.security.krb5.realm=${kdc.realm} -Djava.security.krb5.kdc=${address}`
-    const figures = await run(
-      [...load.split(' '), ...connection, ...login],
-      [`KRB5_CONFIG=${file('bare.conf')}`, `CLIENT_JVMFLAGS=${realm}`],
-    )
+    const figures = await run([...load.split(' '), ...connection, ...login], {
+      KRB5_CONFIG: file('bare.conf'),
+      CLIENT_JVMFLAGS: realm,
+    })
     assert.match(figures, /"mode":"load"/)
   },
 )

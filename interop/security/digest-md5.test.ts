@@ -1,16 +1,13 @@
 /** zkCli, kazoo and Quorate's client log in to a Quorate ensemble with DIGEST-MD5. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type Acl, Perms, ZooKeeper } from '@quorate/client'
-import { classPath, java } from '../../harness/apache-server.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { installForeignPrograms } from '../../harness/install.ts'
-import { runProgram } from '../../harness/run-program.ts'
+import { runPython, runZkCli } from '../../harness/foreign-programs.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 
-const timeoutMs = 60_000
 const module = 'org.apache.zookeeper.server.auth.DigestLoginModule required'
 const jaas = String.raw`Server { ${module}
   user_bob="secret" user_admin="root" user_jürgen="pä\"ss"; };
@@ -28,14 +25,10 @@ zk.stop()
 const only = (id: string): readonly Acl[] => [{ perms: Perms.all, id: { scheme: 'sasl', id } }]
 
 describe('DIGEST-MD5 with an ensemble that requires SASL', { timeout: 240_000 }, () => {
-  let directory: string
-  let jaasFile: string
+  const jaasFile = join(scratchDirectory('digest'), 'jaas.conf')
   let ensemble: Ensemble
 
   before(async () => {
-    installForeignPrograms()
-    directory = mkdtempSync(join(tmpdir(), 'interop-digest-'))
-    jaasFile = join(directory, 'jaas.conf')
     writeFileSync(jaasFile, jaas)
     ensemble = await Ensemble.start({
       voters: ['quorate', 'quorate', 'quorate'],
@@ -44,32 +37,20 @@ describe('DIGEST-MD5 with an ensemble that requires SASL', { timeout: 240_000 },
       properties: { 'java.security.auth.login.config': jaasFile },
     })
   })
-  after(async () => {
-    await ensemble.dispose()
-    rmSync(directory, { recursive: true, force: true })
-  })
+  after(() => ensemble.dispose())
 
   function client(id: number, username: string, password: string): ZooKeeper {
     return new ZooKeeper(ensemble.member(id).address, { sasl: { username, password } })
   }
 
   async function zkCli(section: string, ...command: string[]): Promise<string> {
-    const { output, errors } = await runProgram({
-      command: java,
-      args: [
-        '-XX:TieredStopAtLevel=1',
-        '-Dfile.encoding=UTF-8',
-        `-Djava.security.auth.login.config=${jaasFile}`,
-        `-Dzookeeper.sasl.clientconfig=${section}`,
-        '-cp',
-        classPath(['slf4j-nop', 'zookeeper']),
-        'org.apache.zookeeper.ZooKeeperMain',
-        '-server',
-        ensemble.member(1).address,
-        ...command,
-      ],
-      timeoutMs,
-    })
+    const properties = {
+      'file.encoding': 'UTF-8',
+      'java.security.auth.login.config': jaasFile,
+      'zookeeper.sasl.clientconfig': section,
+    }
+    const args = ['-server', ensemble.member(1).address, ...command]
+    const { output, errors } = await runZkCli(args, { properties })
     return output + errors
   }
 
@@ -112,7 +93,7 @@ describe('DIGEST-MD5 with an ensemble that requires SASL', { timeout: 240_000 },
     await using zk = client(4, 'bob', 'secret')
     await zk.create('/kazoo', 'private data', { acl: only('bob') })
     const args = ['-c', kazooProgram, ensemble.member(4).address]
-    const { output, errors } = await runProgram({ command: '/usr/bin/python3', args, timeoutMs })
+    const { output, errors } = await runPython(args)
     assert.equal(output, 'private data\n', errors)
   })
 })

@@ -12,11 +12,10 @@ import {
   type SaslOption,
   ZooKeeper,
 } from '@quorate/client'
-import { classPath, java, startApache } from '../../harness/apache-server.ts'
-import { eventually } from '../../harness/wait.ts'
+import { startApache } from '../../harness/apache-server.ts'
+import { runZkCli } from '../../harness/foreign-programs.ts'
 import { Kdc } from '../../harness/kdc.ts'
 import { quorate, startQuorate } from '../../harness/quorate-server.ts'
-import { runProgram } from '../../harness/run-program.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 
 const service = 'zookeeper/localhost'
@@ -63,8 +62,8 @@ describe('Kerberos', { timeout: 240_000 }, () => {
     }
     // The server finds its configuration through the property, and needs no directory for a replay cache.
     const missing = join(kdc.directory, 'missing')
-    const wrapper = ['env', `KRB5_CONFIG=${missing}`, `KRB5RCACHEDIR=${missing}`]
-    ours = await startQuorate({ ...options, wrapper })
+    const environment = { KRB5_CONFIG: missing, KRB5RCACHEDIR: missing }
+    ours = await startQuorate({ ...options, environment })
     apache = await startApache(options)
   })
   after(async () => {
@@ -87,11 +86,6 @@ describe('Kerberos', { timeout: 240_000 }, () => {
     })
   }
 
-  async function logged(pattern: RegExp): Promise<void> {
-    const wait = { what: `${pattern} in the log`, timeoutMs: 10_000, explain: () => ours.logTail() }
-    await eventually(wait, () => pattern.test(ours.logTail()) || undefined)
-  }
-
   test('Quorate and Apache ZooKeeper give a principal the same identity', async () => {
     const ticketCache = await kdc.ticketCache('alice', keytab)
     for (const server of [ours, apache]) {
@@ -110,22 +104,13 @@ describe('Kerberos', { timeout: 240_000 }, () => {
     await admin.create('/alice', 'private data', { acl })
     assert.equal(await admin.get('/alice'), 'private data')
     await assert.rejects(other.get('/alice'), { code: 'NoAuth' })
-    const { output, errors } = await runProgram({
-      command: java,
-      args: [
-        '-XX:TieredStopAtLevel=1',
-        `-Djava.security.auth.login.config=${jaasFile}`,
-        `-Djava.security.krb5.conf=${kdc.configFile}`,
-        `-Dzookeeper.server.principal=${service}`,
-        '-cp',
-        classPath(['slf4j-nop', 'zookeeper']),
-        'org.apache.zookeeper.ZooKeeperMain',
-        '-server',
-        ours.address,
-        'get',
-        '/alice',
-      ],
-      timeoutMs: 60_000,
+    const properties = {
+      'java.security.auth.login.config': jaasFile,
+      'java.security.krb5.conf': kdc.configFile,
+      'zookeeper.server.principal': service,
+    }
+    const { output, errors } = await runZkCli(['-server', ours.address, 'get', '/alice'], {
+      properties,
     })
     assert.match(output, /^private data$/m, errors)
   })
@@ -143,9 +128,9 @@ describe('Kerberos', { timeout: 240_000 }, () => {
   test('a ticket for another service, and DIGEST-MD5, are refused', async () => {
     const servicePrincipal = `other/localhost@${kdc.realm}`
     await refused({ kerberos: { keytab, servicePrincipal } }, /server rejected/)
-    await logged(/the Kerberos ticket was refused/)
+    await ours.program.awaitOutput(/the Kerberos ticket was refused/)
     await refused({ username: 'alice', password: 'secret' }, /server rejected/)
-    await logged(/not a Kerberos request/)
+    await ours.program.awaitOutput(/not a Kerberos request/)
   })
 
   test('a replayed token is refused, even if its unprotected options were changed', async () => {
@@ -162,7 +147,7 @@ describe('Kerberos', { timeout: 240_000 }, () => {
       const start = () => Promise.resolve(token)
       await refused(() => ({ isAsync: true, start, answer: () => undefined }), /server rejected/)
     }
-    await logged(/replay of an earlier login[^]*replay of an earlier login/)
+    await ours.program.awaitOutput(/replay of an earlier login[^]*replay of an earlier login/)
   })
 
   test('an unresponsive KDC blocks neither the event loop nor file I/O', async () => {
@@ -211,12 +196,7 @@ describe('Kerberos', { timeout: 240_000 }, () => {
       writeFileSync(`${file}.jaas`, jaas)
       const lines = [`dataDir=${kdc.directory}`, `clientPort=${ours.port}`, setting]
       writeFileSync(file, [...lines, `java.security.auth.login.config=${file}.jaas`].join('\n'))
-      const { command } = quorate.command(file, {})
-      const run = await runProgram({
-        command,
-        args: ['server', '--check', file],
-        timeoutMs: 30_000,
-      })
+      const run = await quorate.run(['server', '--check', file])
       assert.match(run.output + run.errors, reason)
       assert.equal(run.status, 2)
     }

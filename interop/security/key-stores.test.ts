@@ -2,18 +2,18 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, before, describe, test } from 'node:test'
+import { before, describe, test } from 'node:test'
 import { createSecureContext } from 'node:tls'
 import { DevelopmentCa, readTlsClientOptions } from '@quorate/server'
+import { quickJvm } from '../../harness/foreign-programs.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import { awkwardNames } from '../../packages/server/test/security/tls/awkward-names.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'interop-key-stores-'))
+const directory = scratchDirectory('key-stores')
 const password = 'changeit'
 const path = (name: string): string => join(directory, name)
-const quickJvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
 function run(program: string, args: readonly string[]): string {
   return execFileSync(program, args, {
@@ -57,7 +57,6 @@ before(async () => {
   writeFileSync(path('leaf.pem'), leaf.key + leaf.cert)
   openssl(`${exportLeaf} -passout pass:${password} -out leaf.p12`)
 })
-after(() => rmSync(directory, { recursive: true }))
 
 describe('stores from openssl', () => {
   for (const flags of [

@@ -1,14 +1,12 @@
 /** Apache ZooKeeper and Quorate in one ensemble that requires SASL between its servers. */
 import assert from 'node:assert/strict'
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test, type TestContext } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { Ensemble, type EnsembleOptions } from '../../harness/ensemble.ts'
-import { eventually } from '../../harness/wait.ts'
 import { Kdc } from '../../harness/kdc.ts'
-import { RawSession } from '../../harness/raw-session.ts'
-import { create, isThere, sync } from '../mixed/node-calls.ts'
+import { createAt, existsAt } from '../../harness/node-calls.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
 
 const timeout = 180_000
 const jaasProperty = 'java.security.auth.login.config'
@@ -18,8 +16,7 @@ const required = [
   'quorum.auth.serverRequireSasl=true',
 ]
 
-const directory = mkdtempSync(join(tmpdir(), 'interop-peer-sasl-'))
-after(() => rmSync(directory, { recursive: true }))
+const directory = scratchDirectory('peer-sasl')
 
 function jaasFile(name: string, text: string): string {
   writeFileSync(join(directory, name), text)
@@ -37,13 +34,8 @@ async function mixedEnsemble(
 }
 
 async function assertReplicates(ensemble: Ensemble, path: string): Promise<void> {
-  for (const member of ensemble.running) {
-    const session = await RawSession.open(member.port)
-    if (member.id === 1) await create(session, path)
-    await sync(session)
-    assert.ok(await isThere(session, path), member.name)
-    await session.close()
-  }
+  await createAt(ensemble.member(1), path)
+  for (const member of ensemble.running) assert.ok(await existsAt(member, path), member.name)
 }
 
 async function assertEitherKindLeads(ensemble: Ensemble): Promise<void> {
@@ -52,18 +44,9 @@ async function assertEitherKindLeads(ensemble: Ensemble): Promise<void> {
   await apache.awaitServing('leader')
   await assertReplicates(ensemble, '/apache-leads')
   await ensemble.awaitEqualZxids()
-  await apache.kill()
-  await ensemble.awaitLeader()
-  await apache.start()
+  await ensemble.killAndRestart(apache)
   await apache.awaitServing('follower')
-  await ensemble.awaitServing()
   await assertReplicates(ensemble, '/quorate-leads')
-}
-
-async function awaitLine(ensemble: Ensemble, id: number, pattern: RegExp): Promise<void> {
-  const member = ensemble.member(id)
-  const wait = { what: pattern.source, timeoutMs: 30_000, explain: () => member.log() }
-  await eventually(wait, () => pattern.test(member.log()) || undefined)
 }
 
 test(
@@ -82,7 +65,7 @@ test(
     await outsider.kill()
     jaasFile('digest.conf', jaas('guess'))
     await outsider.start()
-    await awaitLine(ensemble, 1, /to server 2 on its election port: it refused/)
+    await outsider.program.awaitOutput(/to server 2 on its election port: it refused/)
     assert.equal(await outsider.state(), undefined)
   },
 )
@@ -115,7 +98,9 @@ test('Kerberos: either kind leads, and a foreign host is refused', { timeout }, 
   await outsider.kill()
   await useKeytabOf(1, 'elsewhere.test')
   await outsider.start()
-  await awaitLine(ensemble, 3, /elsewhere\.test@.* does not name the host of any server\.N line/)
-  await awaitLine(ensemble, 1, /to server 2 on its election port: it refused/)
+  await ensemble
+    .member(3)
+    .program.awaitOutput(/elsewhere\.test@.* does not name the host of any server\.N line/)
+  await outsider.program.awaitOutput(/to server 2 on its election port: it refused/)
   assert.equal(await outsider.state(), undefined)
 })

@@ -34,6 +34,8 @@ import {
   setDataRequest,
 } from '@quorate/protocol'
 import type { IssuedCertificate } from '@quorate/server'
+import { frame } from '../../harness/frames.ts'
+import { newSession } from '../../harness/raw-client.ts'
 import type { PortName, Target } from './refusals-ensemble.ts'
 
 export interface Credentials {
@@ -105,16 +107,7 @@ export class Visitor {
   async #write(): Promise<Outcome> {
     const { sessionId = 0n as SessionId, passwd = new Uint8Array(16) } =
       this.#credentials.session ?? {}
-    this.#sendFrame(
-      encode(connectRequest, {
-        protocolVersion: 0,
-        lastZxidSeen: 0,
-        timeOut: 30_000,
-        sessionId,
-        passwd,
-        readOnly: false,
-      }),
-    )
+    this.#sendFrame(encode(connectRequest, { ...newSession(30_000), sessionId, passwd }))
     this.session = connectResponse.decode(await this.#readFrame())
     await this.#logIn(async (token) => {
       const { err, body } = await this.#call(OpCode.sasl, saslToken, { token })
@@ -181,9 +174,7 @@ export class Visitor {
   }
 
   #sendFrame(bytes: Uint8Array): void {
-    const length = Buffer.alloc(4)
-    length.writeInt32BE(bytes.length)
-    this.#socket.write(Buffer.concat([length, bytes]))
+    this.#socket.write(frame(bytes))
   }
 
   async #readFrame(): Promise<JuteReader> {

@@ -5,11 +5,9 @@
  * Each attempt has its own ensemble, because a server logs only a few refusals of a kind in ten seconds.
  */
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { after, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { DevelopmentCa, type IssueOptions, type LogCode } from '@quorate/server'
+import { scratchDirectory } from '../../harness/scratch.ts'
 import { eventually } from '../../harness/wait.ts'
 import {
   newTrust,
@@ -34,8 +32,7 @@ interface Attempt {
 
 type Role = 'client' | 'peer'
 
-const root = mkdtempSync(join(tmpdir(), 'interop-refusals-'))
-after(() => rmSync(root, { recursive: true }))
+const root = scratchDirectory('refusals')
 
 const trusts = { client: await newTrust('clients'), peer: await newTrust('servers') }
 const digestUris = { client: 'zookeeper/zk-sasl-md5', peer: 'zookeeper-quorum/zk-quorum-sasl-md5' }

@@ -2,15 +2,7 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import {
-  appendFileSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -19,8 +11,9 @@ import { ZooKeeper } from '@quorate/client'
 import { DevelopmentCa } from '@quorate/server'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { eventually } from '../../harness/wait.ts'
 import { freePorts } from '../../harness/ports.ts'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { eventually } from '../../harness/wait.ts'
 
 const host = '127.0.0.1'
 const sessionsPerServer = 4
@@ -32,7 +25,7 @@ test(
   'no session is lost while the CA and all certificates are rotated',
   { timeout: 300_000 },
   async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'interop-rotation-'))
+    const directory = scratchDirectory('rotation')
     const path = (name: string): string => join(directory, `${name}.pem`)
     const publish = (name: string, content: string): void => {
       writeFileSync(path('next'), content)
@@ -59,7 +52,6 @@ test(
       stop.abort()
       await Promise.allSettled(clients.map((zk) => zk.close()))
       await ensemble.dispose()
-      rmSync(directory, { recursive: true })
     })
     const ports = await freePorts(3)
     for (const { id, configurationFile } of ensemble.members) {
@@ -135,18 +127,12 @@ test(
       await once(socket, 'secureConnect')
       assert.ok(socket.getPeerX509Certificate()!.checkIssued(new X509Certificate(newCa.cert)))
       socket.on('error', () => {})
-      await eventually(
-        wait("the refusal of the old CA's client"),
-        () => member.log().includes('not from a CA in the trust store') || undefined,
-      )
+      await member.program.awaitOutput(/not from a CA in the trust store/)
       socket.destroy()
     }
 
     // The other two servers, which have never restarted, must now connect to each other with the new certificates.
-    const leader = await ensemble.awaitLeader()
-    await leader.kill()
-    await ensemble.awaitLeader()
-    await leader.start()
+    await ensemble.killAndRestart()
     await awaitProgress()
     stop.abort()
     await Promise.all(load)

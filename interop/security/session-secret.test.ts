@@ -9,12 +9,11 @@ import { Ensemble } from '../../harness/ensemble.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 
 test('no session is lost, and clients can move at every step', { timeout: 180_000 }, async () => {
-  await using disposables = new AsyncDisposableStack()
-  const ensemble = await Ensemble.start({
+  await using ensemble = await Ensemble.start({
     voters: ['quorate', 'quorate', 'quorate'],
     configuration: ['maxSessionTimeout=60000'],
   })
-  disposables.defer(() => ensemble.dispose())
+  await using disposables = new AsyncDisposableStack()
   const zk = disposables.use(new ZooKeeper(ensemble.connectString, { timeout: 60_000 }))
   await zk.create('/held', '', { ephemeral: true })
   const heldBy = zk.sessionId
@@ -33,15 +32,7 @@ test('no session is lost, and clients can move at every step', { timeout: 180_00
       await ensemble.awaitServing()
       await zk.sync('/')
       // Every member takes the password that the one before has issued, in both directions.
-      for (const id of [1, 2, 3, 2, 1]) {
-        traveller.abandon()
-        const { password } = traveller
-        traveller = await RawSession.open(ensemble.member(id).port, {
-          sessionId,
-          password,
-          timeOut: 60_000,
-        })
-      }
+      for (const id of [1, 2, 3, 2, 1]) traveller = await traveller.moveTo(ensemble.member(id).port)
     }
 
   assert.equal(zk.sessionId, heldBy)

@@ -1,15 +1,7 @@
 /** Nodes that are written once, so that the tree is larger than the smallest cache and takes a while to copy. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import {
-  CreateMode,
-  createRequest,
-  decode,
-  getDataResponse,
-  OpCode,
-  openAcl,
-  pathWatchRequest,
-} from '@quorate/protocol'
+import { decode, getDataResponse, OpCode, pathWatchRequest } from '@quorate/protocol'
 import { RawSession } from '../../harness/raw-session.ts'
 
 export const storedMode: readonly string[] = [
@@ -29,10 +21,8 @@ export class Ballast {
   async write(port: number): Promise<void> {
     const session = await RawSession.open(port)
     for (const paths of this.#batches()) {
-      for (const path of paths) {
-        const request = { path, data: dataOf(path), acl: openAcl, flags: CreateMode.persistent }
-        session.send(OpCode.create, createRequest, request)
-      }
+      for (const path of paths) session.sendCreate(path, dataOf(path))
+
       for (const path of paths) assert.equal((await session.reply()).err, 0, path)
     }
     await session.close()

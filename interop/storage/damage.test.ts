@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 import { eventually } from '../../harness/wait.ts'
 import { Ballast, storedMode } from './ballast.ts'
 import { storePath } from './store-files.ts'
@@ -33,8 +33,7 @@ function awaitExit(member: EnsembleMember): Promise<true> {
 }
 
 test('a standalone server with a damaged store', { timeout }, async (t) => {
-  const ensemble = await Ensemble.start({ voters: ['quorate'], configuration }, [1])
-  t.after(() => ensemble.dispose())
+  await using ensemble = await Ensemble.start({ voters: ['quorate'], configuration }, [1])
   const server = ensemble.member(1)
   const ballast = new Ballast('/ballast', 3_000)
   await ballast.write(server.port)
@@ -82,11 +81,10 @@ test(
   'a member without a readable store or checkpoint gets the tree from the leader',
   { timeout },
   async (t) => {
-    const ensemble = await Ensemble.start({
+    await using ensemble = await Ensemble.start({
       voters: ['quorate', 'quorate', 'quorate'],
       configuration,
     })
-    t.after(() => ensemble.dispose())
     const ballast = new Ballast('/ballast', 1_000)
     const member = ensemble.member(1)
     await ballast.write(member.port)

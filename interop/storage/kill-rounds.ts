@@ -1,9 +1,9 @@
 /** Rounds of writes, a kill -9 in a chosen phase, a restart, and a check that every acknowledged write is there exactly once. */
 import assert from 'node:assert/strict'
-import { AcknowledgedWriter } from '../crash/acknowledged-writer.ts'
-import { Random } from '../differential/random.ts'
-import { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
+import { AcknowledgedWriter, writeUntilKilled } from '../crash/acknowledged-writer.ts'
+import { Random } from '../differential/random.ts'
 import { Ballast, storedMode } from './ballast.ts'
 import { PhaseKiller, type PhaseKills } from './phase-killer.ts'
 import type { Phase } from './store-files.ts'
@@ -59,18 +59,14 @@ async function runOnNewServers(
   rounds: readonly Phase[],
   { size, killer, random }: { size: number; killer: PhaseKiller; random: Random },
 ): Promise<number> {
-  const ensemble = await Ensemble.create({
+  await using ensemble = await Ensemble.create({
     voters: Array.from({ length: size }, () => 'quorate'),
     configuration: [...configuration, ...(size > 1 ? ['forceSnapshotSync=true'] : [])],
   })
-  try {
-    const run = new KillRun(ensemble, killer, random)
-    await run.prepare()
-    for (const phase of rounds) await run.round(phase)
-    return await run.finish()
-  } finally {
-    await ensemble.dispose()
-  }
+  const run = new KillRun(ensemble, killer, random)
+  await run.prepare()
+  for (const phase of rounds) await run.round(phase)
+  return await run.finish()
 }
 
 class KillRun {
@@ -141,20 +137,9 @@ class KillRun {
     return isHit
   }
 
-  async #writeUntil(kill: () => Promise<void>): Promise<void> {
-    const warmedUp = Promise.withResolvers<void>()
-    const silent = new Set(this.#writers)
-    let writesLeft = 1 + this.#random.below(200)
-    const writing = Promise.all(
-      this.#writers.map((writer) =>
-        writer.writeUntilClosed(this.#port, () => {
-          silent.delete(writer)
-          if (--writesLeft <= 0 && silent.size === 0) warmedUp.resolve()
-        }),
-      ),
-    )
-    await Promise.race([warmedUp.promise, writing])
-    await Promise.all([kill(), writing])
+  #writeUntil(kill: () => Promise<void>): Promise<void> {
+    const writeCount = 1 + this.#random.below(200)
+    return writeUntilKilled(this.#writers, { port: this.#port, writeCount, kill })
   }
 
   async #killAll(): Promise<void> {

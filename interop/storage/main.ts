@@ -4,17 +4,19 @@
  *     npm run interop:storage -- --rounds 200 --seed 1
  */
 import { parseArgs } from 'node:util'
+import { wholeNumber } from '../long-run.ts'
 import { runKillRounds } from './kill-rounds.ts'
 
 const { values } = parseArgs({
   options: { rounds: { type: 'string', default: '200' }, seed: { type: 'string', default: '1' } },
 })
-for (const [name, value] of Object.entries(values))
-  if (!/^[1-9]\d*$/.test(value))
-    throw new Error(`invalid --${name} ${value}; expected a positive whole number`)
+const [rounds, seed] = [
+  wholeNumber('rounds', values.rounds, 1),
+  wholeNumber('seed', values.seed, 1),
+]
 
 const started = performance.now()
-const { kills, acknowledgedCount } = await runKillRounds(Number(values.rounds), Number(values.seed))
+const { kills, acknowledgedCount } = await runKillRounds(rounds, seed)
 for (const [phase, { hits, misses }] of kills)
   console.log(`${phase.padEnd(12)} ${hits} kills during the phase, ${misses} after it`)
 const seconds = ((performance.now() - started) / 1_000).toFixed(0)

@@ -1,8 +1,8 @@
 /** One ensemble of an Apache ZooKeeper server, a Quorate server in memory and one on RocksDB. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
+import { Ensemble } from '../../harness/ensemble.ts'
 import { serverMetrics } from '../../harness/four-letter-words.ts'
 import { assertEqualTrees, assertNoDigestDiffers } from '../mixed/equal-trees.ts'
 import { mixedOptions } from '../mixed/mixed-options.ts'
@@ -12,13 +12,12 @@ test(
   'snapshots pass between RocksDB, memory and Apache ZooKeeper',
   { timeout: 400_000 },
   async (t) => {
-    const ensemble = await Ensemble.create(
+    await using ensemble = await Ensemble.create(
       mixedOptions({
         voters: ['quorate', 'quorate', 'apache'],
         properties: { 'zookeeper.forceSnapshotSync': 'true' },
       }),
     )
-    t.after(() => ensemble.dispose())
     const [memory, stored, apache] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)]
     stored.configure('quorate.storage', 'rocksdb')
     stored.configure('quorate.storage.cacheMb', '1')

@@ -1,10 +1,10 @@
 /** Runs an image as an engine would: as process 1 in its own namespaces, as the image's user, under `chroot` in a read-only root. */
 import { chownSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import type { NamespaceNetwork } from '../../faults/network/namespace-network.ts'
 import { ChildProgram } from '../../../harness/child-program.ts'
-import { eventually } from '../../../harness/wait.ts'
 import { type ProgramResult, runProgram } from '../../../harness/run-program.ts'
+import { eventually } from '../../../harness/wait.ts'
+import type { NamespaceNetwork } from '../../faults/network/namespace-network.ts'
 import type { Image } from './containerfile.ts'
 
 export interface ContainerOptions {
@@ -41,9 +41,10 @@ export class Container {
     const chroot = ['/usr/sbin/chroot', `--userspec=${image.user}`, image.root]
     const isolate = ['--mount', '--uts', '--pid', '--fork', 'sh', '-ec', setupScript(options), 'sh']
     const run = ['env', '-i', ...variablesOf(options), ...chroot, ...image.entryPoint, ...command]
-    const args = [...isolate, ...run]
+    const [executable, ...args] = [...network.wrapper(host), 'unshare', ...isolate, ...run]
     const program = await ChildProgram.start({
-      ...network.placed(host, { command: 'unshare', args }),
+      command: executable!,
+      args,
       isGroup: true,
       logFile: join(directory, 'log'),
     })

@@ -82,7 +82,7 @@ function nodeProblem(shown: NodeDump | undefined, node: NodeView | undefined): s
   return shown.data === data ? undefined : `has the data ${shown.data}, expected is ${data}`
 }
 
-async function dumpOf({ address }: FaultMember, superUser: string): Promise<readonly NodeDump[]> {
+async function dumpOf(address: FaultMember, superUser: string): Promise<readonly NodeDump[]> {
   const nodes = await dumpTree(address.port, superUser, address.host)
   // Behind relays each server names the others by ports of its own.
   return nodes.filter(({ path }) => path !== '/zookeeper/config')

@@ -5,7 +5,6 @@
  * 2. `heal` ends all that was begun, whatever it was.
  * 3. `dispose` works at any moment, at once, and more than once: it is what the end of the process calls.
  */
-import type { Command } from '../../../harness/child-program.ts'
 
 /** A server's id, or all clients together. */
 export type Place = number | 'clients'
@@ -41,8 +40,8 @@ export interface FaultNetwork {
   serverLines(viewer: number): readonly string[]
   /** Where clients find a server; what is cut off from clients isn't there. */
   clientAddress(server: number): Address
-  /** The command that runs a server on its place in the network. */
-  placed(server: number, command: Command): Command
+  /** The command prefix that runs a program on this server's host. */
+  wrapper(server: number): readonly string[]
   /** Nothing that is sent this way arrives, and nobody is told. */
   cut(ways: readonly Way[]): Promise<void>
   impose(condition: Condition): Promise<void>

@@ -6,7 +6,6 @@
  */
 import { existsSync } from 'node:fs'
 import { runChecked, tryCommand } from '../../../harness/run-program.ts'
-import type { Command } from '../../../harness/child-program.ts'
 import {
   type Address,
   type Condition,
@@ -119,9 +118,8 @@ export class NamespaceNetwork implements FaultNetwork {
     return { host: this.#host(server).address, port: clientPort }
   }
 
-  placed(server: number, { command, args, ...rest }: Command): Command {
-    const [first, ...others] = inside(this.#host(server).namespace!, [command, ...args])
-    return { command: first!, args: others, ...rest }
+  wrapper(server: number): readonly string[] {
+    return inside(this.#host(server).namespace!, [])
   }
 
   async cut(ways: readonly Way[]): Promise<void> {

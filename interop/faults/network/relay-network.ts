@@ -4,7 +4,7 @@
  */
 import type { Prng } from '@quorate/simulator'
 import { freePorts } from '../../../harness/ports.ts'
-import type { Command } from '../../../harness/child-program.ts'
+import type { TcpProxy } from '../../../harness/tcp-proxy.ts'
 import {
   type Address,
   type Condition,
@@ -16,7 +16,7 @@ import {
   type Way,
   type Weather,
 } from './fault-network.ts'
-import { Relay, RelayedWay } from './relay.ts'
+import { openRelay, RelayedWay } from './relay.ts'
 
 const host = '127.0.0.1'
 
@@ -37,7 +37,7 @@ export class RelayNetwork implements FaultNetwork {
   /** By who dials and who is dialled. */
   readonly #relayed = new Map<string, Ports>()
   readonly #ways = new Map<string, RelayedWay>()
-  readonly #relays: Relay[] = []
+  readonly #relays: TcpProxy[] = []
 
   private constructor(plan: NetworkPlan, random: Prng) {
     this.#plan = plan
@@ -71,11 +71,11 @@ export class RelayNetwork implements FaultNetwork {
       for (const name of names) {
         const plan = {
           port: relayed[name],
-          target: { host, port: own[name] },
+          targetPort: own[name],
           there: this.#way(from, to),
           back: this.#way(to, from),
         }
-        this.#relays.push(await Relay.open(plan))
+        this.#relays.push(await openRelay(plan))
       }
     }
   }
@@ -94,8 +94,8 @@ export class RelayNetwork implements FaultNetwork {
     return { host, port: this.#relayed.get(`clients>${server}`)!.client }
   }
 
-  placed(_server: number, command: Command): Command {
-    return command
+  wrapper(): readonly string[] {
+    return []
   }
 
   async cut(ways: readonly Way[]): Promise<void> {

@@ -1,17 +1,17 @@
 /**
- * One way for TCP connections through this process, which bytes can be held on.
+ * A TCP proxy that imitates a faulty network.
  *
- * 1. Bytes arrive in order and whole, as TCP sees to it: what a network loses comes later, and so does what was sent while the
- *    way was cut, once it is healed. The end of a connection waits behind its bytes.
- * 2. A connection is only made while both directions are open, as packets have to go both ways for it.
- * 3. What waits is bounded, as in a kernel: behind that the sender is held up.
+ * 1. As with TCP, bytes arrive complete and in order. Lost packets arrive late, and so does whatever was sent during a cut. A close is
+ *    delivered after the bytes that precede it.
+ * 2. A connection is only established while both directions are open, because the handshake needs both.
+ * 3. The buffer is bounded, as in a kernel. When it is full, the sender is blocked.
  */
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { type Socket } from 'node:net'
 import type { Prng } from '@quorate/simulator'
-import type { Address } from './fault-network.ts'
+import { TcpProxy } from '../../../harness/tcp-proxy.ts'
 
 const waitingBytesMax = 262_144
-/** In which TCP sends lost packets again. */
+/** The range of TCP's retransmission delay. */
 const resendLeastMs = 200
 const resendMostMs = 1_000
 
@@ -44,16 +44,16 @@ export class RelayedWay {
     this.bytesPerSecond = Infinity
     const waiting = [...this.#waiting]
     this.#waiting.clear()
-    for (const goOn of waiting) goOn()
+    for (const proceed of waiting) proceed()
   }
 
   /** Calls back when the way has been healed. */
-  whenHealed(goOn: () => void): void {
-    this.#waiting.add(goOn)
+  whenHealed(proceed: () => void): void {
+    this.#waiting.add(proceed)
   }
 
-  forget(goOn: () => void): void {
-    this.#waiting.delete(goOn)
+  forget(proceed: () => void): void {
+    this.#waiting.delete(proceed)
   }
 
   /** How long so many bytes take. */
@@ -66,59 +66,22 @@ export class RelayedWay {
 
 export interface RelayPlan {
   readonly port: number
-  readonly target: Address
-  /** From who dials to who is dialled, */
+  readonly targetPort: number
+  /** The direction from the connecting side to the target. */
   readonly there: RelayedWay
-  /** and back. */
   readonly back: RelayedWay
 }
 
-export class Relay {
-  readonly #plan: RelayPlan
-  readonly #server: Server
-  readonly #sockets = new Set<Socket>()
-
-  private constructor(plan: RelayPlan, server: Server) {
-    this.#plan = plan
-    this.#server = server
-    server.on('connection', (near) => this.#accepted(near))
+export function openRelay({ port, targetPort, there, back }: RelayPlan): Promise<TcpProxy> {
+  function forward(near: Socket, dial: () => Socket): void {
+    if (near.destroyed) return
+    const blocked = [there, back].find(({ isCut }) => isCut)
+    if (blocked !== undefined) return blocked.whenHealed(() => forward(near, dial))
+    const far = dial()
+    Stream.forward(near, far, there)
+    Stream.forward(far, near, back)
   }
-
-  static open(plan: RelayPlan): Promise<Relay> {
-    return new Promise((resolve, reject) => {
-      const server = createServer({ allowHalfOpen: true, noDelay: true })
-      const relay = new Relay(plan, server)
-      server.once('error', reject)
-      server.listen(plan.port, '127.0.0.1', () => resolve(relay))
-    })
-  }
-
-  close(): void {
-    this.#server.close()
-    for (const socket of this.#sockets) socket.destroy()
-  }
-
-  #accepted(near: Socket): void {
-    const { there, back, target } = this.#plan
-    this.#keep(near)
-    const dial = (): void => {
-      if (near.destroyed) return
-      const shut = [there, back].find(({ isCut }) => isCut)
-      if (shut !== undefined) return shut.whenHealed(dial)
-      const far = connect({ ...target, allowHalfOpen: true, noDelay: true })
-      this.#keep(far)
-      Stream.lead(near, far, there)
-      Stream.lead(far, near, back)
-    }
-    dial()
-  }
-
-  #keep(socket: Socket): void {
-    this.#sockets.add(socket)
-    // Each stream looks at its own end of the connection.
-    socket.on('error', () => {})
-    socket.once('close', () => this.#sockets.delete(socket))
-  }
+  return TcpProxy.start(targetPort, { listenPort: port, allowHalfOpen: true, forward })
 }
 
 interface Part {
@@ -133,18 +96,18 @@ class Stream {
   readonly #sink: Socket
   readonly #way: RelayedWay
   readonly #parts: Part[] = []
-  readonly #goOn = (): void => this.#flush()
+  readonly #proceed = (): void => this.#flush()
   #waitingBytes = 0
   #lastDueMs = 0
   #timer: NodeJS.Timeout | undefined
 
-  /** Until either of them is gone. */
-  static lead(source: Socket, sink: Socket, way: RelayedWay): void {
+  /** Forwards until either socket closes. */
+  static forward(source: Socket, sink: Socket, way: RelayedWay): void {
     const stream = new Stream(source, sink, way)
     source.on('data', (bytes: Buffer) => stream.#push(bytes, false))
     source.once('end', () => stream.#push(undefined, false))
     source.once('error', () => stream.#push(undefined, true))
-    sink.once('close', () => stream.#over())
+    sink.once('close', () => stream.#sinkClosed())
   }
 
   private constructor(source: Socket, sink: Socket, way: RelayedWay) {
@@ -157,7 +120,7 @@ class Stream {
     const length = bytes?.length ?? 0
     const now = performance.now()
     const { bytesPerSecond } = this.#way
-    // What goes through a narrow way queues up; delays do not add up.
+    // Transmission times on a throttled link add up, but latencies do not.
     const dueMs = Math.max(
       now + this.#way.travelMs(length),
       this.#lastDueMs + (1_000 * length) / bytesPerSecond,
@@ -172,21 +135,21 @@ class Stream {
   #flush(): void {
     clearTimeout(this.#timer)
     for (let part = this.#parts[0]; part !== undefined; part = this.#parts[0]) {
-      if (this.#way.isCut) return this.#way.whenHealed(this.#goOn)
+      if (this.#way.isCut) return this.#way.whenHealed(this.#proceed)
       const waitMs = part.dueMs - performance.now()
       if (waitMs > 0) {
-        this.#timer = setTimeout(this.#goOn, Math.ceil(waitMs))
+        this.#timer = setTimeout(this.#proceed, Math.ceil(waitMs))
         return
       }
       this.#parts.shift()
-      this.#hand(part)
+      this.#deliver(part)
     }
     if (this.#source.isPaused()) this.#source.resume()
   }
 
-  #hand({ bytes, isReset }: Part): void {
+  #deliver({ bytes, isReset }: Part): void {
     if (isReset) {
-      // Node keeps the handle of a socket for ever that is reset behind its end.
+      // Node leaks the handle of a socket that is reset after it has ended.
       if (this.#sink.writableEnded) this.#sink.destroy()
       else this.#sink.resetAndDestroy()
     } else if (bytes === undefined) {
@@ -197,12 +160,12 @@ class Stream {
     }
   }
 
-  /** Who was to get it is gone: the sender is told, if the way back lets it be. */
-  #over(): void {
+  /** The receiver has closed. The sender learns of that through the opposite direction. */
+  #sinkClosed(): void {
     clearTimeout(this.#timer)
-    this.#way.forget(this.#goOn)
+    this.#way.forget(this.#proceed)
     this.#parts.length = 0
-    // Whoever goes on sending to it gets a reset; reading on lets this process notice.
+    // Reading continues, so that this process notices when the sender closes.
     this.#source.resume()
   }
 }

@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { Ensemble } from '../../../harness/ensemble.ts'
 import type { EnsembleMember, KindName } from '../../../harness/ensemble-member.ts'
+import { Ensemble } from '../../../harness/ensemble.ts'
+import { quorate } from '../../../harness/quorate-server.ts'
 import { repositoryRoot } from '../../../harness/repository.ts'
 import { runProgram } from '../../../harness/run-program.ts'
 import { assertEqualTrees } from '../equal-trees.ts'
@@ -23,7 +24,7 @@ const guide = readGuide(join(repositoryRoot, 'docs', 'guides', 'migrate-from-apa
 function placesOf(member: EnsembleMember): readonly (readonly [string, string])[] {
   const { directory } = member
   return [
-    ['quorate server', `${join(repositoryRoot, 'node_modules', '.bin', 'quorate')} server`],
+    ['quorate server', `${quorate.prefix.join(' ')} server`],
     ['/etc/zookeeper/conf/zoo.cfg', member.configurationFile],
     ['/var/lib/zookeeper', member.dataDirectory],
     ['/var/backups/zookeeper', join(directory, 'backup')],

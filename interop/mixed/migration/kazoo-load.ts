@@ -1,13 +1,9 @@
 /** Runs load.py, and reads what it reports. */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
+import { ChildProgram } from '../../../harness/child-program.ts'
+import { python } from '../../../harness/foreign-programs.ts'
 
-/** Debian's own Python: others on the machine do not have its packages. */
-const python = '/usr/bin/python3'
-
-const endTimeoutMs = 120_000
+const timeoutMs = 120_000
 
 /** Writes that were acknowledged. */
 export interface WriterRecord {
@@ -35,49 +31,29 @@ export interface LoadReport {
 }
 
 export class KazooLoad {
-  readonly #child: ChildProcess
-  readonly #lines: AsyncIterator<string>
-  #errors = ''
+  readonly #program: ChildProgram
 
-  private constructor(child: ChildProcess) {
-    this.#child = child
-    child.stderr!.setEncoding('utf8').on('data', (text: string) => {
-      // kazoo tells of every reconnection.
-      this.#errors = (this.#errors + text).slice(-10_000)
-    })
-    this.#lines = createInterface({ input: child.stdout! })[Symbol.asyncIterator]()
-    process.once('exit', () => child.kill('SIGKILL'))
+  private constructor(program: ChildProgram) {
+    this.#program = program
   }
 
-  /** @returns when all clients are about to run */
+  /** Returns when all clients are about to run. */
   static async start(servers: string): Promise<KazooLoad> {
-    const script = join(import.meta.dirname, 'load.py')
-    const load = new KazooLoad(spawn(python, [script, servers], { stdio: 'pipe' }))
-    await load.#line('running')
-    return load
+    const args = [join(import.meta.dirname, 'load.py'), servers]
+    const program = await ChildProgram.start({ command: python, args })
+    await program.awaitOutput(/\n/, timeoutMs)
+    return new KazooLoad(program)
   }
 
-  /** Lets the clients end their sessions in order. */
+  /** Lets the clients close their sessions. */
   async end(): Promise<LoadReport> {
-    const timer = setTimeout(() => this.#child.kill('SIGKILL'), endTimeoutMs)
-    this.#child.stdin!.end('stop\n')
-    try {
-      return JSON.parse(await this.#line('its report')) as LoadReport
-    } finally {
-      clearTimeout(timer)
-      await this.dispose()
-    }
+    await using program = this.#program
+    program.child.stdin!.end('stop\n')
+    const [, report] = await program.awaitOutput(/\n(.*)\n/, timeoutMs)
+    return JSON.parse(report!) as LoadReport
   }
 
-  async dispose(): Promise<void> {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
-    this.#child.kill('SIGKILL')
-    await once(this.#child, 'exit')
-  }
-
-  async #line(what: string): Promise<string> {
-    const line = await this.#lines.next()
-    if (line.done === true) throw new Error(`the load ended without ${what}:\n${this.#errors}`)
-    return line.value
+  dispose(): Promise<void> {
+    return this.#program.kill()
   }
 }

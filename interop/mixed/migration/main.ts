@@ -4,6 +4,7 @@
  *     npm run interop:migration -- --runs 20 --seed 1
  */
 import { parseArgs } from 'node:util'
+import { wholeNumber } from '../../long-run.ts'
 import { ApacheLogHole } from '../apache-log-holes.ts'
 import { type MigrationResult, runMigration } from './migration-run.ts'
 
@@ -13,12 +14,10 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
   },
 })
-const [runs, firstSeed] = [Number(values.runs), Number(values.seed)]
-if (!Number.isInteger(runs) || runs < 1 || !Number.isInteger(firstSeed))
-  throw new Error(`found --runs ${values.runs} --seed ${values.seed}; expected whole numbers`)
+const [runs, firstSeed] = [wholeNumber('runs', values.runs, 1), wholeNumber('seed', values.seed)]
 
 let failedCount = 0
-/** Of these we know nothing: Apache's own server has lost transactions. */
+/** Runs that prove nothing, because an Apache server lost transactions. */
 let voidCount = 0
 const total = { writes: 0, kills: 0, steps: 0 }
 for (let seed = firstSeed; seed < firstSeed + runs; seed++) {
@@ -53,7 +52,7 @@ console.log(
 )
 process.exitCode = failedCount === 0 ? 0 : 1
 
-/** Of the writers whose every write is looked for in the end; a multi counts as one. */
+/** Counts the writes that are verified at the end. A multi counts as one. */
 function writesOf({ writers }: MigrationResult): number {
   return Object.values(writers).reduce(
     (sum, { created, deleted, counted, multis }) => sum + created + deleted + counted + multis,

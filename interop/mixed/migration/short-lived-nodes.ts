@@ -9,8 +9,8 @@ import {
   pathVersionRequest,
   pathWatchRequest,
 } from '@quorate/protocol'
-import { eventually } from '../../../harness/wait.ts'
 import { RawSession } from '../../../harness/raw-session.ts'
+import { eventually } from '../../../harness/wait.ts'
 
 const root = '/short-lived'
 const timeToLiveMs = 1_000
@@ -64,12 +64,8 @@ export async function awaitShortLivedGone(port: number): Promise<void> {
 }
 
 async function within<R>(port: number, work: (session: RawSession) => Promise<R>): Promise<R> {
-  const session = await RawSession.open(port, { timeOut: 2 * goneTimeoutMs })
-  try {
-    return await work(session)
-  } finally {
-    await session.close()
-  }
+  await using session = await RawSession.open(port, { timeOut: 2 * goneTimeoutMs })
+  return await work(session)
 }
 
 async function expectDone(session: RawSession, path: string, flags: CreateMode): Promise<void> {
