@@ -3,7 +3,7 @@
  *
  *     start ── faults and load ── faults end, everybody is served ── load ends ── trees compared ── stop ── logs and histories judged
  *
- * The plan of the faults follows from the seed; when exactly each hits, and so what comes of it, does not.
+ * The seed determines the sequence of faults, but not their exact timing or their outcome.
  */
 import {
   cpSync,
@@ -37,7 +37,7 @@ export interface RunOptions {
   readonly seed: number
   readonly durationMs: number
   /** Faults go on beyond that time until each kind has had its turn. */
-  readonly dealsWholeDeck?: boolean
+  readonly triesEveryKind?: boolean
   /** Default: Zab. */
   readonly consensus?: Consensus
   readonly voterCount: number
@@ -46,7 +46,7 @@ export interface RunOptions {
   readonly print: (line: string) => void
 }
 
-/** How much of it there was to judge. */
+/** How much the checkers had to check. */
 interface Judgement {
   readonly transactionCount: number
   /** Terms in which a leader has served. */
@@ -56,7 +56,7 @@ interface Judgement {
 }
 
 export interface RunResult extends Judgement {
-  /** What is wrong, as sentences. */
+  /** One sentence per violation. */
   readonly problems: readonly string[]
   /** Logs and data, kept when something is wrong. */
   readonly keptAt: string | undefined
@@ -79,7 +79,7 @@ const configuration: readonly string[] = [
   // Many snapshots, and a log that asks the disk for room often.
   'snapCount=1000',
   'preAllocSize=64',
-  // What is purged can't be judged.
+  // The checkers need the whole log.
   'autopurge.purgeInterval=0',
 ]
 
@@ -94,12 +94,12 @@ const properties: Readonly<Record<string, string>> = {
 
 const clientCount = 10
 const loadPerSecond = 120
-/** What all servers may need to serve again after all that a fault can do, on a busy machine. */
+/** The time limit for all servers to serve again after any fault, on a busy machine. */
 const recoveryBoundMs = 60_000
-/** And every client to be served. */
+/** The time limit for every client to be served after that. */
 const livenessBoundMs = 30_000
 const servingModes: readonly Mode[] = ['leader', 'follower', 'observer']
-/** Letters of a problem; all of it comes at the end. */
+/** The length to which a problem is shortened while the run is in progress. */
 const printedMost = 300
 
 export async function runFaults(options: RunOptions): Promise<RunResult> {
@@ -137,7 +137,7 @@ class FaultRun {
   }
 
   async run(): Promise<RunResult> {
-    const { durationMs, dealsWholeDeck = false } = this.#options
+    const { durationMs, triesEveryKind = false } = this.#options
     await this.#prepare()
     await Promise.all(this.#members.map((member) => member.start()))
     const [load, network] = [this.#load!, this.#network!]
@@ -152,7 +152,7 @@ class FaultRun {
     })
     const endAtMs = performance.now() + durationMs
     const isDone = (): boolean =>
-      performance.now() > endAtMs && (!dealsWholeDeck || nemesis.hasDealtDeck)
+      performance.now() > endAtMs && (!triesEveryKind || nemesis.hasTriedEveryKind)
     await nemesis.run(() => isDone() || this.#problems.length > 0)
     const state = await this.#settle(load)
     const judged = this.#judge(load, state)
@@ -170,7 +170,7 @@ class FaultRun {
     }
   }
 
-  /** Ends processes, and removes all that the run has made but what it keeps. */
+  /** Kills the processes, and removes the run's files unless they are to be kept. */
   async end(): Promise<void> {
     this.#load?.end()
     this.#trace.end()
@@ -179,7 +179,7 @@ class FaultRun {
     this.dispose()
   }
 
-  /** The same at the end of the process, when its children have been killed. */
+  /** The synchronous part of `end`. It also runs at process exit, after the children have been killed. */
   dispose(): void {
     for (const disk of this.#disks) disk.dispose()
     this.#network?.dispose()
@@ -203,8 +203,8 @@ class FaultRun {
       mkdirSync(directory)
       const disk = new FaultDisk(kind, directory)
       this.#disks.push(disk)
-      const complaint = disk.mount()
-      if (complaint !== undefined) throw new Error(`the disk of server ${id}: ${complaint}`)
+      const failure = disk.mount()
+      if (failure !== undefined) throw new Error(`the disk of server ${id}: ${failure}`)
       this.#members.push(
         new FaultMember({
           id,
@@ -227,7 +227,7 @@ class FaultRun {
     })
   }
 
-  /** @returns how long all took to serve, ms; it is a problem when that is too long */
+  /** @returns the milliseconds until all servers served. A timeout is recorded as a problem. */
   async #awaitRecovery(): Promise<number> {
     const beganAtMs = performance.now()
     const wait = { what: 'all servers to serve', timeoutMs: recoveryBoundMs }
@@ -254,7 +254,7 @@ class FaultRun {
     this.#print(`all serve ${await this.#awaitRecovery()} ms after the last fault`)
     load.faultsEnded()
     const served = { what: 'every client to be served', timeoutMs: livenessBoundMs }
-    // The checker for liveness says whom nobody served.
+    // The liveness checker reports the clients that were not served.
     await eventually(served, () => (load.unserved.size === 0 ? true : undefined)).catch(() => {})
     load.rest()
     const idle = { what: 'the last answers', timeoutMs: livenessBoundMs }
@@ -271,7 +271,7 @@ class FaultRun {
     const { history, problems, records } = this.#gatherer.finish()
     const logs = readServerLogs(this.#members)
     const { observed } = load
-    // Without a history there is nothing to hold what was seen against.
+    // Without a valid history, the clients' observations cannot be checked.
     const byHistory =
       problems.length > 0
         ? problems
@@ -287,7 +287,7 @@ class FaultRun {
     return { transactionCount: history.committed.length, termCount: logs.termCount, evidence }
   }
 
-  /** What stands on the disks goes along: they are unmounted. */
+  /** Copies the data off the disks, which are about to be unmounted. */
   #keep(): void {
     this.#isKept = true
     for (const { id, disk } of this.#members) {
@@ -307,12 +307,12 @@ class FaultRun {
   }
 }
 
-/** Of a server that takes writes; one that is cut off may serve reads only. */
+/** The mode of a server that accepts writes. A partitioned server may be read-only. */
 async function modeOf(member: FaultMember): Promise<Mode | undefined> {
   const mode = (await member.state())?.mode
   if (mode !== 'observer')
     return mode !== undefined && servingModes.includes(mode) ? mode : undefined
-  // Who observes without its disk has not recovered: it is about to begin anew, and to cut its clients off.
+  // A server that observes without its disk has not recovered. It is about to restart its term and disconnect its clients.
   const figures = await member.ask('mntr').catch(() => '')
   return /^zk_serving_without_disk\t0$/m.test(figures) ? mode : undefined
 }

@@ -8,7 +8,7 @@ import { NamespaceNetwork } from './network/namespace-network.ts'
 
 const timeout = 300_000
 const durationLeastMs = 60_000
-/** What comes of a seed is not the same each time; so many there are at least. */
+/** A lower bound, because the same seed gives different runs. */
 const operationsLeast = 1_000
 /** CI keeps only the last lines of the output and shortens long ones, so a failure ends with a summary within these limits. */
 const summaryProblemsMax = 6
@@ -29,7 +29,7 @@ const runs: readonly Run[] = [
   { seed: 2, consensus: 'zab', voterCount: 5, network: 'relays' },
 ]
 
-/** What a run was made on, and what it lacks. */
+/** Matches the lines that describe the run's network and disks. */
 const ground = /network( namespaces)?: |disks: |is not part of this run: /
 
 async function run(
@@ -41,7 +41,7 @@ async function run(
   const result = await runFaults({
     seed,
     durationMs: durationLeastMs,
-    dealsWholeDeck: true,
+    triesEveryKind: true,
     consensus,
     voterCount,
     observerCount: 1,

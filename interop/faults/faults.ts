@@ -1,24 +1,24 @@
 /**
- * The kinds of faults. Each draws whom it hits, begins, and is ended after a while; the end leaves nothing behind but servers that
- * have to find together again.
+ * The kinds of fault. Each picks its victims, begins, and is ended after a while. Once it has ended, the servers only have to form a
+ * quorum again.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Prng } from '@quorate/simulator'
 import type { FaultMember } from './fault-member.ts'
-import type { Place, Weather } from './network/fault-network.ts'
+import type { Endpoint, Impairment } from './network/fault-network.ts'
 import { between, leaderOrVoter, type Scene } from './scene.ts'
 
 export interface RunningFault {
-  /** Whom it hits, for the report. */
+  /** Describes the victims, for the report. */
   readonly what: string
   end(): Promise<void>
 }
 
 export interface FaultKind {
   readonly name: string
-  /** Why it can't be had in this run; undefined when it can. */
+  /** Why this run cannot have the fault, or undefined if it can. */
   absence(scene: Scene): string | undefined
-  /** Between its begin and its end. */
+  /** The duration of the fault. */
   readonly leastMs: number
   readonly mostMs: number
   begin(scene: Scene, random: Prng): Promise<RunningFault>
@@ -26,8 +26,8 @@ export interface FaultKind {
 
 interface Cuts {
   readonly what: string
-  readonly some: readonly Place[]
-  readonly others: readonly Place[]
+  readonly some: readonly Endpoint[]
+  readonly others: readonly Endpoint[]
   readonly directions: 'both' | 'there' | 'back'
 }
 
@@ -42,16 +42,16 @@ function cutKind(
     mostMs: 8_000,
     async begin(scene, random) {
       const { what, some, others, directions } = await draw(scene, random)
-      const ways = between(some, others).filter(({ from }) => {
+      const links = between(some, others).filter(({ from }) => {
         return directions === 'both' || some.includes(from) === (directions === 'there')
       })
-      await scene.network.cut(ways)
+      await scene.network.cut(links)
       return { what, end: () => scene.network.heal() }
     },
   }
 }
 
-/** A leader, or whoever it is, against all other servers. */
+/** Partitions one server, such as the leader, from all others. */
 function leaderCut(name: string, directions: Cuts['directions']): FaultKind {
   return cutKind(name, async (scene, random) => {
     const leader = await leaderOrVoter(scene, random)
@@ -84,18 +84,18 @@ function clientsCut({ members }: Scene, random: Prng): Cuts {
   return { what: `${name} | clients`, some: [id], others: ['clients'], directions: 'both' }
 }
 
-function weatherKind(weather: Weather): FaultKind {
+function weatherKind(impairment: Impairment): FaultKind {
   return {
-    name: `network.${weather}`,
+    name: `network.${impairment}`,
     absence: ({ network }) =>
-      network.weathers.has(weather) ? undefined : `this run's network has no ${weather}`,
+      network.impairments.has(impairment) ? undefined : `this run's network has no ${impairment}`,
     leastMs: 2_000,
     mostMs: 8_000,
     async begin({ members, network }, random) {
       const count = random.between(1, members.length)
       const hit = random.shuffled(members).slice(0, count)
       const severity = random.next()
-      for (const { id } of hit) await network.impose({ weather, server: id, severity })
+      for (const { id } of hit) await network.impose({ impairment, server: id, severity })
       return {
         what: `servers ${hit.map(({ id }) => id).join(', ')}, severity ${severity.toFixed(2)}`,
         end: () => network.heal(),
@@ -104,7 +104,7 @@ function weatherKind(weather: Weather): FaultKind {
   }
 }
 
-/** Whose process ends, and begins again. */
+/** A fault that stops servers and starts them again. */
 function endKind(
   name: string,
   how: (member: FaultMember) => Promise<void>,
@@ -171,7 +171,7 @@ const fullDisk: FaultKind = {
   },
 }
 
-/** Longest time of standing still, and of going on in between. */
+/** The longest freeze, and the longest interval between two freezes. */
 const heldMostMs = 700
 const releasedMostMs = 150
 

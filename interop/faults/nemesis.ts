@@ -1,6 +1,6 @@
 /**
- * Lets faults begin and end until its time is over. The kinds come like cards from a shuffled deck, so that each has its turn before any
- * has its second. Sometimes there are two at once, of different families: their ends don't get in each other's way then.
+ * Injects and heals faults until its time is up. The kinds come in shuffled order, so each occurs once before any is repeated. Two faults
+ * can overlap if they are of different families, so that healing one does not affect the other.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Prng } from '@quorate/simulator'
@@ -21,7 +21,7 @@ const twoChance = 0.3
 /** Chance that the next fault waits until all have recovered from the last one. */
 const calmChance = 0.6
 const pauseMostMs = 1_500
-/** In which faults end: a full disk hinders those that come back. */
+/** The order in which faults are healed. Disks come first, because a full disk would stop a server from restarting. */
 const familiesAtEnd = ['disk', 'network', 'client', 'process']
 
 export class Nemesis {
@@ -46,12 +46,12 @@ export class Nemesis {
     return this.#kinds.map(({ name }) => name)
   }
 
-  /** Whether as many faults have begun as a deck has cards. */
-  get hasDealtDeck(): boolean {
+  /** Whether at least as many faults have begun as there are kinds. */
+  get hasTriedEveryKind(): boolean {
     return [...this.counts.values()].reduce((sum, count) => sum + count, 0) >= this.#kinds.length
   }
 
-  /** @param isOver looked at between two faults */
+  /** @param isOver checked between faults */
   async run(isOver: () => boolean): Promise<void> {
     const { random, awaitRecovery } = this.#options
     while (!isOver()) {

@@ -1,8 +1,8 @@
-/** What the faults of a run are given to work on. */
+/** The servers, network and load that faults act on. */
 import type { Prng } from '@quorate/simulator'
 import type { FaultMember } from './fault-member.ts'
 import type { Load } from './load/load.ts'
-import type { FaultNetwork, Place, Way } from './network/fault-network.ts'
+import type { FaultNetwork, Endpoint, Link } from './network/fault-network.ts'
 
 export interface Scene {
   readonly members: readonly FaultMember[]
@@ -10,7 +10,7 @@ export interface Scene {
   readonly load: Load
 }
 
-/** The member that leads; of those that may not answer, any. */
+/** The member that reports that it is the leader. */
 export async function leaderOf({ members }: Scene): Promise<FaultMember | undefined> {
   const states = await Promise.all(members.map((member) => member.state()))
   return members.find((_member, i) => states[i]?.mode === 'leader')
@@ -21,8 +21,8 @@ export async function leaderOrVoter(scene: Scene, random: Prng): Promise<FaultMe
   return (await leaderOf(scene)) ?? random.pick(scene.members.filter(({ isVoter }) => isVoter))
 }
 
-/** All ways between two sides, both directions. */
-export function between(some: readonly Place[], others: readonly Place[]): readonly Way[] {
+/** All links between two sides, both directions. */
+export function between(some: readonly Endpoint[], others: readonly Endpoint[]): readonly Link[] {
   return some.flatMap((one) =>
     others.flatMap((other) => [
       { from: one, to: other },

@@ -1,21 +1,21 @@
-/** What one worker has said so far, read from its file as it grows. */
+/** Reads a worker's journal as the file grows. */
 import { closeSync, openSync, readSync } from 'node:fs'
-import type { Said, Word } from './words.ts'
+import type { JournalEntry, WorkerEvent } from './events.ts'
 
 const chunkBytes = 1 << 16
 
-/** What a worker holds, by its own account. */
+/** A lock that a worker believes it holds. */
 export interface HeldNow {
   readonly lock: string
   readonly path: string
 }
 
 export class Journal {
-  readonly said: Said[] = []
+  readonly entries: JournalEntry[] = []
   readonly #file: string
   readonly #held = new Map<string, HeldNow>()
-  readonly #givenBackAtUs = new Map<string, number>()
-  readonly #last = new Map<Word['type'], Word>()
+  readonly #releasedAtUs = new Map<string, number>()
+  readonly #last = new Map<WorkerEvent['type'], WorkerEvent>()
   #position = 0
   #rest: Buffer = Buffer.alloc(0)
 
@@ -23,7 +23,7 @@ export class Journal {
     this.#file = file
   }
 
-  /** Reads what has come. A line that a kill cut off stays unread. */
+  /** Reads the new lines. A line that a kill truncated stays unread. */
   read(): void {
     let fd: number
     try {
@@ -43,35 +43,36 @@ export class Journal {
     const end = this.#rest.lastIndexOf(0x0a)
     const lines = this.#rest.subarray(0, end + 1).toString('utf8')
     this.#rest = this.#rest.subarray(end + 1)
-    for (const line of lines.split('\n')) if (line !== '') this.#note(JSON.parse(line) as Said)
+    for (const line of lines.split('\n'))
+      if (line !== '') this.#note(JSON.parse(line) as JournalEntry)
   }
 
-  /** What was granted and not given back. */
+  /** The locks that were granted and not released. */
   get held(): readonly HeldNow[] {
     return [...this.#held.values()]
   }
 
-  /** When it last gave this lock back. */
-  givenBackAtUs(lock: string): number | undefined {
-    return this.#givenBackAtUs.get(lock)
+  /** When the worker last released this lock. */
+  releasedAtUs(lock: string): number | undefined {
+    return this.#releasedAtUs.get(lock)
   }
 
-  /** The last word of the type. */
-  readonly last = <T extends Word['type']>(
+  /** The last event of this type. */
+  readonly last = <T extends WorkerEvent['type']>(
     type: T,
-  ): Extract<Word, { readonly type: T }> | undefined =>
-    this.#last.get(type) as Extract<Word, { readonly type: T }> | undefined
+  ): Extract<WorkerEvent, { readonly type: T }> | undefined =>
+    this.#last.get(type) as Extract<WorkerEvent, { readonly type: T }> | undefined
 
-  #note(said: Said): void {
-    const { atUs, word } = said
-    this.said.push(said)
-    this.#last.set(word.type, word)
-    if (word.type === 'granted') this.#held.set(word.path, word)
-    else if (word.type === 'gaveBack') {
-      const held = this.#held.get(word.path)
-      if (held !== undefined) this.#givenBackAtUs.set(held.lock, atUs)
-      this.#held.delete(word.path)
-    } else if (word.type === 'began') {
+  #note(entry: JournalEntry): void {
+    const { atUs, event } = entry
+    this.entries.push(entry)
+    this.#last.set(event.type, event)
+    if (event.type === 'granted') this.#held.set(event.path, event)
+    else if (event.type === 'gaveBack') {
+      const held = this.#held.get(event.path)
+      if (held !== undefined) this.#releasedAtUs.set(held.lock, atUs)
+      this.#held.delete(event.path)
+    } else if (event.type === 'began') {
       this.#held.clear()
       this.#last.delete('rested')
     }

@@ -1,9 +1,9 @@
 /**
- * One run: three processes of servers, five of workers that use all recipes, and what kills and stops them.
+ * One run: three servers and five workers that use all recipes, while their processes are killed and suspended.
  *
  *     start ── work, kills and pauses ── all servers back ── rest: queues emptied, everybody sees the same ── leave ── judged
  *
- * The seed decides what comes in which order; when exactly each hits, and so what comes of it, is the machine's affair.
+ * The seed determines the sequence of faults, but not their exact timing or their outcome.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,10 +13,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
 import { lockingQueue, priorityQueue, queue, sharedCount } from '@quorate/recipes'
 import { Prng } from '@quorate/simulator'
-import { HistoryGatherer } from '../faults/judgement/committed-history.ts'
 import { type Consensus, consensusLine } from '../../harness/consensus.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { eventually } from '../../harness/wait.ts'
+import { HistoryGatherer } from '../faults/judgement/committed-history.ts'
 import { assertEqualTrees } from '../mixed/equal-trees.ts'
 import { mixedOptions } from '../mixed/mixed-options.ts'
 import { judge, type Judgement } from './judgement/judgement.ts'
@@ -29,8 +29,8 @@ import {
   type Report,
   sectionPath,
   sharedItems,
-  soleLocks,
-} from './words.ts'
+  exclusiveLocks,
+} from './events.ts'
 import { WorkerProcess } from './worker-process.ts'
 
 export interface KillOptions {
@@ -50,7 +50,7 @@ export interface KillResult extends Judgement {
 const workerCount = 5
 export const sessionTimeoutMs = 3_000
 const gatherEveryMs = 1_000
-/** What everybody may need to end what it is at, and to see what the others see, on a busy machine. */
+/** The time limit for all workers to finish their work and converge, on a busy machine. */
 const restBoundMs = 60_000
 const leaveBoundMs = 20_000
 
@@ -60,11 +60,11 @@ const configuration: readonly string[] = [
   'syncLimit=4',
   // Snapshots and synchronisations by them, too.
   'snapCount=1500',
-  // What is purged can't be judged.
+  // The checkers need the whole log.
   'autopurge.purgeInterval=0',
 ]
 
-/** The nodes above locks and members go whenever they are empty for a moment. */
+/** With this interval, the parents of lock and member nodes are deleted whenever they are briefly empty. */
 const containerCheckMs = 1_000
 const properties: Readonly<Record<string, string>> = {
   'znode.container.checkIntervalMs': String(containerCheckMs),
@@ -94,7 +94,7 @@ class KillRun {
   readonly #workers: WorkerProcess[] = []
   readonly #gatherer: HistoryGatherer
   readonly #startedAtMs: number = performance.now()
-  #hiredCount = 0
+  #startedCount = 0
   #isKept = false
 
   constructor(options: KillOptions, ensemble: Ensemble) {
@@ -105,14 +105,14 @@ class KillRun {
   }
 
   async run(): Promise<KillResult> {
-    await this.#layOut()
-    await Promise.all(Array.from({ length: workerCount }, () => this.#hire()))
+    await this.#createNodes()
+    await Promise.all(Array.from({ length: workerCount }, () => this.#startWorker()))
     const killer = new Killer({
       ensemble: this.#ensemble,
       random: this.#random.fork('killer'),
       sessionTimeoutMs,
       workers: () => this.#living,
-      hire: () => this.#hire(),
+      startWorker: () => this.#startWorker(),
       print: (line) => this.#print(line),
     })
     const overAtMs = performance.now() + this.#options.durationMs
@@ -148,11 +148,11 @@ class KillRun {
     return join(this.#directory, 'store.jsonl')
   }
 
-  /** What recipes leave to be there. */
-  async #layOut(): Promise<void> {
+  /** Creates the nodes that the recipes expect to exist. */
+  async #createNodes(): Promise<void> {
     await using zk = new ZooKeeper(this.#ensemble.connectString)
     const createParents = true
-    for (const lock of soleLocks) {
+    for (const lock of exclusiveLocks) {
       await zk.create(sectionPath(lock), '0', { createParents })
       await zk.create(`/recipes/token-${lock}`, '0', { createParents })
     }
@@ -163,8 +163,8 @@ class KillRun {
   }
 
   /** Resolves when the worker is at work. */
-  async #hire(): Promise<void> {
-    const number = ++this.#hiredCount
+  async #startWorker(): Promise<void> {
+    const number = ++this.#startedCount
     const worker = await WorkerProcess.start(this.#directory, {
       name: `worker${number}`,
       servers: this.#ensemble.connectString,
@@ -211,13 +211,13 @@ class KillRun {
     await this.#untilAll(living, 'all to have emptied the queues', ({ last }) => last('rested'))
     this.#print('all rest')
     await this.#untilAllSeeTheSame(zk)
-    await this.#killOneInPeace()
+    await this.#killIdleWorker()
     await this.#untilAllSeeTheSame(zk)
     this.#print('nobody sees it any more')
   }
 
-  /** All servers run, and nobody holds anything but a share: so it is for the recipes to notice. */
-  async #killOneInPeace(): Promise<void> {
+  /** Kills an idle worker while all servers run, so that only the recipes can notice the loss. */
+  async #killIdleWorker(): Promise<void> {
     const victim = this.#random.pick(this.#living)
     this.#print(`kill -9 ${victim.name}, which rests`)
     await victim.kill()
@@ -247,9 +247,9 @@ class KillRun {
       isDeepStrictEqual(itemsOfAll().toSorted(), sharedItems),
     )
     // And each has made a copy since.
-    const saidCounts = new Map(living.map(({ journal }) => [journal, journal.said.length]))
+    const entryCounts = new Map(living.map(({ journal }) => [journal, journal.entries.length]))
     await this.#untilAll(living, 'all to have an exact copy', (journal) =>
-      journal.said.slice(saidCounts.get(journal)).some(({ word }) => word.type === 'copied'),
+      journal.entries.slice(entryCounts.get(journal)).some(({ event }) => event.type === 'copied'),
     )
   }
 
@@ -268,7 +268,7 @@ class KillRun {
     }
   }
 
-  /** Containers still go. */
+  /** Containers may still be deleted, so the comparison is repeated. */
   async #untilEqualTrees(): Promise<void> {
     let difference = ''
     const wait = { what: 'equal trees', timeoutMs: restBoundMs, explain: () => difference }
@@ -294,8 +294,8 @@ class KillRun {
     }
     const explain = (): string =>
       late()
-        .map(({ name, journal: { said, last } }) =>
-          [name, JSON.stringify(last('reported')), JSON.stringify(said.at(-1))].join(' '),
+        .map(({ name, journal: { entries, last } }) =>
+          [name, JSON.stringify(last('reported')), JSON.stringify(entries.at(-1))].join(' '),
         )
         .join('\n')
     await eventually({ what, timeoutMs: restBoundMs, explain }, () => {

@@ -1,25 +1,25 @@
 /**
- * Kills and stops: one hand is at the servers, and the other one, at the same time, at the workers. Each has its deck of cards, so
- * that every kind has its turn before any has its second.
+ * Kills and suspends processes in two concurrent loops, one for servers and one for workers. Each loop takes the kinds of fault in
+ * shuffled order, so that every kind occurs once before any is repeated.
  *
- * 1. No worker is killed or stopped by both hands; servers and workers may be hit at the same time.
- * 2. In the end all servers run, and no worker stands still.
+ * 1. Only one loop affects workers. A server and a worker can be hit at the same time.
+ * 2. At the end, all servers are running and no worker is suspended.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Prng } from '@quorate/simulator'
-import type { Ensemble } from '../../harness/ensemble.ts'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
-import { nowUs, soleLocks } from './words.ts'
+import type { Ensemble } from '../../harness/ensemble.ts'
+import { nowUs, exclusiveLocks } from './events.ts'
 import type { WorkerProcess } from './worker-process.ts'
 
 export interface Scene {
   readonly ensemble: Ensemble
   readonly random: Prng
   readonly sessionTimeoutMs: number
-  /** Those that run. */
+  /** The running workers. */
   readonly workers: () => readonly WorkerProcess[]
   /** Starts a worker in the place of one that was killed. */
-  readonly hire: () => Promise<void>
+  readonly startWorker: () => Promise<void>
   readonly print: (line: string) => void
 }
 
@@ -31,11 +31,11 @@ interface Kind {
 const downMostMs = 1_200
 const standMostMs = 3_500
 const workMostMs = 1_500
-/** A holder may have given back what it held by the time that it stands still. */
+/** A holder may have released its lock by the time it is suspended. */
 const catchMostMs = 4_000
 const lookEveryMs = 15
 const lookSlowlyEveryMs = 100
-/** Times the session's timeout, that somebody else may need to get the lock and use it. */
+/** How many session timeouts another worker may need to acquire the lock and use it. */
 const followedMost = 4
 
 export class Killer {
@@ -119,15 +119,15 @@ export class Killer {
   }
 
   async #killWorker(holds: boolean): Promise<void> {
-    const { hire, print } = this.#scene
+    const { startWorker, print } = this.#scene
     const worker = holds ? await this.#caughtHolder() : this.#random.pick(this.#scene.workers())
     print(`kill -9 ${worker.name}${heldBy(worker)}`)
     await worker.kill()
     await delay(this.#random.below(downMostMs))
-    await hire()
+    await startWorker()
   }
 
-  /** Longer than its session lives, and until somebody else has held what it held. */
+  /** Suspends a holder for longer than its session timeout, and until another worker has held its lock. */
   async #pauseHolder(): Promise<void> {
     const { print, sessionTimeoutMs } = this.#scene
     const worker = await this.#caughtHolder()
@@ -144,11 +144,11 @@ export class Killer {
   #wasHeldSince(lock: string, sinceUs: number): boolean {
     return this.#scene.workers().some(({ journal }) => {
       journal.read()
-      return (journal.givenBackAtUs(lock) ?? 0) > sinceUs
+      return (journal.releasedAtUs(lock) ?? 0) > sinceUs
     })
   }
 
-  /** Shorter than its session lives. */
+  /** The pause is shorter than the session timeout. */
   async #pauseBriefly(): Promise<void> {
     const worker = this.#random.pick(this.#scene.workers())
     this.#scene.print(`SIGSTOP ${worker.name} for a moment`)
@@ -157,7 +157,7 @@ export class Killer {
     worker.resume()
   }
 
-  /** Stopped while it held something, if that could be done in time. */
+  /** Suspends a worker while it holds a lock, if that succeeds in time. */
   async #caughtHolder(): Promise<WorkerProcess> {
     const overAtMs = performance.now() + catchMostMs
     for (;;) {
@@ -182,7 +182,7 @@ export class Killer {
 }
 
 function soleLocksOf({ journal }: WorkerProcess): readonly string[] {
-  const sole: readonly string[] = soleLocks
+  const sole: readonly string[] = exclusiveLocks
   return journal.held.flatMap(({ lock }) => (sole.includes(lock) ? [lock] : []))
 }
 

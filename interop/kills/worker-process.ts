@@ -1,13 +1,13 @@
-/** A worker, seen from the run: its process, which can be killed and stopped, and its journal. */
+/** A worker's process and journal, as the run sees them. */
 import { join } from 'node:path'
 import { ChildProgram } from '../../harness/child-program.ts'
 import { Journal } from './journal.ts'
-import { nowUs } from './words.ts'
+import { nowUs } from './events.ts'
 import type { WorkerPlan } from './worker/main.ts'
 
 const program = join(import.meta.dirname, 'worker', 'main.ts')
 
-/** Of a process that stood still, on the clock of the machine. */
+/** A period in which a process was suspended, on the machine's monotonic clock. */
 export interface Pause {
   readonly fromUs: number
   readonly toUs: number
@@ -52,7 +52,7 @@ export class WorkerProcess {
     return this.#program.isRunning
   }
 
-  /** Whether it was killed, so that it could not say all. */
+  /** Whether the worker was killed, so that its journal may be incomplete. */
   get wasKilled(): boolean {
     return this.#isMeantToEnd && this.journal.last('closed') === undefined
   }
@@ -65,7 +65,7 @@ export class WorkerProcess {
     return unexpected === '' ? undefined : `${this.name} says ${unexpected}`
   }
 
-  /** When it was gone at the latest; undefined if it was not killed. */
+  /** A time by which the worker had exited, or undefined if it was not killed. */
   get killedAtUs(): number | undefined {
     return this.wasKilled ? this.#killedAtUs : undefined
   }
@@ -88,12 +88,12 @@ export class WorkerProcess {
     this.#program.signal('SIGCONT')
   }
 
-  /** Nothing new is begun. */
+  /** Tells the worker to start no new work. */
   rest(): void {
     this.#program.signal('SIGUSR2')
   }
 
-  /** It leaves everything and closes its session. */
+  /** Tells the worker to close its recipes and its session. */
   leave(): void {
     this.#isMeantToEnd = true
     this.#program.signal('SIGTERM')

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { runCommand } from '../../packages/cli/test/command-run.ts'
+import { quorate } from '../../harness/quorate-server.ts'
 
 it('discovers a mixed ensemble through its Apache member', { timeout: 180_000 }, async (t) => {
   await using ensemble = await Ensemble.start({
@@ -10,12 +10,12 @@ it('discovers a mixed ensemble through its Apache member', { timeout: 180_000 },
     configuration: ['4lw.commands.whitelist=srvr'],
   })
   const args = ['status', ensemble.members[0]!.address, '--timeout', '20000']
-  const healthy = await runCommand(args)
-  assert.equal(healthy.code, 0, healthy.stdout + healthy.stderr)
-  assert.match(healthy.stdout, /^1 +\S+ +follower +zab +3\.\d+\.\d+\S* +0x\w+ +\d+ +ok$/m)
-  assert.match(healthy.stdout, /^Healthy: 3 of 3/m)
-  t.diagnostic(healthy.stdout)
+  const healthy = await quorate.run(args)
+  assert.equal(healthy.status, 0, healthy.output + healthy.errors)
+  assert.match(healthy.output, /^1 +\S+ +follower +zab +3\.\d+\.\d+\S* +0x\w+ +\d+ +ok$/m)
+  assert.match(healthy.output, /^Healthy: 3 of 3/m)
+  t.diagnostic(healthy.output)
 
   await ensemble.members.find(({ id }) => id === 2)!.kill()
-  assert.notEqual((await runCommand(args)).code, 0)
+  assert.notEqual((await quorate.run(args)).status, 0)
 })

@@ -1,8 +1,8 @@
 /**
- * A server's data folder on a file system of its own, which can be filled, and held: an ext4 file system in a file (loop device), else
- * tmpfs, which cannot be held, else a plain folder, which can't be filled either.
+ * A server's data directory on its own file system. The first choice is ext4 on a loop device, which can be filled and frozen. tmpfs can
+ * only be filled, and a plain directory allows neither.
  *
- * `dispose` works at any moment, at once, and more than once.
+ * `dispose` is synchronous and idempotent, and can be called at any time.
  */
 import {
   closeSync,
@@ -23,16 +23,16 @@ export type DiskFault = 'full' | 'slow'
 export interface DiskKind {
   readonly name: string
   readonly faults: ReadonlySet<DiskFault>
-  /** @returns the complaint; undefined when it is there */
+  /** @returns the error message, or undefined on success */
   mount(image: string, directory: string): string | undefined
 }
 
-/** Room for the logs and snapshots of some minutes. */
+/** Enough for several minutes of logs and snapshots. */
 const sizeMb = 160
 
-/** Filled by writes, which come to the last block. */
+/** This much is filled by writes, which unlike fallocate can use the last block. */
 const writtenMb = 4
-/** Lengths, the last one that of a block. */
+/** The sizes of those writes. The last is one block. */
 const fillingWrites = [262_144, 4_096]
 
 const loop: DiskKind = {
@@ -62,8 +62,8 @@ const plain: DiskKind = {
 }
 
 /**
- * Tries them out.
- * @param directory a folder for that
+ * Tries each kind, and returns the first that works.
+ * @param directory a scratch directory for the attempts
  */
 export function chooseDiskKind(directory: string): {
   readonly kind: DiskKind
@@ -72,15 +72,15 @@ export function chooseDiskKind(directory: string): {
   const refused: string[] = []
   for (const kind of [loop, tmpfs]) {
     const disk = new FaultDisk(kind, join(directory, 'probe'))
-    const complaint = disk.mount() ?? (kind.faults.has('slow') ? disk.probeHold() : undefined)
+    const failure = disk.mount() ?? (kind.faults.has('slow') ? disk.probeHold() : undefined)
     disk.dispose()
-    if (complaint === undefined) return { kind, refused }
-    refused.push(`no ${kind.name} (${complaint})`)
+    if (failure === undefined) return { kind, refused }
+    refused.push(`no ${kind.name} (${failure})`)
   }
   return { kind: plain, refused }
 }
 
-/** Unmounts and removes what runs have left whose processes are no more. Their servers must be gone. */
+/** Unmounts and removes the disks that dead runs have left behind. Their servers must have exited. */
 export function sweepDisks(): void {
   if (!existsSync('/proc/mounts')) return
   const folders = new Set<string>()
@@ -93,7 +93,7 @@ export function sweepDisks(): void {
   for (const folder of folders) rmSync(folder, { recursive: true, force: true })
 }
 
-/** As the folders of runs are named. */
+/** Matches the mount points of fault runs in /proc/mounts. */
 const leftMount = / ((\/\S*\/quorate-faults-(\d+)-\w+)\/\S+-disk) /g
 
 export class FaultDisk {
@@ -103,7 +103,7 @@ export class FaultDisk {
   #isMounted = false
   #isHeld = false
 
-  /** @param place of the image and the folder, which begin with this */
+  /** @param place the path prefix of the image and the mount point */
   constructor(kind: DiskKind, place: string) {
     this.#kind = kind
     this.directory = `${place}-disk`
@@ -114,12 +114,12 @@ export class FaultDisk {
     return this.#kind.faults
   }
 
-  /** @returns the complaint; undefined when all went well */
+  /** @returns the error message, or undefined on success */
   mount(): string | undefined {
     mkdirSync(this.directory, { recursive: true })
-    const complaint = this.#kind.mount(this.#image, this.directory)
-    this.#isMounted = complaint === undefined && this.#kind !== plain
-    return complaint
+    const failure = this.#kind.mount(this.#image, this.directory)
+    this.#isMounted = failure === undefined && this.#kind !== plain
+    return failure
   }
 
   probeHold(): string | undefined {
@@ -129,7 +129,7 @@ export class FaultDisk {
     )
   }
 
-  /** Takes all the room there is. */
+  /** Uses up all free space. */
   async fill(): Promise<void> {
     const { bavail, bsize } = statfsSync(this.directory)
     // The file system needs some blocks for the file itself, and the server takes more meanwhile.
@@ -147,7 +147,7 @@ export class FaultDisk {
     rmSync(this.#filler, { force: true })
   }
 
-  /** Whoever writes stands still until {@link release}. */
+  /** Freezes the file system, which blocks all writers until {@link release}. */
   async hold(): Promise<void> {
     if (this.#isHeld) return
     this.#isHeld = true

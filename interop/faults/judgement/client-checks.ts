@@ -1,7 +1,6 @@
 /**
- * What the clients saw, judged by the simulation's checkers against the history in the servers' logs. The checkers are handed the
- * whole history before the first observation: whether a transaction was committed when it was shown is not asked, but whether it
- * ever was.
+ * Runs the simulator's checkers on the clients' observations and the history in the servers' logs. The checkers get the whole history
+ * first, so they check that an observed transaction was eventually committed, not that it was committed at the time.
  */
 import {
   AcknowledgedWrites,
@@ -67,7 +66,7 @@ export function checkClients(options: {
   })
 }
 
-/** What follows it may be its consequence. */
+/** Later findings may be consequences of the first. */
 function firstProblem(checker: Checker, all: readonly Observed[]): string | undefined {
   for (const { atUs, observation } of all) {
     if (!isRead(checker, observation)) continue

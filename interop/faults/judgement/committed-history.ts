@@ -1,10 +1,10 @@
 /**
- * The history that the servers agreed on, gathered from their logs: now and then while they run, since a log that is replaced by a
- * snapshot is gone, and when all have come together and stopped.
+ * Reconstructs the committed history from the servers' logs. It reads them regularly during the run, because installing a snapshot removes
+ * a log, and again after the servers have converged and stopped.
  *
- * 1. What stands at a zxid is the same in every log that ever had it.
- * 2. The history leads from the last transaction of the stopped servers back to the first, and leaves nothing out.
- * 3. In the end no log has a transaction that is not part of it. (Before, logs may: leaders propose what nobody commits.)
+ * 1. A zxid has the same transaction in every log that ever contained it.
+ * 2. The history runs without gaps from the first transaction to the last one of the stopped servers.
+ * 3. At the end, no log has a transaction outside the history. Before that, logs may contain uncommitted proposals.
  * 4. The first transaction of an epoch has the same predecessor in every log. Only a log that contains it shows that predecessor: the
  *    greatest zxid that was ever logged in the earlier epoch may have been truncated.
  */
@@ -16,7 +16,7 @@ import { NodeDisk } from '@quorate/server'
 import { formatZxid, TxnHistory } from '@quorate/simulator'
 import type { LogRecords } from './log-evidence.ts'
 
-/** Whose data directory can be read here. */
+/** A server whose data directory this process can read. */
 export interface LoggingServer {
   readonly name: string
   readonly dataDirectory: string
@@ -41,7 +41,7 @@ export class HistoryGatherer {
   readonly #logged = new Map<Zxid, Logged>()
   /** For the first transaction of each epoch: the zxids that precede it, each with the servers whose logs show that. */
   readonly #predecessorsByZxid = new Map<Zxid, Map<Zxid, Set<string>>>()
-  /** By path, when what was read last had been written: logs are filled with zeros ahead, so their size does not tell. */
+  /** The modification time of each file when it was last read. Logs are preallocated, so their size does not show a change. */
   readonly #writtenAtMs = new Map<string, number>()
   readonly #problems: string[] = []
 
@@ -49,7 +49,7 @@ export class HistoryGatherer {
     this.#members = members
   }
 
-  /** While servers run. What is just being written comes the next time. */
+  /** Called while the servers run. A record that is still being written is read the next time. */
   gather(): void {
     for (const member of this.#members) {
       const files = this.#filesOf(member)
@@ -60,7 +60,7 @@ export class HistoryGatherer {
           this.#readLinked(member, files, index)
           this.#writtenAtMs.set(path, writtenAtMs)
         } catch {
-          // Removed, or not whole at the moment: it is judged when the servers have stopped.
+          // The file was removed or is incomplete. It is checked after the servers have stopped.
         }
       }
     }
@@ -102,7 +102,7 @@ export class HistoryGatherer {
     }
   }
 
-  /** What leaders proposed and nobody committed: a server without its ensemble may have shown it. */
+  /** Proposals that were never committed. A read-only server may have exposed them. */
   #addUncommitted(history: TxnHistory): void {
     for (const { zxid, bytes } of [...this.#logged.values()].toSorted((a, b) => a.zxid - b.zxid)) {
       const predecessor = this.#before(zxid)

@@ -1,6 +1,5 @@
 /**
- * What the servers have come to when nothing happens any more: the same tree through every member's client port, equal digests, and it
- * is the tree that the history in the logs makes.
+ * Checks the final state: all members serve the same tree and have equal digests, and replaying the logged history gives that tree.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { ErrorCode, type Zxid } from '@quorate/protocol'
@@ -28,7 +27,7 @@ export async function compareMembers(
   const [first, ...others] = members
   let nodes: readonly NodeDump[] = []
   let zxid: Zxid = 0
-  // Sessions may still expire and containers go: what differs is looked at again.
+  // Sessions may still expire and containers may be deleted, so a difference is checked again.
   const wait = { what: 'equal trees', timeoutMs: equalTimeoutMs }
   await eventually(wait, async () => {
     problems.length = 0
@@ -53,7 +52,7 @@ export async function compareMembers(
   return { zxid, nodes, problems: digests === undefined ? problems : [...problems, digests] }
 }
 
-/** Nodes that changed while they were asked for, or since, are passed over. */
+/** Nodes that changed during or after the dump are skipped. */
 export function compareWithHistory(state: FinalState, history: TxnHistory): readonly string[] {
   const model = new CommittedTree(history).now
   const shown = new Map(state.nodes.map((node) => [node.path, node]))
@@ -106,7 +105,7 @@ function text(node: NodeDump): string {
   )
 }
 
-/** Every member keeps the digests at some zxids: where two have the same, they are equal. */
+/** Each member records its digest at certain zxids. Two digests for the same zxid must be equal. */
 async function digestProblem(members: readonly FaultMember[]): Promise<string | undefined> {
   const answers = await Promise.all(members.map((member) => member.ask('hash')))
   const known = new Map<string, { readonly digest: string; readonly server: string }>()

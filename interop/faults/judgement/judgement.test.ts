@@ -1,4 +1,4 @@
-/** The judges of a run, handed histories that are wrong. */
+/** Tests the checkers of a fault run with incorrect histories. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ErrorCode, OpCode, openAcl, type SessionId, type Txn } from '@quorate/protocol'

@@ -1,4 +1,4 @@
-/** What the servers' own logs tell: who led when, and what should never be found there. */
+/** Reads the servers' own logs for the leader of each term, and for codes that must never appear. */
 import { LeaderEpochs } from '@quorate/simulator'
 import type { FaultMember } from '../fault-member.ts'
 
@@ -54,7 +54,7 @@ export function readServerLogs(members: readonly FaultMember[]): ServerLogs {
   return { problems, termCount: terms.length, countByCode }
 }
 
-/** What is no JSON, as a stack of an exception, is a problem of whoever ended by it. */
+/** Lines that are not JSON, such as stack traces, are ignored here. The exit that they accompany is reported separately. */
 function* linesOf(log: string): Generator<LogLine> {
   for (const text of log.split('\n')) {
     if (!text.startsWith('{')) continue

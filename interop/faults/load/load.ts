@@ -1,5 +1,5 @@
 /**
- * The clients of a run, which are the simulation's, and what they have seen, which its checkers are to judge when the run is over.
+ * Runs the simulator's clients against real servers, and records their observations for the checkers.
  */
 import {
   createWorkload,
@@ -23,9 +23,9 @@ export interface LoadPlan {
   readonly addresses: ReadonlyMap<string, Address>
   readonly random: Prng
   readonly clientCount: number
-  /** Operations that all together ask for in a second, if they are answered soon. */
+  /** The total request rate per second, if replies are prompt. */
   readonly loadPerSecond: number
-  /** Gets what clients do, line by line. */
+  /** Receives a line for each action of a client. */
   readonly trace: (line: string) => void
 }
 
@@ -80,12 +80,12 @@ export class Load {
     this.#time.enter('nemesis', 'kills a client', () => this.#client(name).kill(false))
   }
 
-  /** It starts over, with nothing. */
+  /** Restarts a client without its earlier state. */
   restart(name: string): void {
     this.#time.enter('nemesis', 'starts a client', () => this.#client(name).start())
   }
 
-  /** From now on every client is to be served soon: {@link unserved} tells whom that has not happened to. */
+  /** Starts the liveness check. {@link unserved} lists the clients that have not been served since. */
   faultsEnded(): void {
     for (const name of this.names) this.#unserved.add(name)
     this.#tell({ type: 'faultsEnded', clients: this.names })
@@ -96,7 +96,7 @@ export class Load {
     return this.#unserved
   }
 
-  /** Nothing new is asked for; sessions go on. */
+  /** Stops new requests. The sessions stay open. */
   rest(): void {
     for (const client of this.#clients) client.stop()
   }

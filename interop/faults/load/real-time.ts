@@ -1,6 +1,6 @@
 /**
- * Drags the simulation's clock along with the real one, so that the simulation's clients can live in the real world: whatever comes
- * from outside first lets everything happen that is due.
+ * Advances the simulator's clock with real time, so that simulated clients can use real sockets. Before an external event is handled,
+ * everything that is due runs.
  */
 import { EventLog, type LineSink, Scheduler } from '@quorate/simulator'
 
@@ -21,13 +21,13 @@ export class RealTime {
     this.#timer = setInterval(() => this.enter('clock', 'ticks', () => {}), stepMs)
   }
 
-  /** Nothing happens any more. */
+  /** Stops the clock. */
   stop(): void {
     this.#isOver = true
     clearInterval(this.#timer)
   }
 
-  /** Runs it as an event of now, behind all that was due before. */
+  /** Runs the function as an event at the current time, after all events that were due earlier. */
   enter(actor: string, what: string, run: () => void): void {
     if (this.#isOver) return
     // What a handler causes at once belongs to its event.

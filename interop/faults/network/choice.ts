@@ -1,6 +1,6 @@
 /**
- * Which network a run has. Where the kernel can do all that is asked of it, its own. Where it lacks some of that (netem is an optional
- * module), every other seed has relays, which can, so that neither the kernel's ways of losing packets nor delays go without tests.
+ * Chooses the network of a run. It uses network namespaces if the kernel supports every fault. Otherwise (netem is an optional module),
+ * even seeds use relays and odd seeds use namespaces, so that both real packet loss and delays are tested.
  */
 import type { Prng } from '@quorate/simulator'
 import type { FaultNetwork, NetworkPlan } from './fault-network.ts'
@@ -11,10 +11,10 @@ export type NetworkChoice = 'auto' | 'namespaces' | 'relays'
 
 export const networkChoices: readonly NetworkChoice[] = ['auto', 'namespaces', 'relays']
 
-const weatherCount = 3
+const impairmentCount = 3
 
 /**
- * @param print told what the choice was made by
+ * @param print receives the reasons for the choice
  * @throws Error when namespaces are asked for and can't be had
  */
 export async function chooseNetwork(options: {
@@ -35,7 +35,7 @@ export async function chooseNetwork(options: {
   await NamespaceNetwork.sweep()
   const network = await NamespaceNetwork.create(plan)
   for (const what of network.missing) print(`network namespaces: ${what}`)
-  const isWhole = network.weathers.size === weatherCount
+  const isWhole = network.impairments.size === impairmentCount
   if (isWhole || choice === 'namespaces' || seed % 2 === 1) return network
   network.dispose()
   print('network: this kernel cannot do everything; even seeds have relays, odd seeds namespaces')

@@ -1,17 +1,17 @@
 /**
  * The network between the servers of a run, and between them and their clients, with what can go wrong on it.
  *
- * 1. A way leads from one place to another; both directions of a connection are ways of their own.
- * 2. `heal` ends all that was begun, whatever it was.
- * 3. `dispose` works at any moment, at once, and more than once: it is what the end of the process calls.
+ * 1. A link is one direction between two endpoints, so a connection uses two links.
+ * 2. `heal` ends all faults.
+ * 3. `dispose` is synchronous and idempotent, and can be called at any time, because it runs at process exit.
  */
 
 /** A server's id, or all clients together. */
-export type Place = number | 'clients'
+export type Endpoint = number | 'clients'
 
-export interface Way {
-  readonly from: Place
-  readonly to: Place
+export interface Link {
+  readonly from: Endpoint
+  readonly to: Endpoint
 }
 
 export interface Address {
@@ -19,31 +19,31 @@ export interface Address {
   readonly port: number
 }
 
-/** What a network can do to a server's ways. `cut` every network can. */
-export type Weather = 'delay' | 'loss' | 'throttle'
+/** The faults that a network may support besides `cut`, which all support. */
+export type Impairment = 'delay' | 'loss' | 'throttle'
 
-/** Of all that leaves a server. */
+/** It applies to all of a server's outgoing traffic. */
 export interface Condition {
-  readonly weather: Weather
+  readonly impairment: Impairment
   readonly server: number
-  /** Of 0 to 1. */
+  /** From 0 to 1. */
   readonly severity: number
 }
 
 export interface FaultNetwork {
-  /** What it is made of, for the report. */
+  /** Describes the implementation, for the report. */
   readonly description: string
-  readonly weathers: ReadonlySet<Weather>
+  readonly impairments: ReadonlySet<Impairment>
   /** What it can't do, and why. */
   readonly missing: readonly string[]
-  /** The members as this one's zoo.cfg names them; learners are `observers`. */
+  /** The `server.N` lines of this server's zoo.cfg. */
   serverLines(viewer: number): readonly string[]
-  /** Where clients find a server; what is cut off from clients isn't there. */
+  /** The address at which clients reach a server. */
   clientAddress(server: number): Address
   /** The command prefix that runs a program on this server's host. */
   wrapper(server: number): readonly string[]
-  /** Nothing that is sent this way arrives, and nobody is told. */
-  cut(ways: readonly Way[]): Promise<void>
+  /** Silently drops everything that is sent over these links. */
+  cut(links: readonly Link[]): Promise<void>
   impose(condition: Condition): Promise<void>
   heal(): Promise<void>
   dispose(): void

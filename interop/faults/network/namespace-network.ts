@@ -1,8 +1,7 @@
 /**
- * Every server in a network namespace of its own, on a bridge that clients sit on: the kernel's own TCP loses its packets.
+ * Puts each server in its own network namespace, on a bridge with the clients, so that real TCP sees the packet loss.
  *
- * Names and the subnet hold the process id, so that runs side by side don't meet, and what a run that was killed has left is
- * found by the next one.
+ * The names and the subnet contain the process ID, so that concurrent runs do not collide and a later run can clean up after a killed one.
  */
 import { existsSync } from 'node:fs'
 import { runChecked, tryCommand } from '../../../harness/run-program.ts'
@@ -13,8 +12,8 @@ import {
   type NetworkPlan,
   roleOf,
   serverIds,
-  type Way,
-  type Weather,
+  type Link,
+  type Impairment,
 } from './fault-network.ts'
 import { choosePacketFilter, type Host, inside, type PacketFilter } from './packet-filter.ts'
 
@@ -22,11 +21,11 @@ const prefix = 'quorate-faults-'
 const clientPort = 2181
 const quorumPort = 2888
 const electionPort = 3888
-/** Of 1 to 254, beyond all ids. */
+/** The bridge's host number, which is above all server IDs. */
 const bridgeNumber = 254
 
 export class NamespaceNetwork implements FaultNetwork {
-  readonly weathers: ReadonlySet<Weather>
+  readonly impairments: ReadonlySet<Impairment>
   readonly missing: readonly string[]
   readonly #plan: NetworkPlan
   readonly #names: Names
@@ -51,7 +50,10 @@ export class NamespaceNetwork implements FaultNetwork {
     const { shaper, refused: unshaped } = chooseShaper(first)
     this.#filter = filter
     this.#shaper = shaper
-    this.weathers = new Set([...shaper.weathers, ...(filter.hasLoss ? (['loss'] as const) : [])])
+    this.impairments = new Set([
+      ...shaper.impairments,
+      ...(filter.hasLoss ? (['loss'] as const) : []),
+    ])
     this.missing = [...refused, ...unshaped]
   }
 
@@ -59,8 +61,8 @@ export class NamespaceNetwork implements FaultNetwork {
   static refusal(): string | undefined {
     if (process.getuid?.() !== 0) return 'not run as root'
     const name = `${prefix}${process.pid}-0`
-    const complaint = tryCommand(['ip', 'netns', 'add', name])
-    if (complaint !== undefined) return `ip netns add: ${complaint}`
+    const failure = tryCommand(['ip', 'netns', 'add', name])
+    if (failure !== undefined) return `ip netns add: ${failure}`
     try {
       const args = ['ip', '-n', name, 'link', 'add', 'probe0', 'type', 'veth', 'peer', 'probe1']
       const refused = tryCommand(args) ?? tryCommand(inside(name, ['true']))
@@ -70,7 +72,7 @@ export class NamespaceNetwork implements FaultNetwork {
     }
   }
 
-  /** Removes what runs have left whose processes are no more, with their servers. */
+  /** Removes the namespaces and servers that dead runs have left behind. */
   static async sweep(): Promise<void> {
     for (const [, pid, id] of (await runChecked(['ip', 'netns', 'list'])).matchAll(
       /^quorate-faults-(\d+)-(\d+)/gm,
@@ -122,16 +124,16 @@ export class NamespaceNetwork implements FaultNetwork {
     return inside(this.#host(server).namespace!, [])
   }
 
-  async cut(ways: readonly Way[]): Promise<void> {
-    for (const { from, to } of ways) await this.#filter.drop(this.#host(from), this.#host(to))
+  async cut(links: readonly Link[]): Promise<void> {
+    for (const { from, to } of links) await this.#filter.drop(this.#host(from), this.#host(to))
   }
 
-  async impose({ weather, server, severity }: Condition): Promise<void> {
-    if (weather === 'loss' && !this.#shaper.weathers.includes('loss'))
+  async impose({ impairment, server, severity }: Condition): Promise<void> {
+    if (impairment === 'loss' && !this.#shaper.impairments.includes('loss'))
       return this.#filter.lose(this.#host(server), 0.05 + severity * 0.3)
     this.#shaped.add(server)
     const { namespace, device } = this.#host(server)
-    const qdisc = this.#shaper.qdisc(weather, severity)
+    const qdisc = this.#shaper.qdisc(impairment, severity)
     await runChecked(['tc', '-n', namespace!, 'qdisc', 'replace', 'dev', device, 'root', ...qdisc])
   }
 
@@ -176,7 +178,7 @@ class Names {
   }
 
   removeAll(ids: Iterable<number>): void {
-    // The kernel keeps a namespace while connections of processes that are gone still wait for answers: not the interfaces, too.
+    // The kernel keeps a namespace while connections of dead processes linger in it, so its interface is deleted explicitly.
     for (const id of ids) {
       tryCommand(['ip', 'link', 'del', this.veth(id)])
       tryCommand(['ip', 'netns', 'del', this.namespace(id)])
@@ -185,7 +187,7 @@ class Names {
   }
 }
 
-/** In a subnet that nobody has. */
+/** Uses a subnet that is not in use. */
 async function addBridgeAddress(bridge: string): Promise<string> {
   const taken = await runChecked(['ip', '-o', '-4', 'address'])
   for (let i = 0; i < 250; i++) {
@@ -212,9 +214,9 @@ async function addHost(names: Names, id: number, address: string): Promise<Host>
 
 interface Shaper {
   readonly name: string
-  readonly weathers: readonly Weather[]
-  /** Words of tc. */
-  qdisc(weather: Weather, severity: number): readonly string[]
+  readonly impairments: readonly Impairment[]
+  /** The arguments of `tc`. */
+  qdisc(impairment: Impairment, severity: number): readonly string[]
 }
 
 function chooseShaper(namespace: string): {
@@ -224,32 +226,32 @@ function chooseShaper(namespace: string): {
   const refused: string[] = []
   for (const shaper of [netem, tokenBucket]) {
     const place = ['tc', '-n', namespace, 'qdisc', 'replace', 'dev', 'lo', 'root']
-    const complaint = tryCommand([...place, ...shaper.qdisc(shaper.weathers[0]!, 0)])
-    if (complaint === undefined) {
+    const failure = tryCommand([...place, ...shaper.qdisc(shaper.impairments[0]!, 0)])
+    if (failure === undefined) {
       tryCommand(['tc', '-n', namespace, 'qdisc', 'del', 'dev', 'lo', 'root'])
       return { shaper, refused }
     }
-    refused.push(`no ${shaper.name} (${complaint})`)
+    refused.push(`no ${shaper.name} (${failure})`)
   }
   return { shaper: noShaper, refused }
 }
 
 const netem: Shaper = {
   name: 'netem',
-  weathers: ['delay', 'loss', 'throttle'],
-  qdisc(weather, severity) {
-    if (weather === 'delay') {
+  impairments: ['delay', 'loss', 'throttle'],
+  qdisc(impairment, severity) {
+    if (impairment === 'delay') {
       const ms = Math.round(20 + severity * 400)
       return ['netem', 'delay', `${ms}ms`, `${Math.round(ms / 4)}ms`]
     }
-    if (weather === 'loss') return ['netem', 'loss', `${Math.round(5 + severity * 30)}%`]
+    if (impairment === 'loss') return ['netem', 'loss', `${Math.round(5 + severity * 30)}%`]
     return ['netem', 'rate', `${Math.round(512 - severity * 384)}kbit`]
   },
 }
 
 const tokenBucket: Shaper = {
   name: 'tbf',
-  weathers: ['throttle'],
+  impairments: ['throttle'],
   qdisc(_weather, severity) {
     const rate = `${Math.round(512 - severity * 384)}kbit`
     return ['tbf', 'rate', rate, 'burst', '4kb', 'latency', '400ms']
@@ -258,7 +260,7 @@ const tokenBucket: Shaper = {
 
 const noShaper: Shaper = {
   name: 'nothing',
-  weathers: [],
+  impairments: [],
   qdisc() {
     throw new Error('nothing shapes packets here')
   },

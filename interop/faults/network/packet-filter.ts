@@ -1,6 +1,6 @@
 /**
- * How packets on their way into a network namespace are dropped: by nftables, else by iptables. Where there is neither, by
- * neighbour entries, which send the packets to a machine that is not there.
+ * Drops packets that enter a network namespace, with nftables or iptables. If neither is available, neighbour entries send the packets to
+ * a MAC address that does not exist.
  */
 import { runChecked, tryCommand } from '../../../harness/run-program.ts'
 
@@ -18,14 +18,14 @@ export interface PacketFilter {
   clear(host: Host, others: readonly Host[]): Promise<void>
 }
 
-/** One with a network interface of its own; the clients' is the bridge, outside of all namespaces. */
+/** A host with its own network interface. The clients' interface is the bridge, which is outside all namespaces. */
 export interface Host {
   readonly address: string
   readonly namespace: string | undefined
   readonly device: string
 }
 
-/** @param namespace one to try it in */
+/** @param namespace a namespace in which to try the filters */
 export function choosePacketFilter(namespace: string): {
   readonly filter: PacketFilter
   readonly refused: readonly string[]
@@ -35,9 +35,9 @@ export function choosePacketFilter(namespace: string): {
     { filter: nftables, probe: ['nft', 'list', 'ruleset'] },
     { filter: iptables, probe: ['iptables', '--list'] },
   ]) {
-    const complaint = tryCommand(inside(namespace, probe))
-    if (complaint === undefined) return { filter, refused }
-    refused.push(`no ${filter.name} (${complaint})`)
+    const failure = tryCommand(inside(namespace, probe))
+    if (failure === undefined) return { filter, refused }
+    refused.push(`no ${filter.name} (${failure})`)
   }
   return { filter: neighbours, refused }
 }
@@ -68,7 +68,7 @@ const nftables: PacketFilter = {
     await runChecked(inside(namespace, ['nft', lines.join('\n')]))
   },
   async drop(source, target) {
-    // Clients have no namespace of their own: what is on its way to them is dropped where it comes from.
+    // Clients have no namespace, so packets to them are dropped at the sender.
     const [at, set, address] =
       target.namespace === undefined
         ? [source, 'to', target.address]
@@ -113,7 +113,7 @@ const iptables: PacketFilter = {
   },
 }
 
-/** Of no machine; its second bit says that somebody made it up. */
+/** No machine has this address, because its locally administered bit is set. */
 const nobody = '02:00:00:00:00:01'
 
 const neighbours: PacketFilter = {

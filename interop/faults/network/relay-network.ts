@@ -1,6 +1,6 @@
 /**
- * Every way between servers, and from clients to servers, leads through relays of this process on the loopback interface. Each
- * server's zoo.cfg names the others by the ports of its own relays to them, so that a connection's ways are known.
+ * Routes all traffic between servers, and from clients to servers, through proxies in this process. Each server's zoo.cfg names the other
+ * servers by its own proxy ports, so that the source of every connection is known.
  */
 import type { Prng } from '@quorate/simulator'
 import { freePorts } from '../../../harness/ports.ts'
@@ -10,13 +10,13 @@ import {
   type Condition,
   type FaultNetwork,
   type NetworkPlan,
-  type Place,
+  type Endpoint,
   roleOf,
   serverIds,
-  type Way,
-  type Weather,
+  type Link,
+  type Impairment,
 } from './fault-network.ts'
-import { openRelay, RelayedWay } from './relay.ts'
+import { openRelay, RelayedLink } from './relay.ts'
 
 const host = '127.0.0.1'
 
@@ -29,14 +29,14 @@ interface Ports {
 
 export class RelayNetwork implements FaultNetwork {
   readonly description = 'TCP relays of this process on the loopback interface'
-  readonly weathers: ReadonlySet<Weather> = new Set(['delay', 'loss', 'throttle'])
+  readonly impairments: ReadonlySet<Impairment> = new Set(['delay', 'loss', 'throttle'])
   readonly missing: readonly string[] = []
   readonly #plan: NetworkPlan
   readonly #random: Prng
   readonly #own = new Map<number, Ports>()
-  /** By who dials and who is dialled. */
+  /** Keyed by source and destination. */
   readonly #relayed = new Map<string, Ports>()
-  readonly #ways = new Map<string, RelayedWay>()
+  readonly #links = new Map<string, RelayedLink>()
   readonly #relays: TcpProxy[] = []
 
   private constructor(plan: NetworkPlan, random: Prng) {
@@ -72,8 +72,8 @@ export class RelayNetwork implements FaultNetwork {
         const plan = {
           port: relayed[name],
           targetPort: own[name],
-          there: this.#way(from, to),
-          back: this.#way(to, from),
+          there: this.#link(from, to),
+          back: this.#link(to, from),
         }
         this.#relays.push(await openRelay(plan))
       }
@@ -98,34 +98,34 @@ export class RelayNetwork implements FaultNetwork {
     return []
   }
 
-  async cut(ways: readonly Way[]): Promise<void> {
-    for (const { from, to } of ways) this.#way(from, to).cut()
+  async cut(links: readonly Link[]): Promise<void> {
+    for (const { from, to } of links) this.#link(from, to).cut()
   }
 
-  async impose({ weather, server, severity }: Condition): Promise<void> {
+  async impose({ impairment, server, severity }: Condition): Promise<void> {
     for (const other of [...serverIds(this.#plan), 'clients' as const]) {
       if (other === server) continue
-      const way = this.#way(server, other)
-      if (weather === 'delay') way.delayMs = 20 + severity * 400
-      else if (weather === 'loss') way.lossChance = 0.05 + severity * 0.3
-      else way.bytesPerSecond = 64_000 - severity * 48_000
+      const link = this.#link(server, other)
+      if (impairment === 'delay') link.delayMs = 20 + severity * 400
+      else if (impairment === 'loss') link.lossChance = 0.05 + severity * 0.3
+      else link.bytesPerSecond = 64_000 - severity * 48_000
     }
   }
 
   async heal(): Promise<void> {
-    for (const way of this.#ways.values()) way.heal()
+    for (const link of this.#links.values()) link.heal()
   }
 
   dispose(): void {
     for (const relay of this.#relays) relay.close()
   }
 
-  #way(from: Place, to: Place): RelayedWay {
+  #link(from: Endpoint, to: Endpoint): RelayedLink {
     const name = `${from}>${to}`
-    const known = this.#ways.get(name)
+    const known = this.#links.get(name)
     if (known !== undefined) return known
-    const way = new RelayedWay(this.#random.fork(name))
-    this.#ways.set(name, way)
-    return way
+    const link = new RelayedLink(this.#random.fork(name))
+    this.#links.set(name, link)
+    return link
   }
 }

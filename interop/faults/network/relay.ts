@@ -16,7 +16,7 @@ const resendLeastMs = 200
 const resendMostMs = 1_000
 
 /** One direction between two places, for all connections. */
-export class RelayedWay {
+export class RelayedLink {
   readonly #random: Prng
   readonly #waiting = new Set<() => void>()
   #isCut = false
@@ -47,7 +47,7 @@ export class RelayedWay {
     for (const proceed of waiting) proceed()
   }
 
-  /** Calls back when the way has been healed. */
+  /** Calls back when the link has been healed. */
   whenHealed(proceed: () => void): void {
     this.#waiting.add(proceed)
   }
@@ -68,8 +68,8 @@ export interface RelayPlan {
   readonly port: number
   readonly targetPort: number
   /** The direction from the connecting side to the target. */
-  readonly there: RelayedWay
-  readonly back: RelayedWay
+  readonly there: RelayedLink
+  readonly back: RelayedLink
 }
 
 export function openRelay({ port, targetPort, there, back }: RelayPlan): Promise<TcpProxy> {
@@ -94,7 +94,7 @@ interface Part {
 class Stream {
   readonly #source: Socket
   readonly #sink: Socket
-  readonly #way: RelayedWay
+  readonly #link: RelayedLink
   readonly #parts: Part[] = []
   readonly #proceed = (): void => this.#flush()
   #waitingBytes = 0
@@ -102,27 +102,27 @@ class Stream {
   #timer: NodeJS.Timeout | undefined
 
   /** Forwards until either socket closes. */
-  static forward(source: Socket, sink: Socket, way: RelayedWay): void {
-    const stream = new Stream(source, sink, way)
+  static forward(source: Socket, sink: Socket, link: RelayedLink): void {
+    const stream = new Stream(source, sink, link)
     source.on('data', (bytes: Buffer) => stream.#push(bytes, false))
     source.once('end', () => stream.#push(undefined, false))
     source.once('error', () => stream.#push(undefined, true))
     sink.once('close', () => stream.#sinkClosed())
   }
 
-  private constructor(source: Socket, sink: Socket, way: RelayedWay) {
+  private constructor(source: Socket, sink: Socket, link: RelayedLink) {
     this.#source = source
     this.#sink = sink
-    this.#way = way
+    this.#link = link
   }
 
   #push(bytes: Buffer | undefined, isReset: boolean): void {
     const length = bytes?.length ?? 0
     const now = performance.now()
-    const { bytesPerSecond } = this.#way
+    const { bytesPerSecond } = this.#link
     // Transmission times on a throttled link add up, but latencies do not.
     const dueMs = Math.max(
-      now + this.#way.travelMs(length),
+      now + this.#link.travelMs(length),
       this.#lastDueMs + (1_000 * length) / bytesPerSecond,
     )
     this.#lastDueMs = dueMs
@@ -135,7 +135,7 @@ class Stream {
   #flush(): void {
     clearTimeout(this.#timer)
     for (let part = this.#parts[0]; part !== undefined; part = this.#parts[0]) {
-      if (this.#way.isCut) return this.#way.whenHealed(this.#proceed)
+      if (this.#link.isCut) return this.#link.whenHealed(this.#proceed)
       const waitMs = part.dueMs - performance.now()
       if (waitMs > 0) {
         this.#timer = setTimeout(this.#proceed, Math.ceil(waitMs))
@@ -163,7 +163,7 @@ class Stream {
   /** The receiver has closed. The sender learns of that through the opposite direction. */
   #sinkClosed(): void {
     clearTimeout(this.#timer)
-    this.#way.forget(this.#proceed)
+    this.#link.forget(this.#proceed)
     this.#parts.length = 0
     // Reading continues, so that this process notices when the sender closes.
     this.#source.resume()

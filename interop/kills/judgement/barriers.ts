@@ -1,45 +1,45 @@
 /**
- * Rounds through the double barrier, and the gate.
+ * Checks the double barrier and the gate (a simple barrier).
  *
- * 1. Who has entered did so when as many members as are needed had been there at one moment.
- * 2. Who has left did so when all were gone that were there when the barrier opened.
- * 3. Who has passed the gate did so when it was open at some moment of its wait.
+ * 1. A worker enters only after the required number of members were present at the same time.
+ * 2. A worker leaves only after all members that were present at the opening have gone.
+ * 3. A worker passes the gate only if it was open at some time during the wait.
  */
 import { OpCode } from '@quorate/protocol'
 import type { TxnHistory } from '@quorate/simulator'
-import { membersPerBarrier, paths, roundPath } from '../words.ts'
-import type { Findings, Testimony } from './testimony.ts'
+import { membersPerBarrier, paths, roundPath } from '../events.ts'
+import type { Findings, CheckInput } from './check-input.ts'
 
-/** A node from one transaction to another. */
+/** The lifetime of a node, in zxids. */
 interface Stay {
   readonly name: string
   readonly from: number
   to: number
 }
 
-export function judgeBarriers({ history, statements }: Testimony): Findings {
+export function judgeBarriers({ history, workerEntries }: CheckInput): Findings {
   const stays = staysBelow(history, '/barriers/')
   const problems: string[] = []
   let [entered, left, passed] = [0, 0, 0]
-  for (const { by, word } of statements) {
-    if (word.type === 'entered') {
+  for (const { by, event } of workerEntries) {
+    if (event.type === 'entered') {
       entered++
-      const most = mostAtOnce(membersOf(stays, word.round), word.zxid)
+      const most = mostAtOnce(membersOf(stays, event.round), event.zxid)
       if (most < membersPerBarrier)
         problems.push(
-          `${by} has entered round ${word.round} when no more than ${most} had been there`,
+          `${by} has entered round ${event.round} when no more than ${most} had been there`,
         )
-    } else if (word.type === 'left') {
+    } else if (event.type === 'left') {
       left++
-      const late = membersOf(stays, word.round).find(
-        ({ from, to }) => from <= openedAt(stays, word.round) && to > word.zxid,
+      const late = membersOf(stays, event.round).find(
+        ({ from, to }) => from <= openedAt(stays, event.round) && to > event.zxid,
       )
       if (late !== undefined)
-        problems.push(`${by} has left round ${word.round} while ${late.name} was there`)
-    } else if (word.type === 'passed') {
+        problems.push(`${by} has left round ${event.round} while ${late.name} was there`)
+    } else if (event.type === 'passed') {
       passed++
       const stood = (stays.get(paths.gate) ?? []).some(
-        ({ from, to }) => from <= word.from && to > word.zxid,
+        ({ from, to }) => from <= event.from && to > event.zxid,
       )
       if (stood) problems.push(`${by} has passed the gate, which stood all the time`)
     }
@@ -65,7 +65,7 @@ function openedAt(stays: ReadonlyMap<string, readonly Stay[]>, round: number): n
   return stays.get(`${roundPath(round)}/ready`)?.[0]?.from ?? Infinity
 }
 
-/** How many there were together at some moment, up to a transaction. */
+/** The largest number of nodes that existed at the same time, up to a transaction. */
 function mostAtOnce(stays: readonly Stay[], upTo: number): number {
   const counts = stays
     .filter(({ from }) => from <= upTo)

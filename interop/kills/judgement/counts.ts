@@ -1,14 +1,14 @@
 /**
- * What was counted, drawn and configured.
+ * Checks counters, generated IDs and the shared configuration.
  *
- * 1. A counter ends between what was surely counted and that plus what nobody can say: so no increment was lost, and none made twice.
- *    The counts of the locks' sections are written without a look at their versions: there it is the lock that keeps them.
- * 2. No number was drawn twice.
- * 3. Who follows the configuration sees it go forward, as long as its client lives.
+ * 1. A counter's final value is at least its acknowledged increments, and at most those plus the increments with an unknown outcome.
+ *    The counters of critical sections are written without a version check, so only the lock protects them.
+ * 2. No ID is generated twice.
+ * 3. Within the life of one client, the observed configuration never goes back.
  */
 import type { CommittedTree } from '@quorate/simulator'
-import { paths, sectionPath, soleLocks } from '../words.ts'
-import type { Findings, Statement, Testimony } from './testimony.ts'
+import { paths, sectionPath, exclusiveLocks } from '../events.ts'
+import type { Findings, WorkerEntry, CheckInput } from './check-input.ts'
 
 interface Tally {
   readonly counter: string
@@ -17,12 +17,12 @@ interface Tally {
 
 interface Sum {
   sure: number
-  /** Nobody can say; what killed workers were at is among it. */
+  /** Increments with an unknown outcome, including those that killed workers had in flight. */
   unsure: number
 }
 
-export function judgeCounts({ committed, statements }: Testimony): Findings {
-  const sums = sumsOf(statements)
+export function judgeCounts({ committed, workerEntries }: CheckInput): Findings {
+  const sums = sumsOf(workerEntries)
   const tallies = talliesOf(committed)
   const problems = tallies.flatMap(({ counter, value }) => {
     const { sure, unsure } = sums.get(counter) ?? { sure: 0, unsure: 0 }
@@ -31,7 +31,7 @@ export function judgeCounts({ committed, statements }: Testimony): Findings {
   })
   const unsure = [...sums.values()].reduce((sum, each) => sum + each.unsure, 0)
   return {
-    problems: [...problems, ...drawnTwice(statements), ...goneBack(statements)],
+    problems: [...problems, ...drawnTwice(workerEntries), ...goneBack(workerEntries)],
     figures: [
       ...tallies.map(({ counter, value }) => [`value of ${counter}`, value] as const),
       ['counted in doubt', unsure],
@@ -39,23 +39,23 @@ export function judgeCounts({ committed, statements }: Testimony): Findings {
   }
 }
 
-function sumsOf(statements: readonly Statement[]): ReadonlyMap<string, Sum> {
+function sumsOf(workerEntries: readonly WorkerEntry[]): ReadonlyMap<string, Sum> {
   const sums = new Map<string, Sum>()
-  /** Begun and not ended, by worker and counter; a counter is counted by one job of a worker, locks by several in turns. */
+  /** Increments in flight, by worker and counter. One job of a worker increments each counter, except that several take turns on locks. */
   const open = new Map<string, number[]>()
-  for (const { by, word } of statements) {
-    if (word.type !== 'countBegun' && word.type !== 'counted') continue
-    const key = `${by} ${word.counter}`
+  for (const { by, event } of workerEntries) {
+    if (event.type !== 'countBegun' && event.type !== 'counted') continue
+    const key = `${by} ${event.counter}`
     const begun = open.get(key) ?? []
     open.set(key, begun)
-    if (word.type === 'countBegun') {
-      begun.push(word.amount)
+    if (event.type === 'countBegun') {
+      begun.push(event.amount)
       continue
     }
     const amount = begun.pop() ?? 0
-    const sum = sumOf(sums, word.counter)
-    if (word.outcome === 'done') sum.sure += amount
-    else if (word.outcome === 'in doubt') sum.unsure += amount
+    const sum = sumOf(sums, event.counter)
+    if (event.outcome === 'done') sum.sure += amount
+    else if (event.outcome === 'in doubt') sum.unsure += amount
   }
   for (const [key, begun] of open)
     for (const amount of begun) sumOf(sums, key.slice(key.indexOf(' ') + 1)).unsure += amount
@@ -68,7 +68,7 @@ function sumOf(sums: Map<string, Sum>, counter: string): Sum {
   return sum
 }
 
-/** What the counters have come to, by the history. */
+/** The final values of the counters, according to the transaction history. */
 function talliesOf(committed: CommittedTree): readonly Tally[] {
   const { nodes } = committed.now
   const tally = (counter: string, path: string, valueOf: (bytes: Buffer) => number): Tally => {
@@ -84,30 +84,30 @@ function talliesOf(committed: CommittedTree): readonly Tally[] {
       paths.config,
       (bytes) => (JSON.parse(bytes.toString()) as { count: number }).count,
     ),
-    ...soleLocks.map((lock) => tally(lock, sectionPath(lock), Number)),
+    ...exclusiveLocks.map((lock) => tally(lock, sectionPath(lock), Number)),
   ]
 }
 
-function drawnTwice(statements: readonly Statement[]): readonly string[] {
+function drawnTwice(workerEntries: readonly WorkerEntry[]): readonly string[] {
   const drawnBy = new Map<number, string>()
-  for (const { by, word } of statements) {
-    if (word.type !== 'numbered') continue
-    const other = drawnBy.get(word.number)
-    if (other !== undefined) return [`${word.number} was drawn by ${other} and by ${by}`]
-    drawnBy.set(word.number, by)
+  for (const { by, event } of workerEntries) {
+    if (event.type !== 'numbered') continue
+    const other = drawnBy.get(event.number)
+    if (other !== undefined) return [`${event.number} was drawn by ${other} and by ${by}`]
+    drawnBy.set(event.number, by)
   }
   return []
 }
 
-function goneBack(statements: readonly Statement[]): readonly string[] {
+function goneBack(workerEntries: readonly WorkerEntry[]): readonly string[] {
   const seenBy = new Map<string, number>()
-  for (const { by, word } of statements) {
-    if (word.type === 'began') seenBy.delete(by)
-    if (word.type !== 'followed') continue
+  for (const { by, event } of workerEntries) {
+    if (event.type === 'began') seenBy.delete(by)
+    if (event.type !== 'followed') continue
     const before = seenBy.get(by) ?? 0
-    if (word.count < before)
-      return [`${by} has seen the configuration go from ${before} back to ${word.count}`]
-    seenBy.set(by, word.count)
+    if (event.count < before)
+      return [`${by} has seen the configuration go from ${before} back to ${event.count}`]
+    seenBy.set(by, event.count)
   }
   return []
 }

@@ -1,45 +1,45 @@
 /**
- * What failure detectors said of members: they are lost when they are suspected, or gone.
+ * Checks the failure detectors. A member counts as lost when it is reported as suspected or gone.
  *
- * 1. Who is suspected was silent, by what the detector's process could have heard: its last sign of life is some intervals old.
- * 2. Who is called gone was gone: its node went before, and after it was last called alive.
- * 3. Who was killed is lost within a bounded time to every detector that runs and is connected all that time.
+ * 1. A member is suspected only if the last heartbeat that the detector could have seen is several intervals old.
+ * 2. A member is reported as gone only if its node was deleted since it was last reported as alive.
+ * 3. Every detector that stays running and connected reports a killed member as lost within a bounded time.
  */
 import type { Zxid } from '@quorate/protocol'
 import { firstState } from '@quorate/simulator'
-import { beatMs, paths } from '../words.ts'
-import { Attendance } from './attendance.ts'
-import type { Findings, Statement, Testimony } from './testimony.ts'
+import { beatMs, paths } from '../events.ts'
+import { ConnectedPeriods } from './connected-periods.ts'
+import type { Findings, WorkerEntry, CheckInput } from './check-input.ts'
 
-/** Far fewer than make a silence suspicious: some come together behind a stop, and are heard later than they were given. */
+/** Far below the detector's threshold, because after a pause several heartbeats arrive together and late. */
 const silentBeats = 2
-/** Times the session's timeout: a session may live a little longer than that, and begins anew with another leader. */
+/** A multiple of the session timeout. A session can outlive its timeout a little, and a new leader restarts the timeout. */
 const noticedMost = 3
 
-export function judgeDetection(testimony: Testimony): Findings {
+export function judgeDetection(input: CheckInput): Findings {
   const problems: string[] = []
   /** The last transaction that its process had seen then, by detector and member. */
   const aliveAt = new Map<string, Zxid>()
   let [suspicions, losses] = [0, 0]
-  for (const { by, atUs, word } of testimony.statements) {
-    if (word.type !== 'memberSeen') continue
-    const key = `${by} ${word.member}`
-    if (word.status === 'alive') aliveAt.set(key, word.zxid)
-    else if (word.status === 'suspected') {
+  for (const { by, atUs, event } of input.workerEntries) {
+    if (event.type !== 'memberSeen') continue
+    const key = `${by} ${event.member}`
+    if (event.status === 'alive') aliveAt.set(key, event.zxid)
+    else if (event.status === 'suspected') {
       suspicions++
-      const silentMs = silence(testimony, { path: beatPath(word.member), atUs, zxid: word.zxid })
+      const silentMs = silence(input, { path: beatPath(event.member), atUs, zxid: event.zxid })
       if (silentMs < silentBeats * beatMs)
         problems.push(
-          `${by} suspects ${word.member}, which gave a sign of life ${Math.round(silentMs)} ms before`,
+          `${by} suspects ${event.member}, which gave a sign of life ${Math.round(silentMs)} ms before`,
         )
     } else {
       losses++
       const span = { from: aliveAt.get(key) ?? 0, untilUs: atUs }
-      if (!wasGone(testimony, beatPath(word.member), span))
-        problems.push(`${by} calls ${word.member} gone, which was there`)
+      if (!wasGone(input, beatPath(event.member), span))
+        problems.push(`${by} calls ${event.member} gone, which was there`)
     }
   }
-  const noticed = judgeNotice(testimony)
+  const noticed = judgeNotice(input)
   return {
     problems: [...problems, ...noticed.problems].slice(0, 10),
     figures: [['suspicions', suspicions], ['members gone', losses], ...noticed.figures],
@@ -50,18 +50,18 @@ function beatPath(member: string): string {
   return `${paths.beats}/${member}`
 }
 
-/** How long ago the node was written, ms, as somebody knows who has seen the transactions up to one. */
+/** The milliseconds since the node was last written, as seen by a client that has reached the given transaction. */
 function silence(
-  { committed, wallClockAheadMs }: Testimony,
+  { committed, wallClockAheadMs }: CheckInput,
   { path, atUs, zxid }: { readonly path: string; readonly atUs: number; readonly zxid: number },
 ): number {
   const node = committed.nodeAt(path, zxid)
   return node === undefined ? Infinity : atUs / 1_000 + wallClockAheadMs - node.mtime
 }
 
-/** Whether the node was not there at some time from a transaction on, up to a moment. */
+/** Whether the node was absent at some time between a transaction and a moment. */
 function wasGone(
-  { committed, wallClockAheadMs }: Testimony,
+  { committed, wallClockAheadMs }: CheckInput,
   path: string,
   { from, untilUs }: { readonly from: Zxid; readonly untilUs: number },
 ): boolean {
@@ -71,9 +71,12 @@ function wasGone(
   return firstState(committed.now.statesOf(path), span, (node) => node === undefined) !== undefined
 }
 
-function judgeNotice({ workers, statements, sessionTimeoutMs }: Testimony): Findings {
+function judgeNotice({ workers, workerEntries, sessionTimeoutMs }: CheckInput): Findings {
   const boundUs = noticedMost * sessionTimeoutMs * 1_000
-  const attendances = workers.map((worker) => ({ worker, attendance: new Attendance(worker) }))
+  const attendances = workers.map((worker) => ({
+    worker,
+    attendance: new ConnectedPeriods(worker),
+  }))
   const problems: string[] = []
   let noticedCount = 0
   for (const { name: killed, killedAtUs: fromUs } of workers) {
@@ -81,11 +84,11 @@ function judgeNotice({ workers, statements, sessionTimeoutMs }: Testimony): Find
     const toUs = fromUs + boundUs
     for (const { worker, attendance } of attendances) {
       if (worker.name === killed) continue
-      const seen = statements.filter(
+      const seen = workerEntries.filter(
         (statement) =>
           statement.by === worker.name &&
-          statement.word.type === 'memberSeen' &&
-          statement.word.member === killed,
+          statement.event.type === 'memberSeen' &&
+          statement.event.member === killed,
       )
       if (lostWithin(seen, fromUs, toUs)) noticedCount++
       else if (attendance.covers({ fromUs, toUs }))
@@ -97,15 +100,15 @@ function judgeNotice({ workers, statements, sessionTimeoutMs }: Testimony): Find
   return { problems, figures: [['losses noticed', noticedCount]] }
 }
 
-/** @param seen what one detector said of one member */
-function lostWithin(seen: readonly Statement[], fromUs: number, toUs: number): boolean {
-  const before = seen.findLast(({ atUs }) => atUs <= fromUs)?.word
+/** @param seen one detector's reports about one member */
+function lostWithin(seen: readonly WorkerEntry[], fromUs: number, toUs: number): boolean {
+  const before = seen.findLast(({ atUs }) => atUs <= fromUs)?.event
   const wasAlive = before?.type === 'memberSeen' && before.status === 'alive'
   return (
     !wasAlive ||
     seen.some(
-      ({ atUs, word }) =>
-        atUs > fromUs && atUs <= toUs && word.type === 'memberSeen' && word.status !== 'alive',
+      ({ atUs, event }) =>
+        atUs > fromUs && atUs <= toUs && event.type === 'memberSeen' && event.status !== 'alive',
     )
   )
 }

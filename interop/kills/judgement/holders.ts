@@ -1,20 +1,20 @@
 /**
- * What holders did with what they held.
+ * Checks what lock holders did.
  *
- * 1. Every guarded write was made while the node stood that its lock is held by.
- * 2. Who had lost a lock before it wrote, by the history, was refused; and it learned that it had lost it: at once after a pause
- *    longer than its session's timeout, where it goes by its lease.
- * 3. A resource outside ZooKeeper that compares tokens takes no late write, and refuses nobody who still holds the lock: a token
- *    is only overtaken by one of a later holder, when the earlier one's node is gone.
+ * 1. Every guarded write was applied while the holder's lock node existed.
+ * 2. A write after the loss of the lock is refused, and the holder learns of the loss. With the lease policy, it learns of it
+ *    immediately after a pause that is longer than its session timeout.
+ * 3. An external resource that compares fencing tokens accepts no late write and refuses no current holder: a higher token is only
+ *    issued after the earlier holder's node is gone.
  * 4. Nobody wrote while a reader held the lock.
- * 5. What was acquired more often than released is held still: its node stands.
+ * 5. A reentrant lock that was acquired more often than released still has its node.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import type { Pause } from '../worker-process.ts'
-import type { Said, Word } from '../words.ts'
-import type { Findings, Statement, Testimony } from './testimony.ts'
+import type { JournalEntry, WorkerEvent } from '../events.ts'
+import type { Findings, WorkerEntry, CheckInput } from './check-input.ts'
 
-type Granted = Extract<Word, { readonly type: 'granted' }>
+type Granted = Extract<WorkerEvent, { readonly type: 'granted' }>
 
 interface Stored {
   readonly lock: string
@@ -24,22 +24,22 @@ interface Stored {
 
 const problemsMost = 10
 
-export function judgeHolders(testimony: Testimony): Findings {
-  const { committed, statements } = testimony
+export function judgeHolders(input: CheckInput): Findings {
+  const { committed, workerEntries } = input
   const problems: string[] = []
-  const grants = grantsByPath(statements)
+  const grants = grantsByPath(workerEntries)
   let refusedCount = 0
-  for (const { by, word } of statements) {
-    if (word.type === 'disturbed')
-      problems.push(`somebody wrote while ${by} held a read lock by ${word.path}`)
-    else if (word.type === 'refused') refusedCount++
-    else if (word.type === 'kept' && committed.nodeAt(word.path, word.zxid) === undefined)
-      problems.push(`${by} has not released ${word.path} for the last time, and it was gone`)
-    else if (word.type === 'wrote' && committed.nodeAt(word.path, word.zxid) === undefined)
-      problems.push(`${by} wrote at ${word.zxid} by ${word.path}, which was gone`)
+  for (const { by, event } of workerEntries) {
+    if (event.type === 'disturbed')
+      problems.push(`somebody wrote while ${by} held a read lock by ${event.path}`)
+    else if (event.type === 'refused') refusedCount++
+    else if (event.type === 'kept' && committed.nodeAt(event.path, event.zxid) === undefined)
+      problems.push(`${by} has not released ${event.path} for the last time, and it was gone`)
+    else if (event.type === 'wrote' && committed.nodeAt(event.path, event.zxid) === undefined)
+      problems.push(`${by} wrote at ${event.zxid} by ${event.path}, which was gone`)
   }
-  const stored = judgeStore(testimony, grants)
-  const sleepers = judgeSleepers(testimony)
+  const stored = judgeStore(input, grants)
+  const sleepers = judgeSleepers(input)
   return {
     problems: [...problems, ...stored.problems, ...sleepers.problems].slice(0, problemsMost),
     figures: [
@@ -50,14 +50,14 @@ export function judgeHolders(testimony: Testimony): Findings {
   }
 }
 
-function grantsByPath(statements: readonly Statement[]): ReadonlyMap<string, Granted> {
+function grantsByPath(workerEntries: readonly WorkerEntry[]): ReadonlyMap<string, Granted> {
   const grants = new Map<string, Granted>()
-  for (const { word } of statements) if (word.type === 'granted') grants.set(word.path, word)
+  for (const { event } of workerEntries) if (event.type === 'granted') grants.set(event.path, event)
   return grants
 }
 
 function judgeStore(
-  { committed, storeFile }: Testimony,
+  { committed, storeFile }: CheckInput,
   grants: ReadonlyMap<string, Granted>,
 ): Findings {
   const problems: string[] = []
@@ -72,7 +72,7 @@ function judgeStore(
       continue
     }
     lateCount++
-    // The store refuses it: then it must have been lost when the other one was granted.
+    // The store refuses this token, so the lock must have been lost before the higher token was issued.
     const { zxid } = grants.get(before.path)!
     if (committed.nodeAt(stored.path, zxid) !== undefined)
       problems.push(`${stored.path} was held, and refused for the token of ${before.path}`)
@@ -80,19 +80,19 @@ function judgeStore(
   return { problems, figures: [['late writes refused by token', lateCount]] }
 }
 
-/** Those who were stopped while they held something. */
-function judgeSleepers({ committed, workers, sessionTimeoutMs }: Testimony): Findings {
+/** Checks workers that were suspended while they held a lock. */
+function judgeSleepers({ committed, workers, sessionTimeoutMs }: CheckInput): Findings {
   const problems: string[] = []
   let lostCount = 0
   for (const { name, journal, pauses } of workers)
     for (const pause of pauses) {
       if (pause.toUs - pause.fromUs < sessionTimeoutMs * 1_000) continue
-      for (const grant of heldAt(journal.said, pause)) {
-        const after = wordsAbout(journal.said, grant.path, pause)
-        const woke = after.find((word) => word.type === 'woke')
+      for (const grant of heldAt(journal.entries, pause)) {
+        const after = wordsAbout(journal.entries, grant.path, pause)
+        const woke = after.find((event) => event.type === 'woke')
         if (grant.lossPolicy === 'lease' && woke?.type === 'woke' && woke.isHeld)
           problems.push(`${name} slept beyond its session and still takes ${grant.path} for held`)
-        const wrote = after.find((word) => word.type === 'wrote')
+        const wrote = after.find((event) => event.type === 'wrote')
         const isGone = committed.now.nodeAt(grant.path, Infinity) === undefined
         if (!isGone) problems.push(`${grant.path} of ${name} is still there`)
         if (wrote === undefined && after.length > 0) lostCount++
@@ -101,19 +101,23 @@ function judgeSleepers({ committed, workers, sessionTimeoutMs }: Testimony): Fin
   return { problems, figures: [['locks lost asleep', lostCount]] }
 }
 
-function heldAt(said: readonly Said[], pause: Pause): readonly Granted[] {
+function heldAt(entries: readonly JournalEntry[], pause: Pause): readonly Granted[] {
   const held = new Map<string, Granted>()
-  for (const { atUs, word } of said) {
+  for (const { atUs, event } of entries) {
     if (atUs > pause.toUs) break
-    if (word.type === 'granted') held.set(word.path, word)
-    else if (word.type === 'gaveBack' || word.type === 'woke') held.delete(word.path)
-    else if (word.type === 'began') held.clear()
+    if (event.type === 'granted') held.set(event.path, event)
+    else if (event.type === 'gaveBack' || event.type === 'woke') held.delete(event.path)
+    else if (event.type === 'began') held.clear()
   }
   return [...held.values()]
 }
 
-function wordsAbout(said: readonly Said[], path: string, pause: Pause): readonly Word[] {
-  return said.flatMap(({ atUs, word }) =>
-    atUs > pause.toUs && 'path' in word && word.path === path ? [word] : [],
+function wordsAbout(
+  entries: readonly JournalEntry[],
+  path: string,
+  pause: Pause,
+): readonly WorkerEvent[] {
+  return entries.flatMap(({ atUs, event }) =>
+    atUs > pause.toUs && 'path' in event && event.path === path ? [event] : [],
   )
 }

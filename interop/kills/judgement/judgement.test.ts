@@ -1,4 +1,4 @@
-/** The judges of a run, handed journals and histories that are wrong. */
+/** Tests the checkers of a kill run with incorrect journals and histories. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,9 +6,16 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { OpCode, openAcl, type SessionId, type Txn, type TxnBody } from '@quorate/protocol'
 import { TxnHistory } from '@quorate/simulator'
-import { paths, roundPath, type Said, sectionPath, ttlMs, type Word } from '../words.ts'
+import {
+  paths,
+  roundPath,
+  type JournalEntry,
+  sectionPath,
+  ttlMs,
+  type WorkerEvent,
+} from '../events.ts'
 import { judge } from './judgement.ts'
-import type { Witness } from './testimony.ts'
+import type { WorkerRecord } from './check-input.ts'
 
 type Step = readonly [
   op: 'create' | 'set' | 'delete' | 'deleteContainer',
@@ -59,16 +66,16 @@ function zxid(counter: number): number {
   return epochStart + counter
 }
 
-/** @param words one each ms */
+/** @param events one event per millisecond */
 function witness(
   name: string,
-  words: readonly Word[],
-  more: Partial<Pick<Witness, 'pauses' | 'wasKilled' | 'killedAtUs'>> = {},
-): Witness {
-  const said = words.map((word, i): Said => ({ atUs: 1_000 * (i + 1), word }))
+  events: readonly WorkerEvent[],
+  more: Partial<Pick<WorkerRecord, 'pauses' | 'wasKilled' | 'killedAtUs'>> = {},
+): WorkerRecord {
+  const entries = events.map((event, i): JournalEntry => ({ atUs: 1_000 * (i + 1), event }))
   return {
     name,
-    journal: { said },
+    journal: { entries },
     pauses: [],
     wasKilled: false,
     killedAtUs: undefined,
@@ -78,8 +85,8 @@ function witness(
 
 interface Case {
   readonly steps?: readonly Step[]
-  readonly workers?: readonly Witness[]
-  /** What stands in the resource outside ZooKeeper. */
+  readonly workers?: readonly WorkerRecord[]
+  /** The contents of the external resource. */
   readonly stored?: readonly { readonly path: string; readonly token: number }[]
 }
 
@@ -97,7 +104,7 @@ function problemsOf({ steps = [], workers = [], stored = [] }: Case): readonly s
   }
 }
 
-function granted(path: string, token: number, at: number): Word {
+function granted(path: string, token: number, at: number): WorkerEvent {
   return { type: 'granted', lock: 'mutex', path, token, zxid: at, lossPolicy: 'lease' }
 }
 
@@ -113,8 +120,8 @@ const one = granted('/recipes/mutex/one', 3, zxid(3))
 const two = granted('/recipes/mutex/two', 5, zxid(5))
 
 test('who holds a lock alone, writes, and gives it back is in order', () => {
-  const wrote: Word = { type: 'wrote', path: '/recipes/mutex/one', zxid: zxid(3) }
-  const gaveBack: Word = { type: 'gaveBack', path: '/recipes/mutex/one' }
+  const wrote: WorkerEvent = { type: 'wrote', path: '/recipes/mutex/one', zxid: zxid(3) }
+  const gaveBack: WorkerEvent = { type: 'gaveBack', path: '/recipes/mutex/one' }
   const stored = [
     { path: '/recipes/mutex/one', token: 3 },
     { path: '/recipes/mutex/two', token: 5 },
@@ -132,7 +139,7 @@ test('two holders at once are told', () => {
 })
 
 test('a guarded write by a lock that was gone is told', () => {
-  const wrote: Word = { type: 'wrote', path: '/recipes/mutex/one', zxid: zxid(5) }
+  const wrote: WorkerEvent = { type: 'wrote', path: '/recipes/mutex/one', zxid: zxid(5) }
   assert.match(
     problemsOf({ steps: locked, workers: [witness('a', [one, wrote])] }).join('\n'),
     /a wrote at \d+ by \/recipes\/mutex\/one, which was gone/,
@@ -160,13 +167,18 @@ test('a resource that refuses somebody who holds the lock is told', () => {
 })
 
 test('a sleeper that wakes after its session and still takes the lock for held is told', () => {
-  const woke: Word = { type: 'woke', path: '/recipes/mutex/one', isHeld: true, asOfUs: 6_001_000 }
-  const sleeper: Witness = {
+  const woke: WorkerEvent = {
+    type: 'woke',
+    path: '/recipes/mutex/one',
+    isHeld: true,
+    asOfUs: 6_001_000,
+  }
+  const sleeper: WorkerRecord = {
     ...witness('a', []),
     journal: {
-      said: [
-        { atUs: 1_000, word: one },
-        { atUs: 6_002_000, word: woke },
+      entries: [
+        { atUs: 1_000, event: one },
+        { atUs: 6_002_000, event: woke },
       ],
     },
     pauses: [{ fromUs: 2_000, toUs: 6_000_000 }],
@@ -186,11 +198,11 @@ function sectionAt(value: string): readonly Step[] {
 
 test('a lost increment and one made twice are told', () => {
   const counter = 'mutex'
-  const words: readonly Word[] = [
+  const events: readonly WorkerEvent[] = [
     { type: 'countBegun', counter, amount: 1 },
     { type: 'counted', counter, outcome: 'done' },
   ]
-  const workers = [witness('a', words)]
+  const workers = [witness('a', events)]
   assert.deepEqual(problemsOf({ steps: sectionAt('1'), workers }), [])
   for (const value of ['0', '2'])
     assert.match(problemsOf({ steps: sectionAt(value), workers }).join('\n'), /mutex is at/)
@@ -205,11 +217,11 @@ test('what a killed worker was counting may have been counted', () => {
 
 test('an item that is taken twice, and one that is lost, are told', () => {
   const queue = paths.queue
-  const put = (item: string): readonly Word[] => [
+  const put = (item: string): readonly WorkerEvent[] => [
     { type: 'itemOffered', queue, item },
     { type: 'itemPut', queue, item },
   ]
-  const taken = (item: string): readonly Word[] => [
+  const taken = (item: string): readonly WorkerEvent[] => [
     { type: 'takeBegun', queue },
     { type: 'takeEnded', queue, item, isSure: true },
   ]
@@ -222,12 +234,12 @@ test('an item that is taken twice, and one that is lost, are told', () => {
 })
 
 test('a number that is drawn twice is told', () => {
-  const number: Word = { type: 'numbered', number: 7 }
+  const number: WorkerEvent = { type: 'numbered', number: 7 }
   const workers = [witness('a', [number]), witness('b', [number])]
   assert.match(problemsOf({ workers }).join('\n'), /7 was drawn by a and by b/)
 })
 
-function followed(count: number): Word {
+function followed(count: number): WorkerEvent {
   return { type: 'followed', count }
 }
 
@@ -248,11 +260,11 @@ test('who enters a barrier too early, and leaves it while others are there, is t
     ['create', `${round}/ready`],
     ['delete', `${round}/a`],
   ]
-  const words: readonly Word[] = [
+  const events: readonly WorkerEvent[] = [
     { type: 'entered', round: 0, zxid: zxid(5) },
     { type: 'left', round: 0, zxid: zxid(6) },
   ]
-  assert.deepEqual(problemsOf({ steps, workers: [witness('a', words)] }), [
+  assert.deepEqual(problemsOf({ steps, workers: [witness('a', events)] }), [
     'a has entered round 0 when no more than 2 had been there',
     `a has left round 0 while ${round}/b was there`,
   ])
@@ -264,7 +276,7 @@ test('who passes a gate that stands all the time is told', () => {
     ['create', paths.gate],
     ['delete', paths.gate],
   ]
-  const passed: Word = { type: 'passed', from: zxid(2), zxid: zxid(3) }
+  const passed: WorkerEvent = { type: 'passed', from: zxid(2), zxid: zxid(3) }
   assert.deepEqual(problemsOf({ steps, workers: [witness('a', [passed])] }), [])
   assert.match(
     problemsOf({
@@ -276,13 +288,17 @@ test('who passes a gate that stands all the time is told', () => {
 })
 
 test('a write in doubt, though the session lives, is told', () => {
-  const doubted: Word = { type: 'doubted', path: '/recipes/mutex/one', code: 'ConnectionLoss' }
+  const doubted: WorkerEvent = {
+    type: 'doubted',
+    path: '/recipes/mutex/one',
+    code: 'ConnectionLoss',
+  }
   assert.deepEqual(problemsOf({ workers: [witness('a', [doubted])] }), [
     'a is left in doubt by ConnectionLoss',
   ])
 })
 
-function lockOf(by: string, path: string, untilUs: number): Witness {
+function lockOf(by: string, path: string, untilUs: number): WorkerRecord {
   return witness(by, [
     granted(path, 3, zxid(3)),
     { type: 'woke', path, isHeld: true, asOfUs: untilUs },
@@ -306,8 +322,8 @@ const shareSteps: readonly Step[] = [
   ['create', `${paths.partition}/locks/a/x__lock__0000000000`, '', 'ephemeral'],
 ]
 
-function shareOf(by: string, session: string, keptUs: readonly number[]): Witness {
-  const kept = keptUs.map((asOfUs): Word => ({ type: 'shareKept', share: by, asOfUs }))
+function shareOf(by: string, session: string, keptUs: readonly number[]): WorkerRecord {
+  const kept = keptUs.map((asOfUs): WorkerEvent => ({ type: 'shareKept', share: by, asOfUs }))
   const items = ['a']
   return witness(by, [
     { type: 'shareTaken', share: by, session, items, zxid: zxid(4) },
@@ -330,15 +346,15 @@ test('an item that two have by their leases at one time is told', () => {
     problemsOf({ steps: shareSteps, workers }).join('\n'),
     /item a was held by more than 1 at one time, by their leases: a and b/,
   )
-  const later: Witness = {
+  const later: WorkerRecord = {
     ...shareOf('b', '7', []),
     journal: {
-      said: [
+      entries: [
         {
           atUs: 3_000,
-          word: { type: 'shareTaken', share: 'b', session: '7', items: ['a'], zxid: zxid(4) },
+          event: { type: 'shareTaken', share: 'b', session: '7', items: ['a'], zxid: zxid(4) },
         },
-        { atUs: 3_200, word: { type: 'shareKept', share: 'b', asOfUs: 3_100 } },
+        { atUs: 3_200, event: { type: 'shareKept', share: 'b', asOfUs: 3_100 } },
       ],
     },
   }
@@ -347,30 +363,35 @@ test('an item that two have by their leases at one time is told', () => {
 })
 
 test('a re-entrant lock that is given back before its last release is told', () => {
-  const kept: Word = { type: 'kept', path: '/recipes/mutex/one', zxid: zxid(4), asOfUs: 1_500 }
+  const kept: WorkerEvent = {
+    type: 'kept',
+    path: '/recipes/mutex/one',
+    zxid: zxid(4),
+    asOfUs: 1_500,
+  }
   assert.match(
     problemsOf({ steps: locked, workers: [witness('a', [one, kept])] }).join('\n'),
     /a has not released \/recipes\/mutex\/one for the last time, and it was gone/,
   )
 })
 
-/** Transaction times are a second ahead of words. */
+/** Transaction times are a second ahead of journal times. */
 const beats: readonly Step[] = [
   ['create', paths.beats],
   ['create', `${paths.beats}/b`, '0'],
 ]
 
-function seen(status: 'alive' | 'suspected' | 'gone', atMs: number): Said {
+function seen(status: 'alive' | 'suspected' | 'gone', atMs: number): JournalEntry {
   return {
     atUs: atMs * 1_000,
-    word: { type: 'memberSeen', member: 'b', status, zxid: zxid(2) },
+    event: { type: 'memberSeen', member: 'b', status, zxid: zxid(2) },
   }
 }
 
-function observer(said: readonly Said[]): Witness {
+function observer(entries: readonly JournalEntry[]): WorkerRecord {
   return {
     ...witness('a', []),
-    journal: { said: [{ atUs: 0, word: { type: 'connected', session: '7' } }, ...said] },
+    journal: { entries: [{ atUs: 0, event: { type: 'connected', session: '7' } }, ...entries] },
   }
 }
 
@@ -399,7 +420,7 @@ test('a member whose death nobody notices in time is told', () => {
     dead,
     observer([
       seen('alive', 2),
-      { atUs: 7_000_000, word: { type: 'cutOff' } },
+      { atUs: 7_000_000, event: { type: 'cutOff' } },
       seen('suspected', 20_000),
     ]),
   ]
@@ -428,17 +449,17 @@ test('a node with a time to live that a server takes away too early is told', ()
 })
 
 test('a node with a time to live that goes though its keeper lives is told', () => {
-  const keeper: Witness = {
+  const keeper: WorkerRecord = {
     ...witness('b', []),
     journal: {
-      said: [
-        { atUs: 0, word: { type: 'connected', session: '7' } },
-        { atUs: 30_000_000, word: { type: 'closed' } },
+      entries: [
+        { atUs: 0, event: { type: 'connected', session: '7' } },
+        { atUs: 30_000_000, event: { type: 'closed' } },
       ],
     },
   }
   const steps: readonly Step[] = [...ttlSteps, ['deleteContainer', `${ttlNode}/touch`, '', '10000']]
-  const stopped: Witness = { ...keeper, pauses: [{ fromUs: 5_000_000, toUs: 5_100_000 }] }
+  const stopped: WorkerRecord = { ...keeper, pauses: [{ fromUs: 5_000_000, toUs: 5_100_000 }] }
   assert.match(
     problemsOf({ steps, workers: [keeper] }).join('\n'),
     /touch was taken away, though b was there to touch it/,
@@ -461,7 +482,7 @@ test('a node with a time to live that outlives its killed keeper for long is tol
   assert.deepEqual(problemsOf({ steps: goneAfter('12000'), workers: [dead] }), [])
 })
 
-function lookedAt(value: string): readonly Witness[] {
+function lookedAt(value: string): readonly WorkerRecord[] {
   const values = [[`${paths.group}/b`, value]] as const
   return [witness('a', [{ type: 'looked', parent: paths.group, values }])]
 }

@@ -1,6 +1,6 @@
 /**
- * What the workers said, held against the history in the servers' logs: by the simulation's checkers where they know the recipe, and
- * by those of this folder for the others.
+ * Checks the workers' journals against the history in the servers' logs. It uses the simulator's checkers for the recipes that they
+ * cover, and those in this folder for the others.
  */
 import {
   type Checker,
@@ -14,7 +14,7 @@ import {
   PartitionShares,
   SharedData,
 } from '@quorate/simulator'
-import { paths, sharedItems, type Word } from '../words.ts'
+import { paths, sharedItems, type WorkerEvent } from '../events.ts'
 import { judgeBarriers } from './barriers.ts'
 import { judgeCounts } from './counts.ts'
 import { judgeDetection } from './detection.ts'
@@ -22,16 +22,16 @@ import { judgeHolders } from './holders.ts'
 import { judgeKeepers } from './keepers.ts'
 import { judgeLeases } from './leases.ts'
 import { observationsOf } from './observations.ts'
-import type { Evidence, Statement, Testimony } from './testimony.ts'
+import type { Evidence, WorkerEntry, CheckInput } from './check-input.ts'
 
 export interface Judgement {
-  /** What is wrong, as sentences. */
+  /** One sentence per violation. */
   readonly problems: readonly string[]
-  /** How much of each there was to judge. */
+  /** How many cases of each kind were checked. */
   readonly figures: ReadonlyMap<string, number>
 }
 
-/** Rejections that the pages of the recipes name. */
+/** The error codes that the recipes document. */
 const expectedCodes: ReadonlySet<string> = new Set([
   'LockLost',
   'OperationTimeout',
@@ -41,8 +41,8 @@ const expectedCodes: ReadonlySet<string> = new Set([
 const problemsMost = 10
 
 export function judge(evidence: Evidence): Judgement {
-  const testimony = testimonyOf(evidence)
-  const { statements } = testimony
+  const input = testimonyOf(evidence)
+  const { workerEntries } = input
   const parts = [
     judgeHolders,
     judgeLeases,
@@ -50,29 +50,31 @@ export function judge(evidence: Evidence): Judgement {
     judgeBarriers,
     judgeKeepers,
     judgeDetection,
-  ].map((judgePart) => judgePart(testimony))
+  ].map((judgePart) => judgePart(input))
   const problems = [
-    ...failures(testimony),
-    ...checked(testimony),
+    ...failures(input),
+    ...checked(input),
     ...parts.flatMap(({ problems: found }) => found),
   ]
   const figures = new Map([
     ['transactions', evidence.history.committed.length],
-    ...wordFigures(statements),
+    ...wordFigures(workerEntries),
     ...parts.flatMap(({ figures: counted }) => counted),
   ])
   return { problems, figures }
 }
 
-export function testimonyOf(evidence: Evidence): Testimony {
-  const statements = evidence.workers
-    .flatMap(({ name: by, journal }) => journal.said.map((said): Statement => ({ ...said, by })))
+export function testimonyOf(evidence: Evidence): CheckInput {
+  const workerEntries = evidence.workers
+    .flatMap(({ name: by, journal }) =>
+      journal.entries.map((entry): WorkerEntry => ({ ...entry, by })),
+    )
     .toSorted((a, b) => a.atUs - b.atUs)
-  return { ...evidence, committed: new CommittedTree(evidence.history), statements }
+  return { ...evidence, committed: new CommittedTree(evidence.history), workerEntries }
 }
 
-function checked(testimony: Testimony): readonly string[] {
-  const { committed, history } = testimony
+function checked(input: CheckInput): readonly string[] {
+  const { committed, history } = input
   const checkers: readonly Checker[] = [
     new LockExclusion(committed),
     new FencingTokens(history),
@@ -82,7 +84,7 @@ function checked(testimony: Testimony): readonly string[] {
     new MemberViews(committed, { root: `${paths.services}/` }),
     new NodeRemovals(committed),
   ]
-  const observations = observationsOf(testimony)
+  const observations = observationsOf(input)
   return checkers.flatMap((checker) => {
     const problem = firstProblem(checker, observations)
     return problem === undefined ? [] : [`${checker.name}: ${problem}`]
@@ -98,38 +100,40 @@ function firstProblem(checker: Checker, observations: readonly Observation[]): s
   return undefined
 }
 
-function failures({ statements }: Testimony): readonly string[] {
+function failures({ workerEntries }: CheckInput): readonly string[] {
   const problems = new Set<string>()
   const withSession = new Set<string>()
-  for (const { by, word } of statements) {
-    if (word.type === 'connected') withSession.add(by)
-    else if (word.type === 'expired' || word.type === 'began') withSession.delete(by)
-    const problem = failureProblem(word, withSession.has(by))
+  for (const { by, event } of workerEntries) {
+    if (event.type === 'connected') withSession.add(by)
+    else if (event.type === 'expired' || event.type === 'began') withSession.delete(by)
+    const problem = failureProblem(event, withSession.has(by))
     if (problem !== undefined) problems.add(`${by} ${problem}`)
   }
   return [...problems].slice(0, problemsMost)
 }
 
-/** While the session lives nobody is left in doubt, but by a deadline of their own, and nothing fails but for a reason. */
-function failureProblem(word: Word, hasSession: boolean): string | undefined {
-  switch (word.type) {
+/** While its session lives, an operation has an unknown outcome only after its own deadline, and fails only with a documented error. */
+function failureProblem(event: WorkerEvent, hasSession: boolean): string | undefined {
+  switch (event.type) {
     case 'failed':
-      // No server gave it a new one in time.
-      if (word.code === 'ConnectionLoss' && word.applied === 'no' && !hasSession) return undefined
-      return expectedCodes.has(word.code) ? undefined : `fails to ${word.job}: ${word.code}`
+      // No server created a new session in time.
+      if (event.code === 'ConnectionLoss' && event.applied === 'no' && !hasSession) return undefined
+      return expectedCodes.has(event.code) ? undefined : `fails to ${event.job}: ${event.code}`
     case 'counted':
     case 'doubted':
-      if (word.code === undefined || word.code === 'SessionExpired') return undefined
-      return `is left in doubt by ${word.code}`
+      if (event.code === undefined || event.code === 'SessionExpired') return undefined
+      return `is left in doubt by ${event.code}`
     default:
       return undefined
   }
 }
 
-function wordFigures(statements: readonly Statement[]): readonly (readonly [string, number])[] {
+function wordFigures(
+  workerEntries: readonly WorkerEntry[],
+): readonly (readonly [string, number])[] {
   const counts = new Map<string, number>()
-  for (const { word } of statements) {
-    const name = word.type === 'failed' ? `failed ${word.job} ${word.code}` : word.type
+  for (const { event } of workerEntries) {
+    const name = event.type === 'failed' ? `failed ${event.job} ${event.code}` : event.type
     counts.set(name, (counts.get(name) ?? 0) + 1)
   }
   return [...counts].toSorted(([a], [b]) => (a < b ? -1 : 1))

@@ -1,18 +1,18 @@
 /**
- * Nodes with a time to live, which are touched as long as their keepers live.
+ * Checks TTL nodes, which their owners touch regularly.
  *
- * 1. While its keeper runs and is connected, no server takes such a node away. (That none goes before its time, whoever kept it, is
- *    for {@link NodeRemovals} to say.)
- * 2. When its keeper was killed it goes, and does so within a bounded time of the ensemble's: of its time to live, of a leader's looks
- *    for the child and then for the container above, and of some slack. The time begins anew when a leader does.
+ * 1. No server deletes such a node while its owner is running and connected. ({@link NodeRemovals} checks that none is deleted before
+ *    its TTL has passed.)
+ * 2. After its owner is killed, the node is deleted within its TTL, plus the leader's check intervals for the child and its container,
+ *    plus some slack. A new leader restarts that time.
  */
 import { OpCode } from '@quorate/protocol'
 import type { TxnHistory } from '@quorate/simulator'
-import { paths, ttlMs } from '../words.ts'
-import { Attendance } from './attendance.ts'
-import type { Findings, Testimony, Witness } from './testimony.ts'
+import { paths, ttlMs } from '../events.ts'
+import { ConnectedPeriods } from './connected-periods.ts'
+import type { Findings, CheckInput, WorkerRecord } from './check-input.ts'
 
-/** For a leader that stood still for a moment, and a busy machine. */
+/** Allows for a briefly suspended leader and a busy machine. */
 const slackMs = 6_000
 const epochFactor = 0x1_0000_0000
 
@@ -22,14 +22,14 @@ interface Interregnum {
   readonly toMs: number
 }
 
-export function judgeKeepers(testimony: Testimony): Findings {
-  const { history, workers, containerCheckMs, wallClockAheadMs } = testimony
+export function judgeKeepers(input: CheckInput): Findings {
+  const { history, workers, containerCheckMs, wallClockAheadMs } = input
   const problems: string[] = []
   const removals = removalsIn(history)
   const interregna = interregnaOf(history)
   let outlivedCount = 0
   for (const worker of workers) {
-    const attendance = new Attendance(worker)
+    const attendance = new ConnectedPeriods(worker)
     for (const { path, atMs } of removals) {
       if (path !== touchedPath(worker)) continue
       const toUs = usOf(atMs, wallClockAheadMs)
@@ -41,7 +41,7 @@ export function judgeKeepers(testimony: Testimony): Findings {
     const killedAtMs = worker.killedAtUs / 1_000 + wallClockAheadMs
     const boundMs = ttlMs + 2 * containerCheckMs + slackMs
     const dueMs = dueAfter({ fromMs: killedAtMs, boundMs, interregna })
-    const goneMs = goneAtMs(testimony, nodePath(worker))
+    const goneMs = goneAtMs(input, nodePath(worker))
     if (goneMs > dueMs)
       problems.push(
         `${nodePath(worker)} was there ${Math.round(goneMs - killedAtMs)} ms after ${worker.name} was killed`,
@@ -56,11 +56,11 @@ export function judgeKeepers(testimony: Testimony): Findings {
   }
 }
 
-function nodePath({ name }: Witness): string {
+function nodePath({ name }: WorkerRecord): string {
   return `${paths.ttl}/${name}`
 }
 
-function touchedPath(worker: Witness): string {
+function touchedPath(worker: WorkerRecord): string {
   return `${nodePath(worker)}/touch`
 }
 
@@ -72,15 +72,15 @@ function usOf(wallMs: number, wallClockAheadMs: number): number {
   return (wallMs - wallClockAheadMs) * 1_000
 }
 
-/** By servers, of their own accord. */
+/** The nodes that the servers deleted by themselves. */
 function removalsIn(history: TxnHistory): readonly { path: string; atMs: number }[] {
   return history.committed.flatMap(({ txn: { header, body } }) =>
     body.type === OpCode.deleteContainer ? [{ path: body.path, atMs: header.time }] : [],
   )
 }
 
-/** Infinity: it is there. */
-function goneAtMs({ committed, history }: Testimony, path: string): number {
+/** Infinity if the node still exists. */
+function goneAtMs({ committed, history }: CheckInput, path: string): number {
   const last = committed.now.statesOf(path).at(-1)
   if (last === undefined) return -Infinity
   if (last.node !== undefined) return Infinity

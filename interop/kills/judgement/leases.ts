@@ -1,14 +1,14 @@
 /**
- * What was held by leases, on the clock that all processes share.
+ * Checks leases against the monotonic clock that all processes share.
  *
- * 1. Whoever holds a lock or an item of the partitioner, as far as its lease tells, does so while nobody else does by theirs: a lease
- *    is over before the servers may give what it is for to another. Readers and a semaphore's leaseholders are as many as may be.
+ * 1. Two leases on the same lock or partitioner item never overlap, because a lease ends before the servers can grant it to another
+ *    client. Read locks and semaphores overlap only up to their limit.
  *
- * A claim goes from a moment at which the process had been granted something to the last one at which it had not lost it yet. It reads
- * the clock before it looks, so that a stop in between makes a claim shorter, and never longer.
+ * A claim lasts from a time when the lease had been granted to the last time when it was still valid. The worker reads the clock before
+ * it checks the lease, so a pause in between can only shorten the claim.
  */
 import { holdersMax } from '@quorate/simulator'
-import type { Findings, Statement, Testimony } from './testimony.ts'
+import type { Findings, WorkerEntry, CheckInput } from './check-input.ts'
 
 interface Claim {
   readonly by: string
@@ -19,8 +19,8 @@ interface Claim {
   readonly most: number
 }
 
-export function judgeLeases({ statements }: Testimony): Findings {
-  const claims = claimsOf(statements)
+export function judgeLeases({ workerEntries }: CheckInput): Findings {
+  const claims = claimsOf(workerEntries)
   const problems = [...Map.groupBy(claims, ({ holding }) => holding).values()].flatMap(
     (all) => overlap(all) ?? [],
   )
@@ -33,34 +33,34 @@ export function judgeLeases({ statements }: Testimony): Findings {
   }
 }
 
-function claimsOf(statements: readonly Statement[]): readonly Claim[] {
+function claimsOf(workerEntries: readonly WorkerEntry[]): readonly Claim[] {
   const claims: Claim[] = []
   /** By the node or the share. */
   const open = new Map<string, readonly Claim[]>()
   const keep = (key: string, asOfUs: number): void => {
     for (const claim of open.get(key) ?? []) claim.toUs = Math.max(claim.toUs, asOfUs)
   }
-  for (const { by, atUs, word } of statements) {
+  for (const { by, atUs, event } of workerEntries) {
     const claim = (holding: string, most: number): Claim => {
       const made = { by, holding, fromUs: atUs, toUs: 0, most }
       claims.push(made)
       return made
     }
-    if (word.type === 'granted' && word.lossPolicy === 'lease')
-      open.set(word.path, [claim(word.lock, holdersMax(word.lock, word.path))])
-    else if (word.type === 'shareTaken')
+    if (event.type === 'granted' && event.lossPolicy === 'lease')
+      open.set(event.path, [claim(event.lock, holdersMax(event.lock, event.path))])
+    else if (event.type === 'shareTaken')
       open.set(
-        word.share,
-        word.items.map((item) => claim(`item ${item}`, 1)),
+        event.share,
+        event.items.map((item) => claim(`item ${item}`, 1)),
       )
-    else if (word.type === 'woke' && word.isHeld) keep(word.path, word.asOfUs)
-    else if (word.type === 'kept') keep(word.path, word.asOfUs)
-    else if (word.type === 'shareKept') keep(word.share, word.asOfUs)
+    else if (event.type === 'woke' && event.isHeld) keep(event.path, event.asOfUs)
+    else if (event.type === 'kept') keep(event.path, event.asOfUs)
+    else if (event.type === 'shareKept') keep(event.share, event.asOfUs)
   }
   return claims.filter(({ fromUs, toUs }) => toUs > fromUs)
 }
 
-/** @param claims to one thing */
+/** @param claims all claims to one resource */
 function overlap(claims: readonly Claim[]): string | undefined {
   let current: Claim[] = []
   for (const claim of claims.toSorted((a, b) => a.fromUs - b.fromUs)) {

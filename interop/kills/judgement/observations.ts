@@ -1,15 +1,15 @@
-/** The workers' words in the language of the simulation's checkers. */
+/** Converts journal entries into observations for the simulator's checkers. */
 import type { SessionId } from '@quorate/protocol'
 import type { Observation } from '@quorate/simulator'
 import { beginning } from '../../faults/judgement/client-checks.ts'
-import { paths } from '../words.ts'
-import type { Statement, Testimony } from './testimony.ts'
+import { paths } from '../events.ts'
+import type { WorkerEntry, CheckInput } from './check-input.ts'
 
 export function observationsOf({
   committed,
   workers,
-  statements,
-}: Testimony): readonly Observation[] {
+  workerEntries,
+}: CheckInput): readonly Observation[] {
   const { now } = committed
   const view = {
     lastZxid: committed.history.lastCommitted.zxid,
@@ -20,22 +20,22 @@ export function observationsOf({
   const killed = workers.filter(({ wasKilled }) => wasKilled)
   return [
     beginning,
-    ...statements.flatMap((statement) => observationOf(statement) ?? []),
-    // What a killed worker was at, nobody knows.
+    ...workerEntries.flatMap((statement) => observationOf(statement) ?? []),
+    // The operations that a killed worker had in flight have unknown outcomes.
     ...killed.map(({ name: client }): Observation => ({ type: 'dataClientEnded', client })),
     { type: 'settled', server: 'all servers', isServing: true, view },
   ]
 }
 
-function observationOf({ by: client, word }: Statement): Observation | undefined {
-  switch (word.type) {
+function observationOf({ by: client, event }: WorkerEntry): Observation | undefined {
+  switch (event.type) {
     case 'granted': {
-      const { lock, path, token, zxid } = word
+      const { lock, path, token, zxid } = event
       return { type: 'granted', client, lock, path, token, zxid }
     }
     case 'shareTaken': {
-      const session = BigInt.asUintN(64, BigInt(word.session)) as SessionId
-      return { type: 'shareTaken', client, session, items: word.items, zxid: word.zxid }
+      const session = BigInt.asUintN(64, BigInt(event.session)) as SessionId
+      return { type: 'shareTaken', client, session, items: event.items, zxid: event.zxid }
     }
     case 'shareEnded':
       return { type: 'shareEnded', client }
@@ -43,27 +43,33 @@ function observationOf({ by: client, word }: Statement): Observation | undefined
       return {
         type: 'looked',
         client,
-        parent: word.parent,
-        values: new Map(word.values),
+        parent: event.parent,
+        values: new Map(event.values),
         isAnswer: false,
       }
     case 'began':
       return { type: 'memberEnded', client }
     case 'itemOffered':
-      return { ...word, client }
+      return { ...event, client }
     case 'itemPut':
-      return word
+      return event
     case 'takeBegun':
-      return { ...word, client }
+      return { ...event, client }
     case 'takeEnded':
-      return { type: 'takeEnded', client, queue: word.queue, item: word.item, isSure: word.isSure }
+      return {
+        type: 'takeEnded',
+        client,
+        queue: event.queue,
+        item: event.item,
+        isSure: event.isSure,
+      }
     case 'copied':
       return {
         type: 'copied',
         client,
         root: paths.shared,
-        zxid: word.zxid,
-        values: new Map(word.values),
+        zxid: event.zxid,
+        values: new Map(event.values),
       }
     default:
       return undefined

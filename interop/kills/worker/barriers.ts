@@ -1,26 +1,26 @@
-/** Jobs that wait for each other: rounds through a double barrier, and a gate that is put up and taken away. */
+/** Jobs that wait for each other at a double barrier and at a gate (a simple barrier). */
 import { Barrier, DoubleBarrier } from '@quorate/recipes'
 import { ZooKeeperError } from '@quorate/client'
-import { membersPerBarrier, paths, roundPath } from '../words.ts'
-import { repeat, type Workplace } from './workplace.ts'
+import { membersPerBarrier, paths, roundPath } from '../events.ts'
+import { repeat, type WorkerContext } from './context.ts'
 
 const enterMostMs = 3_000
 const leaveMostMs = 12_000
 const gateMostMs = 3_000
-/** So often a worker puts the gate up and takes it away, instead of waiting for that. */
+/** How often a worker closes and opens the gate instead of waiting at it. */
 const keeperChance = 0.3
 
-export function goRounds(place: Workplace): Promise<void> {
+export function goRounds(place: WorkerContext): Promise<void> {
   const { zk, random } = place
   return repeat(place, 'round', 80, async () => {
     const { value, stat } = await zk.getWithStat(paths.round)
     const round = Number(value)
     const barrier = new DoubleBarrier(zk, roundPath(round), membersPerBarrier, { id: place.name })
     await barrier.enter({ deadlineMs: enterMostMs })
-    place.say({ type: 'entered', round, zxid: zk.lastZxid })
+    place.record({ type: 'entered', round, zxid: zk.lastZxid })
     await place.pause(random.below(150))
     await barrier.leave({ deadlineMs: leaveMostMs })
-    place.say({ type: 'left', round, zxid: zk.lastZxid })
+    place.record({ type: 'left', round, zxid: zk.lastZxid })
     await zk.set(paths.round, String(round + 1), { version: stat.version }).catch(othersWereFirst)
   })
 }
@@ -29,7 +29,7 @@ function othersWereFirst(error: unknown): void {
   if (!(error instanceof ZooKeeperError && error.code === 'BadVersion')) throw error
 }
 
-export function passGate(place: Workplace): Promise<void> {
+export function passGate(place: WorkerContext): Promise<void> {
   const { zk, random } = place
   const gate = new Barrier(zk, paths.gate)
   return repeat(place, 'gate', 200, async () => {
@@ -41,6 +41,6 @@ export function passGate(place: Workplace): Promise<void> {
     }
     const from = zk.lastZxid
     await gate.wait({ deadlineMs: gateMostMs })
-    place.say({ type: 'passed', from, zxid: zk.lastZxid })
+    place.record({ type: 'passed', from, zxid: zk.lastZxid })
   })
 }

@@ -1,36 +1,36 @@
 /**
- * Jobs that put items into queues and take them out. A take has no deadline, so that whoever is killed takes one item along at
- * most; the loops end with the item that says so.
+ * Jobs that put items into queues and take them out. A take has no deadline, so a killed worker loses at most one item. A special last
+ * item ends the loops.
  */
 import { lockingQueue, priorityQueue, queue, QueueItemError, RecipeError } from '@quorate/recipes'
-import { lastItem, paths, type QueuePath, queuePaths } from '../words.ts'
-import { isExpected, isInDoubt, repeat, sayFailure, type Workplace } from './workplace.ts'
+import { lastItem, paths, type QueuePath, queuePaths } from '../events.ts'
+import { isExpected, isInDoubt, repeat, recordFailure, type WorkerContext } from './context.ts'
 
-/** Of this process, over its clients. */
+/** Shared by all clients of this process. */
 export interface ItemState {
   nextItem: number
-  /** Whose last item was taken here. */
+  /** The queues whose last item this process has taken. */
   readonly ended: Set<QueuePath>
 }
 
 interface Shop {
   put(item: string): Promise<void>
-  /** @throws also when it cannot say whether it has taken the item; then `doubtful` tells which */
+  /** @throws also if the outcome is unknown; `doubtful` then names the item */
   take(): Promise<string>
 }
 
-export async function putItems(place: Workplace, state: ItemState): Promise<void> {
+export async function putItems(place: WorkerContext, state: ItemState): Promise<void> {
   const shops = shopsOf(place)
   await repeat(place, 'put', 250, async () => {
     const to = place.random.pick(queuePaths)
     const item = `${place.name}-${state.nextItem++}`
-    place.say({ type: 'itemOffered', queue: to, item })
+    place.record({ type: 'itemOffered', queue: to, item })
     await shops[to].put(item)
-    place.say({ type: 'itemPut', queue: to, item })
+    place.record({ type: 'itemPut', queue: to, item })
   })
 }
 
-export async function takeItems(place: Workplace, state: ItemState): Promise<void> {
+export async function takeItems(place: WorkerContext, state: ItemState): Promise<void> {
   const shops = shopsOf(place)
   await Promise.all(
     queuePaths.map(async (from) => {
@@ -44,25 +44,25 @@ export async function takeItems(place: Workplace, state: ItemState): Promise<voi
 }
 
 async function takeOne(
-  place: Workplace,
+  place: WorkerContext,
   from: QueuePath,
   take: () => Promise<string>,
 ): Promise<string | undefined> {
-  place.say({ type: 'takeBegun', queue: from })
+  place.record({ type: 'takeBegun', queue: from })
   try {
     const item = await take()
-    if (item !== lastItem) place.say({ type: 'takeEnded', queue: from, item, isSure: true })
+    if (item !== lastItem) place.record({ type: 'takeEnded', queue: from, item, isSure: true })
     return item
   } catch (error) {
     if (error instanceof Doubtful) {
-      place.say({ type: 'takeEnded', queue: from, item: error.item, isSure: false })
+      place.record({ type: 'takeEnded', queue: from, item: error.item, isSure: false })
       return undefined
     }
     if (!isExpected(error)) throw error
-    // What the recipe does not name, it has not taken.
-    place.say({ type: 'takeEnded', queue: from, isSure: true })
+    // If the error names no item, the recipe has taken none.
+    place.record({ type: 'takeEnded', queue: from, isSure: true })
     if (!(error instanceof RecipeError && error.code === 'LockLost'))
-      sayFailure(place, 'take', error)
+      recordFailure(place, 'take', error)
     return undefined
   }
 }
@@ -71,12 +71,12 @@ class Doubtful extends Error {
   readonly item: string
 
   constructor(item: string, cause: unknown) {
-    super(`nobody can say who has taken ${item}`, { cause })
+    super(`nobody can record who has taken ${item}`, { cause })
     this.item = item
   }
 }
 
-function shopsOf(place: Workplace): Readonly<Record<QueuePath, Shop>> {
+function shopsOf(place: WorkerContext): Readonly<Record<QueuePath, Shop>> {
   const { zk, random } = place
   const plain = queue(zk, paths.queue)
   const byPriority = priorityQueue(zk, paths.priorityQueue)

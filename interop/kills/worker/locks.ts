@@ -9,19 +9,19 @@ import {
   ReentrantMutex,
   Semaphore,
 } from '@quorate/recipes'
-import { leaseCount, type SoleLock } from '../words.ts'
+import { leaseCount, type ExclusiveLock } from '../events.ts'
 import { holdAlone, holdAsReader, holdLease, holdOn } from './holding.ts'
-import { attempt, repeat, type Workplace } from './workplace.ts'
+import { attempt, repeat, type WorkerContext } from './context.ts'
 
 const waitMostMs = 4_000
 const kinds = ['mutex', 'mutex', 'reentrant', 'read', 'write', 'semaphore', 'multi'] as const
-const multiLocks: readonly SoleLock[] = ['multi-a', 'multi-b', 'multi-c']
+const multiLocks: readonly ExclusiveLock[] = ['multi-a', 'multi-b', 'multi-c']
 
-export function contend(place: Workplace): Promise<void> {
+export function contend(place: WorkerContext): Promise<void> {
   return repeat(place, 'contend', 60, () => takeTurn(place))
 }
 
-async function takeTurn(place: Workplace): Promise<void> {
+async function takeTurn(place: WorkerContext): Promise<void> {
   const { zk, random, lossPolicy } = place
   const options = { id: place.name, lossPolicy }
   const wait = { deadlineMs: waitMostMs }
@@ -54,20 +54,20 @@ async function takeTurn(place: Workplace): Promise<void> {
 }
 
 async function use(
-  place: Workplace,
+  place: WorkerContext,
   held: HeldLock<'utf8'>,
   job: (held: HeldLock<'utf8'>) => Promise<void>,
 ): Promise<void> {
   try {
     await job(held)
   } finally {
-    place.say({ type: 'gaveBack', path: held.path })
+    place.record({ type: 'gaveBack', path: held.path })
     await held.release()
   }
 }
 
 /** Acquired twice; which of the two is released first must not matter. */
-async function takeAgain(place: Workplace): Promise<void> {
+async function takeAgain(place: WorkerContext): Promise<void> {
   const { zk, random, lossPolicy, name: id } = place
   const mutex = new ReentrantMutex(zk, '/recipes/reentrant', { id, lossPolicy })
   await using outer = await mutex.acquire({ deadlineMs: waitMostMs })
@@ -80,17 +80,17 @@ async function takeAgain(place: Workplace): Promise<void> {
     await first.release()
     await holdOn(place, last)
   } finally {
-    place.say({ type: 'gaveBack', path: inner.path })
+    place.record({ type: 'gaveBack', path: inner.path })
   }
 }
 
-function soleHolding(lock: SoleLock, held: HeldLock<'utf8'>): Parameters<typeof holdAlone>[1] {
+function soleHolding(lock: ExclusiveLock, held: HeldLock<'utf8'>): Parameters<typeof holdAlone>[1] {
   const { path, token, guarded } = held
   return { grants: [{ lock, path, token }], guarded, isHeld: () => held.isHeld }
 }
 
-/** Two of three locks, so that those who want them overlap. */
-async function takeSeveral(place: Workplace): Promise<void> {
+/** Takes two of three locks, so that the sets of different workers overlap. */
+async function takeSeveral(place: WorkerContext): Promise<void> {
   const { zk, random, lossPolicy } = place
   const left = random.pick(multiLocks)
   const wanted = multiLocks.filter((lock) => lock !== left)
@@ -104,11 +104,11 @@ async function takeSeveral(place: Workplace): Promise<void> {
   try {
     await holdAlone(place, { grants, guarded: held.guarded, isHeld: () => held.isHeld })
   } finally {
-    for (const { path } of grants) place.say({ type: 'gaveBack', path })
+    for (const { path } of grants) place.record({ type: 'gaveBack', path })
   }
 }
 
-export async function lead(place: Workplace): Promise<void> {
+export async function lead(place: WorkerContext): Promise<void> {
   const { zk, lossPolicy, name: id } = place
   await using latch = new LeaderLatch(zk, '/recipes/latch', { id, lossPolicy })
   await attempt(place, 'latch', () => latch.start())
@@ -118,7 +118,7 @@ export async function lead(place: Workplace): Promise<void> {
   })
 }
 
-export async function select(place: Workplace): Promise<void> {
+export async function select(place: WorkerContext): Promise<void> {
   const { zk, lossPolicy, name: id, random } = place
   await using selector = new LeaderSelector(
     zk,
@@ -129,7 +129,7 @@ export async function select(place: Workplace): Promise<void> {
       await attempt(place, 'select', () =>
         holdAlone(place, { grants, guarded, isHeld: () => leadership.isHeld }),
       )
-      place.say({ type: 'gaveBack', path })
+      place.record({ type: 'gaveBack', path })
     },
     { id, lossPolicy },
   )

@@ -1,18 +1,18 @@
 /**
- * A process that uses all recipes at once, until it is killed or told to rest (SIGUSR2) and to leave (SIGTERM). One and the same
- * client goes on over lost sessions, or another one takes its place; the plan says which.
+ * A process that uses all recipes at once, until it is killed or told to stop working (SIGUSR2) and to exit (SIGTERM). After a session
+ * expires, it renews the session or creates a new client, as its plan says.
  */
 import { appendFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
 import { Prng } from '@quorate/simulator'
-import { nowUs, type Word } from '../words.ts'
+import { nowUs, type WorkerEvent } from '../events.ts'
 import { goRounds, passGate } from './barriers.ts'
 import { type ItemState, putItems, takeItems } from './items.ts'
 import { contend, lead, select } from './locks.ts'
 import { configure, count, draw, followConfig } from './numbers.ts'
 import { Presence } from './presence.ts'
-import { attempt, isExpected, type Workplace } from './workplace.ts'
+import { attempt, isExpected, type WorkerContext } from './context.ts'
 
 export interface WorkerPlan {
   readonly name: string
@@ -45,10 +45,10 @@ class Worker {
 
   async run(): Promise<void> {
     while (!this.#isLeaving) await this.#live()
-    this.#say({ type: 'closed' })
+    this.#record({ type: 'closed' })
   }
 
-  /** As long as one client lives. */
+  /** Runs for the life of one client. */
   async #live(): Promise<void> {
     const place = this.#open()
     const { zk } = place
@@ -67,9 +67,9 @@ class Worker {
       configure(place, presence.config),
       putItems(place, this.#items),
       presence.copy(),
-    ]).then(() => this.#isResting && this.#say({ type: 'putNoMore' }))
+    ]).then(() => this.#isResting && this.#record({ type: 'putNoMore' }))
     await Promise.all([working, takeItems(place, this.#items)])
-    if (this.#isResting && !place.isOver()) this.#say({ type: 'rested' })
+    if (this.#isResting && !place.isOver()) this.#record({ type: 'rested' })
     await this.#report(place, presence)
     await attempt(place, 'leave', async () => {
       await presence[Symbol.asyncDispose]()
@@ -78,8 +78,8 @@ class Worker {
     await following
   }
 
-  /** What is opened before there has been a session ends when none comes in time. */
-  async #untilSession({ zk }: Workplace): Promise<void> {
+  /** A recipe that is opened before the first session fails if no session is established in time. */
+  async #untilSession({ zk }: WorkerContext): Promise<void> {
     while (zk.sessionId === undefined && !this.#isLeaving) {
       try {
         await zk.exists('/')
@@ -89,15 +89,15 @@ class Worker {
     }
   }
 
-  #open(): Workplace {
+  #open(): WorkerContext {
     const { name, servers, sessionTimeoutMs: timeout, renews, lossPolicy, storeFile } = this.#plan
-    this.#say({ type: 'began' })
+    this.#record({ type: 'began' })
     const zk = new ZooKeeper(servers, { timeout, onExpired: renews ? 'renew' : 'end' })
     zk.on('state', ({ state }) => {
-      if (state === 'expired') this.#say({ type: 'expired' })
-      else if (state === 'disconnected') this.#say({ type: 'cutOff' })
+      if (state === 'expired') this.#record({ type: 'expired' })
+      else if (state === 'disconnected') this.#record({ type: 'cutOff' })
       else if (state === 'connected')
-        this.#say({ type: 'connected', session: String(zk.sessionId) })
+        this.#record({ type: 'connected', session: String(zk.sessionId) })
     })
     return {
       zk,
@@ -107,28 +107,28 @@ class Worker {
       storeFile,
       isResting: () => this.#isResting,
       isOver: () => !renews && (zk.state === 'expired' || zk.state === 'closed'),
-      say: (word) => this.#say(word),
+      record: (event) => this.#record(event),
       pause: (ms) => delay(ms),
     }
   }
 
-  /** What it sees, again and again. */
-  async #report(place: Workplace, presence: Presence): Promise<void> {
+  /** Reports the state of the recipes regularly. */
+  async #report(place: WorkerContext, presence: Presence): Promise<void> {
     while (!this.#isLeaving && !place.isOver()) {
       await attempt(place, 'report', async () => {
         await presence.sayCopy()
-        this.#say({ type: 'reported', report: await presence.report() })
+        this.#record({ type: 'reported', report: await presence.report() })
       })
       await place.pause(reportEveryMs)
     }
   }
 
-  #say(word: Word): void {
-    appendFileSync(this.#plan.journalFile, `${JSON.stringify({ atUs: nowUs(), word })}\n`)
+  #record(event: WorkerEvent): void {
+    appendFileSync(this.#plan.journalFile, `${JSON.stringify({ atUs: nowUs(), event })}\n`)
   }
 }
 
-// Whoever started it is gone: it has nobody to work for.
+// The worker exits when its parent does.
 const parent = process.ppid
 setInterval(() => {
   if (process.ppid !== parent) process.exit(1)

@@ -1,15 +1,15 @@
-/** Jobs that count, draw numbers, and change a configuration. */
+/** Jobs that increment counters, generate IDs and change a configuration. */
 import { atomicLong, CachedNumbers, type Config, counter, sharedCount } from '@quorate/recipes'
 import { ZooKeeperError } from '@quorate/client'
-import { paths } from '../words.ts'
-import { attempt, repeat, sayNotCounted, type Workplace } from './workplace.ts'
+import { paths } from '../events.ts'
+import { attempt, repeat, recordNotCounted, type WorkerContext } from './context.ts'
 
 export interface Setting {
   readonly count: number
   readonly by: string
 }
 
-export async function count(place: Workplace): Promise<void> {
+export async function count(place: WorkerContext): Promise<void> {
   const { zk, random } = place
   const text = counter(zk, paths.counter)
   const long = atomicLong(zk, paths.long)
@@ -26,30 +26,30 @@ export async function count(place: Workplace): Promise<void> {
 }
 
 async function counted(
-  place: Workplace,
+  place: WorkerContext,
   name: string,
   amount: number,
   add: () => Promise<unknown>,
 ): Promise<void> {
-  place.say({ type: 'countBegun', counter: name, amount })
+  place.record({ type: 'countBegun', counter: name, amount })
   try {
     await add()
-    place.say({ type: 'counted', counter: name, outcome: 'done' })
+    place.record({ type: 'counted', counter: name, outcome: 'done' })
   } catch (error) {
-    sayNotCounted(place, name, error)
+    recordNotCounted(place, name, error)
     throw error
   }
 }
 
-/** Numbers that nobody else gets. */
-export async function draw(place: Workplace): Promise<void> {
+/** Generates unique IDs. */
+export async function draw(place: WorkerContext): Promise<void> {
   const numbers = new CachedNumbers(atomicLong(place.zk, paths.ids), { blockSize: 4 })
   await repeat(place, 'draw', 150, async () =>
-    place.say({ type: 'numbered', number: await numbers.next() }),
+    place.record({ type: 'numbered', number: await numbers.next() }),
   )
 }
 
-export async function configure(place: Workplace, config: Config<Setting>): Promise<void> {
+export async function configure(place: WorkerContext, config: Config<Setting>): Promise<void> {
   await attempt(place, 'configure', () => config.ready())
   await repeat(place, 'configure', 400, () =>
     counted(place, paths.config, 1, () =>
@@ -59,10 +59,10 @@ export async function configure(place: Workplace, config: Config<Setting>): Prom
 }
 
 /** Until the configuration is closed, or its session is over. */
-export async function followConfig(place: Workplace, config: Config<Setting>): Promise<void> {
+export async function followConfig(place: WorkerContext, config: Config<Setting>): Promise<void> {
   await attempt(place, 'follow', async () => {
     try {
-      for await (const { count: seen } of config) place.say({ type: 'followed', count: seen })
+      for await (const { count: seen } of config) place.record({ type: 'followed', count: seen })
     } catch (error) {
       if (!(error instanceof ZooKeeperError && error.code === 'Closed')) throw error
     }

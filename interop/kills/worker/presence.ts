@@ -1,6 +1,6 @@
 /**
- * What a worker is in as long as its client lives, rest or not: a group, a party, a service, those who share items and those who give
- * signs of life; and what it follows.
+ * The recipes that stay open for the life of a client, even when it has stopped working: a group, a party, a service, the partitioner,
+ * heartbeats and the caches.
  */
 import type { ZooKeeper } from '@quorate/client'
 import {
@@ -22,32 +22,32 @@ import {
   sharedCount,
   type SharedValue,
 } from '@quorate/recipes'
-import { paths, type Report, ttlMs } from '../words.ts'
+import { paths, type Report, ttlMs } from '../events.ts'
 import type { Setting } from './numbers.ts'
 import { Shares } from './shares.ts'
-import { SignsOfLife } from './signs-of-life.ts'
-import { attempt, repeat, type Workplace } from './workplace.ts'
+import { Heartbeats } from './heartbeats.ts'
+import { attempt, repeat, type WorkerContext } from './context.ts'
 
 const serviceName = 'web'
 const reportMostMs = 5_000
 
 export class Presence implements AsyncDisposable {
   readonly config: Config<Setting>
-  readonly #place: Workplace
+  readonly #place: WorkerContext
   readonly #zk: ZooKeeper
   readonly #member: GroupMember<string>
   readonly #party: Party
   readonly #node: PersistentNode<string>
   readonly #ttlNode: PersistentTtlNode<string>
   readonly #instances: ServiceProvider<unknown>
-  readonly #signs: SignsOfLife
+  readonly #signs: Heartbeats
   readonly #shares: Shares
   readonly #copy: Cache<string>
   readonly #shared: SharedValue<number>
   readonly #joining: Promise<void>
   readonly #following: Promise<unknown>
 
-  constructor(place: Workplace) {
+  constructor(place: WorkerContext) {
     const { zk, name } = place
     this.#place = place
     this.#zk = zk
@@ -56,7 +56,7 @@ export class Presence implements AsyncDisposable {
     this.#party = party(zk, paths.party)
     this.#node = persistentNode(zk, `${paths.nodes}/${name}`, name)
     this.#ttlNode = persistentTtlNode(zk, `${paths.ttl}/${name}`, name, { ttlMs })
-    this.#signs = new SignsOfLife(place)
+    this.#signs = new Heartbeats(place)
     this.#shares = new Shares(place)
     this.#copy = cache(zk, paths.shared)
     this.#shared = sharedCount(zk, paths.sharedCount)
@@ -77,7 +77,7 @@ export class Presence implements AsyncDisposable {
     ])
   }
 
-  /** Says what the copy holds, whenever it is exact. */
+  /** Records the contents of the cache whenever it is in sync. */
   copy(): Promise<void> {
     return repeat(this.#place, 'copy', 800, () => this.sayCopy())
   }
@@ -87,7 +87,7 @@ export class Presence implements AsyncDisposable {
     await copy.sync({ deadlineMs: reportMostMs })
     if (!copy.isExact) return
     const values = Array.from(copy.nodes(), ({ path, value }) => [path, value] as const)
-    this.#place.say({ type: 'copied', zxid: copy.zxid, values })
+    this.#place.record({ type: 'copied', zxid: copy.zxid, values })
   }
 
   async #followGroup(): Promise<void> {
@@ -109,7 +109,7 @@ export class Presence implements AsyncDisposable {
   }
 
   #sayLooked(parent: string, values: readonly (readonly [string, string])[]): void {
-    this.#place.say({ type: 'looked', parent, values })
+    this.#place.record({ type: 'looked', parent, values })
   }
 
   async report(): Promise<Report> {
@@ -130,7 +130,7 @@ export class Presence implements AsyncDisposable {
     }
   }
 
-  /** Leaves all of it. */
+  /** Closes all of these recipes. */
   async [Symbol.asyncDispose](): Promise<void> {
     const all = [this.#member, this.#party, this.#node, this.#ttlNode]
     const followed = [this.#instances, this.#copy, this.config, this.#shared]

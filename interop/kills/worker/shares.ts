@@ -1,20 +1,20 @@
 /**
- * Has a share of a set of items to itself, comes and goes, and is in no hurry to give a share back: until it does, nobody else may
- * have the items, though they are to be divided anew.
+ * Repeatedly joins and leaves a set partitioner, and releases its share late. Until it does, no other worker may get those items, even
+ * though a new partition is due.
  */
 import { setPartitioner, type SetPartitioner, type Share } from '@quorate/recipes'
-import { nowUs, paths, sharedItems } from '../words.ts'
-import { attempt, type Workplace } from './workplace.ts'
+import { nowUs, paths, sharedItems } from '../events.ts'
+import { attempt, type WorkerContext } from './context.ts'
 
 const settleMs = 300
 const lookEveryMs = 100
-/** Longer than members must have been the same: who gives back late is waited for. */
+/** Longer than the partitioner's settling time, so that the others have to wait for the late release. */
 const lingerMostMs = 800
 const leaveChance = 0.02
 const retryMs = 200
 
 export class Shares implements AsyncDisposable {
-  readonly #place: Workplace
+  readonly #place: WorkerContext
   readonly #working: Promise<void>
   #partitioner: SetPartitioner | undefined
   #items: readonly string[] = []
@@ -22,7 +22,7 @@ export class Shares implements AsyncDisposable {
   #isClosing = false
   #shareCount = 0
 
-  constructor(place: Workplace) {
+  constructor(place: WorkerContext) {
     this.#place = place
     this.#working = this.#work()
   }
@@ -31,7 +31,7 @@ export class Shares implements AsyncDisposable {
     return this.#items
   }
 
-  /** A share is given back before it is left. */
+  /** The share is released before the partitioner is closed. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosing = true
     if (!this.#hasShare) await this.#partitioner?.close()
@@ -50,7 +50,7 @@ export class Shares implements AsyncDisposable {
     const options = { items: sharedItems, identifier: name, settleMs }
     await using partitioner = setPartitioner(zk, paths.partition, options)
     this.#partitioner = partitioner
-    // What goes wrong is said before it is left, which may take its time.
+    // The failure is recorded before the close, which can be slow.
     await attempt(this.#place, 'share', () => this.#useAll(partitioner))
   }
 
@@ -66,13 +66,13 @@ export class Shares implements AsyncDisposable {
     }
   }
 
-  /** Until it is to be given back, and then for a while. */
+  /** Keeps the share until a release is requested, and a little longer. */
   async #use({ items, ended }: Share): Promise<void> {
-    const { zk, name, random, say, pause, isResting } = this.#place
+    const { zk, name, random, record, pause, isResting } = this.#place
     const session = zk.sessionId
     if (session === undefined || ended.aborted) return
     const share = `${name}-${zk.confirmedAtMs}-${++this.#shareCount}`
-    say({ type: 'shareTaken', share, session: String(session), items, zxid: zk.lastZxid })
+    record({ type: 'shareTaken', share, session: String(session), items, zxid: zk.lastZxid })
     this.#items = items
     const isMine = (): boolean =>
       zk.sessionId === session && zk.world.clock.nowMs() < zk.confirmedAtMs + zk.timeout
@@ -85,12 +85,12 @@ export class Shares implements AsyncDisposable {
     this.#items = []
     await pause(random.below(this.#isClosing ? 1 : lingerMostMs))
     this.#sayKept(share, isMine)
-    say({ type: 'shareEnded', share })
+    record({ type: 'shareEnded', share })
   }
 
-  /** It was held at a moment when it is held later. */
+  /** If the share is still held after the clock was read, it was held at that time. */
   #sayKept(share: string, isMine: () => boolean): void {
     const asOfUs = nowUs()
-    if (isMine()) this.#place.say({ type: 'shareKept', share, asOfUs })
+    if (isMine()) this.#place.record({ type: 'shareKept', share, asOfUs })
   }
 }

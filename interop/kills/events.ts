@@ -1,11 +1,7 @@
-/**
- * What a worker says of itself while it uses the recipes, line by line in its journal: the file is written before it goes on, so
- * that a kill -9 takes nothing of it.
- */
+/** The paths that workers use, and the events in their journals. Entries are written synchronously, so a kill -9 loses none. */
 
-/** Where things are. */
 export const paths = {
-  /** Followed by a cache; whatever is below is text. */
+  /** A cache follows this subtree, whose values are all text. */
   shared: '/shared',
   counter: '/shared/counter',
   config: '/shared/config',
@@ -34,8 +30,8 @@ export const queuePaths: readonly QueuePath[] = [
   paths.lockingQueue,
 ]
 
-/** What one holder has alone; each has a count that its holder increments, without looking at the version. */
-export const soleLocks = [
+/** Each exclusive lock has a counter that its holder increments without a version check. */
+export const exclusiveLocks = [
   'mutex',
   'reentrant',
   'rw',
@@ -45,19 +41,19 @@ export const soleLocks = [
   'multi-b',
   'multi-c',
 ] as const
-export type SoleLock = (typeof soleLocks)[number]
+export type ExclusiveLock = (typeof exclusiveLocks)[number]
 
 export const membersPerBarrier = 3
 export const leaseCount = 2
 
-/** What the partitioner divides: not as many as there are workers. */
+/** The items that the partitioner divides. Their number differs from that of the workers. */
 export const sharedItems: readonly string[] = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
-/** Longer than a server that stands still keeps a touch waiting, which comes twice in this time. */
+/** A node is touched twice per TTL, and a suspended server delays a touch for less than this. */
 export const ttlMs = 6_000
-/** Between two signs of life. */
+/** The heartbeat interval. */
 export const beatMs = 200
-/** Quicker to suspect than by default, so that there is something to judge. */
+/** Lower than the default, so that there are suspicions to check. */
 export const suspicionThreshold = 3
 
 export function roundPath(round: number): string {
@@ -65,15 +61,15 @@ export function roundPath(round: number): string {
 }
 
 /** Counts how often the lock's holders have written. */
-export function sectionPath(lock: SoleLock): string {
+export function sectionPath(lock: ExclusiveLock): string {
   return `/sections/${lock}`
 }
 
 /** An item that ends a loop that takes items. */
 export const lastItem = 'last'
 
-export type Word =
-  /** It made a client, and nothing of an earlier one goes on. */
+export type WorkerEvent =
+  /** The worker created a client, and all jobs of the previous one have ended. */
   | { readonly type: 'began' }
   | { readonly type: 'connected'; readonly session: string }
   /** It has a session, and no connection. */
@@ -82,19 +78,19 @@ export type Word =
   | {
       readonly type: 'granted'
       readonly lock: string
-      /** The node that it is held by. */
+      /** The lock node. */
       readonly path: string
       readonly token: number
       readonly zxid: number
-      /** Whether it says that it is lost when the session's timeout is over, or when the session is. */
+      /** Whether the lock counts as lost after the session timeout, or only when the session expires. */
       readonly lossPolicy: 'lease' | 'session'
     }
-  /** The first that a holder says after a pause of its own, before it asks anybody. */
+  /** A holder's first entry after it has slept, before it sends any request. */
   | {
       readonly type: 'woke'
       readonly path: string
       readonly isHeld: boolean
-      /** A moment before it looked. */
+      /** A time just before it checked the lock. */
       readonly asOfUs: number
     }
   /** It has released the lock less often than it acquired it, and holds it still: as of that transaction, and of that moment. */
@@ -104,7 +100,7 @@ export type Word =
       readonly zxid: number
       readonly asOfUs: number
     }
-  /** Items of the partitioner are its own, */
+  /** The worker was assigned these items. */
   | {
       readonly type: 'shareTaken'
       readonly share: string
@@ -112,9 +108,9 @@ export type Word =
       readonly items: readonly string[]
       readonly zxid: number
     }
-  /** and still were at that moment, by its lease, */
+  /** The lease on the share was still valid at that time. */
   | { readonly type: 'shareKept'; readonly share: string; readonly asOfUs: number }
-  /** until it gives them back. */
+  /** The worker released the share. */
   | { readonly type: 'shareEnded'; readonly share: string }
   /** What the failure detector says of a member, when its client had seen that transaction. */
   | {
@@ -129,15 +125,15 @@ export type Word =
       readonly parent: string
       readonly values: readonly (readonly [path: string, value: string])[]
     }
-  /** A guarded write was made, at that transaction; was refused, since the lock is lost; or nobody can say. */
+  /** A guarded write was applied, was refused because the lock was lost, or has an unknown outcome. */
   | { readonly type: 'wrote'; readonly path: string; readonly zxid: number }
   | { readonly type: 'refused'; readonly path: string }
   | { readonly type: 'doubted'; readonly path: string; readonly code: string }
-  /** A reader's or leaseholder's version of something was another at the end, though it still held the lock. */
+  /** The protected data changed although the worker still held its read lock or lease. */
   | { readonly type: 'disturbed'; readonly path: string }
   | { readonly type: 'gaveBack'; readonly path: string }
   | { readonly type: 'countBegun'; readonly counter: string; readonly amount: number }
-  /** Or not, or nobody can say: then the code is that of the rejection. */
+  /** The outcome of an increment. If it is unknown, `code` is the error code. */
   | {
       readonly type: 'counted'
       readonly counter: string
@@ -178,7 +174,7 @@ export type Word =
   | { readonly type: 'reported'; readonly report: Report }
   | { readonly type: 'closed' }
 
-/** What a worker sees when nothing happens any more. */
+/** The state of a worker's recipes after the load has stopped. */
 export interface Report {
   readonly group: readonly string[]
   readonly party: readonly string[]
@@ -189,14 +185,14 @@ export interface Report {
   readonly alive: readonly string[]
   readonly configCount: number
   readonly sharedCount: number
-  /** Its own, which nobody else has. */
+  /** The partitioner items that are assigned to this worker. */
   readonly items: readonly string[]
 }
 
-export interface Said {
+export interface JournalEntry {
   /** On the clock that all processes of the machine share, µs. */
   readonly atUs: number
-  readonly word: Word
+  readonly event: WorkerEvent
 }
 
 export function nowUs(): number {

@@ -1,4 +1,4 @@
-/** Gives signs of life, and says what a failure detector makes of those of the others. */
+/** Sends heartbeats, and records what a failure detector reports about the other workers. */
 import {
   type FailureDetector,
   failureDetector,
@@ -6,16 +6,16 @@ import {
   heartbeat,
   type MemberStatus,
 } from '@quorate/recipes'
-import { beatMs, paths, suspicionThreshold } from '../words.ts'
-import { attempt, type Workplace } from './workplace.ts'
+import { beatMs, paths, suspicionThreshold } from '../events.ts'
+import { attempt, type WorkerContext } from './context.ts'
 
-export class SignsOfLife implements AsyncDisposable {
-  readonly #place: Workplace
+export class Heartbeats implements AsyncDisposable {
+  readonly #place: WorkerContext
   readonly #heartbeat: Heartbeat
   readonly #detector: FailureDetector
   readonly #following: Promise<void>
 
-  constructor(place: Workplace) {
+  constructor(place: WorkerContext) {
     const { zk, name: id } = place
     this.#place = place
     this.#heartbeat = heartbeat(zk, paths.beats, { id, intervalMs: beatMs })
@@ -41,13 +41,13 @@ export class SignsOfLife implements AsyncDisposable {
   async #follow(): Promise<void> {
     let before: ReadonlyMap<string, MemberStatus> = new Map()
     for await (const members of this.#detector.changes()) {
-      for (const id of before.keys()) if (!members.has(id)) this.#say(id, 'gone')
-      for (const [id, status] of members) if (before.get(id) !== status) this.#say(id, status)
+      for (const id of before.keys()) if (!members.has(id)) this.#record(id, 'gone')
+      for (const [id, status] of members) if (before.get(id) !== status) this.#record(id, status)
       before = members
     }
   }
 
-  #say(member: string, status: MemberStatus | 'gone'): void {
-    this.#place.say({ type: 'memberSeen', member, status, zxid: this.#place.zk.lastZxid })
+  #record(member: string, status: MemberStatus | 'gone'): void {
+    this.#place.record({ type: 'memberSeen', member, status, zxid: this.#place.zk.lastZxid })
   }
 }

@@ -1,10 +1,10 @@
 /** The input and output of the checks in this folder: what a run recorded, and what a check found in it. */
 import type { CommittedTree, TxnHistory } from '@quorate/simulator'
-import type { Said } from '../words.ts'
+import type { JournalEntry } from '../events.ts'
 import type { Pause } from '../worker-process.ts'
 
 /** What the checks know about a worker. */
-export interface Witness {
+export interface WorkerRecord {
   readonly name: string
   /** Whether the worker was killed, so that its journal may be incomplete. */
   readonly wasKilled: boolean
@@ -12,12 +12,12 @@ export interface Witness {
   readonly killedAtUs: number | undefined
   /** The periods in which the worker was paused. */
   readonly pauses: readonly Pause[]
-  readonly journal: { readonly said: readonly Said[] }
+  readonly journal: { readonly entries: readonly JournalEntry[] }
 }
 
 export interface Evidence {
   readonly history: TxnHistory
-  readonly workers: readonly Witness[]
+  readonly workers: readonly WorkerRecord[]
   readonly storeFile: string
   readonly sessionTimeoutMs: number
   /** The clock of the transactions minus the clock of the journals. */
@@ -27,14 +27,14 @@ export interface Evidence {
 }
 
 /** One journal entry, with the name of its worker. */
-export interface Statement extends Said {
+export interface WorkerEntry extends JournalEntry {
   readonly by: string
 }
 
-export interface Testimony extends Evidence {
+export interface CheckInput extends Evidence {
   readonly committed: CommittedTree
   /** The journal entries of all workers, in time order. */
-  readonly statements: readonly Statement[]
+  readonly workerEntries: readonly WorkerEntry[]
 }
 
 /** The result of one check. */

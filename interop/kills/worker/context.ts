@@ -1,29 +1,29 @@
-/** What the jobs of a worker work with: the client of the present life, and the journal. */
+/** What the jobs of a worker share: the current client and the journal. */
 import type { ZooKeeper } from '@quorate/client'
 import { ZooKeeperError } from '@quorate/client'
 import { RecipeError } from '@quorate/recipes'
 import type { Prng } from '@quorate/simulator'
-import type { Word } from '../words.ts'
+import type { WorkerEvent } from '../events.ts'
 
-export interface Workplace {
+export interface WorkerContext {
   readonly zk: ZooKeeper
-  /** Of the process. */
+  /** The name of the worker. */
   readonly name: string
   readonly random: Prng
   readonly lossPolicy: 'lease' | 'session'
   /** Resources outside ZooKeeper are one file, to which everybody appends. */
   readonly storeFile: string
-  /** Whether nothing new is to be begun. */
+  /** Whether the worker was told to start no new work. */
   readonly isResting: () => boolean
-  /** Whether the client can do no more, so that another takes its place. */
+  /** Whether the client has ended, so that a new one must replace it. */
   readonly isOver: () => boolean
-  readonly say: (word: Word) => void
+  readonly record: (event: WorkerEvent) => void
   readonly pause: (ms: number) => Promise<void>
 }
 
-/** One turn after the other until the worker rests, or its client is over. */
+/** Repeats `turn` until the worker stops working or its client ends. */
 export async function repeat(
-  place: Workplace,
+  place: WorkerContext,
   job: string,
   pauseMostMs: number,
   turn: () => Promise<void>,
@@ -34,23 +34,23 @@ export async function repeat(
   }
 }
 
-/** What a recipe rejects with is said; anything else ends the process. */
+/** Records errors of the client and the recipes in the journal. Any other error ends the process. */
 export async function attempt(
-  place: Workplace,
+  place: WorkerContext,
   job: string,
   turn: () => Promise<void>,
 ): Promise<void> {
   try {
     await turn()
   } catch (error) {
-    sayFailure(place, job, error)
+    recordFailure(place, job, error)
   }
 }
 
-export function sayFailure(place: Workplace, job: string, error: unknown): void {
+export function recordFailure(place: WorkerContext, job: string, error: unknown): void {
   if (!isExpected(error)) throw error
   const applied = error instanceof ZooKeeperError ? error.applied : 'no'
-  place.say({ type: 'failed', job, code: error.code, applied, isOver: place.isOver() })
+  place.record({ type: 'failed', job, code: error.code, applied, isOver: place.isOver() })
 }
 
 export function isExpected(error: unknown): error is ZooKeeperError | RecipeError {
@@ -62,8 +62,8 @@ export function isInDoubt(error: unknown): error is ZooKeeperError {
   return error instanceof ZooKeeperError && error.applied === 'unknown'
 }
 
-export function sayNotCounted(place: Workplace, counter: string, error: unknown): void {
+export function recordNotCounted(place: WorkerContext, counter: string, error: unknown): void {
   if (isInDoubt(error))
-    place.say({ type: 'counted', counter, outcome: 'in doubt', code: error.code })
-  else place.say({ type: 'counted', counter, outcome: 'not done' })
+    place.record({ type: 'counted', counter, outcome: 'in doubt', code: error.code })
+  else place.record({ type: 'counted', counter, outcome: 'not done' })
 }
