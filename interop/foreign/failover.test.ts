@@ -10,7 +10,6 @@ import { ChildProgram } from '../../harness/child-program.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { python, runZkCli, zkCliCommand } from '../../harness/foreign-programs.ts'
 import { installForeignPrograms } from '../../harness/install.ts'
-import { exists } from '../../harness/node-calls.ts'
 import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
 import { eventually } from '../../harness/wait.ts'
 
@@ -64,10 +63,13 @@ function connected(servers: string): Promise<Client> {
   })
 }
 
+function wholeLines(text: string): string {
+  return text.slice(0, text.lastIndexOf('\n') + 1)
+}
+
 /** Enters a command in zkCli, and waits until what it prints next matches. @returns the first group of the match */
 function askZkCli(zkCli: ChildProgram, command: string, answer: RegExp): Promise<string> {
   const [outputStart, errorsStart] = [zkCli.output.length, zkCli.errors.length]
-  const wholeLines = (text: string): string => text.slice(0, text.lastIndexOf('\n') + 1)
   zkCli.write(`${command}\n`)
   return zkCli.eventually(`zkCli to answer ${command}`, () => {
     const printed = [zkCli.output.slice(outputStart), zkCli.errors.slice(errorsStart)]

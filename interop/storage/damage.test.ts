@@ -80,7 +80,7 @@ test('a standalone server with a damaged store', { timeout }, async (t) => {
 test(
   'a member without a readable store or checkpoint gets the tree from the leader',
   { timeout },
-  async (t) => {
+  async () => {
     await using ensemble = await Ensemble.start({
       voters: ['quorate', 'quorate', 'quorate'],
       configuration,
