@@ -19,12 +19,13 @@ function following(): { readonly fixture: RoleFixture; readonly leader: Scripted
   return { fixture, leader }
 }
 
+/** Server 1 leads with 1:1 in its snapshot, so that an empty learner needs a snapshot. */
+function leading(voters: readonly number[]): RoleFixture {
+  const disk = { ...inEpoch1, snapshot: [txnOf(z11)], snapshotZxid: z11 }
+  return new RoleFixture({ voters, disk })
+}
+
 describe('a leader', () => {
-  /** Server 1 leads with 1:1 in its snapshot, so that an empty learner needs a snapshot. */
-  function leading(voters: readonly number[]): RoleFixture {
-    const disk = { ...inEpoch1, snapshot: [txnOf(z11)], snapshotZxid: z11 }
-    return new RoleFixture({ voters, disk })
-  }
   const behind = { lastZxid: 0, epoch: 0 }
   const level = { lastZxid: z11, epoch: 1 }
 
