@@ -2,6 +2,7 @@
  * The client's side of an exchange. Obtaining a ticket blocks until the KDC replies, so it runs on Node's thread pool. Only one such
  * call runs at a time: an unresponsive KDC must not occupy the threads that file I/O needs.
  */
+import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { checkKeytab } from './acceptor.ts'
 import { KerberosError } from './kerberos-error.ts'
@@ -23,7 +24,6 @@ import { realmOfHost } from './native/krb5-settings.ts'
 import { library } from './native/library.ts'
 import { SecurityContext } from './native/security-context.ts'
 import { allowsNoSecurityLayer, noSecurityLayer } from './security-layer.ts'
-import { scheduleRenewal } from './ticket-renewal.ts'
 
 export interface InitiatorLogin {
   /** Default: the first principal of the keytab, or the owner of the ticket cache. */
@@ -213,4 +213,38 @@ function withRealm(service: string): string {
 
 function ended(): KerberosError {
   return new KerberosError('the Kerberos exchange has already ended')
+}
+
+/** The caches with a scheduled or running renewal. Undefined is the default cache. */
+const scheduled = new Set<string | undefined>()
+const delayMsMin = 1000
+const delayMsMax = 24 * 3_600_000
+const kinitTimeoutMs = 60_000
+
+/**
+ * Renews the cache with `kinit -R`, as Apache ZooKeeper does, without keeping the process alive. It does so after
+ * half of its ticket's remaining lifetime. A failure is not reported here: the ticket may not be renewable, or
+ * another program may replace it. If it does expire, the next login fails and says so.
+ * @param recheck reads the cache after an attempt, and calls this function again while its ticket is valid
+ */
+function scheduleRenewal(
+  cache: string | undefined,
+  lifetimeMs: number,
+  recheck: () => Promise<void>,
+): void {
+  if (scheduled.has(cache)) return
+  scheduled.add(cache)
+  const renew = (): void => {
+    const words = cache === undefined ? ['-R'] : ['-R', '-c', cache]
+    const kinit = spawn('kinit', words, { stdio: 'ignore' })
+    const timer = setTimeout(() => kinit.kill(), kinitTimeoutMs).unref()
+    kinit.on('error', () => {})
+    kinit.once('close', () => {
+      clearTimeout(timer)
+      scheduled.delete(cache)
+      recheck().catch(() => {})
+    })
+    kinit.unref()
+  }
+  setTimeout(renew, Math.min(Math.max(lifetimeMs / 2, delayMsMin), delayMsMax)).unref()
 }

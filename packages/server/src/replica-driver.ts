@@ -19,7 +19,7 @@ import {
 import type { SnapshotImage } from '@quorate/tree'
 import { monotonicMs, Timers } from './event-loop/timers.ts'
 import { atTurnEnd } from './event-loop/turn-end.ts'
-import { isStoreFailure } from './lifecycle/running-failure.ts'
+import { isStoreFailure } from './lifecycle/server-error.ts'
 import type { LogSink } from './logging/server-log.ts'
 import type { ClientPortHandler } from './network/client-port/client-port.ts'
 import type { SocketLink } from './network/client-port/socket-link.ts'

@@ -13,9 +13,8 @@ import { InspectedMember } from './ensemble/inspected-member.ts'
 import { monotonicMs, Ticker } from './event-loop/timers.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
-import { partitionFailure, runningFailure } from './lifecycle/running-failure.ts'
+import { partitionFailure, runningFailure, type ServerError } from './lifecycle/server-error.ts'
 import type { RunningServer } from './lifecycle/running-server.ts'
-import type { ServerError } from './lifecycle/server-error.ts'
 import {
   clientPortOptionsOf,
   replicaOptionsOf,

@@ -1,20 +1,14 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { setImmediate as turnEnd } from 'node:timers/promises'
 import { MemoryDisk, type MemoryDiskOptions } from '@quorate/log'
-import {
-  connectRequest,
-  createRequest,
-  JuteWriter,
-  OpCode,
-  openAcl,
-  requestHeader,
-  type SessionId,
-  writeInt32,
-} from '@quorate/protocol'
+import { connectRequest, createRequest, encode, OpCode, openAcl } from '@quorate/protocol'
 import { type ClientConnection, type ClientLink, replicaDefaults } from '@quorate/replica'
 import type { SocketLink } from '../src/network/client-port/socket-link.ts'
 import { nativePlatform } from '../src/platform/native-platform.ts'
 import { ReplicaDriver } from '../src/replica-driver.ts'
+import { frame } from '../../../harness/frames.ts'
+import { newSession, requestBytes } from '../../../harness/raw-client.ts'
 
 /** A link that remembers what was written to it. */
 class FakeLink implements ClientLink {
@@ -60,42 +54,24 @@ function setUp(diskOptions: MemoryDiskOptions) {
   while (disk.completeNext());
   const link = new FakeLink()
   const connection = driver.connected(link as unknown as SocketLink<ClientConnection>)!
-  return { disk, driver, failures, link, connection }
+  const receive = (bytes: Uint8Array): void => driver.received(connection, bytes, 0, bytes.length)
+  return { disk, driver, failures, link, connection, receive }
 }
 
 /** The frame that asks for a session, which is a write. */
 function connectFrame(): Uint8Array {
-  const writer = new JuteWriter(128)
-  writer.writeInt(44)
-  connectRequest.encode(writer, {
-    protocolVersion: 0,
-    lastZxidSeen: 0,
-    timeOut: 10_000,
-    sessionId: 0n as SessionId,
-    passwd: new Uint8Array(16),
-    readOnly: undefined,
-  })
-  return writer.bytes.slice(0, writer.position)
+  return frame(encode(connectRequest, newSession(10_000)))
 }
 
 function createFrame(path: string): Uint8Array {
-  const writer = new JuteWriter(128)
-  writer.writeInt(0)
-  requestHeader.encode(writer, { xid: 1, type: OpCode.create })
-  createRequest.encode(writer, { path, data: new Uint8Array(0), acl: openAcl, flags: 0 })
-  writeInt32(writer.bytes, 0, writer.position - 4)
-  return writer.bytes.slice(0, writer.position)
-}
-
-async function turnEnd(): Promise<void> {
-  await new Promise((resolve) => setImmediate(resolve))
+  const node = { path, data: new Uint8Array(0), acl: openAcl, flags: 0 }
+  return frame(requestBytes(1, OpCode.create, encode(createRequest, node)))
 }
 
 describe('ReplicaDriver', () => {
   it('syncs once the turn has ended, and acknowledges after the sync', async () => {
-    const { disk, driver, link, connection } = setUp({ isQueued: true })
-    const frame = connectFrame()
-    driver.received(connection, frame, 0, frame.length)
+    const { disk, driver, link, receive } = setUp({ isQueued: true })
+    receive(connectFrame())
     assert.equal(disk.pendingCount, 0)
     await turnEnd()
     assert.equal(link.writtenBytes, 0)
@@ -113,10 +89,9 @@ describe('ReplicaDriver', () => {
 
   it('acknowledges nothing after a sync that failed', async () => {
     let isBroken = false
-    const { driver, failures, link, connection } = setUp({ failsSync: () => isBroken })
+    const { driver, failures, link, receive } = setUp({ failsSync: () => isBroken })
     isBroken = true
-    const frame = connectFrame()
-    driver.received(connection, frame, 0, frame.length)
+    receive(connectFrame())
     await turnEnd()
     assert.equal(failures.length, 1)
     assert.equal(driver.isServing, false)
@@ -125,9 +100,8 @@ describe('ReplicaDriver', () => {
   })
 
   it('finishes the requests in flight before it stops', async () => {
-    const { disk, driver, link, connection } = setUp({ isQueued: true })
-    const frame = connectFrame()
-    driver.received(connection, frame, 0, frame.length)
+    const { disk, driver, link, receive } = setUp({ isQueued: true })
+    receive(connectFrame())
     let hasStopped = false
     const stopping = driver.stop().then(() => (hasStopped = true))
     await turnEnd()
@@ -138,17 +112,15 @@ describe('ReplicaDriver', () => {
   })
 
   it('takes no input once it stops', async () => {
-    const { disk, driver, connection } = setUp({ isQueued: true })
+    const { disk, driver, receive } = setUp({ isQueued: true })
     await driver.stop()
-    const frame = connectFrame()
-    driver.received(connection, frame, 0, frame.length)
+    receive(connectFrame())
     await turnEnd()
     assert.equal(disk.pendingCount, 0)
   })
 
   it("does not process a backlogged client's input after it stops", async () => {
-    const { disk, driver, link, connection } = setUp({ failsSync: () => false })
-    const receive = (frame: Uint8Array): void => driver.received(connection, frame, 0, frame.length)
+    const { disk, driver, link, connection, receive } = setUp({ failsSync: () => false })
     receive(connectFrame())
     await turnEnd()
     link.queuedBytes = 10 * 1_048_576

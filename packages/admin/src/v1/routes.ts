@@ -1,7 +1,10 @@
 /** The JSON API. */
+import swagger from '@fastify/swagger'
+import { packageVersion } from '@quorate/server'
+import { jsonSchemaTransform } from 'fastify-type-provider-zod'
+import { z } from 'zod'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
 import { registerEnsemble } from './ensemble/routes.ts'
-import { registerOpenApi } from './openapi.ts'
 import { registerPartitions } from './partitions/routes.ts'
 import { registerTree } from './tree/routes.ts'
 import { registerSessions } from './sessions/routes.ts'
@@ -48,4 +51,27 @@ function registerIdentity(app: AdminApp, { admin }: AdminContext): void {
       isReadOnly: admin.isReadOnly,
     }
   })
+}
+
+const errorSchema = z
+  .looseObject({ code: z.string().describe('A stable identifier'), message: z.string() })
+  .describe('An error')
+
+/** Generates the OpenAPI document from the schemas of the routes. Call it before the routes are added. */
+async function registerOpenApi(app: AdminApp): Promise<void> {
+  await app.register(swagger, {
+    openapi: {
+      openapi: '3.1.0',
+      info: { title: 'Quorate JSON API', version: packageVersion },
+      components: { securitySchemes: { digest: { type: 'http', scheme: 'basic' } } },
+      security: [{}, { digest: [] }],
+    },
+    transform: (route) => {
+      const response = { ...(route.schema?.response as object), default: errorSchema }
+      return jsonSchemaTransform({ ...route, schema: { ...route.schema, response } })
+    },
+  })
+  app.get('/v1/openapi.json', { config: { access: 'public' }, schema: { hide: true } }, () =>
+    app.swagger(),
+  )
 }

@@ -1,13 +1,13 @@
 /** The plain counts that monitoring templates for Apache ZooKeeper read. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { connect } from 'node:net'
 import { it } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { ZooKeeper } from '@quorate/client'
 import { startEnsemble } from '@quorate/testkit'
 import { send, startAdminServer } from '../admin-fixture.ts'
 import { until } from '../../../../harness/wait.ts'
+import { RawSession } from '../../../../harness/raw-session.ts'
+import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 
 type Counts = Readonly<Record<string, number>>
 
@@ -28,19 +28,11 @@ async function growthOn({ adminUrl }: { readonly adminUrl: string | undefined })
   }
 }
 
-/** Sends a ConnectRequest, reads the response, and closes the connection without ending the session. */
-async function connectAndDrop(port: number, earlier?: Buffer): Promise<Buffer> {
-  const request = Buffer.alloc(49)
-  request.writeInt32BE(45, 0)
-  request.writeInt32BE(30_000, 16)
-  request.writeInt32BE(16, 28)
-  // The session ID and the password.
-  earlier?.copy(request, 20, 12, 40)
-  const socket = connect(port, '127.0.0.1')
-  socket.write(request)
-  const [response] = (await once(socket, 'data')) as [Buffer]
-  socket.destroy()
-  return response
+/** Opens or resumes a session, and closes the connection without ending the session. */
+async function connectAndDrop(port: number, earlier?: RawSession): Promise<RawSession> {
+  const session = await RawSession.open(port, earlier)
+  session.abandon()
+  return session
 }
 
 for (const [mode, more] of [
@@ -55,7 +47,7 @@ for (const [mode, more] of [
       ensembleAuthName: 'shop',
     })
     const hasGrown = await growthOn(server)
-    await once(connect(server.port, '127.0.0.1').end('srvr').resume(), 'close')
+    await fourLetterWord(server.port, 'srvr')
     await connectAndDrop(server.port, await connectAndDrop(server.port))
     await hasGrown({ connection_request_count: 2, connection_drop_count: 2, revalidate_count: 0 })
 

@@ -3,7 +3,13 @@ import type { LoadPolicy } from '@quorate/cluster'
 import type { ConnectionThrottleOptions } from '../network/client-port/connection-throttle.ts'
 import { type AdminConfig, adminOf, shareQuorumStores } from './admin/admin-config.ts'
 import { type MetricsPortConfig, metricsPortOf } from './admin/metrics-config.ts'
-import { type AuditConfig, auditOf } from './security/audit-config.ts'
+import {
+  type AuditConfig,
+  auditOf,
+  securityOf,
+  type SessionSecretConfig,
+  sessionSecretOf,
+} from './security/security-config.ts'
 import { autoscaleOf } from './scaling/autoscale-config.ts'
 import { clientAddressOf, staticClientAddressOf } from './client-address.ts'
 import { clientPortsOf, type ClientTlsConfig } from './security/client-tls-config.ts'
@@ -23,11 +29,6 @@ import {
   type JaasSource,
   jaasSourceOf,
 } from './security/sasl-config.ts'
-import {
-  securityOf,
-  type SessionSecretConfig,
-  sessionSecretOf,
-} from './security/security-config.ts'
 import { type EffectiveSetting, Settings } from './settings.ts'
 import { noticeDisagreements, noticeInertKeys, noticeInferredSettings } from './source-notices.ts'
 import { storageOf, type StorageSettings } from './storage-config.ts'

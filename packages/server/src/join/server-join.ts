@@ -23,7 +23,9 @@ import type { ServerSecurity } from '../security/server-security.ts'
 import type { Server } from '../server.ts'
 import { JoinDirectory } from './data-directory.ts'
 import { JoinEndpoint } from './join-endpoint.ts'
-import { openWaitingPort } from './waiting-port.ts'
+import { notServing, notWhitelisted } from '../four-letter-words/answer.ts'
+import { clientPortOptionsOf } from '../lifecycle/server-options.ts'
+import { ClientPort, type ClientPortOptions } from '../network/client-port/client-port.ts'
 
 const failures: Partial<Record<JoinErrorCode, readonly [ServerErrorCode, ExitCode]>> = {
   JOIN_UNAUTHORIZED: ['JOIN_UNAUTHORIZED', ExitCode.invalidInvocation],
@@ -232,4 +234,44 @@ function checkAddress({ memberById }: Membership, serverId: number, line: string
     ExitCode.invalidInvocation,
     `This server is member ${serverId} at ${was}, but it is now configured for ${is}. Restore quorate.advertise and the client ports. To move the server, remove it with "quorate leave" and join with an empty data directory.`,
   )
+}
+
+const sweepIntervalMs = 1_000
+
+/**
+ * Opens the client port of a server that has not joined yet. It answers the join protocol and `ruok`, and serves no client.
+ * @returns a function that closes the port
+ * @throws ServerError CLIENT_PORT_UNAVAILABLE
+ */
+async function openWaitingPort(
+  config: ServerConfig,
+  parts: Pick<ClientPortOptions, 'tls' | 'acceptJoin'>,
+  log: LogSink<LogCode>,
+): Promise<() => void> {
+  const port: ClientPort<never> = new ClientPort<never>(
+    { ...clientPortOptionsOf(config), ...parts },
+    {
+      connected: () => undefined,
+      received: () => {},
+      drained: () => {},
+      disconnected: () => {},
+      hasSession: () => false,
+      answer: (word) => {
+        if (!port.isWhitelisted(word)) return notWhitelisted(word)
+        return word === 'ruok' ? 'imok' : `${notServing}\n`
+      },
+      report: (level, code, message) => log.write({ level, code, message }),
+    },
+  )
+  const sweeper = setInterval(() => port.sweep(performance.now()), sweepIntervalMs)
+  const close = (): void => {
+    clearInterval(sweeper)
+    port.stopAccepting()
+    port.destroyAll()
+  }
+  await port.listen().catch((error: unknown) => {
+    close()
+    throw error
+  })
+  return close
 }

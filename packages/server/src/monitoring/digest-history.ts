@@ -1,5 +1,6 @@
 import { lowHalf, type Zxid } from '@quorate/protocol'
 import type { HistoryObserver } from '@quorate/replica'
+import { Recent } from '../diagnosis/recent.ts'
 
 /** Apache ZooKeeper records the tree's digest every `interval` zxids, and keeps `entriesMax` of them. */
 const interval = 128
@@ -9,18 +10,17 @@ const digestLength = 8
 
 /** The tree's digest at every 128th zxid. The word `hash` prints them so that replicas can be compared. */
 export class DigestHistory {
-  readonly #entries: (readonly [Zxid, bigint])[] = []
+  readonly #entries = new Recent<readonly [Zxid, bigint]>(entriesMax)
 
   /** `bytes[start, end)` is a transaction that ends with a digest. */
   record(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     if (lowHalf(zxid) % interval !== 0 || end - start < digestLength) return
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    this.#entries.push([zxid, view.getBigInt64(end - digestLength)])
-    if (this.#entries.length > entriesMax) this.#entries.shift()
+    this.#entries.add([zxid, view.getBigInt64(end - digestLength)])
   }
 
   entries(): Iterable<readonly [Zxid, bigint]> {
-    return this.#entries
+    return this.#entries.list()
   }
 }
 

@@ -6,6 +6,7 @@ import type { SessionId, Zxid } from '@quorate/protocol'
 import type {
   ConnectionView,
   LatencyView,
+  ServerReplica,
   ServerView,
   SessionsView,
   WatchesView,
@@ -31,7 +32,6 @@ import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerHealth } from './server-health.ts'
 import type { ServerMeters, Summary } from './server-meters.ts'
 import { serverVersion } from './server-version.ts'
-import { storageLines } from './storage-figures.ts'
 import type { MachineStores } from '../storage/tree-stores.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { InspectedMember } from '../ensemble/inspected-member.ts'
@@ -307,7 +307,7 @@ function partitionedView(root: ServerView, { totals, gateway }: PartitionNode): 
 }
 
 /** The lines of `mntr` that only a partitioned server has. */
-export function* partitionLines(node: PartitionNode): Iterable<readonly [string, string]> {
+function* partitionLines(node: PartitionNode): Iterable<readonly [string, string]> {
   const { totals, gateway } = node
   const { switches, barriers, retries, handovers, refusedMultis } = gateway.counters
   const figures = {
@@ -323,4 +323,37 @@ export function* partitionLines(node: PartitionNode): Iterable<readonly [string,
   }
   for (const [name, value] of Object.entries(figures))
     if (value !== undefined) yield [`quorate_partition_${name}`, String(value)]
+}
+
+/** Empty unless the replica has an open store. */
+function storeFiguresOf(replica: ServerReplica): Readonly<Record<string, number>> {
+  const status = replica.storeStatus()
+  const cache = status && replica.tree.storage?.counters
+  if (status === undefined || cache === undefined) return {}
+  return {
+    cache_bytes: cache.cachedBytes,
+    cache_hits: cache.hits,
+    cache_misses: cache.misses + cache.scans,
+    cache_prefetches: cache.prefetchedKeys,
+    cache_evictions: cache.evictions,
+    store_memory_bytes: status.memoryBytes,
+    store_disk_bytes: status.diskBytes,
+    flushes: status.flushCount,
+    flushed_bytes: status.flushedBytes,
+    checkpoints: status.checkpointCount,
+    write_stalls: status.stallCount,
+    compaction_stalled: Number(status.isWriteStalled),
+  }
+}
+
+/** The lines of `mntr` that describe where the tree is kept. */
+function* storageLines(
+  { storage }: ServerConfig,
+  replica: ServerReplica,
+): Iterable<readonly [string, string]> {
+  yield ['quorate_storage', storage?.mode ?? 'memory']
+  if (storage?.mode !== 'rocksdb') return
+  yield ['quorate_storage_budget_bytes', String(storage.cacheBytes)]
+  for (const [name, value] of Object.entries(storeFiguresOf(replica)))
+    yield [`quorate_storage_${name}`, String(Math.round(value))]
 }

@@ -6,10 +6,9 @@ import { join } from 'node:path'
 import { describe, it, type TestContext } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { Server } from '../../src/server.ts'
-import { type Machine, thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
 import { watchSyncs } from '../watched-syncs.ts'
-import { HeldDisk } from './held-disk.ts'
+import { HeldDisk, machineThatOpens } from './held-disk.ts'
 import { freePort, freePorts } from '../../../../harness/ports.ts'
 import { exposeMocks, untilClosed } from '../server-fixture.ts'
 import { until } from '../../../../harness/wait.ts'
@@ -33,18 +32,10 @@ function watchTimers(t: TestContext): () => number {
   return () => timers.filter((timer) => timer.hasRef() && !Reflect.get(timer, '_destroyed')).length
 }
 
-const withoutNewEpochs: Machine = {
-  ...thisMachine,
-  openDisk(options) {
-    const disk = thisMachine.openDisk(options)
-    const openForWrite = disk.openForWrite.bind(disk)
-    disk.openForWrite = (path, how) => {
-      if (path.endsWith('Epoch.tmp')) throw new Error('EROFS: read-only file system')
-      return openForWrite(path, how)
-    }
-    return disk
-  },
-}
+const withoutNewEpochs = machineThatOpens((path, open) => {
+  if (path.endsWith('Epoch.tmp')) throw new Error('EROFS: read-only file system')
+  return open()
+})
 
 describe('Server in an ensemble', () => {
   it('elects a leader, and a write through any member is read through every other', async (t) => {
@@ -321,26 +312,21 @@ describe('Server in an ensemble', () => {
     const openLogs = new Set<object>()
     const full = Promise.withResolvers<void>()
     let isFull = false
-    const openDisk: Machine['openDisk'] = (options) => {
-      const disk = thisMachine.openDisk(options)
-      const openForWrite = disk.openForWrite.bind(disk)
-      disk.openForWrite = (path, how) => {
-        if (isFull && path.endsWith('Epoch.tmp')) {
-          full.resolve()
-          throw Object.assign(new Error('no space left'), { code: 'ENOSPC' })
-        }
-        const file = openForWrite(path, how)
-        const close = file.close.bind(file)
-        if (path.includes('/log.')) openLogs.add(file)
-        file.close = () => {
-          openLogs.delete(file)
-          close()
-        }
-        return file
+    const machine = machineThatOpens((path, open) => {
+      if (isFull && path.endsWith('Epoch.tmp')) {
+        full.resolve()
+        throw Object.assign(new Error('no space left'), { code: 'ENOSPC' })
       }
-      return disk
-    }
-    await ensemble.start(1, { ...thisMachine, freeBytes: async () => 0, openDisk })
+      const file = open()
+      const close = file.close.bind(file)
+      if (path.includes('/log.')) openLogs.add(file)
+      file.close = () => {
+        openLogs.delete(file)
+        close()
+      }
+      return file
+    })
+    await ensemble.start(1, { ...machine, freeBytes: async () => 0 })
     await ensemble.start(2)
     await ensemble.leader()
     const client = await ensemble.client(1)

@@ -1,22 +1,27 @@
-/** A real disk whose fsyncs the test can hold and then fail. */
-import type { Disk, DiskFile, Done } from '@quorate/log'
+/** Real disks with injected faults. */
+import type { DiskFile, Done } from '@quorate/log'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 
+/** The real machine, on which `intercept` opens each file for writing. */
+export function machineThatOpens(
+  intercept: (path: string, open: () => DiskFile) => DiskFile,
+): Machine {
+  const openDisk: Machine['openDisk'] = (options) => {
+    const disk = thisMachine.openDisk(options)
+    const openForWrite = disk.openForWrite.bind(disk)
+    disk.openForWrite = (path, how) => intercept(path, () => openForWrite(path, how))
+    return disk
+  }
+  return { ...thisMachine, openDisk }
+}
+
+/** A real disk whose fsyncs the test can hold and then fail. */
 export class HeldDisk {
   readonly #held: Done[] = []
   #isHolding = false
   #wake: () => void = () => {}
 
-  readonly machine: Machine = {
-    ...thisMachine,
-    openDisk: (options) => this.#hold(thisMachine.openDisk(options)),
-  }
-
-  #hold(disk: Disk): Disk {
-    const openForWrite = disk.openForWrite.bind(disk)
-    disk.openForWrite = (path, options) => this.#holdSyncs(openForWrite(path, options))
-    return disk
-  }
+  readonly machine: Machine = machineThatOpens((_path, open) => this.#holdSyncs(open()))
 
   #holdSyncs(file: DiskFile): DiskFile {
     const sync = file.sync.bind(file)

@@ -3,11 +3,10 @@ import { it } from 'node:test'
 import { MemberMeters } from '../../src/ensemble/member-meters.ts'
 import { freePort } from '../../../../harness/ports.ts'
 import { startEnsemble } from './test-ensemble.ts'
-import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
+import { fourLetterWord, serverMetrics } from '../../../../harness/four-letter-words.ts'
 
 async function metricsOf(port: number): Promise<Readonly<Record<string, number>>> {
-  const lines = (await fourLetterWord(port, 'mntr')).split('\n').map((line) => line.split('\t'))
-  return Object.fromEntries(lines.map(([name, value]) => [name.slice(3), Number(value)]))
+  return Object.fromEntries([...(await serverMetrics(port))].map(([name, value]) => [name, +value]))
 }
 
 it('MemberMeters times each election, and each outage until the member serves again', () => {

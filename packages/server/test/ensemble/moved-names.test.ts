@@ -37,7 +37,7 @@ const machine: Machine = {
   connect: (_id, options) => connect({ ...options, lookup } as NetConnectOpts),
 }
 
-it('followers reach a leader whose name resolves to a new address', async () => {
+it('followers reach a leader whose name resolves to a new address', async (t) => {
   const [quorum, election] = await freePorts(2)
   const servers = new Map<number, RunningServer>()
   const logs = new Map(ids.map((id) => [id as number, new LineLog()]))
@@ -54,13 +54,12 @@ it('followers reach a leader whose name resolves to a new address', async () => 
     const limits = ['initLimit=20', 'syncLimit=10']
     const text = [`dataDir=${directory}`, ...settings, ...limits, ...lines].join('\n')
     const { config } = resolveConfig({ file: { path: join(directory, 'zoo.cfg'), text } })
-    servers.set(id, await startServer({ config, log: logs.get(id)!, machine }))
+    const server = await startServer({ config, log: logs.get(id)!, machine })
+    t.after(() => server.stop())
+    servers.set(id, server)
   }
 
-  async function stop(id: number): Promise<void> {
-    await servers.get(id)!.stop()
-    servers.delete(id)
-  }
+  const stop = (id: number): Promise<void> => servers.get(id)!.stop()
 
   /** Waits until these servers serve under this leader, in a term that starts after this call. */
   async function led(by: number, whom: readonly number[], act: () => Promise<void>) {
@@ -71,20 +70,15 @@ it('followers reach a leader whose name resolves to a new address', async () => 
     for (const id of whom) await logs.get(id)!.until('TERM_STARTED', { from: from.get(id)!, where })
   }
 
-  try {
-    await led(3, [1, 3], async () => {
-      await start(3)
-      await start(1)
-    })
-    await led(3, [2], () => start(2))
-    await led(2, [1, 2], () => stop(3))
-    addressByName.set(nameOf(3), '127.0.0.13')
-    await led(2, [3], () => start(3))
-    await led(3, [1, 3], () => stop(2))
-    const client = await RawSession.open(servers.get(1)!.port)
-    assert.equal((await client.create('/a', 'through a follower')).err, 0)
-    client.abandon()
-  } finally {
-    for (const id of servers.keys()) await stop(id)
-  }
+  await led(3, [1, 3], async () => {
+    await start(3)
+    await start(1)
+  })
+  await led(3, [2], () => start(2))
+  await led(2, [1, 2], () => stop(3))
+  addressByName.set(nameOf(3), '127.0.0.13')
+  await led(2, [3], () => start(3))
+  await led(3, [1, 3], () => stop(2))
+  const client = await RawSession.open(servers.get(1)!.port)
+  assert.equal((await client.create('/a', 'through a follower')).err, 0)
 })

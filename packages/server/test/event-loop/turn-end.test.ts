@@ -7,14 +7,14 @@ import { atTurnEnd } from '../../src/event-loop/turn-end.ts'
 /** Offers one connection per iteration, and counts those accepted by the end of the turn. */
 async function countAtTurnEnd(
   t: TestContext,
-  crowd: { readonly size: number; readonly roundMs: number },
+  burst: { readonly size: number; readonly iterationMs: number },
 ): Promise<number> {
   let count = 0
-  t.mock.method(performance, 'now', () => count * crowd.roundMs)
+  t.mock.method(performance, 'now', () => count * burst.iterationMs)
   const server = createServer()
   acceptFrom(server, () => count++, assert.fail)
   const ended = new Promise<number>((resolve) => atTurnEnd(() => resolve(count)))
-  for (let round = 0; round < crowd.size; round++) {
+  for (let round = 0; round < burst.size; round++) {
     server.emit('connection')
     await new Promise((resolve) => setImmediate(resolve))
   }
@@ -22,9 +22,9 @@ async function countAtTurnEnd(
 }
 
 it('a turn is extended while connections arrive', async (t) => {
-  assert.equal(await countAtTurnEnd(t, { size: 20, roundMs: 0 }), 20)
+  assert.equal(await countAtTurnEnd(t, { size: 20, iterationMs: 0 }), 20)
 })
 
 it('a turn ends after a millisecond, however many are still to come', async (t) => {
-  assert.equal(await countAtTurnEnd(t, { size: 20, roundMs: 0.25 }), 5)
+  assert.equal(await countAtTurnEnd(t, { size: 20, iterationMs: 0.25 }), 5)
 })

@@ -11,7 +11,7 @@ import { assertReadable, create, placed, untilGroupsServe } from './placed-units
 import { standaloneConfig, temporaryDirectory } from '../server-fixture.ts'
 import { until } from '../../../../harness/wait.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
-import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
+import { serverMetrics } from '../../../../harness/four-letter-words.ts'
 
 const partitioned = 'quorate.partitions=/t/*\nquorate.partitions.groups=1\n'
 
@@ -32,10 +32,8 @@ function directoryFor(t: TestContext) {
 }
 
 async function figure(server: RunningServer, name: string): Promise<number | undefined> {
-  const match = new RegExp(`^zk_${name}\t(\\d+)$`, 'm').exec(
-    await fourLetterWord(server.port, 'mntr'),
-  )
-  return match === null ? undefined : Number(match[1])
+  const value = (await serverMetrics(server.port)).get(name)
+  return value === undefined ? undefined : Number(value)
 }
 
 describe('a standalone partitioned server', { timeout: 60_000 }, () => {

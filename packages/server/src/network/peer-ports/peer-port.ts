@@ -10,9 +10,8 @@ import type { HostPort, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import { listeningHost } from '../addresses.ts'
 import { type Accepted, acceptFrom, readingSocket } from '../sockets/acceptance.ts'
 import { ExitCode, ServerError } from '../../lifecycle/server-error.ts'
-import { isTlsHandshake } from './connection-upgrade.ts'
+import { isTlsHandshake, type PeerSockets } from './peer-sockets.ts'
 import type { Enter, PeerSocketLink } from './peer-socket-link.ts'
-import type { PeerSockets } from './peer-sockets.ts'
 
 export interface PeerPortOptions {
   readonly name: 'election' | 'quorum' | 'observer master'

@@ -17,7 +17,7 @@ import {
 } from 'node:fs'
 import { dirname } from 'node:path'
 import type { LogCode } from '@quorate/consensus'
-import type { AuditConfig } from '../../config/security/audit-config.ts'
+import type { AuditConfig } from '../../config/security/security-config.ts'
 import { makeDurableDirectory } from '../../disk/durable-directory.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import { closeDescriptor, withDescriptor } from '../../network/descriptor-reserve.ts'

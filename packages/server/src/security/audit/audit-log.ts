@@ -2,7 +2,7 @@
 import { userInfo } from 'node:os'
 import { printableText } from '@quorate/log'
 import type { AuditEvent, AuditSink } from '@quorate/replica'
-import type { AuditConfig } from '../../config/security/audit-config.ts'
+import type { AuditConfig } from '../../config/security/security-config.ts'
 import type { LogSink } from '../../logging/server-log.ts'
 import { AuditFile } from './audit-file.ts'
 

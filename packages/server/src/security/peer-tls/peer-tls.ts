@@ -9,7 +9,7 @@ import {
   type Admission,
   type ConnectionUpgrade,
   isTlsHandshake,
-} from '../../network/peer-ports/connection-upgrade.ts'
+} from '../../network/peer-ports/peer-sockets.ts'
 import { readingSocket } from '../../network/sockets/acceptance.ts'
 import { TlsCredentials } from '../tls/credentials.ts'
 import { acceptTls, dialTls } from '../tls/secure-sockets.ts'

@@ -1,8 +1,7 @@
 /** Stores in a temporary directory, and handshakes against the credentials that are loaded from them. */
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { connect, type ConnectionOptions } from 'node:tls'
@@ -12,6 +11,7 @@ import { TlsCredentials } from '../../../src/security/tls/credentials.ts'
 import { acceptTls } from '../../../src/security/tls/secure-sockets.ts'
 import { describeTlsError } from '../../../src/security/tls/tls-errors.ts'
 import { LineLog } from '../../line-log.ts'
+import { temporaryDirectory } from '../../server-fixture.ts'
 
 export const ca: DevelopmentCa = await DevelopmentCa.create({ name: 'root' })
 export const own: IssuedCertificate = await ca.issue({ name: 'server', hosts: ['127.0.0.1'] })
@@ -22,17 +22,14 @@ export const storeOf = ({ key, cert }: IssuedCertificate): string => key + cert
 
 export class Stores {
   readonly log: LineLog = new LineLog()
-  readonly directory: string = mkdtempSync(join(tmpdir(), 'quorate-stores-'))
+  readonly directory: string = temporaryDirectory()
   readonly #t: TestContext
 
   constructor(t: TestContext) {
     this.#t = t
     // The poll timer does not keep the process alive.
     const keepAlive = setInterval(() => {}, 1000)
-    t.after(() => {
-      clearInterval(keepAlive)
-      rmSync(this.directory, { recursive: true })
-    })
+    t.after(() => clearInterval(keepAlive))
     this.write('key', storeOf(own))
     this.write('trust', ca.cert)
   }

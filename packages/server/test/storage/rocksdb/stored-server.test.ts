@@ -4,27 +4,23 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { resolveConfig } from '../../../src/config/server-config.ts'
 import { JoinDirectory } from '../../../src/join/data-directory.ts'
 import { Server } from '../../../src/server.ts'
 import { defaultBudgetBytes } from '../../../src/storage/rocksdb/memory-shares.ts'
 import { LineLog } from '../../line-log.ts'
 import { temporaryRocks } from './store-calls.ts'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
+import { standaloneConfig } from '../../server-fixture.ts'
+import { resolveLines } from '../../config/config-fixture.ts'
 
 const limits = { timeout: 120_000 }
 const rocksdb = 'quorate.storage=rocksdb\nquorate.storage.cacheMb=1\n'
 const paths = Array.from({ length: 300 }, (_, index) => `/node${index}`)
 const values = paths.map(() => randomBytes(3_000).toString('hex'))
 
-function configOf(dataDir: string, lines: string) {
-  const text = `dataDir=${dataDir}\nclientPort=0\nclientPortAddress=127.0.0.1\n4lw.commands.whitelist=*\n${lines}`
-  return resolveConfig({ file: { path: 'zoo.cfg', text } })
-}
-
 async function start(dataDir: string, lines: string) {
   const log = new LineLog()
-  const server = await Server.start({ config: configOf(dataDir, lines).config, log })
+  const server = await Server.start({ config: standaloneConfig(dataDir, lines), log })
   const zk = new ZooKeeper(`127.0.0.1:${server.port}`)
   return {
     server,
@@ -117,12 +113,12 @@ test('a server that rejoins leaves an unrelated directory named store in place',
 })
 
 test('the storage keys are checked', () => {
-  assert.deepEqual(configOf('/data', 'quorate.storage=rocksdb').config.storage, {
+  assert.deepEqual(resolveLines('quorate.storage=rocksdb').config.storage, {
     mode: 'rocksdb',
     cacheBytes: defaultBudgetBytes,
   })
   for (const line of ['quorate.storage=lmdb', 'quorate.storage=rocksdb\nquorate.storage.cacheMb=0'])
-    assert.throws(() => configOf('/data', line), { code: 'CONFIG_VALUE_INVALID' })
-  const { notices } = configOf('/data', 'quorate.storage.cacheMb=64')
+    assert.throws(() => resolveLines(line), { code: 'CONFIG_VALUE_INVALID' })
+  const { notices } = resolveLines('quorate.storage.cacheMb=64')
   assert.ok(notices.some(({ code }) => code === 'CONFIG_KEY_INERT'))
 })
