@@ -1,9 +1,9 @@
 /** Whole ensembles in this process, over real sockets and files. */
 import assert from 'node:assert/strict'
-import { createHook } from 'node:async_hooks'
+import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import fs, { copyFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, it, type TestContext } from 'node:test'
+import { describe, it } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { Server } from '../../src/server.ts'
 import { LineLog } from '../line-log.ts'
@@ -21,15 +21,20 @@ async function masterOf(port: number): Promise<number> {
   return Number(/^zk_observer_master_id\t(\d+)$/m.exec(await fourLetterWord(port, 'mntr'))?.[1])
 }
 
-/** @returns a function that counts the timers that were set since this call and still keep the process alive */
-function watchTimers(t: TestContext): () => number {
-  const timers: NodeJS.Timeout[] = []
+/** @returns the stack traces of the timers that `run` has set, directly or not, and that still keep the process alive */
+async function timersLeftBy(run: () => Promise<void>): Promise<readonly (string | undefined)[]> {
+  const scope = new AsyncLocalStorage<true>()
+  const stackByTimer = new Map<NodeJS.Timeout, string | undefined>()
   const hook = createHook({
-    init: (_id, type, _trigger, timer) =>
-      void (type === 'Timeout' && timers.push(timer as NodeJS.Timeout)),
+    init(_id, type, _trigger, timer) {
+      if (type === 'Timeout' && scope.getStore())
+        stackByTimer.set(timer as NodeJS.Timeout, new Error().stack)
+    },
   }).enable()
-  t.after(() => hook.disable())
-  return () => timers.filter((timer) => timer.hasRef() && !Reflect.get(timer, '_destroyed')).length
+  await scope.run(true, run).finally(() => hook.disable())
+  return [...stackByTimer]
+    .filter(([timer]) => timer.hasRef() && !Reflect.get(timer, '_destroyed'))
+    .map(([, stack]) => stack)
 }
 
 const withoutNewEpochs = machineThatOpens((path, open) => {
@@ -299,12 +304,14 @@ describe('Server in an ensemble', () => {
     await ensemble.leader()
     await ensemble.stop(1)
     const config = ensemble.config(1)
-    const pendingTimers = watchTimers(t)
+
     const options = { config, ensemble: config.ensemble!, log: new LineLog() }
-    const server = await Server.start({ ...options, isLocked: true, machine: withoutNewEpochs })
-    assert.equal((await server.failure).code, 'LOG_WRITE_FAILED')
-    await server.stop()
-    assert.equal(pendingTimers(), 0)
+    const timers = await timersLeftBy(async () => {
+      const server = await Server.start({ ...options, isLocked: true, machine: withoutNewEpochs })
+      assert.equal((await server.failure).code, 'LOG_WRITE_FAILED')
+      await server.stop()
+    })
+    assert.deepEqual(timers, [])
   })
 
   it('closes its log when another write finds the disk full, to free the preallocated space', async (t) => {
