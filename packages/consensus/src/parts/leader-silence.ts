@@ -44,7 +44,7 @@ export interface LeaderSilenceParts {
   readonly receivedBytes: () => number
   /** No input is being read: the disk is busy, or there is no connection yet, which may take long for an observer. */
   readonly isInputPaused: () => boolean
-  readonly lasted: (limitMs: number) => void
+  readonly timedOut: (limitMs: number) => void
 }
 
 export class LeaderSilence {
@@ -68,13 +68,13 @@ export class LeaderSilence {
 
   /** Called every half tick. */
   check(): void {
-    const { life, clock, options, leader, isInputPaused, lasted } = this.#parts
+    const { life, clock, options, leader, isInputPaused, timedOut } = this.#parts
     this.#noteBytes()
     this.#excludeStall()
     if (life.isOver || isInputPaused()) return
     const limitMs = options.tickTimeMs * silenceLimit(options, leader())
     const leftMs = this.#heardMs + limitMs - clock.nowMs
-    if (leftMs <= 0) lasted(limitMs)
+    if (leftMs <= 0) timedOut(limitMs)
     else if (leftMs < options.tickTimeMs / 2) life.after(leftMs, () => this.check())
   }
 

@@ -78,7 +78,7 @@ export class LogReceiver implements ChannelHandler {
       leader: () => 'pinging-steadily',
       receivedBytes: () => this.#channel?.packets.receivedBytes ?? 0,
       isInputPaused: () => this.#isBusy || this.#channel === undefined,
-      lasted: (limitMs) =>
+      timedOut: (limitMs) =>
         parts.owner.failed(
           'LEADER_SILENT',
           `received nothing from server ${parts.source.id} for ${limitMs} ms`,

@@ -383,10 +383,10 @@ export class Leader implements HandlerOwner {
   #tryEstablish(): void {
     if (this.#isEstablished || !this.#hasOwnAck) return
     // A voter of either configuration counts in that configuration, even if it is connected as an observer.
-    const inStep = new Set([this.#parts.options.serverId])
+    const inSync = new Set([this.#parts.options.serverId])
     for (const handler of this.#learners.handlers)
-      if (handler.isInSync) inStep.add(handler.serverId)
-    if (this.#quorums.isQuorum((serverId) => inStep.has(serverId))) this.#establish()
+      if (handler.isInSync) inSync.add(handler.serverId)
+    if (this.#quorums.isQuorum((serverId) => inSync.has(serverId))) this.#establish()
   }
 
   #establish(): void {

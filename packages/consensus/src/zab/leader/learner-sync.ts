@@ -26,7 +26,7 @@ export class LearnerSync {
       peerLastZxid: handler.peerLastZxid,
       window,
       isSnapshotForced: options.forceSnapshotSync,
-      checksCuts: handler.isQuorate,
+      verifiesTruncation: handler.isQuorate,
       isDiskAllowed: this.#isDiskAllowed(handler),
     })
     switch (plan.kind) {

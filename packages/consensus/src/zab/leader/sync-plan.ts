@@ -31,7 +31,7 @@ export interface SyncSituation {
   >
   readonly isSnapshotForced: boolean
   /** Whether the learner refuses to truncate its log at a transaction that it does not have. */
-  readonly checksCuts: boolean
+  readonly verifiesTruncation: boolean
   readonly isDiskAllowed: boolean
 }
 
@@ -52,12 +52,19 @@ export function planSync(situation: SyncSituation): SyncPlan {
  * truncation point, and would then believe that it has a transaction that it lacks. Quorate sends a snapshot unless the learner checks the
  * truncation point.
  */
-function planTruncation({ peerLastZxid: peer, checksCuts }: SyncSituation, max: Zxid): SyncPlan {
-  if (isNewEpoch(peer) || (epochOf(peer) !== epochOf(max) && !checksCuts)) return snap
+function planTruncation(
+  { peerLastZxid: peer, verifiesTruncation }: SyncSituation,
+  max: Zxid,
+): SyncPlan {
+  if (isNewEpoch(peer) || (epochOf(peer) !== epochOf(max) && !verifiesTruncation)) return snap
   return { kind: 'trunc', zxid: max, sendAfter: max }
 }
 
-function planFromWindow({ peerLastZxid: peer, window, checksCuts }: SyncSituation): SyncPlan {
+function planFromWindow({
+  peerLastZxid: peer,
+  window,
+  verifiesTruncation,
+}: SyncSituation): SyncPlan {
   const max = window.lastDelivered
   // At the floor, the learner has the transaction just before the window.
   if (peer === window.floor || window.has(peer)) return { kind: 'diff', zxid: max, sendAfter: peer }
@@ -68,7 +75,7 @@ function planFromWindow({ peerLastZxid: peer, window, checksCuts }: SyncSituatio
   // the truncation point.
   const before = window.lastNotAfter(peer)
   const isWithinEpoch = epochOf(window.firstAfter(peer)) === epochOf(peer)
-  if (before === undefined || !(isWithinEpoch || checksCuts)) return snap
+  if (before === undefined || !(isWithinEpoch || verifiesTruncation)) return snap
   return { kind: 'trunc', zxid: before, sendAfter: before }
 }
 

@@ -42,7 +42,7 @@ export class LeaderConnection {
       leader: leaderPhase,
       receivedBytes: () => this.channel?.receivedBytes ?? 0,
       isInputPaused: () => this.isBusy || this.channel === undefined,
-      lasted: (limitMs) =>
+      timedOut: (limitMs) =>
         failed('LEADER_SILENT', `received nothing from server ${this.peerId} for ${limitMs} ms`),
     })
   }

@@ -22,13 +22,15 @@ function windowOf(zxids: readonly Zxid[], count = zxids.length): ProposalWindow 
 function planOf(
   peerLastZxid: Zxid,
   window: ProposalWindow,
-  more: Partial<Pick<SyncSituation, 'isSnapshotForced' | 'isDiskAllowed' | 'checksCuts'>> = {},
+  more: Partial<
+    Pick<SyncSituation, 'isSnapshotForced' | 'isDiskAllowed' | 'verifiesTruncation'>
+  > = {},
 ): SyncPlan {
   return planSync({
     peerLastZxid,
     window,
     isSnapshotForced: false,
-    checksCuts: true,
+    verifiesTruncation: true,
     isDiskAllowed: true,
     ...more,
   })
@@ -37,8 +39,8 @@ function planOf(
 test('a learner that does not check the truncation point, and is ahead by an epoch, gets a snapshot', () => {
   const window = windowOf(zxidsIn('1:1-1:4'), 4)
   assert.deepEqual(planOf(z21, window).kind, 'trunc')
-  assert.deepEqual(planOf(z21, window, { checksCuts: false }).kind, 'snap')
-  assert.deepEqual(planOf(makeZxid(1, 9), window, { checksCuts: false }).kind, 'trunc')
+  assert.deepEqual(planOf(z21, window, { verifiesTruncation: false }).kind, 'snap')
+  assert.deepEqual(planOf(makeZxid(1, 9), window, { verifiesTruncation: false }).kind, 'trunc')
 })
 
 describe('the plan of a synchronisation', () => {
@@ -90,7 +92,7 @@ describe('the plan of a synchronisation', () => {
     ],
     [
       'row 3: a snapshot there for one that does not look where it is cut',
-      planOf(z14, windowOf(zxidsIn('1:1-1:3 2:1')), { checksCuts: false }),
+      planOf(z14, windowOf(zxidsIn('1:1-1:3 2:1')), { verifiesTruncation: false }),
       { kind: 'snap' },
     ],
     [

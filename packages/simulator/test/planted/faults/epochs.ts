@@ -84,7 +84,7 @@ export const epochFaults: readonly PlantedFault[] = [
       {
         file: 'consensus/src/zab/leader/leader.ts',
         original:
-          'if (this.#quorums.isQuorum((serverId) => inStep.has(serverId))) this.#establish()',
+          'if (this.#quorums.isQuorum((serverId) => inSync.has(serverId))) this.#establish()',
         planted: 'this.#establish()',
       },
     ],
@@ -106,7 +106,7 @@ export const epochFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'consensus/src/parts/leader-silence.ts',
-        original: 'if (leftMs <= 0) lasted(limitMs)',
+        original: 'if (leftMs <= 0) timedOut(limitMs)',
         planted: 'if (leftMs <= 0) return',
       },
     ],

@@ -96,7 +96,7 @@ export const synchronisationFaults: readonly PlantedFault[] = [
       },
       {
         file: 'consensus/src/zab/leader/sync-plan.ts',
-        original: 'if (before === undefined || !(isWithinEpoch || checksCuts)) return snap',
+        original: 'if (before === undefined || !(isWithinEpoch || verifiesTruncation)) return snap',
         planted: '',
       },
     ],
