@@ -1,16 +1,9 @@
 /** When an ensemble that has too few voters can grow. */
 import type { Membership } from '@quorate/consensus'
+import { sparesNeeded } from '@quorate/consensus/internal'
 import { recordOf, type RegistryState } from '../registry/registry-state.ts'
 import type { Policy } from './policy.ts'
 import type { ClusterView } from './view.ts'
-
-/** An even number of voters tolerates no more failures than one voter fewer, so an odd number grows by two. */
-export function sparesNeeded(
-  voterCount: number,
-  { target, votersMin }: { readonly target: number; readonly votersMin: number },
-): number {
-  return voterCount % 2 === 1 && voterCount + 1 < target && voterCount >= votersMin ? 2 : 1
-}
 
 /** Whether the leader expects to promote observers. One that has not connected yet, or is catching up, counts until it falls silent. */
 export function isGrowing(view: ClusterView, policy: Policy): boolean {

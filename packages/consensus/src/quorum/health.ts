@@ -72,3 +72,14 @@ export function rootHealthOf(leader: LeaderState): GroupHealth | undefined {
     inSync: [serverId, ...learners.map((learner) => learner.serverId)],
   }
 }
+
+/**
+ * How many spare servers a group needs before it grows. An even number of voters tolerates no more failures than one voter fewer, so an
+ * odd number grows by two, unless it is below `votersMin`.
+ */
+export function sparesNeeded(
+  voterCount: number,
+  { target, votersMin }: { readonly target: number; readonly votersMin: number },
+): number {
+  return voterCount % 2 === 1 && voterCount + 1 < target && voterCount >= votersMin ? 2 : 1
+}

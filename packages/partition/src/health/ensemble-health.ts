@@ -1,6 +1,10 @@
 /** What the root group's leader knows about the health of all groups, and the questions that are answered from it. */
-import { type GroupHealth, majorityOf, toleranceOf } from '@quorate/consensus/internal'
-import { sparesNeeded } from '../balancer/choose-hosts.ts'
+import {
+  type GroupHealth,
+  majorityOf,
+  sparesNeeded,
+  toleranceOf,
+} from '@quorate/consensus/internal'
 import { type GroupId, type GroupRecord, rootGroup } from '../model/records.ts'
 
 export interface EnsembleHealth {
@@ -78,7 +82,8 @@ export function lacksReplica(health: EnsembleHealth, { voters }: GroupHealth): b
   const spares = members.filter((id) => !excluded.includes(id) && !voters.includes(id))
   const largest = Math.max(...groups.map((group) => group.voters.length))
   return (
-    voters.length < replicas && spares.length >= sparesNeeded(voters.length, { replicas, largest })
+    voters.length < replicas &&
+    spares.length >= sparesNeeded(voters.length, { target: replicas, votersMin: largest })
   )
 }
 

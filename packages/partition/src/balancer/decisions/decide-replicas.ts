@@ -8,8 +8,9 @@
  * 2. A server is a host for as long as it is in the group's configuration.
  * 3. While no server's health changes, a finite number of steps leads to none.
  */
+import { sparesNeeded } from '@quorate/consensus/internal'
 import type { GroupRecord } from '../../model/records.ts'
-import { byHostedCount, hostedCount, sparesNeeded } from '../choose-hosts.ts'
+import { byHostedCount, hostedCount } from '../choose-hosts.ts'
 import type { HostingStep, Obstacle } from './step.ts'
 import {
   type HostedGroup,
@@ -178,8 +179,9 @@ function repair(situation: Situation): HostingStep | Obstacle | undefined {
     const isSafe = hasMajority(members, without(members.voters, remove))
     return isSafe ? beginChange(record, { remove }, count) : undefined
   }
-  if (hosts.length === replicas || spares.length < sparesNeeded(hosts.length, situation))
-    return undefined
+  // A group that is smaller than the largest one cannot take that group's units, so it does not wait for a second spare.
+  const needed = sparesNeeded(hosts.length, { target: replicas, votersMin: situation.largest })
+  if (hosts.length === replicas || spares.length < needed) return undefined
   return beginChange(record, { add: spares[0]! }, count)
 }
 
