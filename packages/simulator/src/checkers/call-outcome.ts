@@ -1,6 +1,6 @@
 /** Checks that the outcome of a client library call matches the reply on the wire. */
-import { errorName, ErrorCode, type MultiResult, OpCode } from '@quorate/protocol'
-import type { Answer } from '../client/operation.ts'
+import { errorName, ErrorCode, isEphemeral, type MultiResult, OpCode } from '@quorate/protocol'
+import type { Answer, Operation, Outcome as WriteOutcome } from '../client/operation.ts'
 import { textOf } from '../client/operation-codec.ts'
 import type { Replied, Returned } from '../history/observation.ts'
 
@@ -101,4 +101,16 @@ function textOfValue(value: unknown): string {
       ? { code: (part as Error & { readonly code?: string }).code }
       : part
   })
+}
+
+/** How much of a write's effect was ephemeral, and so disappeared with its session. */
+export function ephemeralsMade(
+  operation: Operation,
+  { err, answer }: Extract<WriteOutcome, { readonly state: 'applied' }>,
+): 'none' | 'some' | 'all' {
+  if (err !== ErrorCode.Ok) return 'none'
+  if (operation.type === 'create') return isEphemeral(operation.mode) ? 'all' : 'none'
+  if (operation.type !== 'multi' || answer.results?.some(({ type }) => type === -1)) return 'none'
+  const isAny = operation.operations.some((one) => one.type === 'create' && isEphemeral(one.mode))
+  return isAny ? 'some' : 'none'
 }

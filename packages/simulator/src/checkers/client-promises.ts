@@ -1,6 +1,6 @@
 import type { Observation } from '../history/observation.ts'
 import { usPerMs } from '../world.ts'
-import { CalledClient } from './called-client.ts'
+import { CalledClient } from './client-model.ts'
 import type { Checker } from './checker.ts'
 
 /** The interval between checks for overdue calls and sessions. */

@@ -1,10 +1,10 @@
 import { OpCode, type Txn } from '@quorate/protocol'
 import type { CommittedTree } from '../history/committed-tree.ts'
+import { containerOwner } from '../history/model-tree.ts'
 import type { Observation } from '../history/observation.ts'
 import { CommittedCursor, formatZxid } from '../history/txn-history.ts'
 import { type Checker, committingTypes } from './checker.ts'
 
-const containerOwner = 1n << 63n
 const ttlMask = 0xff_ffff_ffffn
 
 /**

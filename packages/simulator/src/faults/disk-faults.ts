@@ -1,5 +1,6 @@
 /** Disk faults in a running server. For the effects of a power failure, see process-faults.ts. */
 import { calmDisk } from '../disk/simulated-disk.ts'
+import type { EnsembleServer } from '../server/ensemble-server.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault } from './fault.ts'
 
@@ -20,30 +21,19 @@ const slowSync: Fault = {
   },
 }
 
-const syncError: Fault = {
-  name: 'disk.sync-error',
-  weight: 2,
-  durationMostMs: 300,
-  begin({ servers }, random) {
-    const { conditions } = random.pick(servers).disk
-    conditions.syncErrorChance = 0.3
-    return () => {
-      conditions.syncErrorChance = 0
-    }
-  },
-}
-
-const writeError: Fault = {
-  name: 'disk.write-error',
-  weight: 2,
-  durationMostMs: 300,
-  begin({ servers }, random) {
-    const { conditions } = random.pick(servers).disk
-    conditions.writeErrorChance = 0.3
-    return () => {
-      conditions.writeErrorChance = 0
-    }
-  },
+function ioErrors(name: string, chance: 'syncErrorChance' | 'writeErrorChance'): Fault {
+  return {
+    name,
+    weight: 2,
+    durationMostMs: 300,
+    begin({ servers }, random) {
+      const { conditions } = random.pick(servers).disk
+      conditions[chance] = 0.3
+      return () => {
+        conditions[chance] = 0
+      }
+    },
+  }
 }
 
 const full: Fault = {
@@ -59,31 +49,27 @@ const full: Fault = {
   },
 }
 
-/** The machine is replaced by another one with an empty disk. */
-const lost: Fault = {
-  name: 'disk.lost',
-  weight: 6,
-  durationMostMs: 0,
-  isHarsh: true,
-  begin({ ensemble }, random) {
-    if (ensemble === undefined) return undefined
-    const server = random.pick(ensemble.servers)
-    if (ensemble.mayLoseDisk(server)) server.loseDisk()
-    return undefined
-  },
+/** A fault after which the server cannot be trusted with its data, so the operator must allow it. */
+function dataLoss(name: string, damage: (server: EnsembleServer) => void): Fault {
+  return {
+    name,
+    weight: 6,
+    durationMostMs: 0,
+    isHarsh: true,
+    begin({ ensemble }, random) {
+      if (ensemble === undefined) return undefined
+      const server = random.pick(ensemble.servers)
+      if (ensemble.mayLoseDisk(server)) damage(server)
+      return undefined
+    },
+  }
 }
 
-const bitFlip: Fault = {
-  name: 'disk.bit-flip',
-  weight: 6,
-  durationMostMs: 0,
-  isHarsh: true,
-  begin({ ensemble }, random) {
-    if (ensemble === undefined) return undefined
-    const server = random.pick(ensemble.servers)
-    if (ensemble.mayLoseDisk(server)) server.flipBit()
-    return undefined
-  },
-}
-
-export const diskFaults: readonly Fault[] = [slowSync, syncError, writeError, full, lost, bitFlip]
+export const diskFaults: readonly Fault[] = [
+  slowSync,
+  ioErrors('disk.sync-error', 'syncErrorChance'),
+  ioErrors('disk.write-error', 'writeErrorChance'),
+  full,
+  dataLoss('disk.lost', (server) => server.loseDisk()),
+  dataLoss('disk.bit-flip', (server) => server.flipBit()),
+]

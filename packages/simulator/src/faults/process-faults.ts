@@ -2,33 +2,22 @@
 import { driftMostPpm, type Host } from '../host.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault, FaultTargets } from './fault.ts'
+import type { FaultKind } from './fault-counts.ts'
 
-const kill: Fault = {
-  isHarsh: true,
-  name: 'process.kill',
-  weight: 3,
-  durationMostMs: 0,
-  begin({ servers, world }, random) {
-    const server = random.pick(servers)
-    if (server.isDown) return undefined
-    world.faults.hit('process.kill')
-    server.end(false)
-    return undefined
-  },
-}
-
-const powerFailure: Fault = {
-  isHarsh: true,
-  name: 'process.power-failure',
-  weight: 4,
-  durationMostMs: 0,
-  begin({ servers, world }, random) {
-    const server = random.pick(servers)
-    if (server.isDown) return undefined
-    world.faults.hit('process.power-failure')
-    server.end(true)
-    return undefined
-  },
+function crash(name: 'process.kill' | 'process.power-failure', weight: number): Fault {
+  return {
+    name,
+    weight,
+    durationMostMs: 0,
+    isHarsh: true,
+    begin({ servers, world }, random) {
+      const server = random.pick(servers)
+      if (server.isDown) return undefined
+      world.faults.hit(name)
+      server.end(name === 'process.power-failure')
+      return undefined
+    },
+  }
 }
 
 const killLeader: Fault = {
@@ -129,26 +118,17 @@ export function letClocksDrift({ world, servers, ensemble, clients }: FaultTarge
   }
 }
 
-const jumpForward: Fault = {
-  name: 'clock.jump-forward',
-  weight: 1,
-  durationMostMs: 0,
-  begin({ servers, world }, random) {
-    world.faults.hit('clock.jump-forward')
-    random.pick(servers).host.wallOffsetMs += random.between(1, 100_000)
-    return undefined
-  },
-}
-
-const jumpBack: Fault = {
-  name: 'clock.jump-back',
-  weight: 1,
-  durationMostMs: 0,
-  begin({ servers, world }, random) {
-    world.faults.hit('clock.jump-back')
-    random.pick(servers).host.wallOffsetMs -= random.between(1, 100_000)
-    return undefined
-  },
+function clockJump(name: FaultKind, direction: 1 | -1): Fault {
+  return {
+    name,
+    weight: 1,
+    durationMostMs: 0,
+    begin({ servers, world }, random) {
+      world.faults.hit(name)
+      random.pick(servers).host.wallOffsetMs += direction * random.between(1, 100_000)
+      return undefined
+    },
+  }
 }
 
 /** The client process dies without closing its session, and a new one starts with no state. */
@@ -193,17 +173,17 @@ function pauseHost(host: Host): () => void {
 }
 
 export const processFaults: readonly Fault[] = [
-  kill,
+  crash('process.kill', 3),
   killLeader,
   ensemblePowerFailure,
   pauseLeader,
   drift,
-  powerFailure,
+  crash('process.power-failure', 4),
   crashInRecovery,
   crashInSnapshot,
   pause,
-  jumpForward,
-  jumpBack,
+  clockJump('clock.jump-forward', 1),
+  clockJump('clock.jump-back', -1),
   clientVanishes,
   clientPause,
 ]

@@ -21,9 +21,9 @@ export interface NodeState {
 }
 
 const configPath = '/zookeeper/config'
-const noOwner = 0n as SessionId
-const containerOwner = (1n << 63n) as SessionId
-const ttlOwner = 0xffn << 56n
+export const noOwner: SessionId = 0n as SessionId
+export const containerOwner: SessionId = (1n << 63n) as SessionId
+export const ttlOwner: bigint = 0xffn << 56n
 
 export class ModelTree {
   readonly #nodes = new Map<string, ModelNode>()
@@ -171,7 +171,7 @@ function isSystemPath(path: string): boolean {
   return path === '/zookeeper' || path.startsWith('/zookeeper/')
 }
 
-function newNode(
+export function newNode(
   { zxid, time }: { readonly zxid: Zxid; readonly time: number },
   data: string | null,
   owner: SessionId,

@@ -124,10 +124,7 @@ export class PartitionedEnsemble {
     for (const group of this.groupIds) {
       const leader = this.#groups.get(group)?.ensemble.leader
       if (leader === undefined) return `group ${group} has no leader`
-      const behind = this.#replicasOf(group).find(
-        ({ role, epoch, lastZxid }) =>
-          role === undefined || epoch !== leader.epoch || lastZxid !== leader.lastZxid,
-      )
+      const behind = this.#replicasOf(group).find((it) => !it.isInSyncWith(leader))
       if (behind !== undefined) return `${behind.host.name} is not in sync with group ${group}`
     }
     for (const { serverId, host, storedGroups } of this.#replicasOf(0) as PartitionServer[])

@@ -127,6 +127,12 @@ export class EnsembleServer extends Machine implements MemberListener {
     return this.#doubtfulSinceUs
   }
 
+  isInSyncWith(leader: EnsembleServer): boolean {
+    return (
+      this.#role !== undefined && this.epoch === leader.epoch && this.lastZxid === leader.lastZxid
+    )
+  }
+
   /** Schedules a power failure at the `count`-th disk operation of the next synchronisation with a leader, then calls `crashed`. */
   crashInSyncAfter(count: number, crashed: () => void): void {
     this.#crashInSyncAfter = count

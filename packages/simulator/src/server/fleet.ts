@@ -58,14 +58,7 @@ export class EnsembleFleet implements Fleet {
 
   isSettled(): boolean {
     const { leader, members } = this.ensemble
-    return (
-      leader !== undefined &&
-      members !== undefined &&
-      members.every(
-        ({ role, epoch, lastZxid }) =>
-          role !== undefined && epoch === leader.epoch && lastZxid === leader.lastZxid,
-      )
-    )
+    return leader !== undefined && members?.every((it) => it.isInSyncWith(leader)) === true
   }
 
   reportBeforeRestart(): void {

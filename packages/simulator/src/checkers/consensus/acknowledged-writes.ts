@@ -2,7 +2,7 @@ import { ErrorCode, type Zxid } from '@quorate/protocol'
 import { describe, isWrite } from '../../client/operation.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { formatZxid, isEpochStart, type TxnHistory } from '../../history/txn-history.ts'
-import { isAsTold } from '../asked-write.ts'
+import { isAsTold } from '../write-transaction.ts'
 import type { Checker } from '../checker.ts'
 
 /**

@@ -6,7 +6,13 @@
  * 2. Nodes are values, and every earlier state stays available.
  */
 import { EventType, OpCode, type SessionId, type TxnBody, type TxnHeader } from '@quorate/protocol'
-import type { ModelNode } from '../../history/model-tree.ts'
+import {
+  containerOwner,
+  type ModelNode,
+  newNode,
+  noOwner,
+  ttlOwner,
+} from '../../history/model-tree.ts'
 import { charsOf } from '../../history/tree-view.ts'
 import { parentOf } from '../../history/txn-steps.ts'
 
@@ -40,9 +46,6 @@ export interface Moment {
 
 type CreateBody = Extract<TxnBody, { readonly parentCVersion: unknown }>
 
-const noOwner = 0n as SessionId
-const containerOwner = (1n << 63n) as SessionId
-const ttlOwner = 0xffn << 56n
 const neverThere: readonly NodeSpan[] = [{ from: 0, to: Infinity, node: undefined }]
 
 export class CombinedTree {
@@ -53,7 +56,7 @@ export class CombinedTree {
   readonly #changesByPath = new Map<string, Change[]>()
 
   constructor() {
-    const root = newNode(0, 0, '', noOwner)
+    const root = newLeaf(0, 0, '', noOwner)
     this.#put('/', 0, { ...root, childCount: 1, children: ['zookeeper'] })
   }
 
@@ -111,7 +114,7 @@ export class CombinedTree {
     const cversion = parent.cversion + 1
     if (body.parentCVersion !== cversion)
       return `creates ${path} as child number ${body.parentCVersion}, but it is number ${cversion}`
-    this.#put(path, index, newNode(statZxid, header.time, charsOf(body.data), owner))
+    this.#put(path, index, newLeaf(statZxid, header.time, charsOf(body.data), owner))
     this.#note(path, EventType.nodeCreated, index)
     this.#setChildren(path, moment, { ...parent, cversion }, [...parent.children, nameOf(path)])
     return undefined
@@ -177,19 +180,6 @@ function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1)
 }
 
-function newNode(zxid: number, time: number, data: string | null, owner: SessionId): CombinedNode {
-  return {
-    data,
-    czxid: zxid,
-    mzxid: zxid,
-    pzxid: zxid,
-    ctime: time,
-    mtime: time,
-    version: 0,
-    cversion: 0,
-    aversion: 0,
-    owner,
-    childCount: 0,
-    children: [],
-  }
+function newLeaf(zxid: number, time: number, data: string | null, owner: SessionId): CombinedNode {
+  return { ...newNode({ zxid, time }, data, owner), children: [] }
 }

@@ -1,5 +1,5 @@
 /** Which states of the combined tree can explain a reply. */
-import { CreateMode, ErrorCode, OpCode } from '@quorate/protocol'
+import { ErrorCode, isSequential as isSequentialMode, OpCode } from '@quorate/protocol'
 import { statProblem } from '../../../checkers/read-state.ts'
 import type { Answer, Operation, WriteOperation } from '../../../client/operation.ts'
 import { textOf } from '../../../client/operation-codec.ts'
@@ -121,7 +121,5 @@ function isFor(write: WriteOperation, path: string): boolean {
 }
 
 function isSequential(write: WriteOperation): boolean {
-  if (write.type !== 'create') return false
-  const { mode } = write
-  return mode === CreateMode.persistentSequential || mode === CreateMode.ephemeralSequential
+  return write.type === 'create' && isSequentialMode(write.mode)
 }

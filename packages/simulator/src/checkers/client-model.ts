@@ -2,7 +2,7 @@
  * A model of one real client. From the client's calls and the messages on its connections, it derives what the client must report to its
  * caller. {@link ClientPromises} lists the rules. Methods return a description of the violation when one is broken.
  */
-import { ErrorCode, isEphemeral, type Zxid } from '@quorate/protocol'
+import { ErrorCode, type Zxid } from '@quorate/protocol'
 import { watchKind } from '../client/client-watches.ts'
 import { describe, isWrite, type Operation, type Outcome } from '../client/operation.ts'
 import type {
@@ -18,7 +18,7 @@ import type {
   StateTold,
 } from '../history/observation.ts'
 import { usPerMs } from '../world.ts'
-import { outcomeProblem } from './call-outcome.ts'
+import { ephemeralsMade, outcomeProblem } from './call-outcome.ts'
 import { WatchListeners } from './watch-listeners.ts'
 
 /** After this many connections are lost with a call in flight, the client assumes that the call is the cause and fails it. */
@@ -468,18 +468,6 @@ export class CalledClient {
   #says(text: string): string {
     return `${this.#client} ${text}`
   }
-}
-
-/** How much of a write's effect was ephemeral, and so disappeared with its session. */
-function ephemeralsMade(
-  operation: Operation,
-  { err, answer }: Extract<Outcome, { readonly state: 'applied' }>,
-): 'none' | 'some' | 'all' {
-  if (err !== ErrorCode.Ok) return 'none'
-  if (operation.type === 'create') return isEphemeral(operation.mode) ? 'all' : 'none'
-  if (operation.type !== 'multi' || answer.results?.some(({ type }) => type === -1)) return 'none'
-  const isAny = operation.operations.some((one) => one.type === 'create' && isEphemeral(one.mode))
-  return isAny ? 'some' : 'none'
 }
 
 function earlyProblem(limitMs: number | undefined, elapsedUs: number): string | undefined {
