@@ -9,7 +9,7 @@
 /** Lines of a failing run that its report shows. */
 const tailLength = 80
 /** Limits the hash cache, because patterns that embed variable text are unbounded in number. */
-const knownTextsMost = 1_000
+const knownTextsMax = 1_000
 
 export type LineSink = (line: string) => void
 
@@ -115,7 +115,7 @@ export class EventLog {
     const known = this.#hashByText.get(text)
     if (known !== undefined) return known
     const hash = hashOf(text)
-    if (this.#hashByText.size < knownTextsMost) this.#hashByText.set(text, hash)
+    if (this.#hashByText.size < knownTextsMax) this.#hashByText.set(text, hash)
     return hash
   }
 

@@ -16,7 +16,7 @@ export type { Cause } from './scheduler.ts'
 const epochWallMs = 1_700_000_000_000
 
 /** The maximum clock drift in either direction, in parts per million. */
-export const driftMostPpm = 5_000
+export const driftPpmMax = 5_000
 
 interface Held {
   readonly cause: Cause

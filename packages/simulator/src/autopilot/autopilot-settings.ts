@@ -43,7 +43,7 @@ export interface AutopilotSettings {
   /** IDs beyond the number of machines. With few, IDs are reused within a run. */
   readonly extraIdCount: number
   /** The longest pause between two actions of the operator. */
-  readonly churnPauseMostMs: number
+  readonly churnPauseMsMax: number
 }
 
 export function drawAutopilotSettings(random: Prng): AutopilotSettings {
@@ -53,6 +53,6 @@ export function drawAutopilotSettings(random: Prng): AutopilotSettings {
     zoneCount: random.pick([0, 0, 2, 3]),
     // A removed server with server lines has no UUID, so nothing can tell it from the next holder of its ID.
     extraIdCount: isBootstrapped ? random.pick([0, 2, 200]) : 200,
-    churnPauseMostMs: random.pick([1_000, 2_500, 4_000]),
+    churnPauseMsMax: random.pick([1_000, 2_500, 4_000]),
   }
 }

@@ -43,7 +43,7 @@ export class Churn {
 
   start(): void {
     const action = this.#random.pick(actions)
-    const delayMs = this.#random.below(this.#ensemble.autopilot.churnPauseMostMs)
+    const delayMs = this.#random.below(this.#ensemble.autopilot.churnPauseMsMax)
     this.#next = this.#after(delayMs, `plans a ${action}`, () => {
       this.#act(action)
       this.start()

@@ -7,7 +7,7 @@ import { watchKind } from '../client/client-watches.ts'
 import { describe, isWrite, type Operation, type Outcome } from '../client/operation.ts'
 import type {
   Called,
-  ChangeTold,
+  ChangeReported,
   ClientOpened,
   Connected,
   Invoked,
@@ -15,7 +15,7 @@ import type {
   Refused,
   Replied,
   Returned,
-  StateTold,
+  StateReported,
 } from '../history/observation.ts'
 import { usPerMs } from '../world.ts'
 import { ephemeralsMade, outcomeProblem } from './call-outcome.ts'
@@ -30,9 +30,9 @@ interface Call {
   /** The call's operation as text, for comparison. */
   readonly key: string
   /** The request was sent on the current connection and has no reply yet. */
-  isAsked: boolean
+  isInFlight: boolean
   /** The request was sent at some time. */
-  wasAsked: boolean
+  wasSent: boolean
   /** The request was sent and its outcome is unknown: even the last server that the client asked did not know. */
   isInDoubt: boolean
   /** The write was not applied, but a later one was. The client does not resend it, because that would reorder the two. */
@@ -57,17 +57,17 @@ const clockTolerance = 0.01
 /** The longest pause of a process, plus the time that it needs to resume. */
 const latenessMs = 5_000
 
-export class CalledClient {
+export class ClientModel {
   readonly #client: string
   readonly #servers: readonly string[]
   readonly #hasOutcomes: boolean
   readonly #calls = new Map<number, Call>()
-  readonly #askedByXid = new Map<number, Call>()
+  readonly #sentByXid = new Map<number, Call>()
   /** Writes that were in flight on an earlier connection. */
   readonly #lostByXid = new Map<number, Call>()
   readonly #watches = new WatchListeners()
   /** The number of consecutive replies in which a server did not know the outcome of a write. */
-  #vagueCount = 0
+  #unknownCount = 0
   /** In order. */
   readonly #due: Due[] = []
   /** Returns that pass through a chain of several promises, and so may come out of order. */
@@ -84,7 +84,7 @@ export class CalledClient {
   #isOver = false
   #overAtUs = 0
   /** A call was abandoned at a point that the checker cannot observe, so later messages can no longer be matched to calls. */
-  #isBlind = false
+  #isUntracked = false
   #hasWatchesToSet = false
   /** The client has received every event up to this zxid. An event's own zxid does not count, as its transaction may cause more. */
   #completeZxid: Zxid = 0
@@ -121,8 +121,8 @@ export class CalledClient {
 
   called(called: Called, atUs: number): void {
     const state = {
-      isAsked: false,
-      wasAsked: false,
+      isInFlight: false,
+      wasSent: false,
       isInDoubt: false,
       isOvertaken: false,
       isSettled: false,
@@ -155,15 +155,15 @@ export class CalledClient {
     this.#isConnected = false
     this.#lostAtUs = atUs
     for (const call of this.#calls.values()) {
-      if (call.isAsked) call.lossCount++
-      call.isAsked = false
+      if (call.isInFlight) call.lossCount++
+      call.isInFlight = false
     }
-    for (const [xid, call] of this.#askedByXid) {
+    for (const [xid, call] of this.#sentByXid) {
       if (!isWrite(call.called.operation) || call.isSettled) continue
       this.#lostByXid.set(xid, call)
       if (!this.#recordsOutcomes) call.isInDoubt = true
     }
-    this.#askedByXid.clear()
+    this.#sentByXid.clear()
     if (!this.#isClosing && !this.#isOver) this.#owe({ type: 'state', state: 'disconnected' }, atUs)
   }
 
@@ -175,30 +175,30 @@ export class CalledClient {
         : this.#says(`sends ${describe(operation)} although its session has ended`)
     if (this.#hasWatchesToSet) {
       this.#hasWatchesToSet = false
-      if (!this.#isBlind) return this.#watchesProblem(operation)
+      if (!this.#isUntracked) return this.#watchesProblem(operation)
     }
-    if (operation.type === 'setWatches' || operation.type === 'outcomes' || this.#isBlind)
+    if (operation.type === 'setWatches' || operation.type === 'outcomes' || this.#isUntracked)
       return undefined
     const key = describe(operation)
     const call = this.#waitingCall(key)
     if (call === undefined) return this.#says(`sends ${key}, which no call requested`)
-    if (call.wasAsked && isWrite(operation)) return this.#says(`sends ${key} a second time`)
-    call.isAsked = true
-    call.wasAsked = true
-    this.#askedByXid.set(xid, call)
+    if (call.wasSent && isWrite(operation)) return this.#says(`sends ${key} a second time`)
+    call.isInFlight = true
+    call.wasSent = true
+    this.#sentByXid.set(xid, call)
     return undefined
   }
 
   replied(reply: Replied, atUs: number): void {
     this.#heard(reply.zxid, atUs)
-    this.#outcomesTold(reply, atUs)
+    this.#outcomesReceived(reply, atUs)
     // If the server rejects the query, all lost writes are in doubt.
     if (reply.operation?.type === 'outcomes' && reply.err !== ErrorCode.Ok)
       for (const call of this.#lostByXid.values()) call.isInDoubt = true
-    const call = this.#askedByXid.get(reply.xid)
+    const call = this.#sentByXid.get(reply.xid)
     if (call === undefined) return
-    this.#askedByXid.delete(reply.xid)
-    call.isAsked = false
+    this.#sentByXid.delete(reply.xid)
+    call.isInFlight = false
     const { operation, call: number } = call.called
     const kind = watchKind(operation, reply.err === ErrorCode.Ok)
     const isWatched =
@@ -210,35 +210,35 @@ export class CalledClient {
   }
 
   /** The client queries one server after another, until one knows all outcomes or it has made as many queries as there are servers. */
-  #outcomesTold(reply: Replied, atUs: number): void {
+  #outcomesReceived(reply: Replied, atUs: number): void {
     const { outcomes = [] } = reply.answer
     if (this.#isOver) {
-      for (const outcome of outcomes) this.#lastOutcomeTold(reply, outcome, atUs)
+      for (const outcome of outcomes) this.#lastOutcomeReceived(reply, outcome, atUs)
       return
     }
-    const isVague = outcomes.some(({ state }) => state === 'unknown')
-    if (isVague && ++this.#vagueCount < this.#servers.length) return
-    if (outcomes.length > 0) this.#vagueCount = 0
+    const hasUnknown = outcomes.some(({ state }) => state === 'unknown')
+    if (hasUnknown && ++this.#unknownCount < this.#servers.length) return
+    if (outcomes.length > 0) this.#unknownCount = 0
     // Servers omit writes that failed with BadArguments, such as an invalid reconfiguration, so one may be missing before applied ones.
     const lastApplied = outcomes.findLastIndex(({ state }) => state === 'applied')
     for (const [at, outcome] of outcomes.entries()) {
       const call = this.#lostByXid.get(outcome.xid)
       if (call !== undefined) call.isOvertaken = at < lastApplied
-      this.#outcomeTold(reply, outcome, atUs)
+      this.#outcomeReceived(reply, outcome, atUs)
     }
   }
 
-  #outcomeTold(reply: Replied, outcome: Outcome, atUs: number): void {
+  #outcomeReceived(reply: Replied, outcome: Outcome, atUs: number): void {
     const call = this.#lostByXid.get(outcome.xid)
     this.#lostByXid.delete(outcome.xid)
     if (call === undefined || call.isSettled) return
     if (outcome.state === 'unknown') call.isInDoubt = true
-    else if (outcome.state === 'neverApplied') call.wasAsked = false
+    else if (outcome.state === 'neverApplied') call.wasSent = false
     else this.#oweReturn(call, { ...reply, ...outcome }, atUs)
   }
 
   /** Handles the outcome of a write from an expired session. Nothing is resent, and any ephemeral nodes that it created are gone. */
-  #lastOutcomeTold(reply: Replied, outcome: Outcome, atUs: number): void {
+  #lastOutcomeReceived(reply: Replied, outcome: Outcome, atUs: number): void {
     const call = this.#lostByXid.get(outcome.xid)
     if (call === undefined || call.isSettled || outcome.state === 'undecided') return
     if (outcome.state === 'unknown') {
@@ -248,7 +248,7 @@ export class CalledClient {
     this.#lostByXid.delete(outcome.xid)
     const made =
       outcome.state === 'applied' ? ephemeralsMade(call.called.operation, outcome) : 'none'
-    if (outcome.state === 'neverApplied' || made === 'all') call.wasAsked = false
+    if (outcome.state === 'neverApplied' || made === 'all') call.wasSent = false
     else if (made === 'some') call.isInDoubt = true
     else this.#oweReturn(call, { ...reply, ...outcome }, atUs)
   }
@@ -263,14 +263,14 @@ export class CalledClient {
 
   notified(told: Notified, atUs: number): void {
     this.#heard(told.zxid - 1, atUs)
-    if (this.#isBlind) return
+    if (this.#isUntracked) return
     const calls = this.#watches.fire(told.event, told.path)
     if (calls.size > 0)
       this.#owe({ type: 'change', told, listeners: new Set([undefined, ...calls]) }, atUs)
   }
 
-  changeTold({ call, event, path, zxid }: ChangeTold): string | undefined {
-    if (this.#isBlind) return undefined
+  changeTold({ call, event, path, zxid }: ChangeReported): string | undefined {
+    if (this.#isUntracked) return undefined
     const [due] = this.#due
     const what = `reports ${event} ${path} at ${zxid}`
     if (due?.type !== 'change') return this.#says(`${what}, but ${describeDue(due)} is due`)
@@ -296,20 +296,20 @@ export class CalledClient {
     const reply = this.#replyDue(call, isLate)
     if (typeof reply === 'string') return reply
     call.isSettled = true
-    if (!call.isAsked) this.#calls.delete(returned.call)
-    if (call.called.operation.type === 'auth' || this.#isBlind) return undefined
+    if (!call.isInFlight) this.#calls.delete(returned.call)
+    if (call.called.operation.type === 'auth' || this.#isUntracked) return undefined
     const problem =
       reply === undefined || isLate
         ? this.#unansweredProblem(call, returned, atUs)
         : outcomeProblem(reply, returned)
     // The request may be buffered but not yet sent, so it may still appear on the wire.
-    if (reply === undefined && this.#isConnected && !call.isAsked) this.#isBlind = true
+    if (reply === undefined && this.#isConnected && !call.isInFlight) this.#isUntracked = true
     return problem === undefined
       ? undefined
       : this.#says(`${describe(call.called.operation)} returns ${returned.code}: ${problem}`)
   }
 
-  stateTold({ state }: StateTold, atUs: number): string | undefined {
+  stateTold({ state }: StateReported, atUs: number): string | undefined {
     if (state === 'connecting') return undefined
     if (state === 'idle') return this.#madeIdle(atUs)
     const [due] = this.#due
@@ -354,7 +354,7 @@ export class CalledClient {
 
   /** Finds anything that the client failed to report during the simulator event in which it learned of it. */
   late(atUs: number): string | undefined {
-    if (this.#isBlind || atUs <= this.#dueAtUs) return undefined
+    if (this.#isUntracked || atUs <= this.#dueAtUs) return undefined
     const [first] = this.#due
     if (first !== undefined) return this.#says(`does not report ${describeDue(first)}`)
     const [later] = this.#dueLater.keys()
@@ -384,7 +384,7 @@ export class CalledClient {
 
   #waitingCall(key: string): Call | undefined {
     for (const call of this.#calls.values())
-      if (!call.isAsked && !call.isSettled && call.key === key) return call
+      if (!call.isInFlight && !call.isSettled && call.key === key) return call
     return undefined
   }
 
@@ -408,20 +408,20 @@ export class CalledClient {
     const at = this.#due.findIndex((due) => due.type === 'return' && due.call === call)
     const due = this.#due[at]
     if (due?.type !== 'return') return undefined
-    if (at > 0 && !this.#isBlind && !isLate)
+    if (at > 0 && !this.#isUntracked && !isLate)
       return this.#says(`call ${call.called.call} returns before ${describeDue(this.#due[0])}`)
     this.#due.splice(at, 1)
     return due.reply
   }
 
   #unansweredProblem(
-    { called, atUs: calledAtUs, isAsked, wasAsked, isInDoubt, isOvertaken, lossCount }: Call,
+    { called, atUs: calledAtUs, isInFlight, wasSent, isInDoubt, isOvertaken, lossCount }: Call,
     { code, applied }: Returned,
     atUs: number,
   ): string | undefined {
     const { operation } = called
     if (operation.type === 'closeSession') return code === 'Ok' ? undefined : 'close must not fail'
-    if (wasAsked && isWrite(operation) && applied === 'no')
+    if (wasSent && isWrite(operation) && applied === 'no')
       return 'it was sent, so its outcome is unknown'
     switch (code) {
       case 'OperationTimeout':
@@ -429,12 +429,12 @@ export class CalledClient {
       case 'Aborted':
         return earlyProblem(called.abortMs, atUs - calledAtUs)
       case 'ConnectionLoss':
-        if (isAsked) return 'its connection is still open'
+        if (isInFlight) return 'its connection is still open'
         if (isInDoubt || !this.#hasSession || this.#isClosing) return undefined
         // If the server records no outcomes, the client also fails a write that it was just about to send there.
         if (!this.#recordsOutcomes && applied === 'no' && atUs === this.#lostAtUs) return undefined
-        if (lossCount >= lossesMax || (isOvertaken && !wasAsked)) return undefined
-        return wasAsked ? 'the next server can be asked' : 'it can be sent on the next connection'
+        if (lossCount >= lossesMax || (isOvertaken && !wasSent)) return undefined
+        return wasSent ? 'the next server can be asked' : 'it can be sent on the next connection'
       case 'SessionExpired':
         if (!this.#isOver && !this.#isRefused) return 'the session is not lost'
         // A closing client stops querying outcomes earlier.

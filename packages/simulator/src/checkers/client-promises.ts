@@ -1,10 +1,10 @@
 import type { Observation } from '../history/observation.ts'
 import { usPerMs } from '../world.ts'
-import { CalledClient } from './client-model.ts'
+import { ClientModel } from './client-model.ts'
 import type { Checker } from './checker.ts'
 
 /** The interval between checks for overdue calls and sessions. */
-const lookPauseUs = 500 * usPerMs
+const checkIntervalUs = 500 * usPerMs
 
 /**
  * The client library keeps its guarantees to the caller, judged against the traffic on its socket.
@@ -38,9 +38,9 @@ export class ClientPromises implements Checker {
     'notified',
     'ended',
   ]
-  readonly #clients = new Map<string, CalledClient>()
+  readonly #clients = new Map<string, ClientModel>()
   readonly #hasOutcomes: boolean
-  #lookAtUs = 0
+  #checkAtUs = 0
 
   /** @param hasOutcomes whether the servers report the outcomes of interrupted writes. Partitioned servers do not. */
   constructor(hasOutcomes = true) {
@@ -54,7 +54,7 @@ export class ClientPromises implements Checker {
     if (!('client' in observation)) return undefined
     if (observation.type === 'clientOpened') {
       const open = this.#open(observation.client)
-      this.#clients.set(observation.client, new CalledClient(observation, atUs, this.#hasOutcomes))
+      this.#clients.set(observation.client, new ClientModel(observation, atUs, this.#hasOutcomes))
       return open
     }
     if (observation.type === 'clientEnded') this.#clients.delete(observation.client)
@@ -64,10 +64,10 @@ export class ClientPromises implements Checker {
 
   /** Finds anything that a client should have reported by now. */
   #waiting(atUs: number): string | undefined {
-    const isLook = atUs >= this.#lookAtUs
-    if (isLook) this.#lookAtUs = atUs + lookPauseUs
+    const isCheckDue = atUs >= this.#checkAtUs
+    if (isCheckDue) this.#checkAtUs = atUs + checkIntervalUs
     for (const client of this.#clients.values()) {
-      const problem = client.late(atUs) ?? (isLook ? client.overdue(atUs) : undefined)
+      const problem = client.late(atUs) ?? (isCheckDue ? client.overdue(atUs) : undefined)
       if (problem !== undefined) return problem
     }
     return undefined
@@ -82,7 +82,7 @@ export class ClientPromises implements Checker {
 }
 
 function observeClient(
-  client: CalledClient,
+  client: ClientModel,
   observation: Extract<Observation, { readonly client: string }>,
   atUs: number,
 ): string | undefined {
@@ -107,7 +107,7 @@ function observeClient(
 }
 
 function observeWire(
-  client: CalledClient,
+  client: ClientModel,
   observation: Extract<Observation, { readonly client: string }>,
   atUs: number,
 ): void {

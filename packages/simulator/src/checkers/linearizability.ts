@@ -11,7 +11,7 @@
  * of the run; see {@link isLinearizable}. A search that exceeds its limit is reported as a failure.
  */
 import { ErrorCode, type SessionId } from '@quorate/protocol'
-import { isLinearizable as isAskedLinearizable, type Operation } from '../client/operation.ts'
+import { isLinearizable as isLinearizableRead, type Operation } from '../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../history/observation.ts'
 import { CommittedCursor, type TxnHistory } from '../history/txn-history.ts'
 import { registersRoot } from '../workload/registers.ts'
@@ -74,7 +74,7 @@ export class Linearizability implements Checker {
     const isRead = operation.type === 'getData'
     const sync = isRead ? this.#syncs.get(connection) : undefined
     if (sync !== undefined) this.#syncs.delete(connection)
-    const isLate = isAskedLinearizable(operation)
+    const isLate = isLinearizableRead(operation)
     const pending: Pending = {
       effect: effectOf(operation),
       invokedAt: isLate ? now : (sync?.invokedAt ?? now),

@@ -39,12 +39,12 @@ const registerModel: SequentialModel<Register | undefined, RegisterOperation> = 
   initial: undefined,
   step(register, { effect, outcome }) {
     const { err, after } = apply(register, effect)
-    const isAsTold =
+    const matchesReply =
       outcome === undefined ||
       (outcome.err === err &&
         (outcome.version === undefined || outcome.version === after?.version) &&
         (outcome.data === undefined || outcome.data === after?.data))
-    return isAsTold ? { state: after } : undefined
+    return matchesReply ? { state: after } : undefined
   },
   isRead: ({ effect, outcome }) =>
     effect.type === 'read' || (outcome !== undefined && outcome.err !== ErrorCode.Ok),

@@ -12,7 +12,7 @@ import type { WriteOperation } from '../client/operation.ts'
 import { textOf } from '../client/operation-codec.ts'
 import type { Replied } from '../history/observation.ts'
 
-export function isAsTold({ operation, err, answer }: Replied, body: TxnBody): boolean {
+export function matchesReply({ operation, err, answer }: Replied, body: TxnBody): boolean {
   if (err !== ErrorCode.Ok) return body.type === OpCode.error && body.err === err
   switch (operation?.type) {
     case 'create':

@@ -25,9 +25,9 @@ export interface ApplicationParts {
 /** Addresses need a port, but the simulated network ignores it. */
 const port = 2181
 /** The maximum delay before the first client is created. */
-const startMostMs = 50
+const startMsMax = 50
 /** The maximum delay between losing a session and creating the next client. */
-const mournMostMs = 300
+const reopenMsMax = 300
 
 export abstract class ApplicationProcess implements ClientProcess {
   readonly host: Host
@@ -50,7 +50,7 @@ export abstract class ApplicationProcess implements ClientProcess {
 
   start(): void {
     this.host.powerOn()
-    this.later(this.random.below(startMostMs), 'opens a client', () => this.open())
+    this.later(this.random.below(startMsMax), 'opens a client', () => this.open())
   }
 
   stop(): void {
@@ -97,7 +97,7 @@ export abstract class ApplicationProcess implements ClientProcess {
   /** Drops the current client, whose session has ended, and creates another after a delay. */
   protected openAnother(): void {
     this.zk = undefined
-    this.later(this.random.below(mournMostMs), 'opens another client', () => this.open())
+    this.later(this.random.below(reopenMsMax), 'opens another client', () => this.open())
   }
 
   /** @param zk the callback is ignored once this client has been replaced; if undefined, only once the process has ended */

@@ -21,7 +21,7 @@ import {
 } from '@quorate/protocol'
 import type { Answer, Operation, WriteOperation } from './operation.ts'
 
-export interface CallWish {
+export interface CallSettings {
   readonly deadlineMs: number | undefined
   readonly signal: AbortSignalLike | undefined
   /** For the watch that the operation asks for, if any. */
@@ -34,8 +34,12 @@ export interface CallWish {
 type Limit = Pick<CallOptions, 'deadlineMs' | 'signal'>
 
 /** Returns the method's own promise. Wrapping it in another would change the order in which callers resume. */
-export function callMethod(zk: ZooKeeper, operation: Operation, wish: CallWish): Promise<unknown> {
-  const { deadlineMs, signal } = wish
+export function callMethod(
+  zk: ZooKeeper,
+  operation: Operation,
+  options: CallSettings,
+): Promise<unknown> {
+  const { deadlineMs, signal } = options
   const limit: Limit = {
     ...(deadlineMs === undefined ? {} : { deadlineMs }),
     ...(signal === undefined ? {} : { signal }),
@@ -44,7 +48,7 @@ export function callMethod(zk: ZooKeeper, operation: Operation, wish: CallWish):
     case 'create': {
       const { path, data } = operation
       const options = { ...limit, ...createOptions(operation) }
-      return wish.wantsStat
+      return options.wantsStat
         ? zk.createWithStat(path, data, options)
         : zk.create(path, data, options)
     }
@@ -55,7 +59,7 @@ export function callMethod(zk: ZooKeeper, operation: Operation, wish: CallWish):
     case 'getData':
     case 'exists':
     case 'getChildren':
-      return callRead(zk, operation, wish, limit)
+      return callRead(zk, operation, options, limit)
     case 'multi':
       return transactionOf(zk, operation.operations).commit(limit)
     case 'multiRead':
@@ -65,7 +69,7 @@ export function callMethod(zk: ZooKeeper, operation: Operation, wish: CallWish):
       )
     case 'addWatch': {
       const { path, isRecursive: recursive } = operation
-      return zk.addWatch(path, { ...limit, recursive, listener: wish.listener })
+      return zk.addWatch(path, { ...limit, recursive, listener: options.listener })
     }
     case 'sync':
       return zk.sync(operation.path, limit)
@@ -100,7 +104,7 @@ type ReadOperation = Extract<Operation, { readonly watch: boolean }>
 function callRead(
   zk: ZooKeeper,
   { type, path, watch, isLinearizable }: ReadOperation,
-  { listener, wantsStat }: CallWish,
+  { listener, wantsStat }: CallSettings,
   limit: Limit,
 ): Promise<unknown> {
   const level: Pick<WatchOptions, 'read'> = isLinearizable ? { read: 'linearizable' } : {}

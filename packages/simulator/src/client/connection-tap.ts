@@ -157,8 +157,8 @@ export class ConnectionTap {
     const outcomes = decodeOutcomes(body, writes)
     for (const { xid, state } of outcomes) host.note('learns that % is %', xid, state)
     // If any outcome is still open, the client may ask about all these writes again, on this server or another.
-    const isVague = outcomes.some(({ state }) => state === 'unknown' || state === 'undecided')
-    if (!isVague) for (const { xid } of outcomes) writes.delete(xid)
+    const hasUnknown = outcomes.some(({ state }) => state === 'unknown' || state === 'undecided')
+    if (!hasUnknown) for (const { xid } of outcomes) writes.delete(xid)
     return { outcomes }
   }
 

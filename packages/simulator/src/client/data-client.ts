@@ -33,7 +33,7 @@ const priorityQueuePath = `${recipesRoot}/priority-queue`
 const lockingQueuePath = `${recipesRoot}/locking-queue`
 
 /** The maximum wait for an item. */
-const takeMostMs = 1_500
+const takeMsMax = 1_500
 const priorityCount = 3
 /** Small, so that blocks are often taken. */
 const blockSize = 3
@@ -72,7 +72,7 @@ export class DataClient extends JobProcess {
     const tree = cache(zk, recipesRoot, { codec: 'bytes' })
     this.loop(zk, async () => {
       await this.pause(copyPauseMs)
-      await tree.sync({ deadlineMs: takeMostMs })
+      await tree.sync({ deadlineMs: takeMsMax })
       if (!tree.isExact) return
       const values = new Map<string, string>()
       for (const { path, value } of tree.nodes()) values.set(path, charsOf(value) ?? '')
@@ -117,7 +117,7 @@ export class DataClient extends JobProcess {
     // Each client is a separate taker: a lost session's last block may be confirmed late, after the next client has a later block.
     const taker = `${this.host.name}.${++this.#takerCount}`
     this.loop(zk, async () => {
-      const number = await numbers.next({ deadlineMs: takeMostMs })
+      const number = await numbers.next({ deadlineMs: takeMsMax })
       this.parts.world.observe({ type: 'numberTaken', taker, number })
     })
   }
@@ -136,7 +136,7 @@ export class DataClient extends JobProcess {
 
   /** @returns the new value, or undefined if another client changed it first */
   async #incremented(count: AtomicNumber | SharedValue<number>): Promise<number | undefined> {
-    const options = { deadlineMs: takeMostMs }
+    const options = { deadlineMs: takeMsMax }
     if ('increment' in count) return await count.increment(options)
     const { versioned: seen } = count
     const after = seen.value + 1
@@ -164,7 +164,7 @@ export class DataClient extends JobProcess {
     let item: string | undefined
     let isSure = true
     try {
-      item = await take(1 + this.random.below(takeMostMs))
+      item = await take(1 + this.random.below(takeMsMax))
     } catch (error) {
       isSure = false
       if (error instanceof QueueItemError && error.bytes !== null) item = utf8Decode(error.bytes)

@@ -26,7 +26,7 @@ import { SharedValueJob } from './jobs/shared-value-job.ts'
 /** Long enough for outstanding calls and waits to finish, and for their changes to reach every client. */
 const restMs = 4_500
 /** The maximum delay before another attempt to get the first session. */
-const reconnectMostMs = 300
+const reconnectMsMax = 300
 
 export class MemberClient extends JobProcess {
   #jobs: readonly MemberJob[] = []
@@ -81,7 +81,7 @@ export class MemberClient extends JobProcess {
   }
 
   #connectLater(zk: ZooKeeper): void {
-    this.later(this.random.below(reconnectMostMs), 'connects again', () => {
+    this.later(this.random.below(reconnectMsMax), 'connects again', () => {
       if (zk !== this.zk) return
       this.parts.turns.begin()
       zk.connect()

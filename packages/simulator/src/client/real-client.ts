@@ -20,10 +20,10 @@ export interface RealClientParts extends ApplicationParts {
 }
 
 /** The maximum deadline, for calls that have one. */
-const deadlineMostMs = 1_500
+const deadlineMsMax = 1_500
 const deadlineChance = 0.15
 /** The maximum delay before an abort, for calls that have an abort signal. */
-const abortMostMs = 1_000
+const abortMsMax = 1_000
 const abortChance = 0.05
 
 export class RealClient extends ApplicationProcess {
@@ -126,10 +126,10 @@ export class RealClient extends ApplicationProcess {
     const isClose = operation.type === 'closeSession'
     const deadlineMs =
       !isClose && this.random.chance(deadlineChance)
-        ? this.random.between(1, deadlineMostMs)
+        ? this.random.between(1, deadlineMsMax)
         : undefined
     const abortMs =
-      !isClose && this.random.chance(abortChance) ? this.random.between(1, abortMostMs) : undefined
+      !isClose && this.random.chance(abortChance) ? this.random.between(1, abortMsMax) : undefined
     world.observe({ type: 'called', client, call, operation, deadlineMs, abortMs })
     turns.begin()
     this.#openCount++
@@ -139,13 +139,13 @@ export class RealClient extends ApplicationProcess {
       world.observe({ type: 'returned', client, call, code, applied, value })
       this.#leaveLost()
     }
-    const wish = {
+    const options = {
       deadlineMs,
       signal: abortMs === undefined ? undefined : this.#abortsIn(abortMs),
       wantsStat: this.random.chance(0.5),
       listener: this.guarded(zk, (change: Change) => this.#changeTold(change, call)),
     }
-    void callMethod(zk, operation, wish).then(
+    void callMethod(zk, operation, options).then(
       this.guarded(undefined, (value: unknown) => {
         returned('Ok', 'no', shownOf(operation, value))
         this.#workload.answered(operation, ErrorCode.Ok, answerOf(operation, value))

@@ -29,10 +29,10 @@ import { contended, type Contended, heldTogether, tokenPath } from '../workload/
 import { usPerMs } from '../world.ts'
 import { ApplicationProcess, type ApplicationParts } from './application-process.ts'
 
-const waitMostMs = 2_000
-const holdMostMs = 400
-const writesMost = 3
-const turnsMost = 2
+const waitMsMax = 2_000
+const holdMsMax = 400
+const writesMax = 3
+const turnsMax = 2
 /** How often a process removes the node of a contender, as an operator might. */
 const removalChance = 0.05
 /** How often a process asks the first contender in a lock's queue to release the lock. */
@@ -115,7 +115,7 @@ export class RecipeClient extends ApplicationProcess {
   }
 
   async #takeTurn(zk: ZooKeeper, what: Contended): Promise<void> {
-    const deadlineMs = this.random.below(waitMostMs)
+    const deadlineMs = this.random.below(waitMsMax)
     if (this.random.chance(removalChance)) await this.#removeSomebody(zk, what)
     if (this.random.chance(revocationChance)) await this.#askForLock(zk, what)
     if (what.kind === 'latch') {
@@ -146,7 +146,7 @@ export class RecipeClient extends ApplicationProcess {
     const mutex = new ReentrantMutex(zk, what.path)
     await using held = await mutex.acquire({ deadlineMs })
     this.#granted(zk, what.name, held)
-    await this.pause(this.random.below(holdMostMs))
+    await this.pause(this.random.below(holdMsMax))
     const again = await mutex.acquire({ deadlineMs })
     // If the first hold was lost meanwhile, this is a new grant.
     if (again.path !== held.path) this.#granted(zk, what.name, again)
@@ -154,15 +154,15 @@ export class RecipeClient extends ApplicationProcess {
     const client = this.host.name
     this.parts.world.observe({ type: 'heldOn', client, lock: what.name, path: held.path })
     await writeToken(held, what.name)
-    await this.pause(this.random.below(holdMostMs))
+    await this.pause(this.random.below(holdMsMax))
   }
 
   /** The writer becomes a reader, with no other writer in between. */
   async #readOn(zk: ZooKeeper, { name, path }: Contended, held: Held): Promise<void> {
-    const deadlineMs = 1 + this.random.below(waitMostMs)
+    const deadlineMs = 1 + this.random.below(waitMsMax)
     await using reading = await new ReadWriteLock(zk, path).downgrade(held, { deadlineMs })
     this.#granted(zk, name, reading)
-    await this.pause(this.random.below(holdMostMs))
+    await this.pause(this.random.below(holdMsMax))
   }
 
   /** Takes a few turns as leader, if they come before the deadline. Occasionally a turn is interrupted. */
@@ -171,7 +171,7 @@ export class RecipeClient extends ApplicationProcess {
     const selector = new LeaderSelector(zk, what.path, async (leadership) => {
       if (this.random.chance(0.3)) selector.interrupt()
       await this.#hold(zk, what, leadership)
-      if (++turnCount >= turnsMost) void selector.close()
+      if (++turnCount >= turnsMax) void selector.close()
     })
     const ended = selector.start()
     const isLate = this.pause(deadlineMs).then(() => selector.close())
@@ -180,11 +180,11 @@ export class RecipeClient extends ApplicationProcess {
 
   async #holdTogether(zk: ZooKeeper, held: HeldLocks<'utf8'>): Promise<void> {
     for (const lock of held.locks) this.#granted(zk, nameOf(lock.path), lock)
-    for (let i = this.random.below(writesMost + 1); i > 0; i--) {
-      await this.pause(this.random.below(holdMostMs))
+    for (let i = this.random.below(writesMax + 1); i > 0; i--) {
+      await this.pause(this.random.below(holdMsMax))
       await writeTokens(held)
     }
-    await this.pause(this.random.below(holdMostMs))
+    await this.pause(this.random.below(holdMsMax))
   }
 
   #granted(zk: ZooKeeper, lock: string, { path, token }: Pick<Held, 'path' | 'token'>): void {
@@ -197,17 +197,17 @@ export class RecipeClient extends ApplicationProcess {
     const { name: lock } = what
     this.#granted(zk, lock, held)
     const asked = held.revocation?.()
-    for (let i = this.random.below(writesMost + 1); i > 0; i--) {
-      await this.pause(this.random.below(holdMostMs))
+    for (let i = this.random.below(writesMax + 1); i > 0; i--) {
+      await this.pause(this.random.below(holdMsMax))
       if (asked?.aborted === true) return this.host.note('is asked to release %', lock)
       if (what.kind !== 'read' && what.kind !== 'semaphore') await writeToken(held, lock)
     }
-    await this.pause(this.random.below(holdMostMs))
+    await this.pause(this.random.below(holdMsMax))
   }
 
   async #askForLock(zk: ZooKeeper, { path }: Contended): Promise<void> {
-    const [first] = await new Mutex(zk, path).contenders({ deadlineMs: waitMostMs })
-    if (first !== undefined) await requestRevocation(zk, first.path, { deadlineMs: waitMostMs })
+    const [first] = await new Mutex(zk, path).contenders({ deadlineMs: waitMsMax })
+    if (first !== undefined) await requestRevocation(zk, first.path, { deadlineMs: waitMsMax })
   }
 
   async #removeSomebody(zk: ZooKeeper, what: Contended): Promise<void> {

@@ -5,7 +5,7 @@
 import type { Fault } from './fault.ts'
 
 /** The maximum number of disk operations before the crash. */
-const completedMost = 40
+const completedMax = 40
 
 export const crashAtOperation: Fault = {
   name: 'process.crash-at-operation',
@@ -15,7 +15,7 @@ export const crashAtOperation: Fault = {
   begin({ ensemble, servers }, random) {
     const server = random.pick(servers)
     const how = random.below(4)
-    server.crashAtOperation(random.between(1, completedMost), () => {
+    server.crashAtOperation(random.between(1, completedMax), () => {
       const leader = ensemble?.servers.find((it) => it.isLeading)
       // A server that is already down stays down.
       if (how === 1) leader?.end(random.chance(0.5))

@@ -9,9 +9,9 @@ import type { Fault, FaultTargets } from './fault.ts'
 import { isolate } from './link-faults.ts'
 
 /** The maximum number of disk operations in the synchronisation before the crash. */
-const completedMost = 8
+const completedMax = 8
 /** The maximum time for which the learner falls behind before an election is forced. */
-const lagMostMs = 250
+const lagMsMax = 250
 
 export const crashInSync: Fault = {
   name: 'process.crash-in-sync',
@@ -27,12 +27,12 @@ export const crashInSync: Fault = {
     const takesLeaderAlong = random.chance(0.85)
     // Stopping the learner makes it miss commits, which it must then get from the next leader.
     if (leader !== undefined) learner.end(random.chance(0.5))
-    learner.crashInSyncAfter(random.between(1, completedMost), () => {
+    learner.crashInSyncAfter(random.between(1, completedMax), () => {
       away.endTurn()
       if (takesLeaderAlong) away.begin(ensemble.servers.find((it) => it.isLeading && it !== leader))
     })
     if (leader === undefined) return () => away.end()
-    const delayUs = random.below(lagMostMs) * usPerMs
+    const delayUs = random.below(lagMsMax) * usPerMs
     const election = world.scheduler.after(delayUs, 'nemesis', 'forces an election', () =>
       away.begin(leader),
     )

@@ -6,7 +6,7 @@ import type { Fault } from './fault.ts'
 import { disconnect } from './withhold.ts'
 
 /** The maximum number of disk operations in the synchronisation before the leader is lost. */
-const completedMost = 10
+const completedMax = 10
 
 export const cutInSync: Fault = {
   name: 'network.cut-in-sync',
@@ -19,7 +19,7 @@ export const cutInSync: Fault = {
     const learner = random.pick(ensemble.servers.filter((it) => it !== ensemble.leader))
     // Stopping the learner makes it miss commits.
     learner.end(random.chance(0.5))
-    learner.cutInSyncAfter(random.between(1, completedMost), () => {
+    learner.cutInSyncAfter(random.between(1, completedMax), () => {
       const leader = ensemble.servers.find((it) => it.isLeading && it !== learner)
       if (leader === undefined) return
       world.faults.hit('network.cut-in-sync')

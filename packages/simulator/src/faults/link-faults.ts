@@ -7,12 +7,12 @@ import type { FaultKind } from './fault-counts.ts'
 import type { Fault, FaultTargets } from './fault.ts'
 
 /** Directed links, as [from, to] pairs. */
-type Ways = readonly (readonly [string, string])[]
+type Routes = readonly (readonly [string, string])[]
 
-function block({ network }: FaultTargets, ways: Ways, kind: FaultKind): () => void {
-  for (const [from, to] of ways) network.block(from, to, kind)
+function block({ network }: FaultTargets, routes: Routes, kind: FaultKind): () => void {
+  for (const [from, to] of routes) network.block(from, to, kind)
   return () => {
-    for (const [from, to] of ways) network.unblock(from, to, kind)
+    for (const [from, to] of routes) network.unblock(from, to, kind)
   }
 }
 
@@ -21,7 +21,7 @@ function namesOf(machines: readonly { readonly host: { readonly name: string } }
 }
 
 /** All links between the two groups, in both directions. */
-function waysBetween(here: readonly string[], there: readonly string[]): Ways {
+function routesBetween(here: readonly string[], there: readonly string[]): Routes {
   return here.flatMap((a) =>
     there.flatMap(
       (b) =>
@@ -51,7 +51,7 @@ const partition: Fault = {
       else if (side === 1) there.push(client)
     }
     targets.world.scheduler.note('nemesis', 'partitions % from %', here.join(' '), there.join(' '))
-    return block(targets, waysBetween(here, there), 'network.partition')
+    return block(targets, routesBetween(here, there), 'network.partition')
   },
 }
 
@@ -87,7 +87,7 @@ export function isolate(
   const others = namesOf(targets.servers).filter((name) => name !== one.host.name)
   if (!keepsClients) others.push(...namesOf(targets.clients))
   targets.world.scheduler.note('nemesis', 'isolates %', one.host.name)
-  return block(targets, waysBetween([one.host.name], others), kind)
+  return block(targets, routesBetween([one.host.name], others), kind)
 }
 
 const isolateAny: Fault = {
@@ -127,7 +127,7 @@ const forsakeLeader: Fault = {
     const { name } = leader.host
     const others = namesOf(targets.servers).filter((it) => it !== name)
     targets.world.scheduler.note('nemesis', 'disconnects the followers of %', name)
-    const reconnect = block(targets, waysBetween([name], others), 'network.forsake-leader')
+    const reconnect = block(targets, routesBetween([name], others), 'network.forsake-leader')
     const { connections } = targets.network
     for (const near of connections.filter(({ port }) => port === 'quorum'))
       if (near.peer?.host === leader.host && random.chance(0.9))

@@ -8,10 +8,10 @@ import type { Fault } from './fault.ts'
 import { isolate } from './link-faults.ts'
 
 /** The maximum time for which the isolated leader keeps proposing. */
-const busyMostMs = 200
+const busyMsMax = 200
 /** Long enough for a leader without a quorum to step down, and for a new one to be elected. */
-const isolatedLeastMs = 1_200
-const isolatedMostMs = 3_000
+const isolatedMsMin = 1_200
+const isolatedMsMax = 3_000
 
 export const lull: Fault = {
   name: 'client.lull',
@@ -33,20 +33,15 @@ export const lull: Fault = {
     }
     const crashes = random.chance(0.6)
     const appointments = [
-      world.scheduler.after(
-        random.below(busyMostMs) * usPerMs,
-        'nemesis',
-        'pauses the load',
-        () => {
-          world.faults.hit('client.lull')
-          for (const client of clients) client.isResting = true
-          if (!crashes) return
-          leader?.end(random.chance(0.5))
-          if (random.chance(0.5)) end()
-        },
-      ),
+      world.scheduler.after(random.below(busyMsMax) * usPerMs, 'nemesis', 'pauses the load', () => {
+        world.faults.hit('client.lull')
+        for (const client of clients) client.isResting = true
+        if (!crashes) return
+        leader?.end(random.chance(0.5))
+        if (random.chance(0.5)) end()
+      }),
     ]
-    const isolatedMs = random.between(isolatedLeastMs, isolatedMostMs)
+    const isolatedMs = random.between(isolatedMsMin, isolatedMsMax)
     appointments.push(
       world.scheduler.after(isolatedMs * usPerMs, 'nemesis', 'reconnects the leader', end),
     )

@@ -41,12 +41,12 @@ export class Nemesis {
   readonly #targets: FaultTargets
   readonly #random: Prng
   readonly #choices: readonly Fault[]
-  readonly #pauseMostMs: number
+  readonly #pauseMsMax: number
   /** The function that ends each active fault. Only one fault of each kind is active at a time. */
   readonly #running = new Map<Fault, () => void>()
   #next: Appointment | undefined
 
-  constructor(targets: FaultTargets, faults: readonly Fault[], pauseMostMs: number) {
+  constructor(targets: FaultTargets, faults: readonly Fault[], pauseMsMax: number) {
     this.#targets = targets
     this.#random = targets.world.random.fork(name)
     const random = targets.world.random.fork('shares of faults')
@@ -55,12 +55,12 @@ export class Nemesis {
     this.#choices = kinds.flatMap((fault) =>
       Array.from({ length: fault.weight * random.pick(shares) }, () => fault),
     )
-    this.#pauseMostMs = pauseMostMs
+    this.#pauseMsMax = pauseMsMax
   }
 
   start(): void {
     if (this.#choices.length === 0) return
-    const delayUs = this.#random.below(this.#pauseMostMs * usPerMs)
+    const delayUs = this.#random.below(this.#pauseMsMax * usPerMs)
     const fault = this.#random.pick(this.#choices)
     this.#next = this.#targets.world.scheduler.after(delayUs, name, `plans ${fault.name}`, () => {
       this.#begin(fault)

@@ -1,5 +1,5 @@
 /** Faults of server and client processes, and of their clocks. */
-import { driftMostPpm, type Host } from '../host.ts'
+import { driftPpmMax, type Host } from '../host.ts'
 import { usPerMs } from '../world.ts'
 import type { Fault, FaultTargets } from './fault.ts'
 import type { FaultKind } from './fault-counts.ts'
@@ -43,9 +43,9 @@ const ensemblePowerFailure: Fault = {
   begin({ ensemble, world }, random) {
     if (ensemble === undefined) return undefined
     world.faults.hit('process.ensemble-power-failure')
-    const apartMostMs = random.chance(0.5) ? 0 : 20
+    const apartMsMax = random.chance(0.5) ? 0 : 20
     for (const server of ensemble.servers) {
-      const delayUs = random.below(apartMostMs + 1) * usPerMs
+      const delayUs = random.below(apartMsMax + 1) * usPerMs
       world.scheduler.after(delayUs, server.host.name, 'loses power with all other servers', () =>
         server.end(true),
       )
@@ -113,7 +113,7 @@ const drift: Fault = {
 export function letClocksDrift({ world, servers, ensemble, clients }: FaultTargets): void {
   const random = world.random.fork('drift')
   for (const { host } of [...(ensemble?.servers ?? servers), ...clients]) {
-    host.driftPpm = random.between(-driftMostPpm, driftMostPpm)
+    host.driftPpm = random.between(-driftPpmMax, driftPpmMax)
     host.onDrifted = () => world.faults.hit('clock.drift')
   }
 }

@@ -14,17 +14,17 @@ import { usPerMs } from '../world.ts'
 import type { Fault, FaultTargets } from './fault.ts'
 
 /** How long acknowledgements are withheld before the connection is reset. */
-const busyLeastMs = 20
-const busyMostMs = 300
+const busyMsMin = 20
+const busyMsMax = 300
 /** How long they are withheld after the reset. Both periods together are shorter than the timeout for a silent follower. */
-const withheldLeastMs = 100
-const withheldMostMs = 600
+const withheldMsMin = 100
+const withheldMsMax = 600
 /** The retry interval while no follower's log is ahead of the leader's commits. A reset would then have no effect. */
 const nothingProposedMs = 10
 const crashChance = 0.15
 const onlyDisksChance = 0.5
 /** How many times, and at what interval, the fault checks for a leader with followers. */
-const looksMost = 12
+const looksMax = 12
 const lookPauseMs = 50
 
 export const withhold: Fault = {
@@ -37,7 +37,7 @@ export const withhold: Fault = {
     const { ensemble, world } = targets
     if (ensemble === undefined) return undefined
     let end: (() => void) | undefined
-    let looksLeft = looksMost
+    let looksLeft = looksMax
     let next: Appointment | undefined
     const look = (): void => {
       const { leader } = ensemble
@@ -85,14 +85,14 @@ function withholdFrom(
     disconnect(targets, lost, to)
     free(lost.host.name)
   }
-  const busyMs = random.between(busyLeastMs, busyMostMs)
+  const busyMs = random.between(busyMsMin, busyMsMax)
   let loss = later(busyMs, 'resets a connection to the leader', cut)
   const end = (): void => {
     loss.cancel()
     for (const { host } of blocked) free(host.name)
     hasten()
   }
-  const withheldMs = random.between(withheldLeastMs, withheldMostMs)
+  const withheldMs = random.between(withheldMsMin, withheldMsMax)
   const release = later(busyMs + withheldMs, 'lets acknowledgements through', end)
   return () => {
     release.cancel()
@@ -103,7 +103,7 @@ function withholdFrom(
 function slowDown(servers: readonly EnsembleServer[]): () => void {
   for (const { disk } of servers) {
     disk.conditions.isSlow = true
-    disk.conditions.syncMostUs = withheldMostMs * usPerMs
+    disk.conditions.syncMostUs = withheldMsMax * usPerMs
   }
   return () => {
     for (const { disk } of servers) {

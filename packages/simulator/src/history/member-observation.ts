@@ -95,7 +95,7 @@ export interface ConfigWritten {
 }
 
 /** A process found a barrier set, or removed, at some time after it had seen transaction `from`. */
-export interface BarrierTold {
+export interface BarrierReported {
   readonly type: 'barrierTold'
   readonly client: string
   readonly path: string
@@ -150,7 +150,7 @@ export type MemberObservation =
   | ShareEnded
   | ConfigSeen
   | ConfigWritten
-  | BarrierTold
+  | BarrierReported
   | BarrierEntered
   | BarrierLeft
   | Rested

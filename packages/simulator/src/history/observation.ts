@@ -120,7 +120,7 @@ export interface Applied {
 }
 
 /** The digest of a server's tree at this zxid, in the format of {@link TreeView.digest}. */
-export interface DigestTold {
+export interface DigestReported {
   readonly type: 'digest'
   readonly server: string
   readonly zxid: Zxid
@@ -257,7 +257,7 @@ export interface SessionExpired {
 }
 
 /** A server's local sessions, after all load and faults have ended. */
-export interface LocalSessionsTold {
+export interface LocalSessionsReported {
   readonly type: 'localSessions'
   readonly server: string
   readonly sessions: readonly SessionId[]
@@ -327,7 +327,7 @@ export interface Returned {
 }
 
 /** A real client notified a listener of a change. */
-export interface ChangeTold {
+export interface ChangeReported {
   readonly type: 'changeTold'
   readonly client: string
   /** The call that registered the listener. Undefined for a listener for all changes. */
@@ -339,7 +339,7 @@ export interface ChangeTold {
 }
 
 /** A real client reported the state of its session. */
-export interface StateTold {
+export interface StateReported {
   readonly type: 'stateTold'
   readonly client: string
   readonly state: string
@@ -457,7 +457,7 @@ export type Observation =
   | Proposed
   | Synced
   | Applied
-  | DigestTold
+  | DigestReported
   | Recovered
   | SyncPlanned
   | Synchronised
@@ -474,7 +474,7 @@ export type Observation =
   | Loaded
   | Settled
   | SessionExpired
-  | LocalSessionsTold
+  | LocalSessionsReported
   | ServerFailed
   | DigestMismatched
   | ClientOpened
@@ -482,8 +482,8 @@ export type Observation =
   | Dialled
   | Called
   | Returned
-  | ChangeTold
-  | StateTold
+  | ChangeReported
+  | StateReported
   | Granted
   | HeldOn
   | FaultsEnded

@@ -67,14 +67,14 @@ export function isSessionOwner(owner: SessionId): boolean {
   return owner !== 0n && owner !== 1n << 63n && owner >> 56n !== 0xffn
 }
 
-const callBytesMost = 4_096
+const callBytesMax = 4_096
 
 /** Converts any bytes to a string with one character per byte, which is easy to compare and is readable if they are text. */
 export function charsOf(bytes: Uint8Array | null): string | null {
   if (bytes === null) return null
-  if (bytes.length <= callBytesMost) return String.fromCharCode(...bytes)
+  if (bytes.length <= callBytesMax) return String.fromCharCode(...bytes)
   let text = ''
-  for (let at = 0; at < bytes.length; at += callBytesMost)
-    text += String.fromCharCode(...bytes.subarray(at, at + callBytesMost))
+  for (let at = 0; at < bytes.length; at += callBytesMax)
+    text += String.fromCharCode(...bytes.subarray(at, at + callBytesMax))
   return text
 }

@@ -56,7 +56,7 @@ interface Arrival {
  * How long the kernel retransmits unacknowledged data. Real kernels take minutes; these times are scaled down. Learners and leaders must
  * not rely on this timeout, but election connections have no other way to detect a dead peer.
  */
-const acknowledgementMostUs: Readonly<Record<Port, number>> = {
+const acknowledgementUsMax: Readonly<Record<Port, number>> = {
   join: 4_000_000,
   client: 4_000_000,
   quorum: 15_000_000,
@@ -161,12 +161,12 @@ export class Endpoint {
     )
   }
 
-  /** Drops the endpoint, as when its process ends. With `isPeerTold`, the kernel sends the peer a reset. */
-  abandon(isPeerTold: boolean): void {
+  /** Drops the endpoint, as when its process ends. With `isPeerNotified`, the kernel sends the peer a reset. */
+  abandon(isPeerNotified: boolean): void {
     if (this.#isOver) return
     this.#isOver = true
     const { peer } = this
-    if (isPeerTold) this.#transmitReset('the process ended')
+    if (isPeerNotified) this.#transmitReset('the process ended')
     // The peer may never get the reset.
     if (peer !== undefined && peer.queuedBytes > 0) peer.#awaitAcknowledgement()
   }
@@ -248,7 +248,7 @@ export class Endpoint {
     if (this.#isAwaiting) return
     this.#isAwaiting = true
     this.host.after(
-      acknowledgementMostUs[this.port],
+      acknowledgementUsMax[this.port],
       'timer',
       'n% times out in the kernel',
       () => this.fail('nothing that was sent has been acknowledged'),

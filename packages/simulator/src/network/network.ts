@@ -25,9 +25,9 @@ interface Dial {
 }
 
 /** The maximum delay before held traffic resumes on a healed link. It models retransmission backoff. */
-const resumeMostUs = 100_000
+const resumeUsMax = 100_000
 /** The maximum lifetime of the extra connection of a duplicated dial. */
-const twinLifeMostUs = 600_000
+const twinLifeUsMax = 600_000
 
 export class Network {
   readonly conditions: NetworkConditions = { ...calmConditions }
@@ -94,7 +94,7 @@ export class Network {
     if (link.blockedBy !== cause) return
     for (const goOn of link.unblock())
       this.#world.scheduler.after(
-        this.#random.below(resumeMostUs),
+        this.#random.below(resumeUsMax),
         to,
         'receives delayed traffic from %',
         goOn,
@@ -183,7 +183,7 @@ export class Network {
     near.host.note('n% is a duplicate of n%', twin.connection, near.connection)
     this.#accept(twin, target, accept)
     this.#world.scheduler.after(
-      this.#random.between(1_000, twinLifeMostUs),
+      this.#random.between(1_000, twinLifeUsMax),
       near.host.name,
       'n% is dropped',
       () => twin.abandon(true),

@@ -36,7 +36,7 @@ export interface Output {
 
 const msPerMinute = 60_000
 /** The maximum number of failing runs to shrink. The others are only reported. */
-const shrunkMost = 3
+const shrunkMax = 3
 
 /** @returns the number of seeds that found a violation */
 export async function runSeeds(runs: SeedRuns, output: Output): Promise<number> {
@@ -69,7 +69,7 @@ class SeedRun {
 
   async run(): Promise<number> {
     await Promise.all(Array.from({ length: this.#pool.size }, () => this.#runOneAfterAnother()))
-    for (const { request, result } of this.#failed.slice(0, shrunkMost))
+    for (const { request, result } of this.#failed.slice(0, shrunkMax))
       await this.#shrink(request, result)
     const seconds = (performance.now() - this.#startMs) / 1_000
     const rate = this.#summary.virtualMs / 1_000 / seconds

@@ -37,9 +37,9 @@ export class PartitionOperator {
       { what: 'ends a session', countMax: random.pick([0, 1, 2]), act: () => this.#endSession() },
       { what: 'changes a leader', countMax: random.pick([0, 1, 1]), act: () => this.#elect() },
     ]
-    const plan = (delayMostMs: number, { what, act }: (typeof actions)[number]): void => {
+    const plan = (delayMsMax: number, { what, act }: (typeof actions)[number]): void => {
       this.#ensemble.runner.scheduler.after(
-        random.below(delayMostMs * usPerMs),
+        random.below(delayMsMax * usPerMs),
         'operator',
         what,
         act,

@@ -214,9 +214,7 @@ export class PartitionedEnsemble {
   #mayReturn({ serverId }: EnsembleServer): boolean {
     return [...this.history.groupRecords.keys()].every((group) => {
       const place = this.#placeOf(serverId, group)
-      return (
-        place.doubtfulSinceUs === undefined || this.#groups.get(group)!.ensemble.mayReturn(place)
-      )
+      return place.dataLostAtUs === undefined || this.#groups.get(group)!.ensemble.mayReturn(place)
     })
   }
 }

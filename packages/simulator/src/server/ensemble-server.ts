@@ -19,7 +19,7 @@ import {
 import { type MembershipParser, SimulatedMemberships } from './simulated-memberships.ts'
 
 /** The free disk space that a server needs to resume writing. */
-const roomBytes = 65_536
+const freeBytesMin = 65_536
 
 const epochPath = '/data/version-2/currentEpoch'
 
@@ -55,7 +55,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   /** The epoch in the `currentEpoch` file. */
   #epochOnDisk: number | undefined
   /** When the server's disk was lost or damaged. Cleared once the server has synchronised with a leader. */
-  #doubtfulSinceUs: number | undefined
+  #dataLostAtUs: number | undefined
   /** Whether the disk has a flipped bit that has not been detected or repaired yet. */
   #isFlipped = false
   /** Whether the disk was full when the process ended. The server then serves without its disk until there is free space. */
@@ -73,7 +73,7 @@ export class EnsembleServer extends Machine implements MemberListener {
       this.nameOf(id),
     )
     this.disk.onDirectorySynced = (directory) => {
-      this.#tellEpochOnDisk()
+      this.#reportEpochOnDisk()
       this.#hardState.directorySynced(directory)
     }
   }
@@ -123,8 +123,8 @@ export class EnsembleServer extends Machine implements MemberListener {
     return committed.text === lastSeen.text ? [committed] : [committed, lastSeen]
   }
 
-  get doubtfulSinceUs(): number | undefined {
-    return this.#doubtfulSinceUs
+  get dataLostAtUs(): number | undefined {
+    return this.#dataLostAtUs
   }
 
   isInSyncWith(leader: EnsembleServer): boolean {
@@ -169,7 +169,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.host.note('loses its disk')
     this.#operator.diskLost()
     this.wipe()
-    this.#doubtfulSinceUs = this.world.scheduler.nowUs
+    this.#dataLostAtUs = this.world.scheduler.nowUs
   }
 
   /** Ends the process and empties the disk. */
@@ -181,11 +181,11 @@ export class EnsembleServer extends Machine implements MemberListener {
   /** Discards the data on behalf of a running process that has not started its member yet. */
   protected emptyDisk(): void {
     this.#hardState.forget()
-    this.#tellDiskLost()
+    this.#reportDiskLost()
     this.#clearDisk()
   }
 
-  #tellDiskLost(): void {
+  #reportDiskLost(): void {
     const server = this.host.name
     this.world.observe({ type: 'serverEnded', server, losesPower: true, losesDisk: true })
   }
@@ -201,7 +201,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   flipBit(): void {
     this.#operator.diskLost()
     this.#endWithoutDisk()
-    this.#doubtfulSinceUs = this.world.scheduler.nowUs
+    this.#dataLostAtUs = this.world.scheduler.nowUs
     const path = this.disk.flipBit('/data')
     if (path === undefined) return
     this.host.note('has a flipped bit in %', path)
@@ -212,12 +212,12 @@ export class EnsembleServer extends Machine implements MemberListener {
   damageStore(checkpointCount: number): void {
     this.#operator.diskLost()
     this.#endWithoutDisk()
-    this.#doubtfulSinceUs = this.world.scheduler.nowUs
+    this.#dataLostAtUs = this.world.scheduler.nowUs
     this.storage.store.damage(checkpointCount)
   }
 
   /** Reports the server's local sessions to the checkers. */
-  tellLocalSessions(): void {
+  reportLocalSessions(): void {
     const view = this.#driver?.member.sessionsView()
     const sessions = [...(view?.localSessionIdsByExpiryMs?.values() ?? [])].flat()
     this.world.observe({ type: 'localSessions', server: this.host.name, sessions })
@@ -266,7 +266,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.#epoch = epoch
     // A diskless server has not updated its disk, so any doubt about the disk remains.
     if (this.#isDiskless) return
-    this.#doubtfulSinceUs = undefined
+    this.#dataLostAtUs = undefined
     this.#isFlipped = false
   }
 
@@ -280,7 +280,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   }
 
   protected override mayStart(): boolean {
-    return this.#doubtfulSinceUs === undefined || this.#operator.mayReturn(this)
+    return this.#dataLostAtUs === undefined || this.#operator.mayReturn(this)
   }
 
   /** The name of the machine that this server associates with an ID. */
@@ -312,7 +312,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     listening: (driver: SimulatedMemberDriver) => void,
   ): void {
     const { world, network, host, disk } = this
-    this.#tellEpochOnDisk()
+    this.#reportEpochOnDisk()
     const { knownTxns, tickTimeMs, parse, settings } = this.#operator
     const memberships = new SimulatedMemberships(disk, { initialText, parse }, (membership) => {
       if (membership.version > 0) world.faults.hit('membership.change')
@@ -343,22 +343,23 @@ export class EnsembleServer extends Machine implements MemberListener {
     this.#armSync()
     driver.start(() => {
       this.recovered()
-      this.#tellEpochOnDisk()
+      this.#reportEpochOnDisk()
       this.serve(driver)
       listening(driver)
     })
-    if (this.#isDiskless) this.#lookForRoom()
+    if (this.#isDiskless) this.#waitForFreeSpace()
   }
 
   /** Restarts the process on its disk once there is free space, as the real server does. */
-  #lookForRoom(): void {
+  #waitForFreeSpace(): void {
     this.host.after(
       this.random.between(50, 400) * usPerMs,
       'timer',
       'checks for free disk space',
       () => {
         const { conditions } = this.disk
-        if (conditions.capacityBytes - this.disk.usedBytes() < roomBytes) this.#lookForRoom()
+        if (conditions.capacityBytes - this.disk.usedBytes() < freeBytesMin)
+          this.#waitForFreeSpace()
         else this.end(false)
       },
     )
@@ -381,7 +382,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     }
   }
 
-  #tellEpochOnDisk(): void {
+  #reportEpochOnDisk(): void {
     // A flipped bit can turn the file into any epoch. The server itself must decide whether to trust it.
     if (this.#isFlipped && this.phase === 'recovering') return
     const bytes = this.disk.contents(epochPath)
@@ -408,7 +409,7 @@ export class EnsembleServer extends Machine implements MemberListener {
 
   #endWithoutDisk(): void {
     this.#hardState.forget()
-    if (this.isDown) this.#tellDiskLost()
+    if (this.isDown) this.#reportDiskLost()
     else this.end(true, true)
   }
 }

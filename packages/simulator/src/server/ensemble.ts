@@ -46,7 +46,7 @@ export interface EnsembleOptions {
 }
 
 /** The longest time that a requested reconfiguration may take to be proposed. */
-const changeMostUs = 2_500_000
+const changeUsMax = 2_500_000
 
 export class Ensemble implements EnsembleOperator {
   readonly knownTxns: KnownTxns = new KnownTxns()
@@ -62,7 +62,7 @@ export class Ensemble implements EnsembleOperator {
   /** The last transaction that was in any log when a disk was lost. */
   #lostAtZxid: Zxid = 0
   /** When a client last requested a reconfiguration. */
-  #changeAskedAtUs = -changeMostUs
+  #changeAskedAtUs = -changeUsMax
 
   constructor(world: World, network: Network, options: EnsembleOptions) {
     this.#world = world
@@ -122,7 +122,7 @@ export class Ensemble implements EnsembleOperator {
   }
 
   initialMembership(server: EnsembleServer): string {
-    const current = server.doubtfulSinceUs === undefined ? undefined : this.leader?.membership
+    const current = server.dataLostAtUs === undefined ? undefined : this.leader?.membership
     if (current !== undefined) return current.text
     const { voterCount, observerCount } = this.#options
     const lines = this.servers
@@ -143,7 +143,7 @@ export class Ensemble implements EnsembleOperator {
   /** Whether the disk of this server may be lost now. */
   mayLoseDisk(server: EnsembleServer): boolean {
     const sinceChangeUs = this.#world.scheduler.nowUs - this.#changeAskedAtUs
-    if (this.#isSomeoneDoubtful || sinceChangeUs < changeMostUs) return false
+    if (this.#isAnyDataLost || sinceChangeUs < changeUsMax) return false
     if (this.#options.otherGroups?.mayLoseDisk(server) === false) return false
     const memberships = this.leader?.memberships ?? []
     return (
@@ -156,13 +156,13 @@ export class Ensemble implements EnsembleOperator {
     )
   }
 
-  get #isSomeoneDoubtful(): boolean {
-    return this.servers.some(({ doubtfulSinceUs }) => doubtfulSinceUs !== undefined)
+  get #isAnyDataLost(): boolean {
+    return this.servers.some(({ dataLostAtUs }) => dataLostAtUs !== undefined)
   }
 
   /** No reconfiguration while a disk is lost: a membership that needs that server could never commit, and would block all else. */
   #mayChange(): boolean {
-    if (this.#isSomeoneDoubtful) return false
+    if (this.#isAnyDataLost) return false
     this.#changeAskedAtUs = this.#world.scheduler.nowUs
     return true
   }
@@ -172,7 +172,7 @@ export class Ensemble implements EnsembleOperator {
   }
 
   mayReturn(server: EnsembleServer): boolean {
-    const lostAtUs = server.doubtfulSinceUs ?? 0
+    const lostAtUs = server.dataLostAtUs ?? 0
     const { tickTimeMs, initLimit } = this.#options
     const waitUs = 3 * initLimit * tickTimeMs * usPerMs
     if (this.#world.scheduler.nowUs < lostAtUs + waitUs) return false

@@ -62,7 +62,7 @@ export class EnsembleFleet implements Fleet {
   }
 
   reportBeforeRestart(): void {
-    for (const server of this.ensemble.servers) server.tellLocalSessions()
+    for (const server of this.ensemble.servers) server.reportLocalSessions()
   }
 
   settle(): void {

@@ -11,12 +11,12 @@ import { MachineStorage } from '../store/machine-storage.ts'
 import { InjectedReadError } from '../store/simulated-store.ts'
 import { usPerMs, type World } from '../world.ts'
 
-const downUsualMostMs = 600
+const downUsualMsMax = 600
 const longDownChance = 0.2
-const longDownMostMs = 2_500
+const longDownMsMax = 2_500
 /** Very long outages let the other servers take snapshots meanwhile, and then send their logs to the returning server. */
 const veryLongDownChance = 0.05
-const veryLongDownMostMs = 5_000
+const veryLongDownMsMax = 5_000
 
 export type Phase = 'down' | 'recovering' | 'serving'
 
@@ -205,10 +205,10 @@ export abstract class Machine {
     const { random } = this
     const isLong = random.chance(longDownChance)
     const isVeryLong = random.chance(veryLongDownChance)
-    const downLongMostMs = isVeryLong ? veryLongDownMostMs : longDownMostMs
-    const downMostMs = isLong || isVeryLong ? downLongMostMs : downUsualMostMs
+    const downLongMsMax = isVeryLong ? veryLongDownMsMax : longDownMsMax
+    const downMsMax = isLong || isVeryLong ? downLongMsMax : downUsualMsMax
     this.world.scheduler.after(
-      random.between(20, downMostMs) * usPerMs,
+      random.between(20, downMsMax) * usPerMs,
       this.host.name,
       'starts',
       () => this.start(),

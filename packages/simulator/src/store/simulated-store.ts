@@ -148,9 +148,9 @@ export class SimulatedStore implements StoreDirectory {
 
   #defer(step: () => void, operation: StoreOperation): void {
     const { host, disk, random, settings } = this.#parts
-    const { prefetchMostUs, writeMostUs } = settings()
+    const { prefetchUsMax, writeMostUs } = settings()
     if (operation === 'prefetch') {
-      host.after(random.between(10, prefetchMostUs), 'input', 'its store prefetches', step)
+      host.after(random.between(10, prefetchUsMax), 'input', 'its store prefetches', step)
       return
     }
     this.#pendingWriteSteps++

@@ -12,7 +12,7 @@ export interface StoreSettings {
   readonly flushTxnCount: number
   /** The longest step of a write, a checkpoint or a switch of stores. */
   readonly writeMostUs: number
-  readonly prefetchMostUs: number
+  readonly prefetchUsMax: number
 }
 
 /** No run has enough changes to fill this cache. */
@@ -27,6 +27,6 @@ export function drawStoreSettings(random: Prng): StoreSettings {
     flushTxnCount: random.pick([1, 10, 100]),
     // A fast store overtakes the log's fsync, and a slow one makes writes stall.
     writeMostUs: random.pick([200, 5_000, 5_000, 30_000]),
-    prefetchMostUs: random.pick([50, 500, 3_000]),
+    prefetchUsMax: random.pick([50, 500, 3_000]),
   }
 }

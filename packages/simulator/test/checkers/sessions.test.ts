@@ -88,7 +88,7 @@ test('session-lifetimes: a session is given up after its timeout only, counted f
   assert.equal(
     checker.observe(proposed(txnOf(1, closing(), 5)), 200_000),
     undefined,
-    'its own wish',
+    'its own options',
   )
   assert.match(checker.observe(expiry, 497_000)!, /after 397 ms of silence/)
   assert.equal(checker.observe(expiry, 500_000), undefined)

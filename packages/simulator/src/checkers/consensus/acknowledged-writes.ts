@@ -2,7 +2,7 @@ import { ErrorCode, type Zxid } from '@quorate/protocol'
 import { describe, isWrite } from '../../client/operation.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { formatZxid, isEpochStart, type TxnHistory } from '../../history/txn-history.ts'
-import { isAsTold } from '../write-transaction.ts'
+import { matchesReply } from '../write-transaction.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -61,7 +61,7 @@ export class AcknowledgedWrites implements Checker {
       const header = txn?.header
       if (txn === undefined || header?.clientId !== session || header.cxid !== xid)
         return `${client} was told that its request ${xid} is transaction ${formatZxid(zxid)}, which is ${header === undefined ? 'missing' : `request ${header.cxid} of session ${header.clientId}`}`
-      if (!isAsTold(reply, txn.body))
+      if (!matchesReply(reply, txn.body))
         return `${client} received result ${err} for request ${xid}, but transaction ${formatZxid(zxid)} does not match that result of ${describe(operation)}`
     }
     return zxid <= 0 || this.#isSettled(zxid)

@@ -4,7 +4,7 @@ import type { ModelNode } from '../../history/model-tree.ts'
 import type {
   BarrierEntered,
   BarrierLeft,
-  BarrierTold,
+  BarrierReported,
   Observation,
 } from '../../history/observation.ts'
 import { SiblingHistory } from '../../history/sibling-history.ts'
@@ -45,7 +45,7 @@ export class BarrierPassages implements Checker {
     }
   }
 
-  #told({ client, path, isUp, from }: BarrierTold): string | undefined {
+  #told({ client, path, isUp, from }: BarrierReported): string | undefined {
     const { now } = this.#committed
     const states = now.statesOf(path)
     const to = now.lastZxid

@@ -64,7 +64,9 @@ export class LockExclusion implements Checker {
     const present = grants.filter(
       (grant) => grant.zxid <= zxid && this.#committed.nodeAt(grant.path, zxid) !== undefined,
     )
-    const holders = present.filter((writer) => !present.some((grant) => isHeir(grant, writer)))
+    const holders = present.filter(
+      (writer) => !present.some((grant) => isDowngradeOf(grant, writer)),
+    )
     const most = Math.min(...holders.map(({ path }) => holdersMax(lock, path)))
     if (holders.length <= most) return undefined
     const names = holders.map(({ client, path }) => `${client} with ${path}`).join(' and ')
@@ -76,7 +78,7 @@ export class LockExclusion implements Checker {
  * Whether `reader` is the same process's downgrade of `writer`, at the same queue position. The writer's node may remain until its session
  * expires.
  */
-function isHeir(reader: Granted, writer: Granted): boolean {
+function isDowngradeOf(reader: Granted, writer: Granted): boolean {
   const [, place] = writer.path.split('__WRIT__')
   if (place === undefined || reader.client !== writer.client) return false
   return reader.path.endsWith(`__READ__${place}`)

@@ -1,7 +1,7 @@
 import type { Observation } from '../../history/observation.ts'
 
 /** No session has a longer timeout than three seconds. */
-const expiryMostUs = 4_000_000
+const expiryUsMax = 4_000_000
 
 /**
  * Tracks whether the sessions of dead clients have had time to expire since the last fault. They have not if leaders changed too quickly,
@@ -22,6 +22,6 @@ export class ExpiryTime {
   }
 
   get isOver(): boolean {
-    return this.#longestTermUs >= expiryMostUs
+    return this.#longestTermUs >= expiryUsMax
   }
 }

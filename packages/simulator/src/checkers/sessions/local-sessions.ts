@@ -1,11 +1,11 @@
 import { OpCode, type SessionId } from '@quorate/protocol'
 import type {
   Connected,
-  LocalSessionsTold,
+  LocalSessionsReported,
   Observation,
   SessionExpired,
 } from '../../history/observation.ts'
-import { driftMostPpm } from '../../host.ts'
+import { driftPpmMax } from '../../host.ts'
 import { usPerMs } from '../../world.ts'
 import type { Checker } from '../checker.ts'
 
@@ -21,8 +21,8 @@ interface LocalLife {
 /** The extra time beyond the timeout that a server may need to expire a session, because it checks only once per tick. */
 const latenessMs = 2_500
 /** The longest time that a connect response can be in flight. */
-const welcomeMostMs = 3_000
-const driftMost = driftMostPpm / 1_000_000
+const welcomeMsMax = 3_000
+const driftMax = driftPpmMax / 1_000_000
 
 /**
  * Sessions that have no transaction also expire on time, and not early. These are the local sessions of servers with
@@ -92,7 +92,7 @@ export class LocalSessions implements Checker {
   ): string | undefined {
     if (this.#global.has(session)) return undefined
     const expiredAtUs = this.#expiredAtUs.get(session) ?? Infinity
-    if (atUs - expiredAtUs > welcomeMostMs * usPerMs)
+    if (atUs - expiredAtUs > welcomeMsMax * usPerMs)
       return `${server} lets a client resume the expired session ${session}`
     const lives = this.#livesByServer.get(server) ?? new Map<SessionId, LocalLife>()
     this.#livesByServer.set(server, lives)
@@ -119,19 +119,19 @@ export class LocalSessions implements Checker {
     lives?.delete(session)
     if (life === undefined) return undefined
     const silentMs = Math.ceil((atUs - life.arrivedAtUs) / usPerMs)
-    return silentMs >= life.timeoutMs * (1 - driftMost)
+    return silentMs >= life.timeoutMs * (1 - driftMax)
       ? undefined
       : `${server} expires its session ${session} after ${silentMs} ms of silence; its timeout is ${life.timeoutMs} ms`
   }
 
-  #told({ server, sessions }: LocalSessionsTold, atUs: number): string | undefined {
+  #told({ server, sessions }: LocalSessionsReported, atUs: number): string | undefined {
     for (const session of sessions) {
       if (this.#global.has(session))
         return `${server} treats the global session ${session} as local`
       const life = this.#livesByServer.get(server)?.get(session)
       if (life === undefined) continue
       const silentMs = (atUs - Math.max(life.seenAtUs, this.#faultsEndedAtUs)) / usPerMs
-      if (silentMs > life.timeoutMs * (1 + driftMost) + latenessMs)
+      if (silentMs > life.timeoutMs * (1 + driftMax) + latenessMs)
         return `${server} still has its session ${session} after ${Math.floor(silentMs)} ms of silence; its timeout is ${life.timeoutMs} ms`
     }
     return undefined

@@ -1,7 +1,7 @@
 import { OpCode, type SessionId } from '@quorate/protocol'
 import type { Observation, Proposed } from '../../history/observation.ts'
 import { CommittedCursor, type TxnHistory } from '../../history/txn-history.ts'
-import { driftMostPpm } from '../../host.ts'
+import { driftPpmMax } from '../../host.ts'
 import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
@@ -29,10 +29,10 @@ const calmAfterMs = 3_000
 /** The longest time that a learner may take to report a session's activity to its leader, in the absence of faults. */
 const touchDelayMs = 400
 /** The fraction of a timeout after which it can elapse on the fastest clock. */
-const shortestTimeout = 1 - driftMostPpm / 1_000_000
+const shortestTimeout = 1 - driftPpmMax / 1_000_000
 /** The minimum interval between the sampled arrivals of a session, and the maximum number of samples. */
 const heardApartMs = 50
-const heardMost = 200
+const heardMax = 200
 
 /**
  * Sessions expire on time, and not early.
@@ -156,7 +156,7 @@ export class SessionLifetimes implements Checker {
     const { heard } = life
     if (atUs - (heard.at(-1)?.atUs ?? -Infinity) < heardApartMs * usPerMs) return
     heard.push({ atUs, server: known.server })
-    if (heard.length > heardMost) heard.shift()
+    if (heard.length > heardMax) heard.shift()
   }
 
   #proposed({ txn, server }: Proposed, atUs: number): string | undefined {

@@ -5,7 +5,7 @@ import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
 /** The longest time that a connect response can be in flight. Time that it waits at a paused client does not count. */
-const welcomeMostMs = 3_000
+const welcomeMsMax = 3_000
 
 /**
  * A session is active on one connection at a time.
@@ -77,7 +77,7 @@ export class SessionMoves implements Checker {
         this.#serverByConnection.set(connection, server)
         const welcomedAtUs = this.#welcomedAtUs.get(connection) ?? atUs
         const endedMs = (welcomedAtUs - (this.#endedAtUs.get(session) ?? Infinity)) / usPerMs
-        return endedMs > welcomeMostMs
+        return endedMs > welcomeMsMax
           ? `${client} resumes session ${session}, which ended ${Math.floor(endedMs)} ms ago`
           : undefined
       }

@@ -7,7 +7,7 @@ import {
   memberRoot,
   type Rest,
   sessionOf,
-  waitMostMs,
+  waitMsMax,
 } from './member-job.ts'
 
 export const barrierPath: string = `${memberRoot}/barrier`
@@ -16,7 +16,7 @@ export const doubleBarrierMemberCount = 2
 
 /** Clients that arrive in the same round use the same double barrier. */
 const roundMs = 3_000
-const stayMostMs = 300
+const stayMsMax = 300
 
 export class BarrierJob implements MemberJob {
   readonly #parts: JobParts
@@ -37,7 +37,7 @@ export class BarrierJob implements MemberJob {
   async #useBarrier(): Promise<void> {
     const { client, observe, random } = this.#parts
     const from = await this.#toldZxid()
-    const options = { deadlineMs: 1 + random.below(waitMostMs) }
+    const options = { deadlineMs: 1 + random.below(waitMsMax) }
     const kind = random.next()
     if (kind < 0.3) await this.#barrier.set(options)
     else if (kind < 0.5) await this.#barrier.remove(options)
@@ -52,11 +52,11 @@ export class BarrierJob implements MemberJob {
     this.#lastRound = round
     const path = `${doubleBarrierRoot}/${round}`
     const barrier = new DoubleBarrier(zk, path, doubleBarrierMemberCount, { id: client })
-    const options = { deadlineMs: waitMostMs }
+    const options = { deadlineMs: waitMsMax }
     await barrier.enter(options)
     const memberCount = doubleBarrierMemberCount
     observe({ type: 'barrierEntered', client, path, memberCount })
-    await pause(random.below(stayMostMs))
+    await pause(random.below(stayMsMax))
     const session = sessionOf(this.#parts)
     const from = await this.#toldZxid()
     await barrier.leave(options)

@@ -3,7 +3,7 @@
  * based on. Occasionally the job writes an invalid configuration.
  */
 import { type Config, config } from '@quorate/recipes'
-import { type JobParts, type MemberJob, memberRoot, type Rest, waitMostMs } from './member-job.ts'
+import { type JobParts, type MemberJob, memberRoot, type Rest, waitMsMax } from './member-job.ts'
 
 export const configPath: string = `${memberRoot}/config`
 
@@ -70,18 +70,18 @@ export class ConfigJob implements MemberJob {
         written = { id: this.#newId(), after: now.id }
         return written
       },
-      { deadlineMs: waitMostMs },
+      { deadlineMs: waitMsMax },
     )
     if (written !== undefined) this.#written(written, version)
   }
 
   async #set(): Promise<void> {
     const setting: Setting = { id: this.#newId(), after: null }
-    this.#written(setting, await this.#config.set(setting, { deadlineMs: waitMostMs }))
+    this.#written(setting, await this.#config.set(setting, { deadlineMs: waitMsMax }))
   }
 
   async #lookBack(): Promise<void> {
-    for (const { value, version } of await this.#config.history({ deadlineMs: waitMostMs }))
+    for (const { value, version } of await this.#config.history({ deadlineMs: waitMsMax }))
       this.#told(value, { version, isPresent: false })
   }
 

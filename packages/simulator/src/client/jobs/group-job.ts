@@ -1,7 +1,7 @@
 /** Joins a group, and reads its members both on demand and by watching. */
 import { type Group, group, groupMember } from '@quorate/recipes'
 import { keepNode } from './kept-node-job.ts'
-import { type JobParts, type MemberJob, memberRoot, type Rest, waitMostMs } from './member-job.ts'
+import { type JobParts, type MemberJob, memberRoot, type Rest, waitMsMax } from './member-job.ts'
 
 export const groupPath: string = `${memberRoot}/group`
 
@@ -33,7 +33,7 @@ export class GroupJob implements MemberJob {
   async #ask(): Promise<void> {
     const { client, observe } = this.#parts
     observe({ type: 'lookBegun', client, parent: groupPath })
-    this.#told(await this.#group.sync({ deadlineMs: waitMostMs }), true)
+    this.#told(await this.#group.sync({ deadlineMs: waitMsMax }), true)
   }
 
   #told(members: ReadonlyMap<string, string>, isAnswer: boolean): void {

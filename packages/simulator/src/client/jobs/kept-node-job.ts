@@ -10,7 +10,7 @@ import {
   memberRoot,
   type Rest,
   sessionOf,
-  waitMostMs,
+  waitMsMax,
 } from './member-job.ts'
 
 interface Deadline {
@@ -115,7 +115,7 @@ class KeptNodeJob implements MemberJob {
   }
 
   #deadline(): Deadline {
-    return { deadlineMs: 1 + this.#parts.random.below(waitMostMs) }
+    return { deadlineMs: 1 + this.#parts.random.below(waitMsMax) }
   }
 
   /** No two values are equal. */

@@ -6,7 +6,7 @@ import type { Prng } from '../../prng.ts'
 /** The common ancestor of all nodes of these recipes. */
 export const memberRoot = '/member-recipes'
 /** The maximum deadline of calls that wait. */
-export const waitMostMs = 2_000
+export const waitMsMax = 2_000
 
 export interface JobParts {
   /** The process's name, which is also its member ID in everything that it joins. */

@@ -6,9 +6,9 @@ export const partitionPath: string = `${memberRoot}/partition`
 export const partitionItems: readonly string[] = ['a', 'b', 'c', 'd']
 
 const settleMs = 300
-const workMostMs = 1_500
+const workMsMax = 1_500
 /** Longer than `settleMs`, so that other members must wait for one that releases its share late. */
-const lingerMostMs = 800
+const lingerMsMax = 800
 const leaveChance = 0.2
 
 export class PartitionJob implements MemberJob {
@@ -71,9 +71,9 @@ export class PartitionJob implements MemberJob {
       if (ended.aborted) resolve()
       else ended.addEventListener('abort', () => resolve())
     })
-    await Promise.race([isOver, pause(random.below(workMostMs))])
+    await Promise.race([isOver, pause(random.below(workMsMax))])
     if (isStopping()) await isOver
     else if (!ended.aborted && random.chance(0.5)) await isOver
-    else await pause(random.below(lingerMostMs))
+    else await pause(random.below(lingerMsMax))
   }
 }

@@ -9,12 +9,12 @@ import {
   memberRoot,
   type Rest,
   sessionOf,
-  waitMostMs,
+  waitMsMax,
 } from './member-job.ts'
 
 export const partyPath: string = `${memberRoot}/party`
 
-const stayMostMs = 1_000
+const stayMsMax = 1_000
 
 export class PartyJob implements MemberJob {
   readonly #parts: JobParts
@@ -39,10 +39,10 @@ export class PartyJob implements MemberJob {
   async #takePart(): Promise<void> {
     const { client, isStopping, nowMs, observe, pause, random } = this.#parts
     const identifier = `${client}-${nowMs()}-${++this.#joinCount}`
-    const member = await this.#party.join(identifier, { deadlineMs: waitMostMs })
+    const member = await this.#party.join(identifier, { deadlineMs: waitMsMax })
     const { path } = member
     observe({ type: 'nodeWanted', client, path, value: identifier, isEphemeral: true })
-    await pause(random.below(stayMostMs))
+    await pause(random.below(stayMsMax))
     if (isStopping()) return
     const session = sessionOf(this.#parts)
     observe({ type: 'nodeLeaving', client, path })
@@ -54,7 +54,7 @@ export class PartyJob implements MemberJob {
   async #ask(): Promise<void> {
     const { client, observe } = this.#parts
     observe({ type: 'lookBegun', client, parent: partyPath })
-    this.#told(await this.#party.sync({ deadlineMs: waitMostMs }), true)
+    this.#told(await this.#party.sync({ deadlineMs: waitMsMax }), true)
   }
 
   #told(members: readonly string[], isAnswer: boolean): void {

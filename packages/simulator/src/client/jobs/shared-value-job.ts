@@ -1,6 +1,6 @@
 /** Shares a value with other clients: sets it, unconditionally or by compare-and-set, and watches it. */
 import { type SharedValue, sharedValue } from '@quorate/recipes'
-import { type JobParts, type MemberJob, memberRoot, type Rest, waitMostMs } from './member-job.ts'
+import { type JobParts, type MemberJob, memberRoot, type Rest, waitMsMax } from './member-job.ts'
 
 const parent = `${memberRoot}/shared`
 const path = `${parent}/value`
@@ -27,7 +27,7 @@ export class SharedValueJob implements MemberJob {
     const { client, nowMs, random } = this.#parts
     // No two values are equal.
     const value = `${client}-${nowMs()}-${++this.#count}`
-    const options = { deadlineMs: waitMostMs }
+    const options = { deadlineMs: waitMsMax }
     if (random.chance(0.5)) await this.#shared.set(value, options)
     else await this.#shared.trySet(value, options)
     this.#look()
