@@ -35,7 +35,8 @@ options                                                            default
                        defaults are then 2 clients and --load 6
   --partitions         partition the tree, and move its units
                        between groups all the time; the defaults
-                       are then 7 clients and --duration-ms 3000
+                       are then 7 scripted clients, 2 real ones
+                       and --duration-ms 3000
   --groups G           number of data groups, or "auto"            set by the seed
   --crash-steps        with --partitions: each seed crashes one
                        party at one step of a move or a session's

@@ -186,6 +186,13 @@ export const races = {
       await stage.ask(set(a))
     }
   },
+
+  async 'election in the root group'(stage) {
+    await stage.ask(get(a, true))
+    stage.bed.leaderOf(0)!.replica!.transferLeadership()
+    await stage.bed.sleep(500)
+    await stage.ask(set(a))
+  },
 } satisfies Record<string, (stage: RaceStage) => Promise<void>>
 
 export type Race = keyof typeof races
@@ -205,6 +212,7 @@ export function playRace(race: Race, seed: number): Promise<SimulationResult> {
     seed,
     trace,
     groups: 3,
+    isQuiet: race === 'election in the root group',
     partitions: { checkpointIntervalMs: 100, balanceIntervalMs: 600_000 },
     settings: { leaderDiskLagMs: 0, zxidCounterMax: 0xffff_fffe, containerCheckIntervalMs: 100 },
   })

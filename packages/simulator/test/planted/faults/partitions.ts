@@ -5,6 +5,7 @@ import { durabilityFaults } from './durability.ts'
 
 /** The scripted races that reveal these bugs at once. Random runs may need many seeds for them. */
 const raceByBug = new Map<string, Race>([
+  ['root-election-disconnects', 'election in the root group'],
   ['count-misses-moving-unit', 'counts during moves'],
   ['missed-events-appended', 'adopted watch beside a recursive one'],
   ['no-barrier-after-switch', 'read after a switch'],
