@@ -37,9 +37,9 @@ type Limit = Pick<CallOptions, 'deadlineMs' | 'signal'>
 export function callMethod(
   zk: ZooKeeper,
   operation: Operation,
-  options: CallSettings,
+  settings: CallSettings,
 ): Promise<unknown> {
-  const { deadlineMs, signal } = options
+  const { deadlineMs, signal } = settings
   const limit: Limit = {
     ...(deadlineMs === undefined ? {} : { deadlineMs }),
     ...(signal === undefined ? {} : { signal }),
@@ -48,7 +48,7 @@ export function callMethod(
     case 'create': {
       const { path, data } = operation
       const options = { ...limit, ...createOptions(operation) }
-      return options.wantsStat
+      return settings.wantsStat
         ? zk.createWithStat(path, data, options)
         : zk.create(path, data, options)
     }
@@ -59,7 +59,7 @@ export function callMethod(
     case 'getData':
     case 'exists':
     case 'getChildren':
-      return callRead(zk, operation, options, limit)
+      return callRead(zk, operation, settings, limit)
     case 'multi':
       return transactionOf(zk, operation.operations).commit(limit)
     case 'multiRead':
@@ -69,7 +69,7 @@ export function callMethod(
       )
     case 'addWatch': {
       const { path, isRecursive: recursive } = operation
-      return zk.addWatch(path, { ...limit, recursive, listener: options.listener })
+      return zk.addWatch(path, { ...limit, recursive, listener: settings.listener })
     }
     case 'sync':
       return zk.sync(operation.path, limit)

@@ -71,8 +71,10 @@ const oneWay: Fault = {
       isDeaf ? 'blocks traffic to %' : 'blocks traffic from %',
       one,
     )
-    const ways = others.map((other) => (isDeaf ? ([other, one] as const) : ([one, other] as const)))
-    return block(targets, ways, 'network.one-way')
+    const routes = others.map((other) =>
+      isDeaf ? ([other, one] as const) : ([one, other] as const),
+    )
+    return block(targets, routes, 'network.one-way')
   },
 }
 

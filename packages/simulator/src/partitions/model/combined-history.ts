@@ -144,6 +144,7 @@ export class CombinedHistory {
       this.openSessions.delete(header.clientId)
       this.closingSessions.delete(header.clientId)
     }
+    if (group === 0 && header.type === OpCode.reconfig) this.tree.reconfigured(commit.index)
     if (control !== undefined) this.#applyControl(group, control)
     if (commit.cause === 'request' && writes.length > 0) {
       const commits = this.#commitsBySession.get(header.clientId) ?? new Map<number, Commit>()

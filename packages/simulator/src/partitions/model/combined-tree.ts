@@ -105,6 +105,11 @@ export class CombinedTree {
     }
   }
 
+  /** The node itself is not modelled, but a recursive watch on `/` reports its changes. */
+  reconfigured(index: number): void {
+    this.#note('/zookeeper/config', EventType.nodeDataChanged, index)
+  }
+
   #create(body: CreateBody, moment: Moment, owner: SessionId): string | undefined {
     const { path } = body
     const { index, statZxid, header } = moment
