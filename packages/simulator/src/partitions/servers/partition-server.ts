@@ -52,7 +52,7 @@ export class PartitionServer extends ReplicaServer {
   /** Asks for a move as an operator does. Nothing happens if the request is lost or refused. */
   requestMove(unit: string, to: GroupId): void {
     const args = { unit, to, reason: 'The simulated operator asked for it.', restMs: 60_000 }
-    const request = (): void => void this.node?.groups.call(0, 'beginMove', args, () => {})
+    const request = (): void => this.node?.groups.call(0, 'beginMove', args, () => {})
     this.host.after(0, 'input', 'is asked to move % to group %', request, unit, to)
   }
 
