@@ -1,4 +1,4 @@
-/** A TCP proxy on the loopback interface that can cut connections and drop the server's replies. */
+/** A TCP proxy on the loopback interface that can cut connections and drop their traffic. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 
@@ -60,6 +60,11 @@ export class TcpProxy implements AsyncDisposable {
   /** Drops everything that the server sends from now on, on the connections that are open. */
   dropReplies(): void {
     for (const socket of this.#sockets) if (this.#upstreams.has(socket)) this.#muted.add(socket)
+  }
+
+  /** Drops everything that the clients send from now on, on the connections that are open. */
+  dropRequests(): void {
+    for (const socket of this.#sockets) if (!this.#upstreams.has(socket)) this.#muted.add(socket)
   }
 
   /** Closes the open connections. New ones are still accepted. */

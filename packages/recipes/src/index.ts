@@ -85,7 +85,7 @@ export {
   type GuardedTransaction,
 } from './lock/guarded-writer.ts'
 export { HeldLock } from './lock/held-lock.ts'
-export type { Contender } from './lock/line.ts'
+export type { Contender } from './lock/contenders.ts'
 export { LineLock, QueuedLock } from './lock/queued-lock.ts'
 export type { AcquireOptions, Lock, LockLayout, LockOptions } from './lock/lock.ts'
 export { lockQueue, type QueuedNode } from './lock/lock-queue.ts'

@@ -1,9 +1,8 @@
 /** The life of a session on a real server in this process. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { after, before, beforeEach, describe, it } from 'node:test'
 import { startServer, type TestServer } from '@quorate/testkit'
+import { TcpProxy } from '../../../../harness/tcp-proxy.ts'
 import {
   SessionLoss,
   type SessionRenewal,
@@ -67,10 +66,10 @@ describe('a session that expires', { timeout }, () => {
 
   for (const onExpired of ['end', 'renew'] as const)
     it(`leaves no write in doubt that it had not answered, and then comes its ${onExpired}`, async () => {
-      const proxy = await Proxy.start(server.port)
+      const proxy = await TcpProxy.start(server.port)
       const zk = new ZooKeeper(proxy.address, { onExpired })
       await zk.create(`${root}/a`, 'old')
-      proxy.keepFromClient()
+      proxy.dropReplies()
       const last = await observer.existsAndWatch(`${root}/last`)
       const set = zk.set(`${root}/a`, 'new')
       const created = zk.create(`${root}/s-`, '', { sequential: true })
@@ -80,7 +79,7 @@ describe('a session that expires', { timeout }, () => {
         applied: 'no',
       })
       await last.changed
-      proxy.keepFromServer()
+      proxy.dropRequests()
       const never = assert.rejects(zk.create(`${root}/never`), {
         code: 'SessionExpired',
         applied: 'no',
@@ -159,7 +158,7 @@ describe('a session that is handed over', { timeout }, () => {
 
 describe('many watches', { timeout }, () => {
   it('are set again in requests that the server takes, and tell what was missed and no more', async () => {
-    const proxy = await Proxy.start(server.port)
+    const proxy = await TcpProxy.start(server.port)
     const zk = new ZooKeeper(proxy.address)
     const names = Array.from({ length: 5_000 }, (_, i) => `${'long-name-'.repeat(22)}${i}`)
     await Promise.all(names.map((name) => observer.create(`${root}/${name}`)))
@@ -194,59 +193,3 @@ describe('many watches', { timeout }, () => {
     proxy.close()
   })
 })
-
-/** A route to the server that the test can cut. */
-class Proxy {
-  readonly #listening: Server
-  readonly #sockets = new Set<Socket>()
-  readonly #joined: { readonly near: Socket; readonly far: Socket }[] = []
-
-  private constructor(listening: Server) {
-    this.#listening = listening
-  }
-
-  static async start(port: number): Promise<Proxy> {
-    const listening = createServer()
-    const proxy = new Proxy(listening)
-    listening.on('connection', (near) => proxy.#join(near, connect(port, '127.0.0.1')))
-    listening.listen(0, '127.0.0.1')
-    await once(listening, 'listening')
-    return proxy
-  }
-
-  get address(): string {
-    return `127.0.0.1:${(this.#listening.address() as AddressInfo).port}`
-  }
-
-  cut(): void {
-    for (const socket of this.#sockets) socket.destroy()
-    this.#sockets.clear()
-  }
-
-  /** Drops the server's replies on the current connections. */
-  keepFromClient(): void {
-    for (const { far, near } of this.#joined) far.unpipe(near).resume()
-  }
-
-  keepFromServer(): void {
-    for (const { far, near } of this.#joined) near.unpipe(far).resume()
-  }
-
-  close(): void {
-    this.#listening.close()
-    this.cut()
-  }
-
-  #join(near: Socket, far: Socket): void {
-    this.#joined.push({ near, far })
-    for (const [from, to] of [
-      [near, far],
-      [far, near],
-    ] as const) {
-      this.#sockets.add(from)
-      from.pipe(to)
-      from.on('error', () => {})
-      from.on('close', () => to.destroy())
-    }
-  }
-}

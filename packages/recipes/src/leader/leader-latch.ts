@@ -25,7 +25,7 @@ import type { LossPolicy, OwnNode } from '../foundation/own-node.ts'
 import { curatorPrefix } from '../foundation/protected-create.ts'
 import { removeProtected } from '../foundation/removal.ts'
 import { HeldLock } from '../lock/held-lock.ts'
-import { type Contender, contendersOf, type Place, reachFront } from '../lock/line.ts'
+import { type Contender, contendersOf, type Place, reachFront } from '../lock/contenders.ts'
 
 /** Options of a {@link LeaderLatch}. */
 export interface LeaderLatchOptions {

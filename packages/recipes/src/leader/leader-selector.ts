@@ -10,7 +10,7 @@ import { type AbortSource, abortSource, onAbort } from '../foundation/abort-sour
 import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { codeOf, isSessionOver, isTransientOrReadOnly } from '../foundation/outcome.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
-import type { Contender } from '../lock/line.ts'
+import type { Contender } from '../lock/contenders.ts'
 import type { LockOptions } from '../lock/lock.ts'
 import { Mutex } from '../lock/mutex.ts'
 import { type Leadership, runAsLeader } from './run-as-leader.ts'

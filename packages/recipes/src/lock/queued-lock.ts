@@ -4,7 +4,7 @@ import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Limit } from '../foundation/limit.ts'
 import type { OwnNode } from '../foundation/own-node.ts'
 import { HeldLock } from './held-lock.ts'
-import { type Contender, contendersOf, type Place, reachFront, takeFront } from './line.ts'
+import { type Contender, contendersOf, type Place, reachFront, takeFront } from './contenders.ts'
 import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
 import { type LockKind, lockKinds } from './lock-names.ts'
 

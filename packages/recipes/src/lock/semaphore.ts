@@ -16,7 +16,7 @@ import { codeOf } from '../foundation/outcome.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import { HeldLock } from './held-lock.ts'
-import { type Contender, contendersOf, reachFront } from './line.ts'
+import { type Contender, contendersOf, reachFront } from './contenders.ts'
 import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
 import { exclusive, lockKinds } from './lock-names.ts'
 

@@ -7,7 +7,7 @@ const lockFaults: readonly PlantedFault[] = [
     explanation: 'Lock contenders are ordered by name instead of by sequence number.',
     edits: [
       {
-        file: 'recipes/src/lock/line.ts',
+        file: 'recipes/src/lock/contenders.ts',
         original: 'await this.#read(limit)',
         planted: '(await this.#read(limit)).toSorted((a, b) => (a.name < b.name ? -1 : 1))',
       },
@@ -19,10 +19,10 @@ const lockFaults: readonly PlantedFault[] = [
       'A contender takes the lock when its predecessor leaves, without checking for earlier contenders.',
     edits: [
       {
-        file: 'recipes/src/lock/line.ts',
-        original: 'await untilMoved(childPath(place.parent, inTheWay.name), part)',
+        file: 'recipes/src/lock/contenders.ts',
+        original: 'await untilMoved(childPath(place.parent, blocker.name), part)',
         planted:
-          'await untilMoved(childPath(place.parent, inTheWay.name), part)\n        return node',
+          'await untilMoved(childPath(place.parent, blocker.name), part)\n        return node',
       },
     ],
   },

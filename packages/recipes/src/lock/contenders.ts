@@ -34,7 +34,7 @@ export interface Place extends ProtectedNode {
   /** Called each time the contender's node has been created. */
   readonly onQueued?: () => void
   /** Waits until the queue may have advanced. Default: until the blocking node is deleted. */
-  readonly untilMoved?: (inTheWay: string, limit: Limit) => Promise<void>
+  readonly untilMoved?: (blocker: string, limit: Limit) => Promise<void>
 }
 
 /** A client that holds or waits for a lock, lease or leadership. */
@@ -58,9 +58,9 @@ export async function reachFront(zk: BytesClient, place: Place, limit: Limit): P
     try {
       for (;;) {
         using part = limit.within(node.lost, () => node.lost.reason)
-        const inTheWay = await view.blocker(part)
-        if (inTheWay === undefined) return node
-        await untilMoved(childPath(place.parent, inTheWay.name), part)
+        const blocker = await view.blocker(part)
+        if (blocker === undefined) return node
+        await untilMoved(childPath(place.parent, blocker.name), part)
       }
     } catch (error) {
       node.abandon()
@@ -98,9 +98,9 @@ export async function contendersOf(
 ): Promise<readonly Contender[]> {
   const { platform } = zk.world
   const contenders: Contender[] = []
-  let line = sortSequenced(await childrenOf(zk, parent, limit), kinds)
-  if (needsCzxids(line)) line = sortByCzxid(line, await czxidsOf(zk, parent, line, limit))
-  for (const { name } of line) {
+  let queue = sortSequenced(await childrenOf(zk, parent, limit), kinds)
+  if (needsCzxids(queue)) queue = sortByCzxid(queue, await czxidsOf(zk, parent, queue, limit))
+  for (const { name } of queue) {
     const path = childPath(parent, name)
     try {
       const data = await zk.get(path, limit.call)
@@ -129,14 +129,14 @@ class WaiterView {
   /** The nearest earlier node that blocks the waiter. @throws RecipeError LockLost if the waiter's node is gone */
   async blocker(limit: Limit): Promise<Sequenced | undefined> {
     const node = this.#node
-    const line = await this.#read(limit)
-    const own = line.findIndex(({ name }) => name === node.name)
+    const queue = await this.#read(limit)
+    const own = queue.findIndex(({ name }) => name === node.name)
     node.check()
     if (own < 0) {
       const message = `The lock node ${node.path} was deleted while waiting. Acquire the lock again.`
       throw new RecipeError('LockLost', { path: node.path, message })
     }
-    return line.slice(0, own).findLast(({ kind }) => this.#place.waitsFor(kind))
+    return queue.slice(0, own).findLast(({ kind }) => this.#place.waitsFor(kind))
   }
 
   /** The queue in order. Nodes after the waiter's may be omitted. */
@@ -144,11 +144,11 @@ class WaiterView {
     const { zk } = this.#node
     const { parent, kinds } = this.#place
     for (;;) {
-      const line = sortSequenced(await childrenOf(zk, parent, limit), kinds)
-      this.#firstListing ??= line
-      if (!needsCzxids(line)) return line
+      const queue = sortSequenced(await childrenOf(zk, parent, limit), kinds)
+      this.#firstListing ??= queue
+      if (!needsCzxids(queue)) return queue
       const firstNames = new Set(this.#firstListing.map(({ name }) => name))
-      const unknown = line.filter(
+      const unknown = queue.filter(
         ({ name }) =>
           !this.#czxidByName.has(name) &&
           (firstNames.has(name) || inheritedCzxid(name) !== undefined),
@@ -156,7 +156,7 @@ class WaiterView {
       const found = await czxidsOf(zk, parent, unknown, limit)
       for (const [name, czxid] of found) this.#czxidByName.set(name, czxid)
       // A node that has just disappeared may be a write lock that was downgraded: list again to see the read lock.
-      if (found.size === unknown.length) return sortByCzxid(line, this.#czxidByName)
+      if (found.size === unknown.length) return sortByCzxid(queue, this.#czxidByName)
     }
   }
 }
