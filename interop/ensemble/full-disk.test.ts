@@ -4,7 +4,13 @@ import { after, before, describe, test } from 'node:test'
 import { ErrorCode, OpCode, pathWatchRequest } from '@quorate/protocol'
 import type { EnsembleMember } from '../../harness/ensemble-member.ts'
 import { Ensemble } from '../../harness/ensemble.ts'
-import { dataLength, ephemeral, reconnect, tryCreate } from '../../harness/node-calls.ts'
+import {
+  dataLength,
+  ephemeral,
+  openLongSession,
+  reconnect,
+  tryCreate,
+} from '../../harness/node-calls.ts'
 import { RawSession } from '../../harness/raw-session.ts'
 import { SmallDisk } from '../../harness/small-disk.ts'
 import { eventually, until } from '../../harness/wait.ts'
@@ -44,7 +50,7 @@ for (const others of ['quorate', 'apache'] as const) {
 
     test('goes on under another leader when that disk is full', { timeout }, async () => {
       assert.equal((await ensemble.awaitLeader()).id, 3)
-      session = await RawSession.open(small.port)
+      session = await openLongSession(small)
       assert.equal((await session.create('/ephemeral', data, ephemeral)).err, 0)
       disk.occupy(diskMb - 6)
       const wait = { what: 'another leader', timeoutMs: 60_000, explain: () => small.log() }
