@@ -1,9 +1,9 @@
 /**
  * Hosts the replica on Node's event loop: it carries out the replica's requests, and passes it the events of clients and timers.
  *
- * 1. The replica is entered by one call at a time, and by none after it has stopped or failed.
- * 2. A timer runs after the input that has arrived, so that a pause of the process is not mistaken for a failure of others.
- * 3. A disk failure is final: nothing is acknowledged after it, and the server stops. A read of the store may throw one in any event.
+ * 1. Calls into the replica never overlap, and none is made after it has stopped or failed.
+ * 2. A timer runs after the input that has arrived, so that a pause of the process is not mistaken for a failure of peers or clients.
+ * 3. A disk failure is final: nothing is acknowledged after it, and the server stops. Any event can fail this way by reading the store.
  * 4. The clocks are read at most once per event.
  */
 import type { Appointment, LogCode } from '@quorate/consensus'

@@ -454,7 +454,7 @@ export class Server implements RunningServer {
     this.#stopFor(error, isRunning)
   }
 
-  /** @param isRunning otherwise the start fails with the error, and its caller logs it */
+  /** @param isRunning false during startup, when the caller of `start` receives the error and logs it */
   #stopFor(error: ServerError, isRunning: boolean = this.#isRecovered): void {
     if (isRunning) this.#log.write({ level: 'fatal', code: error.code, message: error.message })
     this.#reportFailure(error)

@@ -60,14 +60,14 @@ function portsOf(host: AgentHost): AgentPorts {
             config.zab.hasObserverMasters,
           )
         : undefined,
-    // Between terms the tree may be half loaded, or hold transactions that will be truncated.
+    // Without an active leader, the tree may be half loaded or contain transactions that will be truncated.
     readLocal: (path) => (isInTerm() ? dataOf(replica.tree, path) : undefined),
     groupHosts: () => host.partitions?.node.placement.groups.flatMap(({ hosts }) => hosts) ?? [],
     health: () => host.health.groups,
     connect: () => agentClient(host),
     log: (event) => log.write(event),
   }
-  // Zab cannot choose a successor in an election. Demoting its leader designates one.
+  // Zab has no leadership transfer. Its leader designates a successor only when a reconfiguration demotes it.
   if ((config.consensus ?? 'zab') === 'zab') return ports
   return {
     ...ports,

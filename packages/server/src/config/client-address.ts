@@ -73,7 +73,7 @@ export function clientAddressOf(
   const conflict = `${describeSource(fixed.setting.source)}: the client address is ${fixed.host ?? '*'}:${fixed.port}, but server.${member!.id} in ${found.origin} says ${own.host}:${own.port}.`
   const advice = `Remove ${key} and ${key}Address, or make them match.`
   if (found.isEnsemble) throw new ConfigError('CONFIG_CONTRADICTION', `${conflict} ${advice}`)
-  // A standalone Apache server without myid never looks at its server line.
+  // Only warn: a standalone Apache ZooKeeper server without myid ignores its server line, so it starts despite the conflict.
   settings.warn('CONFIG_SOURCES_DISAGREE', `${conflict} Using the first. ${advice}`)
   return { clientAddress: fixed.host, clientPort: fixed.port }
 }
@@ -85,7 +85,7 @@ function areSame(
   if (fixed.port !== own.port) return false
   const { host } = fixed
   if (host === undefined || isAnyAddress(host) || shortest(host) === shortest(own.host)) return true
-  // A host name may resolve to the other address. That shows only when the port is bound.
+  // Assume that a host name matches the other address, because names are not resolved until the port is bound.
   return isIP(host) === 0 || isIP(own.host) === 0
 }
 

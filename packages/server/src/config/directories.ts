@@ -23,7 +23,7 @@ export function directoriesOf(settings: Settings, bytes: Uint8Array): Directorie
   const dataDir = directoryOf(settings, 'dataDir', bytes) ?? ''
   const logDir =
     emptyLogDirOf(settings, dataDir) ?? directoryOf(settings, 'dataLogDir', bytes) ?? dataDir
-  // Under two names, one directory would appear to hold files that belong in the other.
+  // Use one path if both name the same directory. Otherwise its logs and snapshots would appear to be in the wrong directory.
   const dataLogDir = isSameDirectory(dataDir, logDir) ? dataDir : logDir
   settings.settle('dataDir', dataDir)
   settings.settle('dataLogDir', dataLogDir)
@@ -35,7 +35,7 @@ export function hasDatabase(directory: string): boolean {
   return contentOf(directory) >= Content.emptyTree
 }
 
-/** Java resolves `version-2` in a directory with an empty name to `/version-2`. */
+/** Handles an empty `dataLogDir=`, for which Apache ZooKeeper writes its logs to `/version-2`. */
 function emptyLogDirOf(settings: Settings, dataDir: string): string | undefined {
   const [setting] = settings.raw('dataLogDir')
   if (setting?.value !== '' || setting.channel !== 'file') return undefined
@@ -112,7 +112,7 @@ function noticeLiteralText(settings: Settings, setting: RawSetting): void {
   }
 }
 
-/** In a Latin-1 locale, Java writes one byte per character. Such a name is usually not valid UTF-8. */
+/** Whether the data is under a name that is not valid UTF-8, which Java creates when it runs in a Latin-1 locale. */
 function hasDataUnderLatin1Name({ java, all }: PathReadings): boolean {
   const name = Buffer.from(`${java}/version-2`, 'latin1')
   if (isUtf8(name) || namesIn(name).length === 0) return false

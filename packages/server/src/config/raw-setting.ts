@@ -38,7 +38,7 @@ export function shownValueOf({ key, name, value }: RawSetting): string {
   return printable(own.slice(0, shownLengthMax)) + (bare === value ? '' : ' #…')
 }
 
-/** Any name in such a family is accepted, so a misspelt password key cannot be told from a harmless key. */
+/** Whether any name under this prefix is accepted. A misspelt password key then looks the same as a harmless key. */
 function isOpenFamily(key: ConfigKey): boolean {
   return key.name.endsWith('.*') && !key.acts
 }

@@ -4,7 +4,7 @@ export const hidden = '<hidden>'
 
 const secretWord = 'passw(?:or)?d|passphrase|secret|superDigest|credentials?'
 const secretName = new RegExp(`${secretWord}|pwd`, 'i')
-/** What follows a secret word in a name is a password that lost its "=". */
+/** Text after a word such as "password" in a key name is treated as a password whose "=" is missing. */
 const afterSecretWord = new RegExp(`(${secretWord})(?!(?:Path|File)?$)[^]*`, 'i')
 /** A colon before a port number ends a host name, such as `zk-secret:2888`. */
 const separator = String.raw`\s*(?:=|:(?!\d{1,5}(?![^\s:;|,/")])))\s*`
@@ -25,12 +25,12 @@ export function containsSecret(value: string): boolean {
   return value.search(secretAssignment) !== -1
 }
 
-/** Hides everything after a joined line's secret name, because a password may contain spaces. */
+/** Hides everything after the password key of a line that was joined to this value, because a password may contain spaces. */
 export function withoutJoinedSecret(value: string): string {
   return value.replace(secretToEnd, `$1${hidden}`)
 }
 
-/** Hides whatever a message assigns to a secret name. This is the last guard: messages are built without secrets. */
+/** Hides the value of any password key in a message. This is only a safety net: messages should not contain secrets to begin with. */
 export function withoutSecrets(message: string): string {
   return message.replace(secretAssignment, `$1${hidden}`)
 }

@@ -134,7 +134,7 @@ export class Settings {
       !isSecretName(name) &&
       containsSecret(withoutComment(value))
     ) {
-      // The value would become a path or a host name, which the log shows.
+      // Reject a value that contains a password line: it would be used as a path or a host name, and so appear in the log.
       this.#problems.add(
         `${describeSource(setting.source)}: another setting is joined to the value of ${key.name}. Add a line break, or remove the backslash at the end of the line.`,
       )
@@ -199,8 +199,8 @@ export class Settings {
   }
 
   /**
-   * Whether a switch gives up durability or access control. Apache ZooKeeper accepts only one spelling for that. Many configurations
-   * have used another one for years without effect, and a migration must not activate it.
+   * Whether a switch that disables durability or access control is set to exactly `word`, the only spelling Apache ZooKeeper accepts.
+   * Many configurations have used another spelling for years without effect, and a migration must not activate it.
    */
   givesUp(name: string, word: 'yes' | 'no'): boolean {
     const [setting] = this.raw(name)
@@ -264,7 +264,7 @@ export class Settings {
     return this.#sharedKeys.has(key)
   }
 
-  /** The settings in the order of the reference. */
+  /** The effective settings, in the order of the configuration reference. */
   effective(isEnsemble: boolean): readonly EffectiveSetting[] {
     return configKeys.flatMap((key): readonly EffectiveSetting[] => {
       const used = this.#usedByKey.get(key)
@@ -300,7 +300,7 @@ export class Settings {
   }
 }
 
-/** Whether it matters for access or for stored data that Apache ZooKeeper did not see the key. */
+/** Whether the key affects access control or stored data, so that it matters if Apache ZooKeeper ignored it. */
 function isSensitive({ area, name }: ConfigKey): boolean {
   return area === 'security' || ['dataLogDir', 'skipACL', 'forceSync'].includes(name)
 }

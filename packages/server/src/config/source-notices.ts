@@ -45,8 +45,8 @@ export function noticeInferredSettings(settings: Settings): void {
 }
 
 /**
- * Warns that a setting which lowers safety is in effect, if it comes from an inferred source. Quorate reads the variables of several start
- * scripts, and the script that started Apache ZooKeeper may not have read this one.
+ * Warns that a setting which lowers safety is in effect, if it is a property from outside JVMFLAGS and SERVER_JVMFLAGS. Quorate reads the
+ * variables of several start scripts, and the script that started Apache ZooKeeper may not have read this variable.
  */
 export function noticeIfInferred(settings: Settings, name: string, effect: string): void {
   const [setting] = settings.raw(name)
@@ -68,7 +68,7 @@ export function noticeInertKeys(settings: Settings, isEnsemble: boolean): void {
     const reason = isIdle
       ? 'the server is standalone, and the key applies to ensembles'
       : key.reason
-    // An operator who chooses an engine or autopilot expects replication, so a note would be too quiet.
+    // An operator who sets the engine or autopilot expects replication, so warn instead of logging at info level.
     const whenIdle = /^quorate\.(consensus|autopilot)$/.test(key.name) ? 'warn' : 'note'
     const whenInert = isIdle ? whenIdle : key.whenInert
     for (const setting of settings.raw(key.name)) {
@@ -90,7 +90,7 @@ export function noticeInertKeys(settings: Settings, isEnsemble: boolean): void {
   }
 }
 
-/** If Apache ZooKeeper never applied a protection because of how it is written, starting without it loses nothing. */
+/** Whether Apache ZooKeeper would apply this security setting as written. If not, starting without it loses no protection. */
 function isEnforcedByApache(history: readonly RawSetting[]): boolean {
   const setting = history.findLast(({ apacheIgnores }) => apacheIgnores === undefined)
   if (setting === undefined) return false

@@ -118,7 +118,7 @@ export class ServerDiagnosis implements ServiceObserver {
     this.#setRole('looking')
   }
 
-  /** Outside a term, any event may start the first election, or start or end read-only mode. */
+  /** Call this after each replica event. Without a leader, any event may start the first election, or start or end read-only mode. */
   eventEnded(): void {
     if (this.#role !== 'looking' && this.#role !== 'read-only') return
     const { replica } = this
@@ -194,7 +194,7 @@ export class ServerDiagnosis implements ServiceObserver {
   }
 
   sessionEnding(ending: SessionEnding, connection: ClientConnection | undefined): void {
-    // The reply to a close, after which the connection is closed, may have to wait for earlier replies.
+    // The reply to closeSession may be queued after earlier replies, so the connection can outlive its session.
     if (connection !== undefined && connection.outstandingCount > 1) this.#finished.add(connection)
     const ephemeralCount = this.replica.tree.znodes.ephemeralCountOf(ending.id)
     this.#ended(this.sessions.ending(ending, connection, { atMs: monotonicMs(), ephemeralCount }))

@@ -8,7 +8,7 @@ export interface Leadership {
   readonly epoch: number
 }
 
-/** A period in which this member was between terms. */
+/** A period in which this member had no active leader. */
 export interface ElectionEvent {
   readonly startedAtMs: number
   /** A log code, STARTUP or UNKNOWN. */
@@ -51,10 +51,10 @@ export class ServerEvents {
   readonly #stalls = new Recent<StallEvent>(eventsPerKindMax)
   readonly #membershipChanges = new Recent<MembershipEvent>(eventsPerKindMax)
   #leadership: Leadership | undefined
-  /** The engine usually reports why a role ends just before the term ends. */
+  /** The cause to record for the next election. The engine usually reports it just before this member stops serving. */
   #nextCause = startup
 
-  /** Undefined outside a term, and on a standalone server. */
+  /** Undefined while there is no active leader, and on a standalone server. */
   get leadership(): Leadership | undefined {
     return this.#leadership
   }
@@ -101,7 +101,7 @@ export class ServerEvents {
     this.#nextCause = unknownCause
   }
 
-  /** Only the first cause after a term counts. Later ones belong to failed attempts within the same election. */
+  /** Keeps only the first cause after this member stops serving. Later ones come from failed attempts within the same election. */
   roleEnded(cause: Cause): void {
     if (this.#nextCause !== unknownCause) return
     this.#nextCause = cause

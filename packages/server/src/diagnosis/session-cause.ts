@@ -30,7 +30,7 @@ export interface EndFacts {
   readonly timeoutMs: number
   readonly isLocal: boolean
   readonly state: 'expired' | 'closed' | 'ended'
-  /** Whether the session ended at some time before `atMs`, while this server was between terms. */
+  /** Whether the session ended at an unknown time before `atMs`, while this server had no active leader. */
   readonly wasMissed: boolean
   readonly connection: LastConnection | undefined
   readonly holder: SessionHolder | undefined
@@ -120,13 +120,13 @@ function openVerdict(
 /** The start of the period whose events matter: the last contact, or one timeout before the end if that is earlier. */
 export function windowStartOf(facts: EndFacts): number {
   const startMs = Math.min(lastContactOf(facts) ?? Infinity, facts.atMs - facts.timeoutMs)
-  // If no client resumed the session, its timeout began with the term, and the preceding election explains the disconnection.
+  // If no client resumed the session, its timeout began when the leader took over. Include that election, which explains the disconnect.
   return facts.holder?.kind === 'nobody'
     ? Math.min(startMs, facts.atMs - 2 * facts.timeoutMs)
     : startMs
 }
 
-/** Whether the session lived longer than its last contact with this server explains. An election restarts all timeouts. */
+/** Whether the session may have moved to another server, as when it expired later than expected. Elections restart all timeouts. */
 function mayHaveMoved(
   { atMs, timeoutMs }: EndFacts,
   { lastContactMs, closed }: LastConnection,

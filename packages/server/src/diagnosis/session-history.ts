@@ -19,7 +19,7 @@ export interface EndedSession extends EndFacts {
   readonly id: SessionId
   /** Counts the ended sessions, from 1. */
   readonly ordinal: number
-  /** Undefined if the end was missed. */
+  /** Undefined if the session ended while this server had no active leader. */
   readonly ephemeralCount: number | undefined
 }
 
@@ -79,7 +79,7 @@ export class SessionHistory {
     })
   }
 
-  /** Records the disconnected sessions that ended between two terms. */
+  /** Records the disconnected sessions that ended while this server had no active leader. */
   catchUp(tree: Tree, atMs: number): EndedSession[] {
     const gone = [...this.#disconnected.values()].filter(
       ({ id }) => !tree.timeoutMsBySession.has(id),

@@ -151,7 +151,7 @@ export class Ensemble {
         electionHandshakeTimeoutMs,
         saysAllAddresses: isMultiAddressEnabled,
       },
-      // Disks of equal size fill up together, and then no server can lead. Each still serves reads, as a standalone server does.
+      // Disks of equal size fill up together, leaving no server that can lead. Read-only mode lets the members keep serving reads.
       isReadOnlyModeEnabled: isReadOnlyModeEnabled || isDiskless,
       peers: {
         memberships: this.memberships,

@@ -36,7 +36,7 @@ export class InspectedMember {
     return this.#ensemble.terms
   }
 
-  /** When the current term began, on the monotonic clock. */
+  /** When this member began to serve under the current leader, on the monotonic clock. */
   get termStartedAtMs(): number | undefined {
     return this.#driver.replica.state === 'read-only' ? undefined : this.#ensemble.terms.startedAtMs
   }

@@ -12,9 +12,9 @@ export class MemberMeters {
   diffCount = 0
   /** Milliseconds from the start of an election until the member leads or follows. Observers do not record it. */
   readonly electionTime: Summary = new Summary()
-  /** Milliseconds from the end of one term, or from the start, until the member serves in the next. */
+  /** Milliseconds from the loss of a leader, or from startup, until the member serves again. */
   readonly unavailableTime: Summary = new Summary()
-  /** The same, for the terms that this member leads. */
+  /** Like `unavailableTime`, but recorded only when this member becomes the leader. */
   readonly leaderUnavailableTime: Summary = new Summary()
   readonly #nowMs: () => number
   #lookingSinceMs: number | undefined
@@ -26,7 +26,7 @@ export class MemberMeters {
     this.#nowMs = nowMs
   }
 
-  /** Undefined during a term and before the first election. */
+  /** Undefined while the member serves under a leader, and before the first election. */
   get outage(): Outage | undefined {
     const sinceMs = this.#unavailableSinceMs
     if (sinceMs === undefined) return undefined
@@ -37,7 +37,7 @@ export class MemberMeters {
   /** Call this with the member's state after each event, once it has recovered. */
   observe(state: MemberState): void {
     const isLooking = state === 'looking' || state === 'read-only'
-    // A member that is a quorum by itself wins its first election before it can be observed.
+    // A member that is a quorum by itself has won its first election before the first call, so count that election too.
     if (!this.#isStarted || (isLooking && this.#lookingSinceMs === undefined)) {
       this.#isStarted = true
       this.lookingCount++

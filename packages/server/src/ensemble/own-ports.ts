@@ -95,7 +95,7 @@ export class OwnPorts {
   }
 
   /**
-   * Moves run one at a time, and the last one counts.
+   * Rebinds the client port after the previous rebind has finished, so the latest address wins.
    *
    * Compatibility: if a reconfiguration assigns a client port that is occupied, the server logs `PORT_MOVE_FAILED` and keeps serving
    * on its old port. ZooKeeper closes the old port too, and accepts no new clients until the next reconfiguration or restart.

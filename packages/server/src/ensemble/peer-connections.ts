@@ -68,8 +68,8 @@ export class PeerConnections {
       },
     }
     if (authentication === undefined) return open(reporting)
-    // The membership takes precedence, because a peer that asks to be called back chooses `given` itself. Apache ZooKeeper also
-    // names a server after the last of its addresses.
+    // Prefer the membership's address for authentication, because `given` may come from the unverified peer that asked for a call-back. Of
+    // several addresses, the last one names the server, as in Apache ZooKeeper.
     const host = [...given, ...this.#addressesOf('quorum', serverId)].at(-1)?.host ?? ''
     return authentication.dial({ serverId, port, host }, reporting, open)
   }

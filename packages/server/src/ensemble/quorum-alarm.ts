@@ -25,7 +25,7 @@ export interface Outage {
 
 export class QuorumAlarm {
   readonly #sources: QuorumAlarmSources
-  /** Has entries for members only, which bounds it. */
+  /** The last connection failure of each server. Only members are recorded, which bounds the map. */
   readonly #failureByServerId = new Map<number, { reason: string; atMs: number }>()
   #sinceMs: number | undefined
   #dueAtMs = 0
@@ -41,7 +41,7 @@ export class QuorumAlarm {
       this.#failureByServerId.set(serverId, { reason, atMs: nowMs })
   }
 
-  /** @param outage undefined while the member serves in a term */
+  /** @param outage undefined while the member is part of a quorum and serving */
   ticked(nowMs: number, outage: Outage | undefined): void {
     if (outage === undefined) return
     if (outage.sinceMs !== this.#sinceMs) {

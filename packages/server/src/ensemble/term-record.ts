@@ -1,4 +1,4 @@
-/** Logs the terms of a member, and keeps the figures that the four-letter words show of them. */
+/** Logs each term (a period in which this member serves under one leader), and keeps its statistics for the four-letter words. */
 import type { LogCode, Role } from '@quorate/consensus'
 import type { ServerReplica, TermObserver } from '@quorate/replica'
 import { monotonicMs } from '../event-loop/timers.ts'
@@ -11,7 +11,7 @@ export interface TermRecordOptions {
   readonly replica: () => ServerReplica
 }
 
-/** The transactions of all terms, by ZooKeeper's metric names. Those of a synchronization are not included. */
+/** Transaction counts since startup, by ZooKeeper's metric names. They exclude transactions transferred during synchronization. */
 export type TransactionCounts = Readonly<
   Record<
     'commit_count' | 'proposal_count' | `learner_${'commit' | 'proposal'}_received_count`,
@@ -21,7 +21,7 @@ export type TransactionCounts = Readonly<
 
 interface RoleCounts {
   proposals: number
-  /** In the terms that have ended. */
+  /** The commits counted under earlier leaders. */
   earlierCommits: number
 }
 
@@ -30,7 +30,7 @@ export class TermRecord implements TermObserver {
   readonly proposalSizes: ProposalSizes = new ProposalSizes()
   readonly #options: TermRecordOptions
   #startedAtMs = 0
-  /** Undefined between terms. `commitCountAtStart` is the count of applied transactions when the term began. */
+  /** Undefined without an active leader. `commitCountAtStart` is the count of applied transactions when this member began to serve. */
   #term: { readonly counts: RoleCounts; readonly commitCountAtStart: number } | undefined
   readonly #asLeader: RoleCounts = { proposals: 0, earlierCommits: 0 }
   readonly #asLearner: RoleCounts = { proposals: 0, earlierCommits: 0 }
@@ -40,7 +40,7 @@ export class TermRecord implements TermObserver {
     this.#options = options
   }
 
-  /** When the last term began, on the monotonic clock. */
+  /** When this member last began to serve under a leader, on the monotonic clock. */
   get startedAtMs(): number {
     return this.#startedAtMs
   }

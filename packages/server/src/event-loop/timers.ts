@@ -95,14 +95,7 @@ export class Ticker {
   }
 }
 
-/**
- * Delays a timer's callback until pending socket input has been read.
- *
- * Node runs due timers before it reads sockets. After a process stall (a stopped container, a blocked loop, a sleeping laptop), the pings
- * of live peers and sessions are still unread when the timer would declare them dead. So the callback waits until the loop has polled its
- * sockets: once if the timer is on time, and several times after a stall, because a connection that is waiting to be accepted is read one
- * iteration later. A stall can also happen in the middle of an iteration, after the poll.
- */
+/** The event-loop iterations that a timer's callback waits after a stall, so that pending input is read first. See the file header. */
 const iterationsAfterStall = 4
 
 /** @param timer whether the timer fired late, and how long an event-loop iteration must take to count as a stall */

@@ -3,7 +3,7 @@ import type { AutopilotStatus } from '@quorate/cluster'
 
 export interface AutopilotSource {
   readonly autopilot?: { status(): AutopilotStatus } | undefined
-  /** Defined if autoscaling is on. The registry keeps the last wanted number after it is turned off. */
+  /** Defined if autoscaling is on. The registry cannot show that, because it keeps the last observer target after autoscaling ends. */
   readonly load?: object | undefined
 }
 

@@ -117,7 +117,7 @@ export interface InspectedServer {
   /** Data groups that have no leader or cannot be reached. Undefined unless the server is partitioned. */
   readonly unavailableGroupCount?: number | undefined
   readonly health?: HealthView | undefined
-  /** Milliseconds since the start of the current term, or of a standalone server. */
+  /** Milliseconds since this member began to serve under the current leader, or since a standalone server started. */
   readonly uptimeMs: number
   /** Log fsyncs that reached `fsync.warningthresholdms`. */
   readonly slowSyncCount: number

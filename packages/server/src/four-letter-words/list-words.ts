@@ -113,7 +113,7 @@ function connectionSets(server: InspectedServer, sessions: SessionsView): LinesB
   return linesByExpiryMs
 }
 
-/** For a connection whose session this server does not expire: the time by which its client must send something. */
+/** The time by which the client must send something. Used when the leader, not this server, expires the session. */
 function expiryOf({ view }: ListedConnection): number {
   return Math.max(view.establishedAtMs, view.lastResponseAtMs) + view.sessionTimeoutMs
 }

@@ -45,7 +45,7 @@ function consensusLine({ ensemble }: InspectedServer): string {
   return consensus === 'zab' ? '' : `Consensus: ${consensus}\n`
 }
 
-/** Compatibility: `srvr` and `stat` end with what the mode does not show. No such line appears in a state that ZooKeeper has too. */
+/** Compatibility: `srvr` and `stat` end with extra health lines, but only in states that Apache ZooKeeper does not have. */
 function healthLines({ health, mode, unavailableGroupCount = 0 }: InspectedServer): string {
   const values = {
     'Failure tolerance': health?.isManaged === true ? health.failureTolerance : undefined,

@@ -79,7 +79,7 @@ export class JoinDirectory implements IdentityStore {
 
   lacksData(): boolean {
     if (this.#directories.some(hasDatabase)) return false
-    // An interrupted restore has moved the old files away, and is reported when the data is opened.
+    // An interrupted restore has moved the old files away. That is not data loss, and is reported when the data is opened.
     const files = versionDirectory(this.#dataDir)
     return !existsSync(files) || !readdirSync(files).some((name) => name.startsWith('restore.'))
   }
@@ -89,7 +89,7 @@ export class JoinDirectory implements IdentityStore {
       const files = versionDirectory(directory)
       if (!existsSync(files) || readdirSync(files).length === 0) continue
       moveToRetired(directory, versionDirectory)
-      // With datadir.autocreate=false, the next start requires it.
+      // Recreate `version-2`: with datadir.autocreate=false, the next start requires it.
       makeDurableDirectory(files)
     }
     for (const directory of this.#directories)

@@ -37,7 +37,7 @@ export interface JoinEndpointOptions {
 export class JoinEndpoint {
   readonly caller: JoinCaller
   readonly addressChoice: AddressChoice
-  /** A sentence about stray characters in the secret, for the case that authentication fails. */
+  /** A hint about stray characters in the secret, to show if authentication fails. */
   readonly secretNote: string | undefined
   readonly #secret: JoinCredential
   readonly #certified: CertifiedJoins | undefined

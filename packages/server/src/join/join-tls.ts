@@ -108,7 +108,7 @@ function tlsOver(
     const start = async (): Promise<void> => {
       if (verify !== undefined) link.send(Buffer.from(certifiedJoinWord))
       const { secureContext, dialContext, trust, hasKeyPerRole } = credentials.contexts
-      // A joining server is not a member yet, so only its server certificate distinguishes it from a client.
+      // Present the server certificate: a joining server is not a member yet, so nothing else distinguishes it from a client.
       const own = verify !== undefined && hasKeyPerRole ? secureContext : dialContext
       const socket = dialTls(
         stream,

@@ -1,4 +1,4 @@
-/** Joining and leaving for one server, through all its restarts on a full disk. This module is loaded only if `config.join` is set. */
+/** Handles joining and leaving for one server, and outlives the restarts that a full disk causes. Loaded only if `config.join` is set. */
 import { randomUUID } from 'node:crypto'
 import {
   enrol,
@@ -195,7 +195,7 @@ export class ServerJoin {
         offerMembership: (membership) => this.server?.offerMembership(membership),
         isServing: () => (this.server?.mode ?? 'read-only') !== 'read-only',
         hasSessionsOf: (id) => {
-          // A data group that still lists the ID would mistake the ID's next holder for a voter.
+          // Do not reuse an ID that a data group still lists: the group would mistake the new server for its old voter.
           const groups = operations()?.partitions?.node.placement.groups ?? []
           if (groups.some(({ hosts }) => hosts.includes(id))) return true
           const sessionIds = operations()?.inspection.sessions().timeoutMsBySessionId.keys() ?? []
@@ -223,7 +223,7 @@ export class ServerJoin {
   }
 }
 
-/** The other members would go on dialling the old address, and a copied volume would run as a second server with the same ID. */
+/** Refuses a changed address: peers would keep dialling the old one, and a copied volume would run as a second server with this ID. */
 function checkAddress({ memberById }: Membership, serverId: number, line: string): void {
   const member = memberById.get(serverId)
   const stored = member && formatServerLine({ ...member, isVoter: false })

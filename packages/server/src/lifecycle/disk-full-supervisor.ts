@@ -1,5 +1,5 @@
 /**
- * Restarts a server around a full disk. When the log cannot be written for lack of space, the server continues without writing, and restarts
+ * Keeps a server up on a full disk. When the log cannot be written for lack of space, the server continues without writing, and restarts
  * normally once there is space. Meanwhile, an ensemble member acts as an observer and a standalone server serves reads.
  *
  * 1. The directories stay locked throughout, because there may be no space to create a new lock.
@@ -50,7 +50,7 @@ export interface SupervisorOptions {
    * @throws ServerError
    */
   readonly untilRemoved?: (() => Promise<boolean>) | undefined
-  /** Called when the server has stopped for good, to free what its restarts share. It may be called more than once. */
+  /** Called when the server has stopped permanently, to release the resources shared across restarts. May be called more than once. */
   readonly stopped?: () => void
   /** The log messages for when the disk fills up and when it has space again. */
   readonly messages: { readonly diskFull: string; readonly diskHasSpace: string }
@@ -221,7 +221,7 @@ export class DiskFullSupervisor implements RunningServer {
   /** @returns the error if the restart failed for a reason other than a full disk */
   async #recoverFromFullDisk(): Promise<ServerError | undefined> {
     const { messages, config } = this.#options
-    // The cache of a stored tree cannot hold changes without writing them, and a replica without its disk cannot serve a group.
+    // RocksDB storage cannot cache changes without writing them, and a data group's replica cannot run without its disk.
     const needsDisk = isStoredMode(config) || config.partitions !== undefined
     this.#report('error', 'DISK_FULL', needsDisk ? diskFullWithoutService : messages.diskFull)
     if (performance.now() - this.#resumedAtMs < backOffWindowMs) this.#backOff()
@@ -289,7 +289,7 @@ export class DiskFullSupervisor implements RunningServer {
     }
   }
 
-  /** The server stays in service during this test, whereas a failed restart would disconnect every client. */
+  /** Tries a write before restarting. The server keeps serving during this test, whereas a failed restart would disconnect every client. */
   async #canWrite(): Promise<boolean> {
     const { dataDir, dataLogDir } = this.#options.config
     const machine = machineOf(this.#options)

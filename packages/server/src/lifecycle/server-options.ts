@@ -39,7 +39,7 @@ export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
     containerMaxPerMinute: config.containerMaxPerMinute,
     containerMaxNeverUsedIntervalMs: config.containerMaxNeverUsedIntervalMs,
     longWatchPathBytesMax: config.longWatchPathBytesMax,
-    // Only the digest authentication scheme calls `sha1`.
+    // Replacing `sha1` with the configured algorithm is safe, because only the digest authentication scheme calls it.
     platform:
       digestAlgorithm === 'sha1'
         ? nativePlatform

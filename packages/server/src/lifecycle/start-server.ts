@@ -40,7 +40,7 @@ export async function startStandaloneServer(
  * @throws ServerError; nothing is left running or locked
  */
 export async function startServer(options: StartOptions): Promise<RunningServer> {
-  // The restarts on a full disk share the credentials, so that a key store that has since been damaged cannot prevent them.
+  // Load the credentials once, so that a key store that is damaged later cannot prevent a restart after a full disk.
   const security = await openSecurity(options.config, options.log)
   let join: ServerJoin | undefined
   const close = (): void => {

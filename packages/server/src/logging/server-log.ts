@@ -29,7 +29,7 @@ export interface LogSink<Code extends string = string> {
 
 const urgentLevels: ReadonlySet<LogLevel> = new Set(['warn', 'error', 'fatal'])
 const keptLinesMax = 1_000
-/** A program that embeds a server need not open the log, and a slow start still reports what it is waiting for. */
+/** The log opens itself after this delay, so an embedding program need not call `open`, and a slow start still shows its progress. */
 const opensAfterMs = 1_000
 
 const require = createRequire(import.meta.url)
@@ -47,7 +47,7 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
 
   write(line: LogLine<Code>): void {
     const time = Date.now()
-    // A warning about logins or certificates must be out before the first client fails.
+    // Write warnings at once, so that one about logins or certificates appears before the first client fails.
     if (this.#isTerminal || urgentLevels.has(line.level)) this.open()
     if (this.#logger !== undefined) return emit(this.#logger, line, time)
     if (this.#kept.length === 0) setTimeout(() => this.open(), opensAfterMs).unref()
@@ -57,7 +57,7 @@ export class ServerLog<Code extends string = string> implements LogSink<Code> {
   /** Loads pino and writes the buffered lines. This happens automatically one second after the first line. */
   open(): void {
     if (this.#logger !== undefined) return
-    // Load pino synchronously: waiting clients may have used up all descriptors by now, and would take the released reserve too.
+    // Load pino synchronously. If descriptors have run out, waiting clients would otherwise take the reserved ones that pino needs.
     const { destination, pino } = withReserve(() => require('pino') as typeof import('pino'))
     // Wrap the destination. Otherwise pino would flush a fatal line synchronously, ahead of lines that are still being written.
     const stream = new LogOutput(

@@ -80,7 +80,7 @@ function parseFile(file: MembershipText, version: Zxid | undefined): Membership 
   }
   const lines = [...byName.values()].map(({ key, value, line }) => ({
     name: key,
-    // A line with a secret joined to it is invalid in any case, and the error quotes it.
+    // Hide a password that was joined to this line. Such a line is invalid anyway, and the error message quotes it.
     value: withoutJoinedSecret(bareValue(value).value),
     source: { origin: path, line },
   }))

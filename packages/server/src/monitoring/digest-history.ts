@@ -27,7 +27,7 @@ export class DigestHistory {
 export interface ObservedHistoryOptions {
   /** Undefined if transactions have no digest. */
   readonly digests: DigestHistory | undefined
-  /** Undefined on a standalone server, which also lists no digests from before its start. */
+  /** Undefined on a standalone server, which also records no digests while it replays its log. */
   readonly ensemble: { appended(lengthBytes: number): void } | undefined
 }
 

@@ -25,7 +25,7 @@ export class ServerHealth implements HealthView {
     this.#sources = sources
   }
 
-  /** The root group may serve already, but an operator must not stop another server yet. */
+  /** Whether data groups are still loading. The root group may already serve, but an operator must not stop another server yet. */
   get isLoadingGroups(): boolean {
     return this.#sources.partitions?.replicaState === 'loading'
   }

@@ -21,7 +21,7 @@ export class ServerMetrics {
   readonly #security: ServerSecurity
   readonly #gatewayLatencies: RequestLatenciesView | undefined
 
-  /** @param gatewayLatencies replace the replica's on a partitioned server */
+  /** @param gatewayLatencies on a partitioned server, reported instead of the replica's latencies */
   constructor(
     replica: ServerReplica,
     meters: ServerMeters,
@@ -87,10 +87,10 @@ function missingCount(
   { ackedZxid, isObserver, isReconfigurable }: LearnerStatus,
   committedZxid: Zxid,
 ): number | undefined {
-  // An observer of Zab acknowledges only its synchronisation, unless it follows reconfigurations.
+  // A Zab observer sends no acknowledgements after its initial sync, unless it follows reconfigurations, so its lag is unknown.
   if (ackedZxid < 0 || (isZab && isObserver && isReconfigurable !== true)) return undefined
   if (ackedZxid >= committedZxid) return 0
   if (epochOf(ackedZxid) === epochOf(committedZxid)) return committedZxid - ackedZxid
-  // Zab's synchronisation covers all earlier epochs. Otherwise, two zxids do not show how many transactions lie between them.
+  // A synced Zab learner has all earlier epochs. With other engines, the distance between zxids of different epochs is unknown.
   return isZab ? counterOf(committedZxid) : undefined
 }

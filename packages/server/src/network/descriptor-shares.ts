@@ -68,7 +68,7 @@ export function limitConnections(config: SharedSettings): void {
  */
 export function admitConnection(descriptor: number): (() => void) | undefined {
   const limit = openFilesLimit()
-  // The system hands out the lowest free descriptor, so its number shows how many are in use.
+  // The system assigns the lowest free descriptor, so its number shows how many are in use. The last few are kept for peers.
   const isForPeers = descriptor >= limit - Math.min(peerDescriptorsMax, limit / 8)
   if (isForPeers || connectionCount >= connectionsMax) return undefined
   connectionCount++

@@ -73,7 +73,7 @@ export class GroupThreads implements LocalReplicas {
   }
 }
 
-/** A group needs none of these, and some hold credentials or objects that cannot be copied to a thread. */
+/** Removes the port and login settings, which a group does not need. Some hold credentials or objects that cannot cross threads. */
 function withoutPorts(config: ServerConfig): ServerConfig {
   const {
     clientTls: _,

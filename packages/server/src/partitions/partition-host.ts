@@ -24,7 +24,7 @@ export interface PartitionHostOptions extends Pick<
 }
 
 export class PartitionHost implements ClientPortHandler<GatewayConnection> {
-  /** Enter it only through {@link enter}. */
+  /** Call into the node only from within {@link enter}. */
   readonly node: PartitionNode
   readonly #driver: () => ReplicaDriver
   readonly #threads: GroupThreads

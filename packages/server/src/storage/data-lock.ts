@@ -85,7 +85,7 @@ function tryAcquire(directory: string, path: string): FileLock | undefined {
     lock = tryLockFile(path)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EACCES' || !existsSync(path)) throw error
-    // The file belongs to another user, whose server may have been killed.
+    // The lock file belongs to another user, whose server may have been killed. Remove it if no server holds the lock.
     DataLock.checkFree(directory)
     rmSync(path, { force: true })
     return undefined
@@ -165,7 +165,7 @@ function lockRedirected(directory: string, lock: (target: string) => void): void
     const isMountPoint = statSync(files).dev !== statSync(parent).dev
     lock(basename(files) === 'version-2' && !isMountPoint ? parent : files)
   } catch (error) {
-    // `version-2` may not exist yet, and the parent of a link's target need not be writable.
+    // Ignore other errors: `version-2` may not exist yet, and the parent of a link's target need not be writable.
     if (error instanceof ServerError && error.code === 'DATA_DIRECTORY_IN_USE') throw error
   }
 }

@@ -124,7 +124,7 @@ function descriptorLock(path: string, descriptor: number, isEnforced: boolean): 
     previousContent: readLockFile(path),
     write(content) {
       try {
-        // Overwriting first keeps the block of the previous content, which may be the only free space.
+        // Overwrite before truncating, to keep the file's disk block. On a full disk, it may be the only space available.
         ftruncateSync(descriptor, writeSync(descriptor, content, 0))
       } catch {
         // The lock does not depend on the content.

@@ -56,7 +56,7 @@ function startTimeOf(processId: number): string | undefined {
 /** Whether the process has ended but was not reaped. The first process of many containers never reaps its children. */
 function isZombie(processId: number): boolean {
   const stat = statOf(processId)
-  // Other threads may still be in a write when the first one has ended.
+  // Check the thread count too: other threads may still be writing after the main thread has ended.
   return stat?.[0] === 'Z' && Number(stat[17]) <= 1
 }
 

@@ -18,7 +18,7 @@ import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { type DirectoryTree, GroupDirectories } from './group-directories.ts'
 
 /**
- * Only reads. A server without data groups may change its patterns here, because the root group checks them when it has a leader.
+ * Changes no file. Accepts changed patterns if the server has no data groups, because the root group checks them once it has a leader.
  * @throws ServerError DATA_PARTITION_MISMATCH
  */
 export function checkPartitioning(disk: Disk, config: ServerConfig, tree?: DirectoryTree): void {
@@ -88,7 +88,7 @@ function hasStoredGroups(directories: GroupDirectories): boolean {
   try {
     return directories.stored().length > 0
   } catch {
-    // The start of the groups reports a directory that cannot be read.
+    // An unreadable directory is reported later, when the data groups start.
     return false
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Writes the snapshots that the replica asks for, and removes old snapshots and logs.
  *
- * Compatibility: a snapshot that cannot be written is logged and tried again when the next one is due, since all it holds
- * is in the log; Apache ZooKeeper stops with exit code 10.
+ * Compatibility: a snapshot that cannot be written is logged and retried at the next snapshot, since all of its data
+ * is also in the log; Apache ZooKeeper stops with exit code 10.
  */
 import type { LogCode } from '@quorate/consensus'
 import {
@@ -27,7 +27,7 @@ import { SnapshotJob } from './snapshot-job.ts'
 import { isStoredMode } from './tree-stores.ts'
 import { newGzipCompressor } from '../platform/native-gzip.ts'
 
-/** Checkpoints are not written here, so a server with a store checks the size of its old logs periodically. */
+/** With RocksDB, checkpoints replace snapshots and do not pass through this class, so the size of old logs is checked periodically. */
 const sizeCheckIntervalMs = 5_000
 
 export class SnapshotKeeper {
@@ -42,7 +42,7 @@ export class SnapshotKeeper {
   readonly #unloadable = new Set<string>()
   #purgeTimer: NodeJS.Timeout | undefined
   #sizeTimer: NodeJS.Timeout | undefined
-  /** False before purging starts, and from a failed purge until the next periodic one, which limits the warnings. */
+  /** Whether a size-triggered purge may run. False until a periodic purge succeeds, and again after a failure, to limit warnings. */
   #mayPurgeEarly = false
   #job: SnapshotJob | undefined
 
@@ -97,7 +97,7 @@ export class SnapshotKeeper {
     })
   }
 
-  /** A server with a store writes snapshots only on request. In version-2, the next start would load one instead of the store. */
+  /** With RocksDB, snapshots are taken only on request. They stay out of version-2, or the next start would load one, not the store. */
   #directory(): string {
     const { dataDir } = this.#config
     if (!isStoredMode(this.#config)) return versionDirectory(dataDir)

@@ -44,7 +44,7 @@ export function findEnrolment(
   }
   if (line !== undefined) return undefined
   const { dataDir } = directoriesOf(settings, bytes)
-  // Without its flags, a member must not run standalone on the cluster's data.
+  // A server that has joined stays a member even without its join flags. It must not run standalone on the cluster's data.
   if (request === undefined && (dataDir === '' || !existsSync(join(dataDir, identityFileName))))
     return undefined
   const membershipFile = resolve(dataDir, membershipFileName)
@@ -125,12 +125,12 @@ function seedsOf(settings: Settings): readonly HostPort[] {
   )
 }
 
-/** @param stored this server in its stored membership, whose peer addresses are the default */
+/** @param stored this server's entry in the stored membership; its peer addresses are used unless `quorate.advertise` is set */
 function ownMemberOf(settings: Settings, stored: Member | undefined): Member {
   const isStored = stored !== undefined && settings.raw('quorate.advertise').length === 0
   const peer = isStored ? stored : advertisedOf(settings)
   const { host } = peer.quorumAddresses[0]!
-  // The built-in configuration keeps a standalone server on this machine, where other members could not reach it.
+  // The built-in configuration binds the client port to loopback, where members on other hosts could not reach it.
   if (!/^(localhost$|127\.)/.test(host)) settings.dropBuiltIn('clientPortAddress')
   if (settings.raw('secureClientPort').length === 0) settings.imply('clientPort', '2181')
   const line = formatServerLine({

@@ -21,7 +21,7 @@ export interface EnrolmentConfig {
 
 export interface FoundEnrolment {
   readonly config: EnrolmentConfig
-  /** 0 until the server has joined. Its membership then has only itself. */
+  /** 0 until the server has joined. Until then, the membership contains only this server. */
   readonly serverId: number
   readonly membershipFile: string
 }

@@ -46,7 +46,7 @@ function realmOf(settings: Settings): Pick<KerberosConfig, 'realm' | 'kdc'> {
   return {}
 }
 
-/** Apache ZooKeeper accepts only this spelling. Accepting others would change the identities that existing ACLs name. */
+/** Only the exact value `true` counts, as in Apache ZooKeeper. Accepting others would change the identities that existing ACLs name. */
 function isExactlyTrue(settings: Settings, name: string): boolean {
   const [setting] = settings.raw(name)
   if (setting === undefined) return false

@@ -167,7 +167,7 @@ function enforcedSchemesOf(settings: Settings, offered: readonly string[]): read
   return schemes
 }
 
-/** Apache ZooKeeper refuses this too, unless it does not see the switch or reads it as false. */
+/** Refuses `enforce.auth.enabled` without schemes, as Apache ZooKeeper does. Only warns if ZooKeeper would treat the key as off. */
 function reportMissingSchemes(settings: Settings): void {
   const setting = settings.raw('enforce.auth.enabled')[0]!
   const found = `${describeSetting(setting)} needs enforce.auth.schemes`
@@ -178,7 +178,7 @@ function reportMissingSchemes(settings: Settings): void {
   settings.warn('CONFIG_AUTH_UNUSABLE', `${found}, so authentication is not enforced. ${advice}`)
 }
 
-/** Without a JAAS file, the requirement would lock out every client. */
+/** Whether clients must use SASL. Without a JAAS file, that requirement would lock out every client. */
 function isSaslRequired(settings: Settings): boolean {
   const key = 'sessionRequireClientSASLAuth'
   if (!settings.switch(key)) return false

@@ -21,7 +21,7 @@ export interface Interpretation {
   readonly problem?: string
 }
 
-/** For these keys the minimum is closer to the meaning of a smaller number than the default is. */
+/** For these keys, a value below the minimum is raised to the minimum, which is closer to the intent than the default. */
 const raisedKeys = new Set(['snapCount', 'maxClientCnxns', 'snapshotSizeFactor'])
 
 export function interpret(setting: RawSetting): Interpretation {

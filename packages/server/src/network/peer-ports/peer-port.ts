@@ -71,7 +71,7 @@ export class PeerPort {
     const opening = missing.map((address, i) => this.#retryBind(address, failures[i]))
     const done = this.#report(opening)
     if (this.#serverByAddress.size === 0) await done
-    // By the time this rejects, the port may be moving and briefly bound nowhere. The caller has returned, so only report the error.
+    // `done` can reject later, while the port is moving and briefly unbound. `listen` has returned by then, so only report the error.
     else void done.catch(this.#options.addressUnavailable)
     const hasNames = addresses.some(({ host }) => isIP(host) === 0)
     if (hasNames && !this.#options.listensOnAllIps) this.#followOwnNamesLater()

@@ -51,7 +51,7 @@ function handleOf(socket: Socket): Partial<TcpHandle> | undefined {
   return (Reflect.get(socket, '_handle') as Partial<TcpHandle> | null) ?? undefined
 }
 
-/** Also undefined if the socket transforms what is written to it, as a TLS socket does. */
+/** Like `handleOf`, but undefined if the socket transforms what is written to it, as a TLS socket does. */
 function plainHandleOf(socket: Socket): Partial<TcpHandle> | undefined {
   return socket.constructor === Socket ? handleOf(socket) : undefined
 }

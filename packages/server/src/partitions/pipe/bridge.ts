@@ -21,7 +21,7 @@ function listenerOf(from: Forwarder, to: Forwarder): PeerLinkListener {
   }
 }
 
-/** A socket may keep the bytes that it is given. That is safe, because those of a thread link are never reused. */
+/** Forwards one direction without copying. A socket may retain the bytes, which is safe because a thread link never reuses them. */
 class Forwarder {
   readonly #source: PeerLink
   readonly #target: PeerLink

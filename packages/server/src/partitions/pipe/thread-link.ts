@@ -15,7 +15,7 @@ export interface LinkWire {
 }
 
 export const windowBytes = 1_048_576
-/** Less than the window, so that a writer whose bytes have all been taken has none queued. */
+/** Consumed bytes are acknowledged in batches of this size. It is below the window, so unacknowledged bytes alone never block a writer. */
 const unreportedBytesMax = windowBytes / 4
 /** How long a paused link keeps the last bytes of a peer that has closed. */
 const lingerMs = 5_000
@@ -31,7 +31,7 @@ export class ThreadLink implements PeerLink {
   #unreportedBytes = 0
   #isPaused = false
   #isClosed = false
-  /** Set when the peer has closed while bytes were held. */
+  /** Set when the peer has closed while received bytes were still buffered. */
   #linger: NodeJS.Timeout | undefined
 
   constructor(wire: LinkWire) {
@@ -76,7 +76,7 @@ export class ThreadLink implements PeerLink {
     setImmediate(() => this.#reportClosed('this server closed the connection'))
   }
 
-  /** Closes without delivering what is held. */
+  /** Closes at once, discarding buffered input. */
   destroy(): void {
     if (this.#end()) this.#reportClosed('the peer closed the connection')
   }

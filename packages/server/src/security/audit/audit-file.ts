@@ -68,7 +68,7 @@ export class AuditFile {
       this.#reportLoss('Its buffer is full, so new entries are counted and discarded')
   }
 
-  /** After a failure, only {@link check} tries again. */
+  /** Writes the queued lines. After a failed write, it does nothing until {@link check} has retried successfully. */
   flush(): void {
     if (!this.#isFailing) this.#write()
   }
@@ -97,7 +97,7 @@ export class AuditFile {
 
   get #isFull(): boolean {
     const { fileBytesMax } = this.#config
-    // After a failure, the file may end in the middle of an entry.
+    // Do not rotate after a failed write, because the file may end in the middle of an entry.
     return fileBytesMax > 0 && this.#sizeBytes >= fileBytesMax && !this.#isFailing
   }
 

@@ -109,7 +109,7 @@ function configure(config: KerberosConfig): string | undefined {
   return realm
 }
 
-/** The library would silently use its defaults instead. */
+/** Rejects an unreadable krb5.conf, because the Kerberos library would silently fall back to its defaults. */
 function checkReadable(path: string): void {
   try {
     if (path.includes(':')) throw new Error('the Kerberos library cannot open a path with a colon')

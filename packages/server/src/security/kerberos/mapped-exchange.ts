@@ -31,7 +31,7 @@ export function withMappedNames(
   }
 }
 
-/** On its own, the rule `DEFAULT` leaves a principal as it is. */
+/** Whether the default realm affects identities. With no further rule and no host or realm removal, `DEFAULT` changes no principal. */
 function dependsOnDefaultRealm({
   rules = 'DEFAULT',
   removesHost,

@@ -22,7 +22,7 @@ export class RevocationList {
   readonly #list: Asn1
   /** The entries and the extensions. */
   readonly #optionalFields: readonly Asn1[]
-  /** The fingerprint of the CA whose signature has been verified. A list may be large. */
+  /** The fingerprint of the CA whose signature has been verified. It is cached because verifying a large list is slow. */
   #signer: string | undefined
   #entries:
     | { readonly serialNumbers: ReadonlySet<string>; readonly isComplete: boolean }

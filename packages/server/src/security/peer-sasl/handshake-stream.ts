@@ -91,7 +91,7 @@ export class HandshakeStream implements PeerLinkListener {
     this.#resume()
     const successor = open()
     this.#successor = successor
-    // A plain view, because Buffer's `slice` does not copy, and listeners rely on that copy.
+    // Pass a plain Uint8Array: listeners rely on `slice` making a copy, and a Buffer's `slice` does not.
     if (missed.length > 0) successor.received(new Uint8Array(missed), 0, missed.length)
     if (this.#closeReason !== undefined) successor.closed(this.#closeReason)
   }

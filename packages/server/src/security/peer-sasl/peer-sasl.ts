@@ -33,7 +33,7 @@ export async function openPeerSasl(
   }
   const file = readJaasFile(jaas.location, jaas.properties)
   const serverSection = jaasSection(file, config.serverLoginContext)
-  // Opened even while it is not used, so that the first step of a rolling activation finds a mistake in it.
+  // Open the learner section even if it is unused, so that the first restart of a rolling SASL rollout reveals mistakes in it.
   const learnerSection = jaasSection(file, config.learnerLoginContext)
   const hostOf = await principalHosts(kerberos)
   const newClient = await openLearner(learnerSection, config.servicePrincipal, kerberos, hostOf)

@@ -229,7 +229,7 @@ export async function openPeerTls(
 const heldBytesMax = 16_384
 
 /**
- * Holds the input of a link while its certificate is verified. The end of the connection is held too: a Zab server with a lower ID
+ * Buffers the input of a link while its certificate is verified. The close event is deferred too: a Zab server with a lower ID
  * sends its first election message and hangs up at once, and that message must still reach the engine.
  */
 class HeldLink implements PeerLinkListener {
@@ -243,7 +243,7 @@ class HeldLink implements PeerLinkListener {
     link.attach(this)
   }
 
-  /** Hands the link to its listener, followed by everything that was held. */
+  /** Hands the link to its listener, followed by the buffered input and any deferred close. */
   release(accepted: (link: PeerSocketLink) => PeerLinkListener): void {
     this.#link.resume()
     this.#link.offer(() => {

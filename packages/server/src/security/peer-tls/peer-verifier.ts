@@ -18,7 +18,7 @@ export class PeerVerifier {
   readonly #aliases: HostAliases
   readonly #identities: MemberIdentities
   readonly #log: LogSink<LogCode>
-  /** Peers whose ID was not a member's when they claimed it. */
+  /** Peers that claimed a server ID which was not in the membership at the time. */
   readonly #unboundIdByPeer = new Map<IncomingPeer, number>()
 
   constructor(memberships: Memberships, aliases: HostAliases, log: LogSink<LogCode>) {
@@ -41,7 +41,7 @@ export class PeerVerifier {
 
   /**
    * @param hasKeyPerRole whether this server dials with a certificate that is only for clients, so that other members will too
-   * @throws Error unless the certificate is a server's, and names the peer's address, a member's host at that address, or the name of that address
+   * @throws Error unless it is a server certificate for the peer's address, that address's name, or a member's host at that address
    */
   async verifyIncoming(
     { certificate, address }: IncomingPeer,
@@ -70,7 +70,7 @@ export class PeerVerifier {
     )
   }
 
-  /** Logs a refusal. */
+  /** Whether the peer's certificate allows it to claim this server ID. A refusal is logged. */
   mayClaim(peer: IncomingPeer, serverId: number): boolean {
     const { certificate, address, portName } = peer
     const hosts = this.#identities.hostsOf(serverId)
@@ -89,7 +89,7 @@ export class PeerVerifier {
     this.#unboundIdByPeer.delete(peer)
   }
 
-  /** Checks the peers whose IDs have become those of members, so that claiming an ID early gains nothing. */
+  /** Rechecks each peer whose claimed ID has since joined the membership, so that claiming an ID early cannot bypass verification. */
   membershipChanged(): void {
     for (const [peer, serverId] of this.#unboundIdByPeer) {
       const hosts = this.#identities.hostsOf(serverId)

@@ -17,7 +17,7 @@ export interface CredentialFile {
 
 export interface StoreFile extends CredentialFile {
   readonly password: string
-  /** A sentence about stray characters in the password, for the case that it is wrong. */
+  /** A hint about stray characters in the password, to show if the password is wrong. */
   readonly passwordNote?: string | undefined
 }
 

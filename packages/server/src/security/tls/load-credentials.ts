@@ -216,7 +216,7 @@ function warnOfSkipped(file: string, labels: readonly string[] | undefined, warn
   }
 }
 
-/** OpenSSL refuses every certificate of a CA that has no current list. */
+/** Reads the revocation lists, and rejects a CA whose lists are all out of date: OpenSSL would refuse all of its certificates. */
 function listsOf({ bytes, label }: CredentialFile, warn: Warn): readonly RevocationList[] {
   const { lists, skippedLabels } = readRevocationLists(bytes)
   warnOfSkipped(label, skippedLabels, warn)

@@ -22,16 +22,16 @@ export function memorySharesOf(budgetBytes: number): MemoryShares {
   return { treeBytes: budgetBytes - storeBytes, storeBytes, writeBufferBytes }
 }
 
-/** All databases of a process share one block cache, whose size is the sum of their claims. Threads inherit this counter. */
+/** The key of a counter that all threads share: the size of the process's one block cache, summed over its databases. */
 const totalKey = 'quorate.blockCacheBytes'
 const total =
   (getEnvironmentData(totalKey) as BigInt64Array | undefined) ??
   new BigInt64Array(new SharedArrayBuffer(8))
 setEnvironmentData(totalKey, total)
-/** The claims of this thread. */
+/** The block cache bytes that each database of this thread has added to the total. */
 const claimedBytesByOwner = new WeakMap<object, number>()
 
-/** Gives the block cache what the write buffers and `indexBytes` leave of the store's share. @returns the bytes claimed */
+/** Grows the block cache by the store's budget minus its write buffers and `indexBytes`. @returns the bytes added for `owner` */
 export function claimBlockCache(owner: object, shares: MemoryShares, indexBytes: number): number {
   const unusedBytes = shares.storeBytes - 3 * shares.writeBufferBytes - indexBytes
   const claimedBytes = Math.max(blockCacheBytesMin, unusedBytes)
@@ -46,7 +46,7 @@ export function releaseBlockCache(owner: object): void {
 function setClaim(owner: object, bytes: number): void {
   Atomics.add(total, 0, BigInt(bytes - (claimedBytesByOwner.get(owner) ?? 0)))
   claimedBytesByOwner.set(owner, bytes)
-  // Another thread may have applied a newer total just before this one applies an older one.
+  // Repeat until the total is stable, because this thread may overwrite a newer total that another thread has just applied.
   for (let applied; applied !== Atomics.load(total, 0);) {
     applied = Atomics.load(total, 0)
     loadBinding().RocksDatabase.config({

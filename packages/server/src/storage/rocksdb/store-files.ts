@@ -1,5 +1,5 @@
 /**
- * The files of the stored mode. Their names alone record the state, so switching stores needs no free space.
+ * The files of the `rocksdb` storage mode. Their names alone record the state, so switching stores needs no free space.
  *
  *     store/
  *       tree.2/                 the current store: the highest number without a .new marker
@@ -167,7 +167,7 @@ function syncDirectory(path: string): Promise<void> {
   )
 }
 
-/** If this fails, the next start tries again. */
+/** Ignores errors, because the next start retries the removal. */
 async function removeQuietly(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 3 }).catch(() => {})
 }
