@@ -11,7 +11,8 @@ export function scratchDirectory({ scratch }: { readonly scratch: string }): Scr
   const path = mkdtempSync(join(scratch, 'quorate-bench-'))
   const remove = (): void => {
     process.off('exit', remove)
-    rmSync(path, { recursive: true, force: true })
+    // After an interrupt, a server may still be creating files here.
+    rmSync(path, { recursive: true, force: true, maxRetries: 5 })
   }
   process.on('exit', remove)
   return { path, [Symbol.dispose]: remove }

@@ -1,9 +1,8 @@
 /** The servers of one system during a measurement. The harness starts and stops their processes. */
-import { mkdtempSync } from 'node:fs'
-import { join } from 'node:path'
 import { ServerGroup } from '../../harness/server-group.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import type { Report, Reporter } from '../runner/record.ts'
+import { scratchDirectory } from '../runner/scratch.ts'
 import type { System } from './systems.ts'
 
 export class Cluster extends ServerGroup<ServerProcess> {
@@ -33,13 +32,17 @@ export class Cluster extends ServerGroup<ServerProcess> {
 
 /** Calls `use` with `size` new servers that have not been started, and removes them afterwards. If `use` fails, their logs are printed. */
 export async function withCluster<Result>(
-  { scratch }: { readonly scratch: string },
+  options: { readonly scratch: string },
   system: System,
   size: number,
   use: (cluster: Cluster) => Promise<Result>,
 ): Promise<Result> {
-  const directory = mkdtempSync(join(scratch, 'quorate-bench-'))
-  await using cluster = new Cluster(system, await system.create(size, directory), directory)
+  using directory = scratchDirectory(options)
+  await using cluster = new Cluster(
+    system,
+    await system.create(size, directory.path),
+    directory.path,
+  )
   try {
     return await use(cluster)
   } catch (error) {
