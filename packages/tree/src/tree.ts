@@ -54,7 +54,7 @@ export interface TreeOptions {
   readonly extendedTypesEnabled: boolean
   /** Keeps the tree in a store instead of in memory. The tree starts with what the store holds. */
   readonly storage?: TreeStorageOptions | undefined
-  /** Makes the tree throw TREE_PARTITIONED when it meets a partition transaction or a control table. */
+  /** Makes the tree throw TREE_PARTITIONED when it meets a partition transaction or partitioning metadata. */
   readonly refusesPartitions?: boolean | undefined
   /** Called when a transaction's digest differs from the tree's after it is applied. This server or the one that wrote it has diverged. */
   readonly digestMismatched?: (mismatch: {
@@ -85,7 +85,7 @@ export class Tree extends DeprecatedTreeMembers {
   readonly #applier: TxnApplier
   readonly #options: TreeOptions
   readonly #reader: JuteReader
-  /** The preparer of this server's last term as leader. */
+  /** The preparer from the last time that this server was the leader. */
   #preparer: Preparer | undefined
 
   constructor(options: TreeOptions) {
@@ -130,12 +130,12 @@ export class Tree extends DeprecatedTreeMembers {
     return this.#state.lastZxid + this.#state.control.zxidOffset
   }
 
-  /** The control table of a partitioned ensemble's group. */
+  /** The partitioning metadata of this tree's consensus group. */
   get control(): ControlView {
     return this.#state.control
   }
 
-  /** Reports the path of each applied operation, until the returned function is called. Imports and purges are not operations. */
+  /** Reports the path of each applied operation until the returned function is called. Subtree imports and purges are not reported. */
   observePaths(observer: PathObserver): () => void {
     const applier = this.#applier
     applier.pathObservers = [...applier.pathObservers, observer]
@@ -257,7 +257,7 @@ export class Tree extends DeprecatedTreeMembers {
     }
     if (trackers !== undefined) for (const tracker of trackers) tracker.txnApplied()
     this.result.end()
-    // No client asks for the outcome of a partition command or a close, and a session that has only read must leave no entry.
+    // cxid 0 skips the table: no client asks for these outcomes, and closing a session that has only read must leave no entry.
     this.outcomes.record(
       type === OpCode.closeSession || type === OpCode.partition ? { ...moment, cxid: 0 } : moment,
       this.result,

@@ -9,8 +9,8 @@ export interface EngineOptions {
   readonly initLimit: number
   readonly syncLimit: number
   /**
-   * Ticks of silence, at least 1, after which a learner abandons a leader that announced steady pings; 0: wait for syncLimit. Such a leader
-   * pings every half tick, so at the default the third ping is due and the first is a whole tick late.
+   * Ticks of silence, at least 1, after which a learner abandons a leader that has promised to ping every half tick; 0: wait for syncLimit.
+   * At the default, the learner leaves when it misses the third ping in a row.
    */
   readonly silentLeaderLimit: number
   /** A leader hands over when a transaction that it has committed has been missing from its own disk for this many ms; 0: never. */

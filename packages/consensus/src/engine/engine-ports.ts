@@ -68,7 +68,7 @@ export interface LogStore {
   append(proposal: Proposal): void
   /** Makes everything appended so far durable. One call is in flight at a time. */
   sync(done: () => void): void
-  /** Applies a logged transaction to the state, outside of any term. */
+  /** Applies a logged transaction to the state while this server serves no clients. */
   apply(proposal: Proposal): void
   /**
    * Removes everything after `zxid` from the log, and reloads the state.

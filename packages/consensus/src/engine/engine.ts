@@ -11,7 +11,7 @@ export type EngineName = 'standalone' | ConsensusName
 /** The ports on which servers connect to each other. Only Zab uses the observer master port. */
 export type PeerPort = 'quorum' | 'election' | 'observer-master'
 
-/** A server has a role from the end of an election. It serves clients only once its term has started. */
+/** A server has a role from the end of an election. It serves clients only once synchronisation has finished. */
 export type EngineState = 'looking' | 'leading' | 'following' | 'observing'
 
 /** A server that follows or observes this one. */
@@ -39,7 +39,7 @@ export interface LearnerStatus extends LearnerView {
 export interface EngineStatus {
   readonly name: EngineName
   readonly state: EngineState
-  /** The epoch of the current or last term: Raft's term, or the Paxos ballot. */
+  /** The current or last Zab epoch, Raft term or Paxos ballot. */
   readonly epoch: number
   /** Undefined while looking. */
   readonly leaderId: number | undefined
@@ -61,13 +61,13 @@ export interface Engine {
   readonly state: EngineState
   /** The last role has ended, but the log and the state may still change. */
   readonly isSettling: boolean
-  /** Starts to look for a leader. The standalone engine starts its term during this call. */
+  /** Starts to look for a leader. The standalone engine starts to serve during this call. */
   start(): void
   /** Stops for good, and calls `done` when everything that was appended is durable. */
   stop(done: () => void): void
   /** Takes a connection that a peer has opened. The engine closes a link that it has no use for. */
   accept(port: PeerPort, link: PeerLink): PeerLinkListener
-  /** All available input has been handled: appends share one fsync, and output one write per link. */
+  /** Call this after all available input has been handled, so that appends share one fsync and each link gets one write. */
   turnEnded(): void
   status(): EngineStatus
   /**

@@ -35,7 +35,7 @@ export interface ConsensusEffects {
 
 export type Role = 'leading' | 'following' | 'observing'
 
-/** A server that follows or observes, as its leader sees it; valid during one term. */
+/** A server that follows or observes, as its leader sees it; valid until that leader steps down. */
 export interface Learner {
   readonly serverId: number
 }
@@ -55,7 +55,7 @@ export interface ForwardedRequest {
 
 /** The part of an engine that a leader's write pipeline uses. */
 export interface ProposalSink {
-  /** The zxid of the last proposal submitted, or the last one before the term. */
+  /** The zxid of the last proposal submitted, or of the last transaction before this server began to lead. */
   readonly lastZxid: Zxid
   /** The zxid that the next proposal must carry. */
   nextZxid(): Zxid
@@ -66,15 +66,15 @@ export interface ProposalSink {
   submit(proposal: Proposal, membership?: string): void
 }
 
-/** A term in which this server leads. Calls after the term has ended have no effect. */
+/** One period in which this server serves as the leader. Calls after it has ended have no effect. */
 export interface LeaderTerm extends ProposalSink {
   readonly role: 'leading'
   readonly epoch: number
-  /** All available input has been handled: appends share one fsync, and output one write per link. */
+  /** Call this after all available input has been handled, so that appends share one fsync and each link gets one write. */
   turnEnded(): void
   /**
    * Calls `confirmed` once a quorum has shown, by messages sent after this call, that this server was the leader at the time of the call,
-   * and everything submitted before the call has been delivered. `confirmed` is never called if the term ends first.
+   * and everything submitted before the call has been delivered. `confirmed` is never called if this server stops leading first.
    */
   confirmLeadership(confirmed: () => void): void
   /** Answers {@link LeaderHost.syncAsked}. The answer follows everything committed so far. */
@@ -98,7 +98,7 @@ export interface ReconfigurationRequest {
   readonly newVersion: Zxid
 }
 
-/** A term in which this server follows or observes. Calls after the term has ended have no effect. */
+/** One period in which this server serves as a follower or observer. Calls after it has ended have no effect. */
 export interface LearnerTerm {
   readonly role: 'following' | 'observing'
   readonly epoch: number
@@ -157,13 +157,13 @@ export interface LearnerHost {
   takeTouches(touch: (session: SessionId, timeoutMs: number) => void): void
 }
 
-/** Receives an engine's notifications about its terms. */
+/** Is notified when this server starts and stops serving as a leader, follower or observer. */
 export interface ConsensusHost {
   /** This server leads. It has every transaction that was ever delivered, and serves clients from now on. */
   leadingStarted(term: LeaderTerm): LeaderHost
   /** This server is in sync with its leader, and serves clients from now on. */
   learningStarted(term: LearnerTerm): LearnerHost
-  /** The role has ended: clients are disconnected, and the term's hosts receive no more calls. */
+  /** The role has ended: clients are disconnected, and its {@link LeaderHost} or {@link LearnerHost} receives no more calls. */
   termEnded(reason: string): void
   /** A delivered transaction has changed the membership to this text. */
   membershipChanged(text: string): void
@@ -171,7 +171,7 @@ export interface ConsensusHost {
   requestTurnEnd(): void
 }
 
-/** The engine of a standalone server. Its only term starts with the engine and never ends. */
+/** The engine of a standalone server. It leads from the start and never steps down. */
 export interface ConsensusEngine extends LeaderTerm {
   /** The fsync has completed: the log is durable up to `upTo`. */
   synced(upTo: Zxid): void

@@ -7,10 +7,10 @@
  */
 import type { Zxid } from '@quorate/protocol'
 
-/** A lag counts from 1/significantLagDivisor of the limit, and the sum may reach sumLimits times the limit. */
+/** Lags below limit / significantLagDivisor are ignored. The disk is too slow when longer lags add up to sumLimits × limit. */
 const significantLagDivisor = 10
 const sumLimits = 10
-/** Two equally slow disks whose fsyncs are out of phase each lag behind the other half of the time. */
+/** How fast the summed lag shrinks. It exceeds 1 because an equally fast disk that fsyncs out of phase lags half of the time. */
 const recoverySpeed = 2
 
 export class DiskLag {

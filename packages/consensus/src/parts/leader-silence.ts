@@ -4,7 +4,7 @@
  * 1. Each complete packet counts as contact. If none has arrived since the last check, partial bytes count, because a large packet may take
  *    long to arrive.
  * 2. Checks run every half tick, and also exactly when the limit expires, after the input that has arrived by then. So two followers miss
- *    the same ping at the same time, and meet in the election.
+ *    the same ping at the same time, and start the election together.
  * 3. Time during which this server was stalled does not count: it could not receive, and a leader on the same machine may have stalled too.
  */
 import type { RoleLife } from './role-life.ts'
@@ -16,7 +16,7 @@ type SilenceOptions = Pick<
   'tickTimeMs' | 'initLimit' | 'syncLimit' | 'silentLeaderLimit'
 >
 
-/** The leader is not established yet, serves, or serves and has announced a ping every half tick regardless of its disk. */
+/** The leader's state: not established yet, serving, or serving with a promise to ping every half tick even if its disk stalls. */
 export type LeaderPhase = 'starting' | 'serving' | 'pinging-steadily'
 
 /**

@@ -71,7 +71,7 @@ export class LearnerFeed {
     return this.#bulk === undefined && !this.#isWaiting && this.#queue.length === 0
   }
 
-  /** The log on disk ended before the window began. */
+  /** Whether the log on disk ended before the first transaction kept in memory. */
   get hadGap(): boolean {
     return this.#hadGap
   }
@@ -209,7 +209,7 @@ function weightOf(data: Uint8Array | undefined): number {
   return entryBytes + (data?.length ?? 0)
 }
 
-/** The slices for one event-loop iteration, given the bytes queued since the last one. With none queued, a second slice delays no write. */
+/** How many slices to send in this event-loop iteration, given the bytes queued since the last one. With none, two delay no write. */
 function slicesAfter(queuedBytes: number): number {
   return queuedBytes === 0 ? 2 : 1 + Math.floor((2 * queuedBytes) / sliceBytes)
 }

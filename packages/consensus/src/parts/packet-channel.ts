@@ -64,7 +64,7 @@ export class PacketChannel implements PeerLinkListener {
   /** The position in the output of the last COMMIT that {@link sendCommit} wrote. */
   #commitStart = -1
   #commitEnd = -1
-  /** Input that came while the channel was held. */
+  /** Input that arrived while {@link hold} had paused processing. */
   #held: Uint8Array[] = []
 
   /** @param limits the limits for incoming packets */
@@ -165,7 +165,7 @@ export class PacketChannel implements PeerLinkListener {
     this.#isHeld = false
     const held = this.#held
     this.#held = []
-    // The rest of the chunk that was being processed when the channel was held.
+    // First process the rest of the chunk that `hold` interrupted.
     while (held.length > 0 && !this.#isHeld && !this.#isOver) {
       const bytes = held.shift()!
       this.#take(bytes, 0, bytes.length)

@@ -3,7 +3,7 @@
  * ZooKeeper's committedLog), followed by those that are proposed but not yet delivered.
  *
  * 1. There is no gap: the window holds every transaction after {@link ProposalWindow.floor} up to {@link ProposalWindow.lastZxid}
- *    (ZOOKEEPER-4352, 4925). So a learner at the floor itself needs nothing older.
+ *    (ZOOKEEPER-4352, 4925). So a learner whose last zxid equals `floor` needs nothing older.
  * 2. Transactions are delivered in order, each once.
  * 3. An evicted transaction's bytes stay valid until the end of the next event-loop iteration, and while a learner's queue holds them.
  */
@@ -82,7 +82,7 @@ export class ProposalWindow {
     return proposal
   }
 
-  /** The head has been committed. */
+  /** Marks the oldest undelivered proposal as delivered, once it is committed, and returns it. */
   deliverNext(): Proposal {
     assertInvariant(
       this.outstandingCount > 0,

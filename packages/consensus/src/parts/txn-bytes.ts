@@ -52,7 +52,7 @@ export function noOpTxn(zxid: Zxid): Uint8Array {
   return encode(txn, { header, body: { type, err: ErrorCode.SystemError }, digest: undefined })
 }
 
-/** Whether an engine wrote the transaction for itself. Such a transaction is applied, but never delivered in a term. */
+/** Whether an engine wrote the transaction for itself. It is applied before the server starts to serve, and never delivered. */
 export function isNoOp(bytes: Uint8Array): boolean {
   return (
     bytes.length >= txnHeaderLength &&

@@ -40,7 +40,7 @@ export class LogFetch implements ReceiverOwner {
     this.#receiver = new LogReceiver(server, { life, source, join, owner: this })
   }
 
-  /** Other servers wait for a proposer only while this holds. */
+  /** Whether the transfer has advanced recently. Other servers wait for this proposer only while it has. */
   get isProgressing(): boolean {
     const { ports, options } = this.#server
     return ports.clock.nowMs - this.#receiver.progressedMs < candidacyLimitMs(options)

@@ -47,7 +47,7 @@ export class Proposer implements Activity {
     }
   }
 
-  /** A fetch changes the state, so it may not be served to read-only clients any more. */
+  /** `leading` during a log fetch: the fetch changes the tree, so read-only clients must no longer be served. */
   get state(): EngineState {
     return this.#fetch === undefined ? 'looking' : 'leading'
   }

@@ -1,5 +1,5 @@
 /**
- * The one calculation of failure tolerance. Probes, `srvr`, metrics, the console, autopilot, `leave` and the moves of units all use it.
+ * The one calculation of failure tolerance. Probes, `srvr`, metrics, the console, autopilot, `leave` and subtree moves all use it.
  *
  * 1. A tolerance of N means that after the loss of any N servers, every group has a majority of voters that are in sync.
  * 2. Whatever is unknown counts as failed.

@@ -73,7 +73,7 @@ export class Configurations {
     return true
   }
 
-  /** Called by an established leader. */
+  /** Gives the initial configuration its version. Called by an established leader. */
   versionInitial(): void {
     if (this.#isEnabled && this.latest.version === 0)
       this.adopt(withVersion(this.committed, initialVersion))

@@ -51,7 +51,7 @@ export class DurableState {
     return { clusterId, isClusterFinal: clusterId !== '' && standing !== 'founding' }
   }
 
-  /** The last process may have been killed before the record that this one has read was durable. */
+  /** Rewrites the loaded hard state, because the previous process may have been killed before it was fsynced. */
   start(): void {
     if (!this.#isBlank && !this.#isDiskless) this.#write()
   }

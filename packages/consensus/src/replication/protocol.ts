@@ -26,13 +26,13 @@ export interface Server {
   describe(): ServerState
 }
 
-/** What a server is doing. It does one thing at a time, and its log is settled before the next one starts. */
+/** What a server is doing. It does one thing at a time, and its log is durable and applied before the next one starts. */
 export interface Activity {
   readonly state: EngineState
   /** The leader that this server is or follows, and its epoch. */
   readonly leader?: { readonly id: number; readonly epoch: number } | undefined
   readonly isCampaigning?: boolean
-  /** Whether a send queue refers to entries of the window. */
+  /** Whether a send queue refers to the log entries that are kept in memory. */
   readonly hasQueuedEntries?: boolean
   start(): void
   turnEnded?(): void
@@ -58,7 +58,7 @@ export interface LogSourceParts {
 
 /** Decides, on the leader, how much of the log is committed. */
 export interface CommitRule {
-  /** The term starts when the log is committed up to here. */
+  /** The leader starts to serve when the log is committed up to here. */
   readonly startZxid: Zxid
   /**
    * @param ackedBy the zxid up to which a voter has acknowledged this leader's log, or −1
@@ -78,7 +78,7 @@ export interface Protocol {
   /** Whether this server would vote for the candidate in a new epoch. */
   wouldSupport(candidate: ServerState): boolean
   /**
-   * Decides on a request for a vote in the candidate's epoch. The server has no role, and its log is settled.
+   * Decides on a request for a vote in the candidate's epoch. The server has no role, and its log is durable and applied.
    * @param answer may be called later
    */
   vote(candidateId: number, candidate: ServerState, answer: (isGranted: boolean) => void): void

@@ -2,7 +2,7 @@
  * One server of a Raft or Paxos ensemble. It moves between activities: searching for a leader, campaigning, leading, following, and
  * (in Paxos) sending its log to a proposer.
  *
- * 1. One activity runs at a time. The next one starts when the disk operations of the last are done and the log is settled.
+ * 1. One activity runs at a time. The next one starts when the disk operations of the last are done and the log is durable and applied.
  * 2. Votes are decided between activities. So a server that has voted in an epoch acknowledges nothing in an earlier one.
  */
 import { assertInvariant } from '@quorate/protocol'
@@ -40,9 +40,9 @@ import { PeerChannels } from './network/peer-channels.ts'
 import type { Activity, Protocol, Server } from './protocol.ts'
 import { ReplicatedLog } from './replicated-log.ts'
 
-/** How long a leader that has stepped down in favour of others does not campaign. An election takes less, and if no other server can lead this one is needed. */
+/** How long a leader that has handed over does not campaign: longer than an election, but short in case no other server can lead. */
 const giveWayTicks = 2
-/** How many election steps a server waits for another one that is about to win. */
+/** How long a server waits for another one that is about to win, in multiples of `electionStepMs`. */
 const yieldSteps = 3
 
 /** Creates the next activity; undefined when the engine has stopped. */
@@ -54,7 +54,7 @@ export class ReplicatedEngine implements Engine {
   readonly #server: Server
   readonly #protocol: Protocol
   readonly #eligibility: VotingEligibility
-  /** The latest request for a vote from each server, while the last activity settles. */
+  /** The latest vote request from each server, deferred until the previous role's disk operations have finished. */
   readonly #decisionByServerId = new Map<number, () => void>()
   #activity: Activity | undefined
   #life: RoleLife
@@ -176,7 +176,7 @@ export class ReplicatedEngine implements Engine {
     }
   }
 
-  /** A second attempt to reach a leader does not keep this server from electing another one. */
+  /** The current leader, or undefined while retrying an unreachable one, so that this server can help to elect another. */
   get #trustedLeader(): Activity['leader'] {
     const leader = this.#activity?.leader
     return leader !== undefined && this.state === 'looking' && this.#isUnreachable(leader)
@@ -191,7 +191,7 @@ export class ReplicatedEngine implements Engine {
   #heard(from: number, sender: ServerState): void {
     this.#eligibility.heard(sender)
     const activity = this.#activity
-    // That server can never follow this leader, so another election is needed to include it.
+    // A sender with a higher epoch can never follow this leader, so another election is needed to include it.
     if (activity instanceof Leader && sender.epoch > activity.leader.epoch)
       this.#roleEnded({
         code: 'EPOCH_BEHIND',
@@ -213,7 +213,7 @@ export class ReplicatedEngine implements Engine {
     if (isGranted && this.#activity instanceof LeaderSearch) this.#activity.supportedOther(from)
   }
 
-  /** A leader that looks for a leader has stepped down, even if the connection to it has not closed yet. */
+  /** If the sender is this server's leader, its search for a leader shows that it has stepped down, even if it is still connected. */
   #searcherHeard(from: number, { epoch }: ServerState): void {
     const leader = this.#activity?.leader
     if (leader?.id === from && epoch >= leader.epoch)
@@ -268,7 +268,7 @@ export class ReplicatedEngine implements Engine {
         ? this.#protocol.logSourceFor?.(channel.peerId, join)
         : undefined
     if (createSource === undefined) return channel.close()
-    // A search leaves nothing to settle, so the transfer starts at once.
+    // A search for a leader has no disk operations to wait for, so the transfer starts at once.
     this.#switchTo(
       (life) => createSource({ life, channel, ended: () => this.#searchAfter(life, yieldSteps) }),
       '',
@@ -277,7 +277,7 @@ export class ReplicatedEngine implements Engine {
 
   // The activities.
 
-  /** @param steps how many election steps to wait at least. Up to one more is added at random, so that servers rarely collide. */
+  /** @param steps the minimum wait, in multiples of `electionStepMs`. Up to one more is added at random, so that servers rarely collide. */
   #search(steps: number): NextActivity {
     const { options, ports } = this.#server
     const stepMs = electionStepMs(options)
@@ -339,7 +339,7 @@ export class ReplicatedEngine implements Engine {
     }
   }
 
-  /** A connection attempt can hang for long, and this server refuses to support any candidate meanwhile. */
+  /** Times out the first attempt to connect to a leader. It can hang for long, and meanwhile this server supports no candidate. */
   #limitFirstAttempt(life: RoleLife): void {
     life.after(connectLimitMs(this.#server.options), () => {
       const leader = this.#trustedLeader
@@ -392,7 +392,7 @@ export class ReplicatedEngine implements Engine {
     else ports.report({ level: 'warn', code, message: `stopped ${this.state}: ${reason}` })
   }
 
-  /** @param reason what the host is told if a term ends */
+  /** @param reason what the host is told if this server stops serving */
   #switchTo(next: NextActivity, reason: string): void {
     if (this.#isRunning) this.#replaceActivity(next, reason)
   }

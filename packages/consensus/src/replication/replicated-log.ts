@@ -53,7 +53,7 @@ export class ReplicatedLog {
     return outstanding?.zxid ?? window.lastNotAfter(zxid) ?? window.floor
   }
 
-  /** Applies entries outside of a term, where no client sees them. */
+  /** Applies entries while this server is not serving, so no client sees them. */
   applyUpTo(zxid: Zxid): void {
     const { window } = this
     while (window.head !== undefined && window.head.zxid <= zxid)

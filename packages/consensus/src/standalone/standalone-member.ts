@@ -1,4 +1,4 @@
-/** The standalone engine as an {@link Engine}. It has one term, from `start` to `stop`, and no peers. */
+/** The standalone engine as an {@link Engine}. It leads from `start` to `stop`, and has no peers. */
 import { epochOf } from '@quorate/protocol'
 import type { Engine, EngineState, EngineStatus, PeerPort } from '../engine/engine.ts'
 import type { StandalonePorts } from '../engine/engine-ports.ts'

@@ -12,7 +12,7 @@ import type { ZabOptions } from './zab-ports.ts'
 /** How far a role that never served got: no epoch, an epoch, or a history transfer that prepares the next attempt. */
 export type RoleProgress = 'no-epoch' | 'epoch' | 'transfer'
 
-/** A shorter attempt is a race between election results. A learner retries a refused connection for twice as long. */
+/** An attempt that fails sooner is blamed on election timing, not on the leader. Learners retry a refused connection twice as long. */
 const attemptMsMin = 500
 /** Attempts that may fail for other reasons before the avoided servers are tried again. */
 const otherFailuresMax = 3
@@ -83,7 +83,7 @@ export class LeaderAvoidance {
   }
 
   #isLeaderAtFault(attempt: Attempt, progress: RoleProgress, nowMs: number): boolean {
-    // A leader that cannot fetch a history rejects this server if it is ahead. Electing it again would only use up epochs.
+    // The leader has rejected this server for being ahead, and could not fetch its history. Electing it again would only waste epochs.
     if (progress === 'epoch') return this.#avoided.has(this.#serverId)
     if (nowMs - attempt.sinceMs < this.#attemptMsMin) return false
     if (!attempt.hasLostPeer || this.#hasAssumedCrash) return true

@@ -26,7 +26,7 @@ import type { RoleParts } from './role-parts.ts'
 import type { LearnerStatus, LearnerView } from '../engine/engine.ts'
 import type { ZabOptions, ZabPorts } from './zab-ports.ts'
 
-/** How long a leader that hands over votes only for others. An election takes less, and if no other server can lead, this one is needed. */
+/** How long a leader that has handed over votes only for others: longer than an election, but short in case no other server can lead. */
 const giveWayTicks = 2
 
 export class ZabEngine {
@@ -40,13 +40,13 @@ export class ZabEngine {
   #state: ElectionState = 'looking'
   #role: Leader | Learner | undefined
   #leaderId = -1
-  /** Whether the replica has been notified that the term started. */
+  /** Whether the replica has been notified that it may serve clients. */
   #isServing = false
   #isSettling = false
   #isStopped = false
   /** Until this clock time, this server votes only for others. */
   #givesWayUntilMs = 0
-  /** Restarts the election when this server stops giving way or avoiding others. */
+  /** Restarts the election when this server may again vote for itself, or for servers that it was avoiding. */
   #retryTimer: Appointment | undefined
   /** The highest epoch that a voter had accepted when this server led a lower one. */
   #epochHeard = 0
@@ -115,7 +115,7 @@ export class ZabEngine {
     return this.#role === undefined ? undefined : this.#leaderId
   }
 
-  /** Makes this leader step down and vote for others. Returns false if it does not lead, or they have no quorum. */
+  /** Makes this leader step down and vote for others. Returns false if it does not lead, or the other voters have no quorum. */
   transferLeadership(): boolean {
     return this.#role instanceof Leader && this.#role.transfer()
   }

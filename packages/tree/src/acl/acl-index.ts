@@ -10,7 +10,7 @@ export class AclIndex {
   readonly #permsByIdentity = new Map<string, number>()
   readonly #permsByNetwork = new Map<string, number>()
   readonly #prefixLengths = new Set<number>()
-  /** One request can check the same list many thousands of times. */
+  /** Caches the result for the last identities, because one request can check the same ACL many thousands of times. */
   #lastIdentities: readonly Identity[] | undefined
   #lastPerms = 0
 

@@ -7,8 +7,8 @@
  *    ACL on an ordinary node gets an ordinary id.
  * 3. An ACL has one id, unless a loaded table contains it twice. Lookups then find the first.
  * 4. A node whose ACL is unknown is accessible to nobody: {@link AclTable.loadLost}.
- * 5. The {@link unreferencedMax} newest unreferenced ACLs are kept, so a caller need not reference an ACL immediately after interning
- *    it. During a hold, all are kept.
+ * 5. The {@link unreferencedMax} newest unreferenced ACLs are kept, so a caller need not reference an ACL immediately after interning it.
+ *    Between `hold` and `releaseHold`, all are kept.
  *
  * ACLs are looked up by their encoding, as requests and transactions carry them, so a known ACL is never decoded.
  */

@@ -4,7 +4,7 @@ import { type Identity, isAuthenticated, isSuper } from './identity.ts'
 import { type IpNetwork, networkContains, parseIpNetwork, parsePeerAddress } from './ip-match.ts'
 
 const indexesByIdentities = new WeakMap<readonly Identity[], IdentityIndex>()
-/** The entries of stored ACLs live long and are matched often. */
+/** Caches the parsed networks of `ip` entries, because stored ACLs live long and are matched often. */
 const networksById = new WeakMap<Id, IpNetwork | undefined>()
 
 export class IdentityIndex {

@@ -14,7 +14,7 @@ export const superIdentity: Identity = { scheme: 'super', id: '' }
 /** The superuser identity of a server's own cluster agent. No authentication scheme grants it. */
 export const agentIdentity: Identity = { scheme: 'super', id: 'cluster-agent' }
 
-/** Text that matches is either already in Java's format or not a valid address. Both are kept unchanged. */
+/** An address that matches needs no reformatting: it is either already in Java's format or invalid. */
 const plainIpv4 = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$/
 
 const authenticatedSchemes: ReadonlySet<string> = new Set(['digest', 'sasl', 'x509'])

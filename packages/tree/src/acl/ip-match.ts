@@ -10,7 +10,7 @@ export interface IpNetwork {
   readonly prefixLength: number
 }
 
-/** No address is longer, unless it has an unreasonable number of leading zeros. */
+/** The maximum length of an address's text. Only an unreasonable number of leading zeros could exceed it. */
 const textLengthMax = 64
 
 /**

@@ -337,8 +337,8 @@ export class TxnApplier {
         this.#delete(op.bytes, paths.position - length, paths.position, moment.zxid)
       }
     }
-    // Servers can disagree on whether the nodes of such a session are ephemerals, so only the leader's list counts. A leader that
-    // mistook them for TTL nodes has listed none; they stay until a leader closes the session again.
+    // Servers can disagree on whether a session whose id looks like a TTL owns ephemerals, so only the paths that the leader listed are
+    // deleted. If the leader mistook them for TTL nodes and listed none, they stay until a leader closes the session again.
     if (!isListed || !state.looksLikeTtl(moment.sessionHigh, moment.sessionLow))
       this.#deleteUnlisted(session, moment.zxid)
     else if (state.owners.ephemeralCountOf(session) > 0) state.closedOwners.add(session)

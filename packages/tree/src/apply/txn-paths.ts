@@ -26,7 +26,7 @@ export function txnPaths(bytes: Uint8Array, start: number, end: number): Uint8Ar
   return paths
 }
 
-/** Only the top node: the nodes of a page are mostly new, and a lookup below a new parent does not read the store. */
+/** The root of the subtree that a partition transaction imports or purges. Nodes below it are mostly new, so they need no store read. */
 function unitPaths(reader: JuteReader): Uint8Array[] {
   const { unit } = partitionTxn.decode(reader)
   return unit === '' ? [] : [utf8Encode(unit)]

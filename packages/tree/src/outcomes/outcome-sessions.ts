@@ -18,7 +18,7 @@ export const SessionField = {
   /** The previous session in the order of last writes. */
   older: 3,
   newer: 4,
-  /** The number of the last walk that has written this session, or that began before the session was added. */
+  /** The number of the last snapshot that has serialised this session, or that began before the session was added. */
   writtenTo: 5,
   /** Its ring of entries: see OutcomeRings. */
   ring: 6,

@@ -6,7 +6,7 @@
  * 2. It keeps the last {@link outcomesPerSession} outcomes of each session, open or closed, until {@link outcomeAgeSeconds} after the
  *    session's last write. Above {@link outcomeBytesMax} in total, a writing session is trimmed down to {@link outcomeCountMin} entries. If
  *    that is not enough, the sessions that wrote least recently are dropped.
- * 3. It knows its floor, the zxid after which it is complete, so a write that is missing from that range was never applied.
+ * 3. It is complete after the zxid `floor`, so a later write that is missing from the table was never applied.
  *
  * New outcomes are buffered. They move to their sessions when the buffer is full, a second has passed, or the table is read, so
  * the buffering is not observable.
@@ -185,7 +185,7 @@ export class OutcomeTable {
     return this.#absent(Math.max(this.#floor, rings.forgotten(session)), after)
   }
 
-  /** Only one image may be open at a time. */
+  /** Opens a snapshot of the table. Only one may be open at a time. */
   openImage(): OutcomeImage {
     this.#settle()
     const walk = new OutcomeWalk({
@@ -332,7 +332,7 @@ export class OutcomeTable {
     }
   }
 
-  /** The session must be the least recent writer, so that no write after the new floor is dropped without a record. */
+  /** Removes the least recent writer. The table is then complete only after that session's last write, so `floor` moves there. */
   #remove(session: number): void {
     this.#beforeChange(session)
     this.#floor = this.#newest(session).zxid
@@ -344,7 +344,7 @@ export class OutcomeTable {
     return this.#rings.entry(session, this.#sessions.get(session, SessionField.count) - 1)
   }
 
-  /** Sessions come from a snapshot in any order. */
+  /** Sorts the sessions by their last write, because a snapshot lists them in any order. */
   #order(): void {
     const sessions = Array.from({ length: this.#sessions.end }, (_, session) => ({
       session,

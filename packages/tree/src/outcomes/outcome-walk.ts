@@ -1,6 +1,6 @@
 /**
  * Serialises the outcome table as it was at one moment, in slices, while it keeps changing, as {@link SnapshotWalk} does for the tree. A
- * session that is about to change before the walk reaches it is written ahead.
+ * session that is about to change before the walk reaches it is serialised early, into a buffer.
  */
 import { JuteWriter, writeInt32, writeLong, type Zxid } from '@quorate/protocol'
 import type { OutcomeRings } from './outcome-rings.ts'
@@ -54,7 +54,7 @@ export class OutcomeWalk implements OutcomeImage {
   readonly count: number
   readonly bodyBytes: number
   readonly #table: WalkedTable
-  /** The sessions that were written ahead, until `writeNext` returns them. */
+  /** Buffers the sessions that were serialised early because they were about to change, until `writeNext` returns them. */
   readonly #ahead = new JuteWriter()
   readonly #end: number
   #next = 0

@@ -1,5 +1,6 @@
 /**
- * The control table of a group in a partitioned ensemble: string keys with JSON values, and the group's zxid offset.
+ * The control table: the replicated metadata of one consensus group in a partitioned ensemble. It has string keys with JSON values, and the
+ * offset that the group adds to log zxids before clients see them.
  *
  * 1. Each entry is a znode below /zookeeper/partitions, so snapshots and stores carry it. The map here mirrors those znodes.
  * 2. The znodes have a zero Stat and an ACL that grants nothing. Changing them fires no watch, and changes neither the digest nor the
@@ -15,7 +16,7 @@ import type { NodeParts } from '../store/node-reader.ts'
 import { TreeError } from '../tree-error.ts'
 import type { InitialStat } from '../store/tree-state.ts'
 
-/** The applied table. Values are shared and must not be changed. */
+/** Read access to a consensus group's applied partitioning metadata. Values are shared and must not be changed. */
 export interface ControlView {
   /** False until the first partition transaction. */
   readonly exists: boolean

@@ -2,17 +2,17 @@
 import { countPageEntries, type PartitionTxn, type SessionId } from '@quorate/protocol'
 
 export interface PartitionChange {
-  /** Entries of the control table, as JSON values. `undefined` deletes the key. */
+  /** Changes to the group's partitioning metadata, as JSON values. `undefined` deletes the key. */
   readonly changes?: Iterable<readonly [key: string, value: unknown]> | undefined
-  /** Imported silently. No client may be writing to the unit. */
+  /** A batch of nodes to import into the subtree at path `unit`. No watch fires. No client may be writing to that subtree. */
   readonly page?: { readonly unit: string; readonly bytes: Uint8Array } | undefined
-  /** Silently deletes a slice of the unit. The last slice deletes the top node, or with `keepsTop` only its data. */
+  /** Deletes a batch of nodes below `unit`, firing no watch. The last batch deletes `unit` too, or with `keepsTop` only its data. */
   readonly purge?:
     | { readonly unit: string; readonly keepsTop: boolean; readonly countMax?: number | undefined }
     | undefined
   /** Deletes the session's ephemerals as the end of a session does, with events. */
   readonly cleanUp?: SessionId | undefined
-  /** The new offset, which applies to this transaction too. It never falls. */
+  /** The new offset from log zxids to the zxids that clients see. It applies to this transaction too, and never decreases. */
   readonly zxidOffset?: number | undefined
   /** A JSON value: the body of the reply, as a string, and `ControlView.lastResult`. */
   readonly result?: unknown

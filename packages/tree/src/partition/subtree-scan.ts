@@ -2,7 +2,7 @@
  * Walks a subtree in slices while it changes, and keeps a digest of the part that it has passed.
  *
  * 1. Between transactions, the digest is that of the nodes up to the cursor as they are now. Once the walk has ended it therefore stays
- *    current at a constant cost per change, and a move needs no walk while writes are paused.
+ *    current at a constant cost per change, so moving the subtree to another consensus group needs no walk while writes are paused.
  * 2. The digest covers path, data, Stat and ACL, and is the same on every tree with the same subtree.
  */
 import { JuteWriter, type Platform } from '@quorate/protocol'
@@ -20,7 +20,7 @@ export class SubtreeScan implements NodeTracker {
   readonly #changed: ((path: string) => void) | undefined
   readonly #sum = new DigestSum()
   readonly #acl: JuteWriter
-  /** The nodes that the current transaction changes. They are not in the sum. */
+  /** The nodes that the current transaction changes. The digest excludes them until the transaction has been applied. */
   readonly #changing = new Set<number>()
   #count = 0
   #cursor: Uint8Array | undefined
@@ -64,7 +64,7 @@ export class SubtreeScan implements NodeTracker {
     this.#isComplete = true
   }
 
-  /** Appends the node as an entry of a page. */
+  /** Appends the node to a page: a batch of nodes that another consensus group imports. */
   writeEntry(node: number, writer: JuteWriter): void {
     const state = this.#state
     const { nodes } = state

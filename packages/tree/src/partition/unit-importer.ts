@@ -1,5 +1,5 @@
 /**
- * Applies the pages and purges of partition transactions.
+ * Imports batches of nodes (pages) into a subtree that moves between consensus groups (a unit), and deletes (purges) such subtrees.
  *
  * 1. No watch fires, and no counter of a parent changes: a page brings each node's Stat as the source has it.
  * 2. The result depends only on the tree's contents, not on the order of siblings in memory, so all replicas agree.

@@ -79,11 +79,11 @@ export class OpPreparer {
   /** Writes the record that follows the type. If it returns an error, the caller must discard what was written. */
   prepare(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
     const { type, bytes, pathStart, pathEnd } = request
-    // Compatibility: Apache ZooKeeper has no registry, and lets any client create this path.
+    // Compatibility: only a superuser may write to Quorate's cluster registry. Apache ZooKeeper lets any client create that path.
     const isReserved = type !== OpCode.check && isInRegistry(bytes, pathStart, pathEnd)
     if (isReserved && !isSuper(context.identities)) return ErrorCode.NoAuth
     if (isWithin(controlPath, bytes, pathStart, pathEnd)) {
-      // Compatibility: the path is reserved before the tree is partitioned, because a client's node there would prevent that.
+      // Compatibility: the path is reserved even in an unpartitioned tree, because a client's node there would block partitioning.
       const isObstruction = isCreate(type) && !isSuper(context.identities)
       if (this.#changes.hasControlTable || isObstruction) return ErrorCode.NoAuth
     }
@@ -209,7 +209,7 @@ export class OpPreparer {
   delete(node: PendingNode, parent: PendingNode, zxid: Zxid): void {
     this.#changes.edit(parent, zxid)
     parent.childCount--
-    // As in the applier. A unit that is being imported can have later zxids than this group.
+    // As in `TxnApplier`, pzxid never decreases: a subtree imported from another consensus group can have later zxids than this one.
     parent.pzxid = Math.max(parent.pzxid, zxid + this.#changes.zxidOffset)
     this.#changes.commit(parent)
     this.#changes.edit(node, zxid)
@@ -346,7 +346,7 @@ export class OpPreparer {
   /** Proposals in flight count too. Compatibility: Apache ZooKeeper counts only applied writes, so a burst can exceed its hard limits. */
   #exceedsQuota(path: PathSpan, growth: QuotaUse): boolean {
     const quota = this.#quotas.nearest(path.bytes, path.start, path.end)
-    // Any client may set a quota, but must not be able to stop joins and autopilot with it.
+    // The cluster registry is exempt: any client may set a quota, which could otherwise block server joins and autopilot.
     if (quota === undefined || isInRegistry(path.bytes, path.start, path.end)) return false
     // Counted once for all quotas, and not again with each operation of a burst.
     this.#pendingUseByQuota ??= this.#countPendingUse()

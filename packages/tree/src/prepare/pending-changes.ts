@@ -28,7 +28,7 @@ const sparePathBytesMax = 1_024
 export class PendingChanges {
   readonly digest: DigestSum = new DigestSum()
   readonly ephemerals: PendingEphemerals = new PendingEphemerals()
-  /** The zxid offset, and whether there is a control table, after the last proposal. */
+  /** After the last proposal: the offset from log zxids to client-visible zxids, and whether the tree has partitioning metadata. */
   zxidOffset: number
   hasControlTable: boolean
   /** The total number of edits made, and the number that were applied or rolled back. */
@@ -41,7 +41,7 @@ export class PendingChanges {
   #editedBy: Zxid[] = []
   #editsApplied = 0
   #journal: JournalEntry[] | undefined
-  /** Views handed out since the last {@link beginRequest} and not edited. */
+  /** Unedited copies of tree nodes that {@link find} has returned since the last {@link beginRequest}. */
   readonly #views: PendingNode[] = []
   readonly #spare: PendingNode[] = []
 
@@ -52,7 +52,7 @@ export class PendingChanges {
     this.hasControlTable = state.control.exists
   }
 
-  /** Derives {@link digest} from the tree again, after a transaction that changed nodes without pending ones. */
+  /** Derives {@link digest} from the tree again, after a transaction that changed nodes without a {@link PendingNode} for them. */
   recomputeDigest(): void {
     const { nodes, digest } = this.#state
     this.digest.set(digest)
@@ -63,7 +63,7 @@ export class PendingChanges {
     }
   }
 
-  /** Recycles the views of earlier requests. */
+  /** Recycles the unedited nodes that {@link find} returned for earlier requests. */
   beginRequest(): void {
     for (let view = this.#views.pop(); view !== undefined; view = this.#views.pop())
       this.#recycle(view)

@@ -48,7 +48,7 @@ export class Preparer {
   readonly #request = new WriteRequest()
   readonly #check = new RequestCheck()
   readonly #ops: OpPreparer
-  /** The last proposal with a page or a purge. */
+  /** The last proposal that imports or purges nodes of a subtree that moves between consensus groups. */
   #bulkZxid: Zxid = 0
   /** Until this proposal is applied, the future digest is unknown and transactions carry none. 0: it is known. */
   #digestUnknownUntil: Zxid = 0
@@ -65,7 +65,7 @@ export class Preparer {
     return { queued: this.#changes.queuedCount, removed: this.#changes.removedCount }
   }
 
-  /** The zxid offset after the proposals in flight. */
+  /** The offset from log zxids to the zxids that clients see, after the proposals in flight. */
   get zxidOffset(): number {
     return this.#changes.zxidOffset
   }
@@ -85,7 +85,7 @@ export class Preparer {
   }
 
   /**
-   * Writes a partition transaction. The first one creates the control table.
+   * Writes a partition transaction. The first one creates the znodes that hold the partitioning metadata.
    * @throws JuteError when the page is malformed; nothing was written
    */
   preparePartition(change: PartitionChange, context: RequestContext, writer: JuteWriter): void {
@@ -129,7 +129,7 @@ export class Preparer {
     }
   }
 
-  /** The node after the proposals in flight, without their pages and purges; undefined if it will not exist. */
+  /** The node after the proposals in flight, ignoring subtree imports and purges; undefined if it will not exist. */
   peek(
     path: Uint8Array,
   ): { readonly childCount: number; readonly ownerKind: OwnerKind } | undefined {
@@ -138,7 +138,7 @@ export class Preparer {
     return node && { childCount: node.childCount, ownerKind: this.#ops.ownerKind(node) }
   }
 
-  /** The ephemerals that the session will own after the proposals in flight, without those of pages in flight. */
+  /** The ephemerals that the session will own after the proposals in flight, ignoring subtree imports in flight. */
   futureEphemerals(session: SessionId): Uint8Array[] {
     this.#begin()
     return this.#ephemeralPaths({
@@ -254,7 +254,7 @@ export class Preparer {
   }
 
   #deleteEphemerals(paths: readonly Uint8Array[], zxid: Zxid): void {
-    // Only the end of a session can touch a unit that is being imported or purged, and its pending nodes may then be out of date.
+    // Pending nodes do not reflect subtree imports and purges. Closing a session can change such a subtree, so the digest is unknown.
     if (
       this.#digestUnknownUntil !== 0 &&
       (paths.length > 0 || this.#bulkZxid > this.#state.lastZxid)
@@ -273,7 +273,7 @@ export class Preparer {
     return this.#changes.find(path, 0, path.length)?.changedBy !== 0
   }
 
-  /** The cleaner's delete of a container or TTL node; fails when it is in use again. */
+  /** Prepares the leader's automatic delete of an unused container or TTL node. It fails if the node is in use again. */
   prepareDeleteContainer(path: Uint8Array, context: RequestContext, writer: JuteWriter): number {
     this.#begin()
     const start = writer.position
@@ -348,7 +348,7 @@ export class Preparer {
       const pending = this.#changes.find(path, 0, path.length)
       if (pending !== undefined && pending.czxid === nodes.long(node, LongField.czxid))
         paths.push(path)
-      // Recycle the views, because one per ephemeral could add up to megabytes.
+      // Recycle the nodes that `find` returned, because one per ephemeral could add up to megabytes.
       this.#changes.beginRequest()
     }
     if (!this.#changes.ephemerals.has(session)) return paths

@@ -105,7 +105,7 @@ export class QuotaKeeper {
     }
   }
 
-  /** Counts again what the quotas at and below `top` use, after an import or a purge. */
+  /** Recounts the usage of the quotas at and below `top`, after that subtree was imported or purged. */
   recountWithin(top: Uint8Array): void {
     if (this.#table.size === 0) return
     const below = this.#platform.utf8Decode(top, 0, top.length)

@@ -46,7 +46,7 @@ export function quotaNodeKind(
   if (end <= pathStart || bytes[pathStart] !== slash) return undefined
   if (!spanEquals(quotaRoot, bytes, start, pathStart)) return undefined
   const cut = lastSlash(bytes, start, end)
-  // `/zookeeper/quota/zookeeper_limits` would be the root's.
+  // `/zookeeper/quota/zookeeper_limits` would be a quota on the root, which cannot have one.
   if (cut === pathStart) return undefined
   if (spanEquals(limitsName, bytes, cut + 1, end)) return 'limits'
   return spanEquals(statsName, bytes, cut + 1, end) ? 'stats' : undefined

@@ -7,7 +7,7 @@ import { ttlOf } from '../store/node-owner.ts'
 import type { TreeState } from '../store/tree-state.ts'
 
 const idsPerStart = 65_536
-/** No server starts within a second of its machine's boot. Lower values are the short TTLs that applications really use. */
+/** The minimum uptime in a session id, as no server starts within a second of boot. Lower values are real, short TTLs. */
 const startMsMin = 1_000
 
 export class IssuedSessions {

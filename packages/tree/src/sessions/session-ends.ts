@@ -8,7 +8,7 @@ import { type SessionId, sessionIdHigh, sessionIdLow, sessionIdOf } from '@quora
 
 export type SessionEnd = 'closed' | 'expired'
 
-/** A client usually reconnects within a few session timeouts. */
+/** How many ended sessions are remembered. Recent ones suffice: a client usually reconnects within a few session timeouts. */
 const endCountMax = 4_096
 const bucketCount = 2_048
 

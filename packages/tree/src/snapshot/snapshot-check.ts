@@ -1,7 +1,7 @@
 /**
- * Verifies a snapshot of any size with bounded memory. It computes the digest from the stream. It also builds the tree without its data,
- * to find duplicate nodes and missing parents, but only for as many nodes as fit its budget. The control table of a partitioned server
- * keeps its data, because loading the tree parses it.
+ * Verifies a snapshot of any size with bounded memory. It computes the digest from the stream. It also builds the tree without its data, to
+ * find duplicate nodes and missing parents, but only for as many nodes as fit its budget. The znodes with partitioning metadata keep their
+ * data, because loading the tree parses it.
  */
 import type { Acl, Platform, Zxid } from '@quorate/protocol'
 import { isWithin } from '../partition/subtree-order.ts'

@@ -25,11 +25,11 @@ export interface SnapshotImage {
   /** The outcome table, which is not part of Apache ZooKeeper's format. Readable until {@link close}; undefined if there is none. */
   readonly outcomes: OutcomeImage | undefined
   /**
-   * Appends the next part, of roughly `lengthTarget` bytes (one node may exceed it), to `writer`. Returns whether there
-   * is more. What changes between two calls is written ahead by the tree into the image's own buffer.
+   * Appends the next part, of roughly `lengthTarget` bytes (one node may exceed it), to `writer`. Returns whether there is more. Before a
+   * node changes between two calls, the tree saves its old state in the snapshot's buffer.
    */
   writeNext(writer: JuteWriter, lengthTarget: number): boolean
-  /** Ends the image; the tree stops writing ahead. */
+  /** Ends the snapshot, so that the tree stops saving the old state of the nodes that change. */
   close(): void
 }
 

@@ -16,7 +16,7 @@ import type { OutcomeImage } from '../outcomes/outcome-walk.ts'
 import type { DigestHalves, SnapshotImage } from './snapshot-image.ts'
 import type { ChangeListener, TreeState } from '../store/tree-state.ts'
 
-/** The initial size of the write-ahead buffer. It is enough for a tree that is small or rarely changes, and grows as needed. */
+/** The initial size of the buffer for nodes that are serialised early. It suffices for a small or quiet tree, and grows as needed. */
 const aheadBytesMin = 4_096
 
 export class SnapshotWalk implements SnapshotImage, ChangeListener {
@@ -25,7 +25,7 @@ export class SnapshotWalk implements SnapshotImage, ChangeListener {
   readonly outcomes: OutcomeImage
   readonly #state: TreeState
   readonly #number: number
-  /** Bytes that `writeNext` has not yet returned: the head of the image, and nodes written ahead. */
+  /** Bytes that `writeNext` has not yet returned: the start of the snapshot, and nodes serialised early because they changed. */
   readonly #ahead: JuteWriter
   /** The node that comes next in pre-order. */
   #cursor: number = rootNode

@@ -20,7 +20,7 @@ export class OrderedNodeStore extends NodeStore {
     super.remove(node)
   }
 
-  /** An order is always dropped with the last child, so it never outlives its parent. */
+  /** Drops the parent's sorted index once it is mostly stale. That includes losing the last child, so no index outlives its parent. */
   #childLeaves(parent: number): void {
     const entryCount = this.ordersByParent.get(parent)?.entryCount ?? 0
     if (entryCount > 3 * (this.int(parent, IntField.childCount) - 1))

@@ -83,7 +83,7 @@ export class PathIndex {
       assertInvariant(slots[hole] !== 0, 'a node that is removed is in the path index', node)
       hole = (hole + 2) & mask
     }
-    // Shift back the entries that probed past the freed slot, so that rule 2 holds without tombstones.
+    // Shift back the entries that probed past the freed slot, so that lookups still find them without tombstones.
     for (let at = (hole + 2) & mask; slots[at] !== 0; at = (at + 2) & mask) {
       const home = homeOf(slots[at + 1]!, mask)
       if (((at - home) & mask) >= ((at - hole) & mask)) {

@@ -26,7 +26,7 @@ export interface ChangeListener {
 export interface NodeTracker {
   created(node: number): void
   willChange(node: number): void
-  /** Follows {@link willChange}. */
+  /** Called after {@link willChange} for the same node. */
   deleted(node: number): void
   txnApplied(): void
 }
@@ -39,14 +39,14 @@ export class TreeState {
   /** Timeouts in ms of the global sessions. */
   readonly timeoutMsBySession: Map<SessionId, number> = new Map()
   readonly sessionEnds: SessionEnds = new SessionEnds()
-  /** Closed sessions that still own ephemerals. Only sessions whose id looks like a TTL can; see `TxnApplier`. */
+  /** Closed sessions that still own ephemerals. This happens only if the session id looks like a TTL; see `TxnApplier`. */
   readonly closedOwners: Set<SessionId> = new Set()
   readonly digest: DigestSum = new DigestSum()
   readonly digester: NodeDigester
   readonly extendedTypesEnabled: boolean
   /** The snapshot being written, if there is one. */
   walk: ChangeListener | undefined
-  /** Undefined unless a unit is being moved. */
+  /** Undefined unless a subtree is being moved between consensus groups. */
   trackers: readonly NodeTracker[] | undefined
   readonly control: ControlTable
   /** Numbers the snapshots; a node remembers the last one it was written to. */
@@ -120,7 +120,7 @@ export class TreeState {
     return node
   }
 
-  /** Gives an existing node the creation stamp, owner and ACL of another one. */
+  /** Replaces an existing node's czxid, ctime, owner and ACL. */
   replaceInitialStat(node: number, initial: InitialStat): void {
     const { nodes } = this
     this.setAclId(node, initial.aclId)

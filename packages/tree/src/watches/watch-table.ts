@@ -210,7 +210,7 @@ const dataModesByType: Readonly<Record<WatcherType, number>> = {
   [WatcherType.persistentRecursive]: WatchMode.recursive,
 }
 
-/** The same in the child table. */
+/** The modes that a type of checkWatches and removeWatches means in the child table. */
 const childModesByType: Readonly<Record<WatcherType, number>> = {
   [WatcherType.children]: WatchMode.standard,
   [WatcherType.data]: 0,

@@ -25,14 +25,14 @@ import { isMember, nonMembersMax } from '../../parts/peer-limits.ts'
 const unreadBytesMax = 1_048_576
 /** The longest wait before a silent connection is dialled again. */
 const patienceTicksMax = 4
-/** Epochs are finite, so one corrupt question must not be able to use them up. */
+/** The most by which a request's epoch may exceed the known one. Epochs are finite, so one corrupt request must not exhaust them. */
 const epochJumpMax = 65_536
 
 export interface ElectionListener {
   /** The highest epoch that this server knows of; undefined if it has never stored one. */
   knownEpoch(): number | undefined
   asked(from: number, question: Question, answer: (answer: Answer) => void): void
-  /** Called for every question and answer of a member, or of a server that has a final cluster ID. */
+  /** Called for every request and response from a member, or from a server that has a final cluster ID. */
   heard(from: number, sender: ServerState): void
 }
 
@@ -48,7 +48,7 @@ interface Outbound {
     | undefined
   /** Since when questions have gone unanswered. */
   silentSinceMs?: number | undefined
-  /** It doubles whenever the connection is replaced, so that a slow one can still succeed. */
+  /** How long to wait for an answer before redialling. It doubles with each redial, so that a slow connection can still succeed. */
   patienceTicks: number
 }
 
@@ -167,11 +167,11 @@ export class ElectionNetwork {
     )
   }
 
-  /** A server that really is that far behind learns the epoch from the answers to its own questions. */
+  /** Refuses a sender whose epoch is implausibly high. If this server really is that far behind, its own polls will tell it. */
   #isPlausible(channel: PeerChannel, sender: ServerState): boolean {
     const known = this.#listener.knownEpoch()
     if (known === undefined || sender.epoch <= known + epochJumpMax) return true
-    // Another cluster is the more useful explanation.
+    // If the peer belongs to another ensemble, `isForeign` logs that instead, as the more useful explanation.
     if (!this.#channels.isForeign(channel.peerId, sender))
       this.#channels.reports.report({
         level: 'warn',
@@ -182,7 +182,7 @@ export class ElectionNetwork {
     return false
   }
 
-  /** Either side may have learned its final cluster ID since the handshake. */
+  /** Checks the cluster ID on every message, because either side may have learned its final one since the handshake. */
   #hear(channel: PeerChannel, sender: ServerState): boolean {
     const { peerId } = channel
     if (this.#channels.isForeign(peerId, sender)) {

@@ -1,6 +1,6 @@
 /**
  * A server without a leader. It polls the voters until one of them says that it leads, or until a majority would support this server
- * (Raft's pre-vote). Only then is an epoch spent, so an isolated server neither uses up epochs nor deposes a leader when it returns.
+ * (Raft's pre-vote). Only then does it raise its epoch, so an isolated server neither wastes epochs nor deposes a leader on its return.
  */
 import { epochLimit } from '../../engine/hard-state.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
@@ -55,7 +55,7 @@ export class LeaderSearch implements Activity {
     })
   }
 
-  /** This server has granted a probe. If two servers probe each other at once, the one with the lower ID yields. */
+  /** This server has granted another server's pre-vote. If two servers grant each other's at once, the lower ID skips a round. */
   supportedOther(serverId: number): void {
     const isProbing = this.#poll?.isOpen === true
     if (!this.#hasYielded && (!isProbing || serverId > this.#server.options.serverId))
@@ -89,7 +89,7 @@ export class LeaderSearch implements Activity {
       if (!this.#parts.isUnreachable(leader)) return this.#parts.found(leader)
       this.#unreachable = leader
     }
-    // A founder waits for all answers: any of them may show that the ensemble already exists.
+    // A server without a cluster ID waits for all answers: any of them may show that the ensemble already exists.
     if (this.#server.state.current.clusterId !== '' && this.#isSupported) this.#parts.supported()
   }
 
@@ -106,7 +106,7 @@ export class LeaderSearch implements Activity {
     const { options, ports } = this.#server
     const { life, found, supported } = this.#parts
     if (this.#isSupported) return supported()
-    // Yielding in every round would let a server that cannot win block this one.
+    // Never skip two rounds in a row, or a server that cannot win could block this one forever.
     this.#hasYielded = this.#yields
     this.#yields = false
     this.#reportWaiting()
@@ -130,7 +130,7 @@ export class LeaderSearch implements Activity {
     const { configurations, options } = this.#server
     const isSupporter = (id: number): boolean => this.#supporters.has(id)
     if (this.#ahead === undefined) return configurations.latest.quorums.isQuorum(isSupporter)
-    // This server would adopt that log, and its configuration would decide the campaign.
+    // This server would adopt the supporter's better log, so it needs a quorum of the configuration in that log.
     const { quorums } = this.#ahead.membership
     return quorums.isVoter(options.serverId) && quorums.isQuorum(isSupporter)
   }

@@ -57,7 +57,7 @@ export class Poll {
   #take(from: number, answer: Answer | undefined): void {
     const { life, answered } = this.#parts
     if (!this.#isOpen || life.isOver) return
-    // After a pause, input is handled before timers. The admission of a server that lost its disk relies on this limit.
+    // After a process pause, answers precede the timer. Ignore late ones: `Admission` assumes that every candidacy ends on time.
     if (this.#server.ports.clock.nowMs > this.#deadlineMs) return this.#end()
     this.#awaitedCount--
     if (answer?.isGranted === false && !this.#wasRefused) {

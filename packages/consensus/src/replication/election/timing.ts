@@ -1,7 +1,7 @@
 /** The delays of an election. They scale with the tick, and are capped so that a long tick does not prolong an outage. */
 import type { EngineOptions } from '../../engine/engine-options.ts'
 
-/** 50 ms with the default tick: several round trips and fsyncs, so that one server usually starts well before the others. */
+/** The base delay of an election, 50 ms by default. It spans several round trips and fsyncs, so one server usually starts first. */
 export function electionStepMs({ tickTimeMs }: EngineOptions): number {
   return Math.max(2, Math.min(50, Math.floor(tickTimeMs / 10)))
 }

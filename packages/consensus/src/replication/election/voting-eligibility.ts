@@ -40,7 +40,7 @@ export class VotingEligibility {
     if (options.isDiskless || this.mustJoin || !state.isDurable) return false
     if (this.#hasSeenCluster && state.current.clusterId === '') return false
     if (ports.clock.nowMs < this.#givesWayUntilMs || this.nextEpoch >= epochLimit) return false
-    // A voter that is being removed may be the only one whose log holds that change.
+    // A voter that is being removed may still campaign, because its log may be the only one that holds the removal.
     const { latest, committed } = configurations
     return latest.quorums.isVoter(options.serverId) || committed.quorums.isVoter(options.serverId)
   }
@@ -57,13 +57,13 @@ export class VotingEligibility {
     return !state.isBlank || candidate.clusterId === ''
   }
 
-  /** Once the cluster ID is final, every possible leader has it. */
+  /** Once this server's cluster ID is final, it follows only a leader with that ID. Every legitimate leader has it. */
   mayFollow(leader: ClusterIdentity): boolean {
     const { clusterId, isClusterFinal } = this.#server.state.identity
     return !isClusterFinal || leader.clusterId === clusterId
   }
 
-  /** Each campaign spends an epoch, so a server that keeps losing waits longer each time. One split vote costs no delay. */
+  /** Each campaign raises the epoch, so a server that keeps losing waits longer each time. A single split vote causes no delay. */
   campaignLost(): void {
     const { options, ports } = this.#server
     if (this.#lostCount++ === 0) return

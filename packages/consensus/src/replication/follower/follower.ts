@@ -3,7 +3,7 @@
  *
  * 1. The leader's epoch and cluster ID are on disk before the log is changed or anything is acknowledged.
  * 2. Only durable entries are acknowledged, and only when the protocol allows it.
- * 3. The term starts when everything that has been applied is committed.
+ * 3. The server starts to serve when everything that has been applied is committed.
  */
 import {
   beginQuorumPacket,
@@ -177,7 +177,7 @@ export class Follower implements Activity, ReceiverOwner {
     if (committed !== undefined) configurations.adopt(committed)
     this.#finaliseClusterId()
     this.#leaveIfRoleChanged()
-    // Clients' transactions follow. A log that holds any has a final cluster ID.
+    // Wait for the final cluster ID to be durable: it must be on disk before any client transaction is logged.
     if (!this.#parts.life.isOver) this.#whenDurable()
   }
 

@@ -32,9 +32,9 @@ const snapshotBytesMax = 4 * 1_048_576
 const catchUpBytesMax = 8 * 1_048_576
 
 export interface ReceiverOwner {
-  /** Whether the term has started. A serving follower does not make its leader wait. */
+  /** Whether this server serves clients. If so, it does not pause its leader's stream to wait for the disk. */
   readonly isServing: boolean
-  /** Calls {@link LogReceiver.beginMatching} to go on. */
+  /** The sender has accepted the connection. The owner continues by calling {@link LogReceiver.beginMatching}. */
   welcomed(welcome: Welcome, startZxid: Zxid): void
   /** The log matches the sender's, and more of it may be durable. */
   durable(): void
@@ -74,7 +74,7 @@ export class LogReceiver implements ChannelHandler {
       life: parts.life,
       clock: ports.clock,
       options,
-      // The sender pings from the start, but a large backlog may precede a ping: the bytes of that count too.
+      // The sender pings from the start. A large backlog may delay a ping, so any received bytes count as contact.
       leader: () => 'pinging-steadily',
       receivedBytes: () => this.#channel?.packets.receivedBytes ?? 0,
       isInputPaused: () => this.#isBusy || this.#channel === undefined,

@@ -17,9 +17,9 @@ import type { ReadIndex } from './read-index.ts'
 interface Applicant {
   readonly sinceMs: number
   readonly zxid: Zxid
-  /** The first round of pings after it connected. */
+  /** The number of the first round of pings after the applicant connected. */
   readonly round: number
-  /** The first round after the longest candidacy. */
+  /** The first round of pings after every candidacy that the applicant may have voted in has timed out. */
   lateRound: number | undefined
   isInvited: boolean
 }
@@ -36,7 +36,7 @@ export class Admission {
     this.#reads = reads
   }
 
-  /** Called for every peer that connects: its answer may be the one that an applicant waits for. */
+  /** Called for every peer that connects, because admitting a server with an empty disk may depend on this peer's ping response. */
   connected(peer: Peer): void {
     const { ports, log } = this.#server
     const round = this.#reads.round + 1
@@ -78,7 +78,7 @@ export class Admission {
     }
   }
 
-  /** The peer has stored its admission. It counts only now: a configuration may come to depend on its vote. */
+  /** The peer has stored its admission on disk. Only now does it count in quorums, since a reconfiguration may rely on its vote. */
   stored(peer: Peer): void {
     const { serverId } = peer
     if (this.#applicantByPeer.get(peer)?.isInvited !== true)
@@ -101,7 +101,7 @@ export class Admission {
     )
   }
 
-  /** Whether all other voters are connected and satisfy `isIn`. No candidate counts on a server that is not a voter. */
+  /** Whether all other voters are connected and satisfy `isIn`. Always true for a non-voter, whose vote no candidate can have counted. */
   #isUnanimous(applicant: Peer, isIn: (voter: Peer) => boolean): boolean {
     const { configurations, options } = this.#server
     const { quorums } = configurations.latest

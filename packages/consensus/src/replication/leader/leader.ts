@@ -1,6 +1,6 @@
 /**
  * A server that has won an epoch. It replicates its log, and is established once the protocol's commit rule covers everything that it
- * started with. Only then does its term start.
+ * started with. Only then does it serve clients.
  *
  * 1. It only appends to its log.
  * 2. Entries are delivered in order, and only when the commit rule says so. Its own log counts once it is durable.

@@ -102,7 +102,7 @@ export class LeadingTerm implements LeaderTerm {
     return membership.text
   }
 
-  /** An answer follows the commit of everything that was delivered before it. */
+  /** Sends pending commits first, so that the learner has applied everything delivered so far when it gets the answer. */
   #answer(learner: Learner, type: number, data?: Uint8Array): void {
     const { channel, feed } = learner as Peer
     if (channel.packets.isOver) return

@@ -72,7 +72,7 @@ export class LogSender {
     this.feed.close()
   }
 
-  /** The logs meet, if at all, before the entries in memory. */
+  /** Handles a peer whose last shared entry, if there is one, is older than the entries in memory. */
   #sendOlder(peerLast: Zxid, hint: Zxid): void {
     const reader = hint === peerLast ? this.#readDisk(peerLast) : undefined
     if (reader === undefined) return this.#sendSnapshot(peerLast)

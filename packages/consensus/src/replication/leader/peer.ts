@@ -17,7 +17,7 @@ import type { Server } from '../protocol.ts'
 import { LogSender } from './log-sender.ts'
 
 export interface PeerOwner {
-  /** Undefined until the term starts. */
+  /** Undefined until the leader starts to serve. */
   readonly host: LeaderHost | undefined
   /** The last round of pings that was sent. */
   readonly round: number
@@ -35,7 +35,7 @@ export interface PeerParts {
   readonly mayReadDisk: boolean
 }
 
-/** matching → streaming (it gets every new entry) → ready (it was told to start its term) → serving (it has). */
+/** matching (finding the last shared entry) → streaming (gets every new entry) → ready (told to serve) → serving (has confirmed). */
 export type PeerPhase = 'matching' | 'streaming' | 'ready' | 'serving'
 
 export class Peer implements Learner, ChannelHandler {

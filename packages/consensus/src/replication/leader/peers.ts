@@ -98,7 +98,7 @@ export class Peers {
 
   /** Output that is already buffered is still sent. */
   closeAll(): void {
-    // Connections first: closing a sender passes its snapshot on to the next one that waits.
+    // Close all connections first: closing a sender lets the next waiting sender open a snapshot.
     for (const peer of this.all) peer.channel.close()
     for (const peer of this.all) peer.sender.close()
     this.all = []

@@ -29,7 +29,7 @@ export interface ChannelManager {
 
 /** Anyone can connect, so little is buffered for an unknown peer. */
 const helloLimits = { dataLengthMax: 1_024, authinfoCountMax: 0 }
-/** A question carries a configuration. */
+/** The election port allows larger packets, because a request carries the text of a configuration. */
 const electionLimits = { dataLengthMax: 524_288, authinfoCountMax: 0 }
 
 export class PeerChannel implements ChannelOwner {

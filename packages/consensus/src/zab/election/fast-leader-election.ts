@@ -273,7 +273,7 @@ export class FastLeaderElection {
 
   /** Answers a server that is looking while this server has a leader. */
   #answerLooking(to: number, heard: Notification): void {
-    // Compatibility: a voter that is still waiting with the vote that elected this server has not left it.
+    // Compatibility: a looking voter that still sends the vote that elected this server is finishing that election, not leaving.
     const isElecting =
       heard.electionEpoch === this.#decision.round && heard.leader === this.#decision.leader
     const generation = this.#generation
@@ -358,8 +358,8 @@ export class FastLeaderElection {
   }
 
   /**
-   * Compatibility: Apache ZooKeeper ignores this notification and its round. The sender is a voter of a pending configuration that it does
-   * not know about, so it proposes no leader. It rejects votes from earlier rounds, and there may be no quorum without it.
+   * Joins the round of a sender that proposes no leader, because it does not know that a pending configuration makes it a voter. The sender
+   * rejects votes from earlier rounds, and a quorum may need it. Compatibility: Apache ZooKeeper ignores such a notification.
    */
   #joinRound(round: number): void {
     if (this.#initial.zxid === noHistory || round <= this.#round || round > roundMax) return
@@ -375,8 +375,8 @@ export class FastLeaderElection {
     const hadLeader = this.#established.delete(from)
     const { quorums } = this.#memberships.committed
     const isBetter = beats(vote, this.#proposal, quorums) && this.#maySupport(vote)
-    // Compatibility: Apache ZooKeeper lets the sender wait for the next notification. The sender still had a leader when this proposal
-    // first arrived, so it ignored it.
+    // Compatibility: resend the proposal at once, because the sender ignored it while it still had a leader. Apache ZooKeeper lets the
+    // sender wait for the next periodic notification.
     if (hadLeader && vote.round === this.#round && beats(this.#proposal, vote, quorums))
       this.#transport.send(from, this.#notificationOf(this.vote))
     if (this.#phase === 'finalizing') {
@@ -424,7 +424,7 @@ export class FastLeaderElection {
     this.#proposal = this.#initial
   }
 
-  /** A proposal only improves within a round, so dropping a reserve candidate takes a new one. */
+  /** Stops supporting a candidate that votes only in the pending configuration. That takes a new round: within one, votes only improve. */
   #fallBackIfDue(): void {
     if (this.#fallback?.activateIfDue(this.#clock.nowMs) !== true) return
     this.#followRound(this.#round + 1)
@@ -473,7 +473,7 @@ export class FastLeaderElection {
 
   /** The sender follows or leads: join it when a quorum does. */
   #processEstablished(from: number, vote: CastVote): void {
-    // A server that elected this one before it restarted may not have noticed the restart, and round numbers repeat after a restart.
+    // Ignore votes for this server from before its restart: the sender may not have noticed the restart, and round numbers repeat.
     const { zxid, peerEpoch } = this.#initial
     const isOld = vote.zxid !== zxid || vote.peerEpoch !== peerEpoch
     if (vote.leader === this.#serverId && isOld) return

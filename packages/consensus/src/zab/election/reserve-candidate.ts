@@ -9,12 +9,12 @@ import type { ElectionOptions } from './election-ports.ts'
 import type { Candidate } from './vote.ts'
 
 /**
- * The longest period of being a candidate or abstaining, in shortest notification intervals. A server that arrives in one period may have to wait
- * for the next.
+ * The longest period of candidacy or abstention, in multiples of `minNotificationIntervalMs`. A server that arrives in one period may have
+ * to wait for the next.
  */
 const turnIntervalsMax = 16
 
-/** In shortest intervals: the longest pause between two notifications. */
+/** The longest pause between two notifications, in multiples of `minNotificationIntervalMs`. */
 const pauseIntervalsMax = 4
 
 export interface Turn {
@@ -24,12 +24,12 @@ export interface Turn {
 }
 
 export class ReserveCandidate {
-  /** A new leader waits for this server, and voters that do not know of it only answer it, so it must keep asking. */
+  /** Caps the resend interval: a new leader may be waiting for this server, and voters that do not know it never contact it first. */
   readonly intervalMsMax: number
   readonly #self: Candidate
   readonly #turnMsMax: number
   #turnMs: number
-  /** Turns are timed separately from notifications, so that rounds started by other servers do not make this one start more rounds. */
+  /** When candidacy and abstention next alternate. It has its own clock, so that other servers' rounds do not trigger more rounds. */
   #nextTurnAtMs = 0
   #isNeeded = false
   #isStanding = false
@@ -45,7 +45,7 @@ export class ReserveCandidate {
     )
   }
 
-  /** Whether this server is ahead of a proposed leader, which then could not accept it. If so, it starts to alternate between candidacy and abstention. */
+  /** Whether this server's history is ahead of a proposed leader's. If so, it starts to alternate between candidacy and abstention. */
   isAheadOf({ peerEpoch, zxid }: Candidate): boolean {
     const { peerEpoch: ownEpoch, zxid: ownZxid } = this.#self
     const isAhead = peerEpoch < ownEpoch || (peerEpoch === ownEpoch && zxid < ownZxid)
@@ -53,7 +53,7 @@ export class ReserveCandidate {
     return isAhead
   }
 
-  /** The next turn, which starts a round; undefined if none is due. */
+  /** Switches between candidacy and abstention, which starts an election round. Undefined if it is not time to switch. */
   nextTurn(nowMs: number): Turn | undefined {
     if (!this.#isNeeded || nowMs < this.#nextTurnAtMs) return undefined
     this.#turnMs = Math.min(2 * this.#turnMs, this.#turnMsMax)
@@ -63,7 +63,7 @@ export class ReserveCandidate {
   }
 }
 
-/** In shortest notification intervals: twice a reserve candidate's first turn. */
+/** How long a {@link ReserveCandidate} gets to win, in multiples of `minNotificationIntervalMs`: twice its first candidacy. */
 const patienceIntervals = 4
 
 /**
@@ -79,7 +79,7 @@ export class ReserveFallback {
     this.#patienceMs = patienceIntervals * minNotificationIntervalMs
   }
 
-  /** Whether votes for reserve candidates are ignored, and a quorum of the active configuration decides alone. */
+  /** Whether candidates outside the active configuration are ignored, and a quorum of the active configuration decides alone. */
   get isActive(): boolean {
     return this.#isActive
   }

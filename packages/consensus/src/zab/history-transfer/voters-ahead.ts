@@ -9,7 +9,7 @@ import type { HistorySource } from './history-fetch.ts'
 
 export class VotersAhead {
   readonly #serverId: number
-  /** A snapshot is expensive, and Apache ZooKeeper's followers connect one finalization wait after Quorate's. */
+  /** The wait for more followers before an expensive fetch. Apache ZooKeeper followers connect `finalizeWaitMs` later than Quorate's. */
   readonly #graceMs: number
   readonly #sourceByServerId = new Map<number, HistorySource>()
   #sinceMs: number | undefined

@@ -115,7 +115,7 @@ export class Broadcast {
     return pending === undefined || zxid < pending.zxid || pending.membership.quorums.isQuorum(isIn)
   }
 
-  /** The highest zxid acknowledged by all voters that have `zxid`. They are a quorum up to there, unless a reconfiguration is pending. */
+  /** The highest zxid acknowledged by every voter that has `zxid`, so that they commit together; `zxid` itself during a reconfiguration. */
   #agreedWith(zxid: Zxid): Zxid {
     if (this.#pending !== undefined) return zxid
     let agreed = this.#parts.window.lastZxid

@@ -48,7 +48,7 @@ export class Handover {
     return window.outstandingCount === 0 ? this.#begun?.end : undefined
   }
 
-  /** Called every half tick of the term. @returns the end of the role, if the handover is overdue */
+  /** Called every half tick while the leader serves. @returns the end of the role, if the handover is overdue */
   ticked(): RoleEnd | undefined {
     const { options, ports } = this.#parts
     const { nowMs } = ports.clock
@@ -57,7 +57,7 @@ export class Handover {
       return undefined
     }
     if (nowMs - this.#begun.sinceMs < options.tickTimeMs) return undefined
-    // The others are no faster, so this server remains a candidate.
+    // The followers did not commit within a tick either, so they are no faster and this server remains a candidate.
     const { code, reason } = this.#begun.end
     return { code, reason: `${reason}; the proposals in flight were not committed within one tick` }
   }

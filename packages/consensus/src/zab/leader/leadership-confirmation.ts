@@ -46,7 +46,7 @@ export class LeadershipConfirmation {
     this.#asked.push({ after: this.#parts.lastProposed(), confirmed })
   }
 
-  /** Sends the pings of the next round, when one is due. */
+  /** Sends the next round of pings, if requests are waiting and no round is in flight. */
   turnEnded(): void {
     if (this.#asked.length === 0 || this.#round !== undefined) return
     const pings = new Map<number, Ping>()
@@ -56,7 +56,7 @@ export class LeadershipConfirmation {
     this.progressed()
   }
 
-  /** Called every half tick. Also pings followers that began serving during the round, because the others may be slow to answer. */
+  /** Called every half tick. Also pings followers that began serving during the round, in case those already pinged are slow. */
   ticked(): void {
     if (this.#round === undefined) this.turnEnded()
     else this.#ping(this.#round.pings)

@@ -1,4 +1,4 @@
-/** The replica's interface to one term of a leader, from when it starts to serve. Calls after the term has ended have no effect. */
+/** The replica's interface to a leader, from when it starts to serve until it steps down. Later calls have no effect. */
 import {
   counterOf,
   encode,
@@ -28,7 +28,7 @@ export interface LeadingTermParts {
   readonly turnEnded: () => void
   /** The epoch has no zxid left. */
   readonly zxidsExhausted: () => void
-  /** The term is about to end: nothing more is proposed. */
+  /** The leader is about to step down: nothing more is proposed. */
   readonly isHandingOver: () => boolean
 }
 

@@ -192,7 +192,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
   /**
    * Pings a learner that is serving, or waiting for this server. A learner does not answer pings until it serves.
    *
-   * Compatibility: an Apache leader sends no pings before it serves, so a synchronised learner leaves it if the others take too long.
+   * Compatibility: an Apache leader sends no pings before it serves, so a synchronised learner leaves it if other learners are slow.
    */
   ping(zxid: Zxid): void {
     if (this.phase === 'serving') this.pingsSent++

@@ -52,7 +52,7 @@ export class LearnerSync {
     const { snapshotSizeFactor } = this.#parts.options
     // An empty learner gets a snapshot rather than the entire log.
     if (snapshotSizeFactor < 0 || after <= 0 || this.#needingSnapshot.has(serverId)) return false
-    // During one fsync of this server, the others may have committed more than the window holds.
+    // While this server waits for an fsync, followers may commit so much that some transactions are neither in memory nor on its disk.
     if (this.#parts.logSync.durable < this.#parts.window.floor) return false
     const { snapshotBytes, logBytes } = this.#parts.ports.history.sizesAfter(after)
     const limitBytes = Math.floor(snapshotBytes * snapshotSizeFactor)

@@ -34,7 +34,7 @@ export class ServedLearners {
     return this.#handlers
   }
 
-  /** Whether a feed may have references to bytes of the window. */
+  /** Whether a learner's send queue may still refer to the bytes of proposals in memory. */
   get hasQueuedProposals(): boolean {
     for (const { feed } of this.#handlers) if (!feed.isLive) return true
     return false

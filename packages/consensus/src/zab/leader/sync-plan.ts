@@ -66,7 +66,7 @@ function planFromWindow({
   verifiesTruncation,
 }: SyncSituation): SyncPlan {
   const max = window.lastDelivered
-  // At the floor, the learner has the transaction just before the window.
+  // `window.floor` is the transaction just before those in memory, so a learner that has it needs nothing older.
   if (peer === window.floor || window.has(peer)) return { kind: 'diff', zxid: max, sendAfter: peer }
   // The learner was in sync at the start of an epoch and has logged nothing in it, so there is nothing to truncate.
   if (isNewEpoch(peer)) return { kind: 'diff', zxid: max, sendAfter: peer }

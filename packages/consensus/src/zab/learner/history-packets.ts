@@ -1,4 +1,4 @@
-/** The packets that extend a learner's history: proposals and commits, during synchronisation and in the term alike. */
+/** The packets that extend a learner's history: proposals and commits, both during synchronisation and afterwards. */
 import { decodeDesignatedLeader, designatedLeaderLength, PacketType } from '@quorate/protocol'
 import type { ReceivedPacket } from '../../parts/packet-channel.ts'
 import type { ProposalWindow } from '../../parts/proposal-window.ts'

@@ -98,7 +98,7 @@ export class Learner implements ChannelOwner {
       release: () => this.#connection.channel?.release(),
       reconnect: () => this.#reconnect(),
       keepAlive: () => {
-        // An Apache leader, which announces no capabilities, would mistake it for the ACK of NEWLEADER.
+        // Only for a Quorate leader: an Apache leader would mistake this keep-alive for the ACK of NEWLEADER.
         if (this.#epoch.isLeaderQuorate)
           this.#connection.channel?.send(PacketType.ack, keepAliveZxid)
       },
@@ -152,8 +152,8 @@ export class Learner implements ChannelOwner {
   }
 
   /**
-   * The elected leader has started a new election. It would keep this server waiting for an epoch, in case it is about to lead, but it may
-   * need this server's vote first. Once the epoch has arrived, a closed connection signals the leader's departure instead.
+   * The elected leader has started a new election. Stop waiting for its epoch: it keeps the connection open in case it wins, but may need
+   * this server's vote to win. Once the epoch has arrived, a closed connection signals the leader's departure instead.
    */
   leaderLeft(): void {
     if (this.#connection.isAtMaster || this.#hasEpoch) return
@@ -271,7 +271,7 @@ export class Learner implements ChannelOwner {
     this.#epoch.takeLeaderInfo(packet)
     this.#history.isCumulative = this.#epoch.leaderHas(PeerCapability.cumulative)
     const accepted = this.#parts.ports.history.acceptedEpoch
-    // The master may follow a leader that the others have since abandoned, so try another peer.
+    // The observer master may follow a leader that the ensemble has since replaced, so try another peer.
     if (this.#epoch.value < accepted && this.#connection.isAtMaster) {
       this.#connection.channel?.close()
       return this.#rejected(`it follows the leader of the older epoch ${this.#epoch.value}`)
@@ -328,7 +328,7 @@ export class Learner implements ChannelOwner {
     }
   }
 
-  /** A learner that is catching up pauses input until its disk is done. A serving one cannot: its clients are better off elsewhere. */
+  /** Bounds the unwritten log. A learner that is catching up pauses input; a serving one leaves, so that its clients move elsewhere. */
   #limitBacklog(): void {
     const { waitingBytes } = this.#history
     if (waitingBytes <= catchingUpBytesMax || this.#connection.isBusy || this.#life.isOver) return
@@ -425,7 +425,7 @@ export class Learner implements ChannelOwner {
     }
   }
 
-  /** Before the term starts there is no host, so the transaction is applied directly. */
+  /** Until this server serves clients there is no host to deliver to, so the transaction is applied directly. */
   #deliver(proposal: Proposal): void {
     const host = this.#term?.host
     if (host === undefined) this.#parts.ports.history.apply(proposal)

@@ -1,5 +1,5 @@
 /**
- * The replica's interface to one term of following or observing. Requests from the observers that this server serves share its connection
+ * The replica's interface to one period of following or observing. Requests from the observers that this server serves share its connection
  * to the leader.
  *
  * 1. A request from one of these servers is never executed if its session has moved to another of them.
@@ -166,6 +166,7 @@ export class LearningTerm implements LearnerTerm {
 }
 
 /**
- * The root cannot be deleted: every leader answers BadArguments, which counts as never applied when a client later asks for the outcome.
+ * A request that must fail, substituted for one whose session has moved. Deleting the root yields BadArguments on every leader, which
+ * counts as never applied when the client later asks for the outcome.
  */
 const rootDelete = encode(pathVersionRequest, { path: '/', version: -1 })

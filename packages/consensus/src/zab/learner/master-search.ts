@@ -97,7 +97,7 @@ export class MasterSearch {
     found(masterId)
   }
 
-  /** A follower of another leader may be ahead or behind, so it is ignored until this leader's term ends. */
+  /** Whether the follower is in the current leader's epoch. A follower of another leader may be ahead or behind, so it is ignored. */
   #isOfTerm(zxid: Zxid): boolean {
     return epochOf(zxid) === this.#parts.epoch
   }

@@ -156,9 +156,7 @@ export class ObserverMaster implements HandlerOwner {
     return this.#term?.epoch ?? 0
   }
 
-  /**
-   * Dismisses observers that have waited for a tick. The leader may need one as a voter of a pending configuration that it has not seen.
-   */
+  /** Dismisses observers that have waited for a tick: unknown to them, the leader may need them as voters of a pending configuration. */
   #dismissWaiting(): void {
     const { tickTimeMs } = this.#parts.options
     for (const handler of this.#learners.handlers)

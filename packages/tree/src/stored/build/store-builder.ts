@@ -224,7 +224,7 @@ export class StoreBuilder implements TreeLoader {
     return this.#recountQuotas()
   }
 
-  /** The usage that a snapshot's stats nodes show may be out of date. */
+  /** Recounts quota usage, because the values in a snapshot's stats nodes may be out of date. */
   #recountQuotas(): FrozenChanges {
     const storage = new TreeStorage(
       { store: this.#store, cacheBytes: 0 },

@@ -6,7 +6,7 @@ import { SlotField, SlotFlag } from './slot-states.ts'
 
 /** The records that one call may visit. This bounds the cost of an event-loop iteration in which nothing can be evicted. */
 const stepsPerCall = 256
-/** Growth since the previous call allows more. */
+/** The extra records that one call may visit for each byte by which the cache has grown since the previous call. */
 const stepsPerByte = 16 / slotBytes
 
 export class Evictor {

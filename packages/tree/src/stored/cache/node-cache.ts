@@ -32,7 +32,7 @@ export const slotBytes = 172
 
 export class NodeCache extends NodeStore {
   readonly states: SlotStates = new SlotStates()
-  /** The generation that collects changes. */
+  /** The number of the open generation: the set of changes that the next write to the store will contain. */
   generation = 1
   storedGeneration = 0
   /** The latest generation that changed a record which has since been evicted. */
@@ -302,7 +302,7 @@ export class NodeCache extends NodeStore {
     this.childObserver?.(pathView(this, node))
   }
 
-  /** Every ancestor counts the nodes and the bytes below it. */
+  /** Marks the ancestors as changed too, because each stores the number of nodes and bytes below it. */
   #markWithAncestors(node: number): void {
     for (let at = node; at !== absent; at = this.int(at, IntField.parent)) this.willChange(at)
   }

@@ -24,7 +24,7 @@ export interface DataAllowance {
   bytesLeft: number
 }
 
-/** The uncached ancestors of one path that a round reads. */
+/** The most uncached ancestors of one path that a single batch of store reads (a round) fetches. */
 const levelsPerRound = 16
 /** What is still not cached after these rounds is left to a blocking read. */
 const roundsMax = 8
@@ -78,7 +78,7 @@ export class Prefetcher {
     this.#unpin(request)
     for (const path of request.isReleased ? [] : request.paths) {
       const slot = this.#gather(request, path, levels)
-      // A missing path holds no ancestors in the cache, but creating it needs the parent.
+      // Caching a missing path does not keep its ancestors cached, so pin the parent too: creating the node needs it.
       if (slot !== absent && cache.isMissing(slot))
         this.#gather(request, path.subarray(0, lastSlash(path, 0, path.length)), levels)
       else if (slot !== absent) this.#addData(request, slot, path, levels)
@@ -94,7 +94,7 @@ export class Prefetcher {
     if (slot === absent) return slot
     const isAncestor = cache.int(slot, IntField.pathLength) < path.length && !cache.isMissing(slot)
     if (isAncestor && cache.hasAllChildren(slot)) {
-      // The path is missing. A record keeps that known after a sibling has been evicted.
+      // All children are cached, so the path does not exist. Record that, because evicting a sibling would lose the information.
       const child = path.subarray(0, cache.childLength(slot, path, 0, path.length))
       slot = cache.peek(child, 0, child.length)
       if (slot === absent) slot = cache.insertMissing(child)

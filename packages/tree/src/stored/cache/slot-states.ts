@@ -11,11 +11,11 @@ export const SlotFlag = {
   missing: 2,
   /** Looked up since the eviction clock last passed. */
   referenced: 4,
-  /** The data changed in the open generation. */
+  /** The data has changed since changes were last collected for a write to the store. */
   dataChanged: 8,
-  /** The store has a record for this path once everything frozen is written. */
+  /** The store has a record for this path, or will once the batch in flight is written. */
   hasRecord: 16,
-  /** The same for a separate data entry. */
+  /** Like `hasRecord`, for the separate entry that holds long data. */
   hasDataEntry: 32,
   /** The owner is known to be a session, even if its id looks like a TTL. */
   ephemeral: 64,

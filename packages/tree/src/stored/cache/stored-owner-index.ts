@@ -35,7 +35,7 @@ export class StoredOwnerIndex implements OwnerIndex {
   readonly #extendedTypesEnabled: boolean
   /** The nodes whose entries the store may lack. */
   readonly #unstored = new Map<Group, Set<number>>()
-  /** The changes of the open generation. */
+  /** The index changes since the last {@link freeze}. */
   readonly #added = new Set<number>()
   #removedKeys: Uint8Array[] = []
 

@@ -40,7 +40,7 @@ export interface FrozenChanges {
   write(options: StoreWriteOptions, done: StoreDone): void
 }
 
-/** Totals since the tree was opened, except for the first two. */
+/** Totals since the tree was opened, except `cachedBytes` and `cachedCount`, which are current values. */
 export interface CacheCounters {
   readonly cachedBytes: number
   /** Cached nodes, and paths known to be missing. */
@@ -78,7 +78,7 @@ export class TreeStorage {
   readonly #evictor: Evictor
   readonly #prefetcher: Prefetcher
   readonly #flushBytes: number
-  /** Changes that a view has encoded ahead of the next freeze, and the memory of their records. */
+  /** Changes that {@link openView} has encoded before the next {@link freeze}, and the memory of their records. */
   #encoded = new WriteBatch()
   #encodedRecordBytes = 0
   #frozen: WriteBatch | undefined
@@ -128,12 +128,12 @@ export class TreeStorage {
     return this.dirtyBytes >= this.#flushBytes
   }
 
-  /** Whether writes should wait for a flush. Changed nodes cannot be evicted, so the budget holds only if they do. */
+  /** Whether writes should wait for a flush. Changed nodes cannot be evicted, so further writes would exceed the cache budget. */
   get isFull(): boolean {
     return this.dirtyBytes >= 2 * this.#flushBytes
   }
 
-  /** Whether frozen changes are not yet written. */
+  /** Whether the batch from the last {@link freeze} has yet to be written. */
   get isFrozen(): boolean {
     return this.#frozen !== undefined
   }
@@ -163,7 +163,7 @@ export class TreeStorage {
     }
   }
 
-  /** Evicts down to the budget. All handles become invalid. */
+  /** Evicts nodes until the cache fits its budget. All node handles become invalid. */
   endTurn(): void {
     this.#lists.forgetOversized()
     this.#evictor.run()

@@ -1,5 +1,5 @@
 /**
- * The stored outcome table. Its bounds are in the tree record.
+ * The stored outcome table. Its state other than the entries is in the tree record.
  *
  *     "O" · long session    →    the session's entries, as an `OutcomeImage` encodes them
  */

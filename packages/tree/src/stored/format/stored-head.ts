@@ -71,7 +71,7 @@ export class StoredHead {
   readonly #savedNodesByAcl = new Map<number, number>()
   #savedEndCount = 0
 
-  /** All three must be empty. */
+  /** `state`, `counts` and `outcomes` must be empty. */
   constructor(state: HeadState, counts: StoredCounts, outcomes: OutcomeTable) {
     this.#state = state
     this.#counts = counts
