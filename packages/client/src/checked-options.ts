@@ -1,4 +1,4 @@
-/** Validates a client's options at construction, and names the invalid option. Later it would cause an obscure connection failure. */
+/** Validates a client's options at construction. An invalid option would otherwise cause an obscure connection failure later. */
 import type { ClientCodec } from './codecs/codecs-by-path.ts'
 import type { ClientOptions } from './options.ts'
 import type { SessionIdentity } from './session/session-state.ts'

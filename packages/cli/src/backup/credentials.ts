@@ -1,4 +1,4 @@
-/** The shared connection options, and digest credentials, which the shell takes through `addauth` instead. */
+/** The credentials of the data tools: the shared TLS and SASL options, plus digest credentials (the shell uses `addauth` for those). */
 import { invalidOptions } from '../connection/connection-error.ts'
 import {
   type ConnectionFlags,

@@ -1,4 +1,4 @@
-/** An output file that only its owner can read. It gets its name when it is complete and durable, and never replaces another file. */
+/** An output file that only its owner can read. It is moved to its final path once complete and durable, and never replaces a file. */
 import { randomBytes } from 'node:crypto'
 import {
   closeSync,

@@ -1,4 +1,4 @@
-/** Downloads, verifies and names a backup, for `quorate backup` and `quorate partitions merge`. */
+/** Downloads a backup, verifies it and moves it to its final path, for `quorate backup` and `quorate partitions merge`. */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkBackupConsistent } from '@quorate/log'

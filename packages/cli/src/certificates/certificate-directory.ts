@@ -18,7 +18,7 @@ export const authorityKeyName = 'ca-key.pem'
 
 export type KeyStoreOutcome = 'created' | 'renewed' | 'kept'
 
-/** Servers start to warn at the same point. */
+/** Certificates are renewed this long before they expire, which is also when servers start to warn about the expiry. */
 const renewalMs = 30 * 86_400_000
 
 export function keyStoreName(kind: 'server' | 'client', name: string): string {

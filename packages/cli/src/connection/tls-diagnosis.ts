@@ -1,4 +1,4 @@
-/** Explains a connection that fails because of TLS. A server can only close such a connection, so this asks it again in both ways. */
+/** Explains a connection that fails because of TLS. A server closes it without a reason, so this probes the server with and without TLS. */
 import { connect, type Socket } from 'node:net'
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls'
 import { connectTls, sniName } from '@quorate/client/internal-tls'

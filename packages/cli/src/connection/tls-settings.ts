@@ -75,7 +75,7 @@ function storeOf(sources: SecuritySources, store: StoreName): TlsClientSettings[
   }
 }
 
-/** The store reader names the server's keys. This user has set options or `zookeeper.` properties. */
+/** Rewrites an error of the key store reader, which names server settings, to name the client's options or `zookeeper.` properties. */
 function withClientNames(message: string, { flags }: SecuritySources): string {
   for (const [store, { file, password }] of Object.entries(flagsByStore)) {
     const key = `(ssl.${store}.location)`

@@ -21,13 +21,13 @@ export interface Roster {
   readonly observers: readonly number[]
 }
 
-/** A server's state when it was frozen. It never changes afterwards. */
+/** A server's state when the conversion blocked it from starting. The report never changes afterwards. */
 export interface ServerReport extends Roster {
   readonly format: 1
   readonly serverId: number
   /** Random, so that each conversion gives another cluster ID. */
   readonly token: string
-  /** Null if no engine has stored anything. */
+  /** The consensus engine that wrote the server's data. Null if the server has no data. */
   readonly from: ConsensusName | null
   readonly clusterId: string | null
   readonly to: ConsensusName
@@ -62,10 +62,10 @@ export const phases = ['frozen', 'decided', 'cleared', 'installed'] as const
 export interface ConversionRecord {
   readonly format: 1
   readonly phase: (typeof phases)[number]
-  /** The server shows this when it refuses to start. */
+  /** The command that resumes the conversion. The server prints it when it refuses to start. */
   readonly command: string
   readonly report: ServerReport
-  /** The content of `currentEpoch` before the marker replaced it; null if there was no such file. */
+  /** The content of `currentEpoch` before the conversion overwrote it with `converting`; null if there was no such file. */
   readonly currentEpochBefore: string | null
   /** Null while the phase is `frozen`. */
   readonly decision: Decision | null

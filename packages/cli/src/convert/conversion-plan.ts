@@ -9,7 +9,7 @@ import { formatZxid } from '@quorate/protocol'
 import type { Decision, Roster, ServerReport } from './conversion-files.ts'
 import { ConvertError } from './convert-error.ts'
 
-/** Epochs are below this. */
+/** The exclusive upper bound of an epoch. */
 const epochLimit = 2 ** 21
 
 export function rosterText({ voters, observers }: Roster): string {

@@ -43,13 +43,13 @@ export class Conversion {
   readonly #disk: Disk
   readonly #request: Request
   readonly #exchange: Exchange | undefined
-  /** The reports of the local servers that are not frozen yet. */
+  /** The reports of the local servers that the conversion has not blocked from starting yet. */
   readonly #newReports = new Map<LocalServer, ServerReport>()
   #source: HistoryFiles | undefined
 
   /**
    * Reads and checks everything, and changes nothing.
-   * @param disk a blocking one
+   * @param disk must perform its operations synchronously
    * @throws ConvertError
    */
   constructor(disk: Disk, configured: readonly ConfiguredServer[], request: Request) {
@@ -112,7 +112,7 @@ export class Conversion {
     return { reports, missing, decision: missing.length === 0 ? decide(reports) : undefined }
   }
 
-  /** The local servers that are neither held nor finished. */
+  /** The local servers whose conversion has not begun. */
   #unconverted(published: readonly ServerReport[], isDecided: boolean): readonly LocalServer[] {
     const { to } = this.#request
     const free = this.servers.filter(({ record }) => record === undefined)
@@ -126,7 +126,7 @@ export class Conversion {
     if (isDecided || finished.length > 0) return []
     if (this.#exchange === undefined)
       return other === undefined && this.#held.length === 0 ? [] : free
-    // A server without data looks the same before and after, but it has a report afterwards.
+    // An empty server looks the same before and after a conversion. Only a complete set of reports shows that it was converted.
     const isEmpty = published.every(({ lastZxid }) => lastZxid === 0)
     const isComplete =
       published.length > 0 && participantsOf(published[0]!).length === published.length

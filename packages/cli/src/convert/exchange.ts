@@ -43,7 +43,7 @@ export class Exchange {
     return { dataDir: directory, dataLogDir: directory }
   }
 
-  /** The server must be frozen. */
+  /** Writes a server's history and report to the exchange directory. The server must already be blocked from starting. */
   publish(report: ServerReport, places: HistoryPlaces): void {
     const { serverId, lastZxid } = report
     const known = this.reports()

@@ -107,7 +107,7 @@ export function moveHistoryAside(disk: Disk, places: HistoryPlaces, folderName: 
   moveStoreAside(disk, places.dataDir, folderName)
 }
 
-/** A store without markers is ignored, so it is moved after them. */
+/** Call this after moving the snapshot files that mark the RocksDB checkpoints. A server ignores a store that has no such files. */
 function moveStoreAside(disk: Disk, dataDir: string, folderName: string): void {
   const aside = `${versionDirectory(dataDir)}/${folderName}`
   if (disk.list(storeDirectoryOf(dataDir)).some((name) => name.startsWith('tree.'))) {
@@ -123,7 +123,7 @@ function copySnapshot(disk: Disk, snapshot: SnapshotFile, directory: string): vo
   if (checkpoint === undefined)
     return copyFile(disk, { from: snapshot.path, to: `${directory}/${snapshot.name}` })
   const image = new StoredImage(checkpoint)
-  // The digest of a fuzzy tree belongs to no zxid, and Apache would read the next section as the digest.
+  // A fuzzy tree has no valid digest. Omit the last zxid too, because Apache ZooKeeper would read that section as the digest.
   const isExact = image.exactZxid <= image.zxid
   const options = { platform: nativePlatform, writesDigest: isExact, writesLastZxid: isExact }
   writeSnapshot(new SnapshotWriter(disk, directory, image, options), rethrow)

@@ -3,7 +3,7 @@
  *
  * 1. The record exists before the marker `converting` is written, and until after it is replaced. Quorate refuses to start with
  *    either; Apache ZooKeeper and Quorate 0.1.0 notice only the marker.
- * 2. The server is held only while it has both. With a record alone, it may have run since, so its data is left as it is.
+ * 2. The conversion is in progress only while both exist. With a record alone, the server may have run since, so its data is left as it is.
  */
 import { randomBytes } from 'node:crypto'
 import {
@@ -84,23 +84,23 @@ export class LocalServer {
     return this.configured.serverId
   }
 
-  /** Undefined unless the server is held by a conversion. */
+  /** The progress of this server's conversion. Undefined unless one is in progress. */
   get record(): ConversionRecord | undefined {
     return this.#record
   }
 
-  /** The engine of a server that is not held. Undefined if it has no data. */
+  /** The server's consensus engine, or undefined if it has no data. Valid only while no conversion is in progress. */
   get engine(): ConsensusName | undefined {
     return this.#reading(() => readStoredEngine(this.#disk, this.configured).engine)
   }
 
-  /** The cluster of a server that is not held. */
+  /** The server's cluster ID. Valid only while no conversion is in progress. */
   get clusterId(): string | undefined {
     const { hardState } = this.#reading(() => readStoredEngine(this.#disk, this.configured))
     return hardState?.standing === 'member' ? hardState.clusterId : undefined
   }
 
-  /** Reads the whole history of a server that is not held. */
+  /** Reads the server's whole history. Valid only while no conversion is in progress. */
   survey({ to, without }: Request): ServerReport {
     const { configured } = this
     const history = surveyTransactions(this.#disk, configured)
@@ -171,7 +171,7 @@ export class LocalServer {
     this.removeRecord()
   }
 
-  /** Lets a frozen server start with its old engine. */
+  /** Aborts the conversion of this server, so that it can start with its old engine. */
   thaw(): void {
     const before = this.#record!.currentEpochBefore
     if (before === null) this.#remove(this.#directory, 'currentEpoch')
@@ -179,7 +179,7 @@ export class LocalServer {
     this.removeRecord()
   }
 
-  /** The marker must have been replaced, or never written. */
+  /** Deletes `conversion.json`. Call it only when `currentEpoch` does not hold the marker `converting`. */
   removeRecord(): void {
     this.#record = undefined
     if (!this.#disk.list(this.#directory).includes(conversionFileName)) return
@@ -246,7 +246,7 @@ export class LocalServer {
   }
 }
 
-/** Undefined for Zab, and for an ensemble without data, which its first leader founds as a new one. */
+/** The cluster ID to store. Undefined for Zab, and for an ensemble without data, whose first leader creates the ID. */
 export function storedClusterId(engine: ConsensusName, decision: Decision): string | undefined {
   return engine === 'zab' || decision.lastZxid === 0 ? undefined : decision.clusterId
 }

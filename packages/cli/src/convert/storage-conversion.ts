@@ -43,7 +43,7 @@ const modeKey = 'quorate.storage'
 
 interface Server {
   readonly configFile: string
-  /** As if the mode were `rocksdb`, so that it has the memory budget. */
+  /** The configuration, resolved as if the storage mode were `rocksdb`, so that it includes RocksDB's memory budget. */
   readonly config: ServerConfig
 }
 

@@ -109,7 +109,7 @@ export class EnsembleAdmin {
   }
 }
 
-/** Ensembles on other client ports usually belong to tests, several of which may start at once and must not compete for 8080. */
+/** Prefers 8080 and up only with the default client ports. Other ensembles usually belong to tests, which would compete for 8080. */
 function preferredPort({ id, clientPort }: MemberPlan): number {
   const offset = id - 1
   const isConventional = clientPort === conventionalClientPort + offset

@@ -235,7 +235,7 @@ export class EnsembleFolder {
     return join(this.path, 'session-secret')
   }
 
-  /** Only for a new folder: the sessions of an existing ensemble have computed passwords. */
+  /** Only for a new folder: adding a secret to an existing ensemble would invalidate the passwords of its sessions. */
   #createSessionSecret(): void {
     if (readIfThere(this.#sessionSecretFile)) return
     try {

@@ -157,7 +157,7 @@ function incomplete(
     hasCode(failure, 'Unimplemented') && 'TTL nodes need extendedTypesEnabled=true on the server.',
     unsecuredPaths.length > 0 &&
       `The final ACL is missing on ${counted(unsecuredPaths.length, 'node')}, such as ${unsecuredPaths[0]}.`,
-    // Overwriting would replace the nodes that the user asked to keep.
+    // Do not suggest `overwrite` after `skip`, because it would replace the nodes that the user asked to keep.
     existing === 'skip'
       ? 'Fix the cause, and repeat the import with --existing skip, which changes no existing node or ACL.'
       : 'Fix the cause, and repeat the import with --existing overwrite.',

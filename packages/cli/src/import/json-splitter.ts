@@ -12,7 +12,7 @@ const frameLengthMax = 1_048_576
 const pieceLengthMax = 256 * 1_048_576
 
 export class JsonSplitter {
-  /** The number of lists, or parts of a list, that objects were taken from. */
+  /** The number of runs of consecutive list objects that were extracted from the document. */
   runCount = 0
   #frame = ''
   /** The text since the last piece began or ended. */

@@ -86,7 +86,7 @@ export class SubtreeWriter {
       if (grant !== undefined && error instanceof ZooKeeperError && error.applied === 'unknown')
         this.unsecuredPaths.push(path)
       if (this.#existing === 'fail') throw error
-      // The server checks the parent's ACL before it looks for the node.
+      // NoAuth may hide an existing node, because the server checks the parent's ACL before it looks for the node.
       const exists =
         hasCode(error, 'NodeExists') ||
         (hasCode(error, 'NoAuth') && (await nodeExists(this.#zk, path)))

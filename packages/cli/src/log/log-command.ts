@@ -64,7 +64,7 @@ async function problemOf(
   return scan(file, options, output).problem?.message
 }
 
-/** The guard has the name of a log, so `log.*` matches it. */
+/** Whether this is the placeholder that keeps older servers from starting on partitioned data. Its name matches `log.*`. */
 function isPartitionGuard(file: string): boolean {
   return (
     basename(file) === partitionGuardName &&

@@ -36,7 +36,7 @@ exit codes: 0 success, 1 it failed, 2 invalid arguments
 `
 
 const decisionsShown = 5
-/** The columns of a longer list are aligned block by block. */
+/** The number of rows whose columns are aligned together. A longer list is printed in several such blocks. */
 const blockLength = 10_000
 
 interface ListArguments extends SessionArguments {

@@ -110,7 +110,7 @@ function work(options: MoveArguments, messages: Messages, output: TextOutput): P
   })
 }
 
-/** Repeats a request during an election or another move of the unit, and while the target lacks replicas. */
+/** Retries a request during an election or another move of the same subtree, and while the target group lacks replicas. */
 async function withRetries(
   pause: (state: string) => Promise<void>,
   request: () => Promise<UnitPlace>,

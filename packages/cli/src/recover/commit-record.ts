@@ -1,5 +1,5 @@
 /**
- * The files that a commit leaves in the data directory of every server that it changes:
+ * The files that `quorate recover --commit` leaves in the data directory of every server that it changes:
  *
  *     <dataDir>/recover-<epoch>/recovery.json           the commit's plan, and whether it finished
  *     <dataDir>/recover-<epoch>/before/…                the original versions of the changed files
@@ -13,12 +13,12 @@ import { join } from 'node:path'
 
 export interface CommitRecord {
   readonly state: 'begun' | 'finished'
-  /** The accepted epoch that the commit sets. */
+  /** The acceptedEpoch that the recovery sets. */
   readonly epoch: number
   readonly startServerId: number
-  /** This server's current epoch before the commit, which ranks its history. */
+  /** This server's currentEpoch before the recovery. It is used to compare the survivors' histories. */
   readonly currentEpochBefore: number
-  /** The active configuration before the commit. */
+  /** The active configuration before the recovery. */
   readonly membershipBefore: string
   readonly membership: string
 }

@@ -1,4 +1,4 @@
-/** Describes what a commit did, and the remaining manual steps. */
+/** Describes what `quorate recover --commit` did, and the remaining manual steps. */
 import { join } from 'node:path'
 import { formatZxid } from '@quorate/protocol'
 import { dynamicFilePath } from '@quorate/server'

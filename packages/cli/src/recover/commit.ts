@@ -104,7 +104,7 @@ class Commit {
         editConfigFile(blockingConfigurationDisk, configuration.path, (text) =>
           withClusterId(text, clusterId),
         )
-      // An empty server gets its hard state from the leader.
+      // A server without data gets its term or ballot from the leader.
       if (history.hardState === undefined) continue
       const { acceptedEpoch } = hasSameHistory(survivor, start) ? raised : history.hardState
       const path = join(versionDirectory(dataDir), hardStateFileName)
@@ -170,7 +170,7 @@ class Commit {
     const store = FileMembershipStore.open({ ...files, areKept: true }, ({ message, fields }) => {
       throw new Error(typeof fields?.['reason'] === 'string' ? fields['reason'] : message)
     })
-    // Do this first. With only the new membership, the server would count as standalone, even for a repeated attempt.
+    // Disable standalone mode first. With only the new membership written, even a repeated recovery would see a standalone server.
     if (newMembership.quorums.voterIds.length === 1) keepPeerPorts(path)
     store.setCommitted(newMembership)
   }

@@ -39,7 +39,7 @@ export interface RecoveryPlan {
   /** The epoch that all survivors accept. The first leader uses the next one. */
   readonly epoch: number
   readonly newMembership: Membership
-  /** Whether an earlier commit was begun but not finished. */
+  /** Whether an earlier `quorate recover --commit` was interrupted. */
   readonly isRepeated: boolean
 }
 
@@ -105,7 +105,7 @@ function damaged({ name, history }: Survivor): RecoverError {
   )
 }
 
-/** @param isRepeated an unfinished commit may have given only some survivors a new cluster ID */
+/** @param isRepeated whether an earlier recovery was interrupted, and so may have given only some survivors a new cluster ID */
 function commonEngine(survivors: readonly Survivor[], isRepeated: boolean): ConsensusName {
   const checkSame = (what: string, valueOf: (survivor: Survivor) => string | undefined): void => {
     const [first, ...others] = survivors.filter((one) => valueOf(one) !== undefined)
@@ -137,7 +137,7 @@ function checkNamedOnce(survivors: readonly Survivor[]): void {
   }
 }
 
-/** A disk that turns up after a commit may have a better history. It can still be used if no server has started since the commit. */
+/** The error for a server outside the membership. If an earlier recovery dropped it, its history is usable until a server has started. */
 function notAMember({ serverId, name }: Survivor, survivors: readonly Survivor[]): RecoverError {
   const folders = survivors.flatMap(({ dataDir, commits: [last] }) =>
     last !== undefined && membershipInNode(last.membershipBefore)?.memberById.has(serverId) === true
@@ -154,13 +154,13 @@ function notAMember({ serverId, name }: Survivor, survivors: readonly Survivor[]
   )
 }
 
-/** The epochs of the commits that some survivor has begun but not finished. */
+/** The epochs of the recoveries that were begun on some survivor but not finished. */
 export function unfinishedEpochs(survivors: readonly Survivor[]): ReadonlySet<number> {
   const commits = survivors.flatMap((survivor) => survivor.commits)
   return new Set(commits.filter(({ state }) => state === 'begun').map(({ epoch }) => epoch))
 }
 
-/** The survivor with its original currentEpoch, if an unfinished commit has raised it. */
+/** The survivor with its original currentEpoch, if an interrupted recovery has raised it. */
 function asBefore(survivor: Survivor, unfinished: ReadonlySet<number>): Survivor {
   const { history, commits } = survivor
   const commit = commits.find(({ epoch }) => epoch === history.currentEpoch)
@@ -175,14 +175,14 @@ interface KnownMemberships {
 }
 
 /**
- * The newest active configuration, and any later one that was proposed or appears in a history. The membership of an unfinished commit is
- * ignored, because only some survivors have it.
+ * The newest active configuration, and any later one that was proposed or appears in a history. The membership written by an interrupted
+ * recovery is ignored, because only some survivors have it.
  */
 function knownMemberships(
   survivors: readonly Survivor[],
   unfinished: ReadonlySet<number>,
 ): KnownMemberships {
-  // An unfinished record may be obsolete: the other servers may have been recovered without this one, or have followed a leader since.
+  // Ignore an interrupted recovery that is obsolete: the other servers may since have been recovered again, or have followed a leader.
   const lastLed = Math.max(...survivors.map(({ history }) => history.currentEpoch))
   const begun = survivors.flatMap(({ commits: [last] }) =>
     last?.state === 'begun' && last.epoch > lastLed ? last : [],

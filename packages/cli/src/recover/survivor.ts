@@ -31,12 +31,12 @@ export interface Survivor {
   /** Undefined if only the data directory was given. */
   readonly configuration: SurvivorConfiguration | undefined
   readonly history: HistorySurvey
-  /** Earlier commits, newest first. Those after which the server followed a leader are omitted, because they no longer matter. */
+  /** The records of earlier recoveries, newest first. Those after which the server followed a leader are obsolete and omitted. */
   readonly commits: readonly CommitRecord[]
 }
 
 export interface SurvivorConfiguration {
-  /** Absolute. */
+  /** The absolute path of zoo.cfg. */
   readonly path: string
   readonly files: MembershipFiles
   /** The active configuration, and the one that was proposed last. */
@@ -80,7 +80,7 @@ export function surveySurvivor(located: LocatedSurvivor): Survivor {
       )
     const history = surveyHistory(located)
     const commits = commitRecords(located.dataDir)
-    // A commit raises currentEpoch just as a leader does, so use the epoch from before it. Earlier commits may be unfinished too.
+    // A recovery raises currentEpoch just as a leader does, so use the epoch from before it. Earlier recoveries may be unfinished too.
     const raising = commits.find(({ epoch }) => epoch === history.currentEpoch)
     const lastLed = raising?.currentEpochBefore ?? history.currentEpoch
     return { ...located, history, commits: commits.filter(({ epoch }) => epoch >= lastLed) }
@@ -147,7 +147,7 @@ function configuredPlaces(name: SurvivorName): LocatedSurvivor {
   }
 }
 
-/** Without its log, a server's history seems to end at a snapshot, and a commit could drop the writes acknowledged after it. */
+/** Without its log, a server's history seems to end at a snapshot, and a recovery could drop the writes acknowledged after it. */
 function checkLogIsNamed(path: string, { text, configFile, dataDir, dataLogDir }: SurvivorName) {
   if (dataDir === undefined || dataLogDir !== undefined) return
   const { config } = resolvedConfig(path, { dataDir })

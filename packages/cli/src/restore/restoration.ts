@@ -1,6 +1,6 @@
 /**
- * Restores the servers on this machine. Every server has the new state on disk before any is held, and all are held before any loses its
- * old files. An interrupted restore therefore either has changed nothing, or can be finished without the backup and the logs.
+ * Restores the servers on this machine. It writes the new state for all servers, then blocks all from starting, and only then moves old
+ * files aside. An interrupted restore therefore either has changed nothing, or can be finished without the backup and the logs.
  */
 import { type BackupState, restoreEpochMargin } from '@quorate/log'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'

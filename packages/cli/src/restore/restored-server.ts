@@ -2,8 +2,8 @@
  * The files of one stopped server during a restore. Each step can be repeated after a crash. The disk must be a blocking one.
  *
  * 1. `stage` writes the new state under a name that a server ignores.
- * 2. `hold` writes the marker with which no server starts.
- * 3. `install` moves the old history aside, and names the new one. Nothing is deleted without a copy.
+ * 2. `hold` writes a marker that blocks the server from starting.
+ * 3. `install` moves the old history aside, and renames the new one into place. Nothing is deleted without a copy.
  * 4. `release` replaces the marker.
  */
 import { createHash } from 'node:crypto'
@@ -57,7 +57,7 @@ export class RestoredServer {
     this.#directory = versionDirectory(target.dataDir)
   }
 
-  /** The zxid of the unfinished restore that holds this server. */
+  /** The zxid of the unfinished restore that blocks this server from starting, if any. */
   get heldZxid(): Zxid | undefined {
     return readRestoreMarker(this.#disk, this.target.dataDir)
   }
@@ -213,7 +213,7 @@ function stagedName(zxid: Zxid): string {
   return `restore.${formatZxid(zxid)}`
 }
 
-/** Machines that are restored separately must arrive at the same ID. It keeps out servers that still have the old data. */
+/** Derives the cluster ID from the zxid, so that separately restored machines agree. The new ID keeps out servers with the old data. */
 function clusterIdOf(zxid: Zxid): string {
   return createHash('sha256').update(`restore ${zxid}`).digest('hex').slice(0, 16)
 }

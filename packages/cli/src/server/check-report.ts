@@ -22,7 +22,7 @@ interface Finding {
   readonly message: string
 }
 
-/** A longer setting pushes its own origin to the right, but not those of the other rows. */
+/** The maximum width of the settings column. A longer setting shifts the rest of its own row only. */
 const columnWidthMax = 56
 
 export interface CheckReport {

@@ -18,7 +18,7 @@ import { checkReport, warningLines } from './check-report.ts'
 import { parseServerArguments, usage, UsageError } from './server-arguments.ts'
 import { stopSignals } from '../terminal/signals.ts'
 
-/** Long enough to serve a waiting client first, and short enough that a reader of the log does not notice. */
+/** The delay before the log is opened: long enough to serve a waiting client first, and too short for an operator to notice. */
 const logOpensAfterMs = 50
 /** How long the process may take to flush the log and exit after everything is closed. */
 const endsWithinMs = 5_000

@@ -19,7 +19,7 @@ const frameBytesMax = 0x7fff_ffff
 const largeCommandBytes = 1024
 
 export interface ShellOptions extends LaunchOptions {
-  /** It also applies to the servers of a later `connect` command. */
+  /** The TLS and SASL settings. They also apply to the servers of a later `connect` command. */
   readonly security?: ConnectionSecurity
 }
 
@@ -129,7 +129,7 @@ export class Shell implements ShellControl, CommandContext {
   async executeLine(line: string): Promise<boolean> {
     const words = splitWords(line)
     if (words.length === 0) return true
-    // As in zkCli, a comment has a number, so `redo` refers to the same line in both.
+    // As in zkCli, a comment gets a history number, so that `redo N` refers to the same line in both shells.
     this.history.add(line)
     return isComment(line) || this.execute(words)
   }

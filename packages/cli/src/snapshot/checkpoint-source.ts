@@ -32,7 +32,7 @@ export function openMarkedCheckpoint(disk: Disk, marker: SnapshotFile): KeyValue
     throw new Error(
       `it has data format ${format}, but this release reads only formats up to ${storedDataFormat}. Use the newer release of Quorate that wrote it`,
     )
-  // A replaced history keeps its store beside its markers; a server keeps it beside version-2.
+  // The RocksDB store is beside `version-2`, except in a history that was moved aside, where it is beside the snapshot files.
   const folder = dirname(resolve(marker.path))
   const dataDir = existsSync(storeDirectoryOf(folder)) ? folder : dirname(folder)
   const directory = new RocksDirectory({ dataDir, budgetBytes, isReadOnly: true })

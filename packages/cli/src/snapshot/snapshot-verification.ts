@@ -1,4 +1,4 @@
-/** Checks the seals of a snapshot, the structure of its tree, and its digest, with bounded memory. */
+/** Verifies the checksums of a snapshot, the structure of its tree, and its digest, with bounded memory. */
 import { type SnapshotSections, zxidInName } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
@@ -22,7 +22,7 @@ export interface SnapshotVerification {
   readonly found: string
 }
 
-/** @throws LogError when a seal does not match, or a server could not load the snapshot */
+/** @throws LogError when a checksum does not match, or a server could not load the snapshot */
 export function verifySnapshot(file: string): SnapshotVerification {
   const tree = new SnapshotCheck(nativePlatform)
   const sections = readSnapshotFile(file, tree)

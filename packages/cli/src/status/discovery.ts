@@ -54,8 +54,8 @@ async function readInSession(address: HostPort, security: ConnectionSecurity, ti
 }
 
 /**
- * Where a member accepts connections like the one to the server that was asked. If its line does not say so, members on separate
- * hosts are assumed to use the same port.
+ * The member's client address of the same kind (TLS or plaintext) as that of the queried server. If its `server.N` line has none,
+ * members on separate hosts are assumed to use the same port.
  * @returns undefined if the address cannot be known
  */
 export function clientAddressOf(

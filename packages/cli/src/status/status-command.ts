@@ -48,7 +48,7 @@ async function report(
   const status = assess(survey, options.lagMax)
   const notes = [...status.notes]
   if (status.health === 'unreachable') {
-    // Asking a silent server again would take another timeout.
+    // Diagnose TLS only for servers that did not time out, because probing the others would take another timeout.
     const rejecting = survey.members.flatMap(({ address, probe }) =>
       address && probe?.state === 'unreachable' && !probe.reason.startsWith('no answer')
         ? address

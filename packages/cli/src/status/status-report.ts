@@ -62,7 +62,7 @@ function cellsOf(member: AssessedMember): readonly Cell[] {
   return [id, address, role, engine, product, zxid, lag, state]
 }
 
-/** Autopilot's section has the figure if it lists members. */
+/** The failure tolerance. It is omitted if the autopilot section lists members, because that section then shows it. */
 function toleranceLines({ failureTolerance, autopilot }: Status): readonly string[] {
   const isShown = failureTolerance !== undefined && (autopilot?.members.length ?? 0) === 0
   return isShown ? [`Failure tolerance: ${failureTolerance}.`] : []

@@ -91,7 +91,7 @@ async function withDiscovered(
       return { id, isVoter, address, probe: address && (await probe(address)) }
     }),
   )
-  // The given addresses that did not reveal their ids may well be the members without an address.
+  // Omit members without a known address if enough listed servers reported no id, because they are probably the same servers.
   const unknownCount = members.filter(({ address }) => address === undefined).length
   const areCovered = [...unmatched].filter((one) => !one.discovery).length >= unknownCount
   return [...members.filter(({ address }) => address !== undefined || !areCovered), ...unmatched]
@@ -121,7 +121,7 @@ async function resolved(host: string): Promise<readonly string[]> {
   return found.map(({ address }) => address)
 }
 
-/** Probes members again that seem to lag. They may have been asked before the leader, and writes since then are not lag. */
+/** Probes again the members that seem to lag. If one was probed before the leader, writes between the two probes look like lag. */
 function withSettledLag(
   members: readonly SurveyedMember[],
   probe: Probe,
@@ -163,7 +163,7 @@ export async function surveyAutopilot(
   if (address === undefined) return undefined
   const options = tls && tlsConnectOptions(address, tls)
   const { text = '' } = await askWord(address, 'auto', options, timeoutMs)
-  // A server that runs autopilot always allows the word.
+  // A server that runs autopilot always allows the four-letter word `auto`, so a refusal means that autopilot is off.
   if (text.startsWith('auto is not executed')) return autopilotReport()
   return (await import('@quorate/admin/contract')).parseAutopilot(text)
 }

@@ -18,7 +18,7 @@ export interface CredentialsOptions {
   /** The maximum size of a request, in bytes. */
   readonly bytesMax: number
   readonly pending: PendingCalls
-  /** See {@link Call.limit}. */
+  /** Returns the cause to report when a call reaches its deadline, if one is known. See {@link Call.limit}. */
   readonly whyLate: () => unknown
 }
 

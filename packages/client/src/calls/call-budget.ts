@@ -3,7 +3,7 @@ import { Call, type CallOptions, callOptionsOf } from './call.ts'
 import { Deadlines } from './deadlines.ts'
 import type { Clock } from '../world.ts'
 
-/** The call that a step belongs to, for error messages. */
+/** Names the multi-request call in error messages. */
 export interface WholeCall {
   readonly op: string
   readonly path: string
@@ -22,13 +22,13 @@ export class CallBudget {
     this.#endAtMs = deadlineMs === undefined ? undefined : clock.nowMs() + deadlineMs
   }
 
-  /** The limits of the next step. */
+  /** The signal and the remaining deadline, as options for the call's next request. */
   get limits(): CallOptions {
     if (this.#endAtMs === undefined) return this.#options
     return { ...this.#options, deadlineMs: Math.max(0, this.#endAtMs - this.#clock.nowMs()) }
   }
 
-  /** @throws ZooKeeperError Aborted or OperationTimeout if the budget ends during the pause */
+  /** @throws ZooKeeperError Aborted or OperationTimeout if the signal aborts or the deadline passes during the pause */
   pause(delayMs: number, whole: WholeCall): Promise<void> {
     return this.#wait(whole, (wake) => {
       const alarm = this.#clock.wakeAfter(delayMs, wake)
@@ -37,8 +37,8 @@ export class CallBudget {
   }
 
   /**
-   * Waits for a promise that has no deadline of its own. Its result is discarded if the budget ends first.
-   * @throws ZooKeeperError Aborted or OperationTimeout if the budget ends first; any error that `job` rejects with
+   * Waits for a promise that has no deadline of its own. Its result is discarded if the signal aborts or the deadline passes first.
+   * @throws ZooKeeperError Aborted or OperationTimeout in that case; any error that `job` rejects with
    */
   async join<T>(job: Promise<T>, whole: WholeCall): Promise<T> {
     const settled = Promise.allSettled([job])

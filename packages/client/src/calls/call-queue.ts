@@ -5,7 +5,7 @@
  * 1. Calls are sent in the order in which they were made. Resent calls precede all calls that were never sent.
  * 2. No call is sent on a new connection until the last connection's writes are resolved: see unresolved-writes.ts.
  * 3. A request that makes servers close the connection is not resent forever: see {@link Call.blame}.
- * 4. The number of unanswered writes never exceeds the number of outcomes that the server keeps.
+ * 4. The number of unanswered writes never exceeds the number of write results that the server remembers for a session.
  */
 import type { Platform } from '@quorate/protocol'
 import type { Call } from './call.ts'
@@ -27,7 +27,7 @@ export interface CallQueueOptions {
   readonly serverCount: () => number
   /** Called when a queued call settles. */
   readonly decreased: () => void
-  /** Switches to another server, which may know outcomes that this one does not. */
+  /** Switches to another server, which may know whether the unanswered writes were applied. */
   readonly switchServer: () => void
 }
 
@@ -35,12 +35,12 @@ export class CallQueue {
   readonly #options: CallQueueOptions
   #calls = new Set<Call>()
   #connection: Connection | undefined
-  /** Whether an outcome query is in flight. */
+  /** Whether the client is waiting for the server to report which of the unanswered writes were applied. */
   #isAsking = false
   #isTakenOver: boolean
   /** Whether sending is suspended because the client is about to leave the connection. */
   #isHeld = false
-  /** How many servers did not know the outcomes of the unresolved writes. */
+  /** How many servers could not tell whether the unanswered writes were applied. */
   #unknownOutcomeCount = 0
   #lastCause: unknown
 
@@ -172,8 +172,8 @@ export function isRead(call: Call): boolean {
 }
 
 /**
- * Whether the call stays queued after a connection loss. A sent write does not if its outcome cannot be queried. A write that never left
- * this process is sent on the next connection, if its bytes were captured.
+ * Whether the call stays queued after a connection loss. A write that was sent stays only if a server can report whether it was applied. A
+ * write that never left this process is sent on the next connection, if its serialized request was kept.
  */
 function isKept(call: Call): boolean {
   if (isInquiry(call) || call.operation.endsWithConnection) return false

@@ -89,18 +89,18 @@ export interface PendingCalls {
   readonly open: OpenCalls
 }
 
-/** After this many connections were lost while a call was next to be answered, the call is assumed to be the cause. */
+/** A call is assumed to cause the disconnects once this many connections were lost while it was the oldest unanswered call. */
 export const blamesMax = 5
 
 export class Call implements Abortable, Bounded {
   readonly operation: Operation<unknown>
-  /** Whether a server may have seen it. */
+  /** Whether a server may have received the request. */
   wasSent = false
-  /** The outcome query to send if the call's connection is lost. Undefined if the server keeps no outcomes. */
+  /** The query that asks whether this write was applied, sent after a connection loss. Undefined if the server does not support it. */
   question: OutcomeQuestion | undefined
   readonly #resolve: (value: unknown) => void
   readonly #reject: (error: ZooKeeperError) => void
-  /** Allocated lazily, because most calls have none. */
+  /** The callbacks registered with `onSettled`. The array is allocated lazily, because most calls have none. */
   #releases: ((error?: ZooKeeperError) => void)[] | undefined
   #deadline: DeadlineQueue | undefined
   #whyLate: (() => unknown) | undefined
@@ -152,7 +152,7 @@ export class Call implements Abortable, Bounded {
     this.#hold(bytes)
   }
 
-  /** @param mayHaveArrived whether the request had left this process */
+  /** Marks the call as no longer in flight. @param mayHaveArrived whether the request had left this process */
   left(mayHaveArrived = true): void {
     this.#isInFlight = false
     this.#mayHaveArrived = mayHaveArrived
@@ -161,7 +161,7 @@ export class Call implements Abortable, Bounded {
     if (this.#isSettled) this.#releaseResources()
   }
 
-  /** Like `capture`, for a request that is already serialized. */
+  /** Stores a request that is already serialized, so that it can be sent later. */
   keep(request: Uint8Array): void {
     this.#captured = request
   }

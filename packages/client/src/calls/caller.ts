@@ -1,4 +1,4 @@
-/** Submits the calls of one view to the shared session, with the view's chroot and default deadline, until the view is closed. */
+/** Submits the calls of one client or chroot view to the shared session, with its chroot and default deadline, until it is closed. */
 import { type MultiOp, type MultiResult, OpCode, type Stat } from '@quorate/protocol'
 import type { CallOptions, Operation } from './call.ts'
 import type { Chroot } from '../nodes/chroot.ts'
@@ -12,7 +12,7 @@ export class Caller {
   readonly shared: SharedSession
   readonly chroot: Chroot
   readonly #deadlineMs: number | undefined
-  /** Whether this caller sends the steps of a multi-step call, which may continue while the client closes. */
+  /** Whether this caller sends the requests of a multi-request call, which may continue while the client closes. */
   readonly #isWithinCall: boolean
   #isClosed = false
 
@@ -62,7 +62,7 @@ export class Caller {
     }
   }
 
-  /** As {@link call}, for a read at the level that the options name. */
+  /** Like {@link call}, for a read with the consistency (local or linearizable) that the options request. */
   read<T>(options: ReadOptions, operation: () => Operation<T>): Promise<T> {
     return this.call(
       options,

@@ -9,7 +9,7 @@ export interface Bounded {
   expire(): void
 }
 
-/** The clock of the timers and `nowMs` differ by less than this. */
+/** A timer may fire up to this long before its deadline, as measured by `nowMs`. */
 const toleranceMs = 1
 
 export class Deadlines {
@@ -37,7 +37,7 @@ export class DeadlineQueue {
   readonly #clock: Clock
   readonly #delayMs: number
   readonly #emptied: () => void
-  /** In the order in which they are due. */
+  /** The deadline of each entry, earliest first. */
   readonly #dueAtMs = new Map<Bounded, number>()
   #alarm: Alarm | undefined
 

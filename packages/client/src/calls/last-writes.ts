@@ -72,7 +72,7 @@ export function giveUpLastWrites({ writes, loss }: LastWrites): void {
   for (const { call } of writes) call.fail('SessionExpired', loss)
 }
 
-/** `undecided`: the same server may know more later. `forgotten`: another one may know more. */
+/** The result of a query. `undecided`: the same server may know the writes' outcomes later. `forgotten`: only another server may. */
 type Told = 'all' | 'undecided' | 'forgotten' | 'refused'
 
 async function ask(

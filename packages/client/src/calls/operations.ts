@@ -193,7 +193,7 @@ export function getChildrenPage(
   return { ...base, capability: Capability.childPages }
 }
 
-/** Errors name the operation `multi`, which is what the server turns it into, so they match those from servers without the extension. */
+/** Errors name the operation `multi`, as they do when the client deletes the subtree itself. The server also runs it as a multi. */
 export function deleteSubtree(
   path: NodePath,
   version: number,
@@ -235,7 +235,7 @@ export function whoAmI(): Operation<readonly ClientInfo[]> {
   return read(OpCode.whoAmI, undefined, [none, null], clientInfo)
 }
 
-/** Request and reply are one string each, as in a path record. Every request is idempotent. */
+/** The request and the reply are one string each, so both use the codec of a path. Every request is idempotent. */
 export function partitionAdmin(text: string): Operation<string> {
   return read(OpCode.partitionAdmin, undefined, [pathRecord, { path: text }], pathOf(pathRecord))
 }

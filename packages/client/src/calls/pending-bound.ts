@@ -38,7 +38,7 @@ export class PendingBound {
     for (const resolve of this.#waiters.splice(0)) resolve()
   }
 
-  /** Called when the session ends. `drained` then resolves without waiting for the writes that another session is resolving. */
+  /** Called when the session ends. `drained` then resolves without waiting to learn the outcomes of the unanswered writes. */
   end(): void {
     this.#isOver = true
     this.decreased()

@@ -78,7 +78,7 @@ export function askOutcomes(
   )
 }
 
-/** A server reveals a path that the client may not list only if the client shows that it asked for that path. */
+/** Proves which paths each write asked to create. Without that, a server withholds a created path that the client may not list. */
 export function proofsOf(writes: readonly UnresolvedWrite[]): (Uint8Array | null)[] {
   return writes.map(({ call }) => {
     const paths = createsOf(call).map(({ path, flags }) =>

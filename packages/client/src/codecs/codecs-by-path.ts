@@ -52,7 +52,7 @@ type ValueOtherwise<C extends CodecsByPath> = C extends { readonly otherwise: Co
   ? ValueOf<C['otherwise']>
   : string
 
-/** A key of type `string` or of a template type makes an index signature rather than a property, and `{}` satisfies that. */
+/** Whether `P` is a literal type. With any other string type, `Record<P, unknown>` has no required property, so `{}` extends it. */
 type IsLiteral<P extends string> = {} extends Record<P, unknown> ? false : true
 
 /** The patterns that match the path, or that could match it if it is not a literal type. */

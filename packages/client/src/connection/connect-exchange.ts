@@ -43,7 +43,7 @@ export function readConnectResponse(
   start: number,
   end: number,
 ): ConnectResponse {
-  // This is a reply header. A connect response is longer, so decoding one would read past the end.
+  // The server refused with a bare reply header. Decoding that as a connect response would read past the end of the frame.
   if (end - start === replyHeaderLength)
     throw noSession(refusalOf(replyHeader.decode(new JuteReader(bytes, start, end)).err))
   try {

@@ -6,7 +6,7 @@
  * 2. A watch event is reported before the reply that follows it on the wire.
  * 3. For each write to a Quorate server, the outcome query and the bytes to resend are kept. The number of unanswered writes never exceeds
  *    the number of outcomes that the server keeps.
- * 4. The listener is given the send time of answered requests. Only one request at a time is tracked for this.
+ * 4. One request at a time is the probe. When it is answered, the listener gets its send time, at which the session was still alive.
  * 5. After {@link abandon}, nothing is sent, settled or reported.
  */
 import {
@@ -55,13 +55,13 @@ export interface ConnectionListener {
 }
 
 export interface ServerAbilities {
-  /** Whether the server announced Quorate's extensions. Such a server keeps the kinds of watch on a path apart. */
+  /** Whether the server announced Quorate's extensions. On such a server, watches of different kinds on one path are independent. */
   readonly isQuorate: boolean
   readonly readsLinearizably: boolean
   readonly reportsNodeTypes?: boolean
   /** The bits of `Capability` that the server announced. */
   readonly capabilities?: number
-  /** The server's terms for keeping write outcomes. Undefined if it does not support outcome queries. */
+  /** The server's parameters for remembering write results, which a client queries after a lost reply. Undefined if unsupported. */
   readonly outcomes: OutcomeTerms | undefined
 }
 
@@ -102,7 +102,7 @@ export class Connection implements FrameSink {
   #writer: JuteWriter
   #isFlushDue = false
   #isAbandoned = false
-  /** The server's terms for keeping write outcomes. Undefined if it keeps none. */
+  /** The server's parameters for remembering write results. Undefined if it remembers none. */
   readonly #terms: OutcomeTerms | undefined
   #lastSentAtMs: number
   #writesInFlight = 0
@@ -110,7 +110,7 @@ export class Connection implements FrameSink {
   /** The latest zxid seen. Every request sent from now on is ordered after it. */
   #zxid: Zxid
   #askedAtMs = Infinity
-  /** The request whose reply will confirm the session. If {@link noXid}, the next request is chosen. */
+  /** The request whose reply will prove that the session was alive when it was sent. If {@link noXid}, the next request is used. */
   #probeXid = noXid
   /** The first request that has not been flushed to the link, or {@link noXid} if all have been. */
   #unflushedXid = noXid
@@ -177,7 +177,7 @@ export class Connection implements FrameSink {
     return this.#lastSentAtMs
   }
 
-  /** The time of the first flush since the last {@link heard}, or Infinity if there was none. */
+  /** When the first request was flushed since the server last sent data, or Infinity if none was. */
   get askedAtMs(): number {
     return this.#askedAtMs
   }
@@ -187,7 +187,7 @@ export class Connection implements FrameSink {
     this.#askedAtMs = Infinity
   }
 
-  /** @param capability bits of `Capability` */
+  /** Whether the server lacks a protocol extension. @param capability bits of `Capability` */
   lacks(capability: number): boolean {
     return (this.#capabilities & capability) !== capability
   }
@@ -273,7 +273,7 @@ export class Connection implements FrameSink {
 
   sendPing(): void {
     this.#frame(Xid.ping, OpCode.ping, () => {})
-    // All pings share one xid, so a ping can be the probe only if no other ping is in flight.
+    // All pings share one xid, so a reply can be matched to this ping's send time only if no other ping is in flight.
     if (this.#pingsInFlight++ === 0 && this.#probeXid === noXid) this.#probeXid = Xid.ping
   }
 
@@ -320,7 +320,7 @@ export class Connection implements FrameSink {
     try {
       const reader = this.#reader.reset(bytes, start, end)
       const xid = reader.readInt()
-      // Read the whole header first: a call that has been taken would never settle if the rest were invalid.
+      // Read the whole header before dequeuing the call. If reading threw afterwards, the call would never settle.
       reader.readLong()
       const err = reader.readInt()
       if (xid === this.#probeXid) this.#confirm()

@@ -33,7 +33,7 @@ export class FrameDecoder {
     while (at < chunk.length) at = this.#take(chunk, at, sink)
   }
 
-  /** One step: a skip, a whole frame, or a piece of one. Returns where the next step starts. */
+  /** Consumes a whole frame, part of a frame, or bytes to skip. Returns the offset at which to continue. */
   #take(chunk: Uint8Array, at: number, sink: FrameSink): number {
     if (this.#skip > 0) {
       const skipped = Math.min(this.#skip, chunk.length - at)

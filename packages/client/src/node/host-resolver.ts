@@ -9,7 +9,7 @@
 import dns, { type LookupAddress } from 'node:dns'
 import type { LookupFunction } from 'node:net'
 
-/** The two questions that host name checks ask. Both reject if there is no answer. */
+/** The forward and reverse DNS lookups that host name verification needs. Both reject if there is no answer. */
 export interface NameService {
   addressesOf(name: string): Promise<readonly string[]>
   nameOf(address: string): Promise<string>
@@ -41,7 +41,7 @@ class LastAnswers<Answer> {
       .then((found) => this.#remember(host, found))
       .finally(() => this.#lookupByQuestion.delete(question))
     const waited = new Promise<void>((resolve) => {
-      // An answer that arrived while this process was stalled is read first.
+      // `setImmediate` lets a DNS answer that arrived during a pause of this process be handled before the timeout.
       const timer = setTimeout(() => setImmediate(resolve), unreachableAfterMs)
       const ended = (): void => resolve(clearTimeout(timer))
       answer.then(ended, ended)

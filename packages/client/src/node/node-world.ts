@@ -19,7 +19,7 @@ export const tcpTransport: Transport = {
   },
 }
 
-/** A longer timer would fire at once. */
+/** The longest delay that `setTimeout` supports. A timer with a longer delay would fire at once. */
 const timerMsMax = 0x7fff_ffff
 
 export const nodeClock: Clock = {

@@ -58,7 +58,7 @@ interface History {
   admittedAtMs: number
 }
 
-/** For this long, an election is the likely reason for a closed connection, and a further handshake would only delay the failover. */
+/** For this long after a server accepted the client, a closed connection probably means an election, so TLS is not diagnosed. */
 const probePauseMs = 3_000
 
 /** Reads the TLS files first, and opens the socket only afterwards. */

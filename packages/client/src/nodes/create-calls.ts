@@ -41,7 +41,7 @@ interface FoundNode {
   readonly stat: Stat | null
 }
 
-/** The most attempts. Parents such as containers may be deleted again before the child is created, and connections may be lost again. */
+/** The maximum attempts of a create. It is repeated if a parent, such as a container, is deleted or the connection is lost. */
 const roundsMax = 10
 
 export class CreateCalls {
@@ -160,7 +160,7 @@ export class CreateCalls {
     try {
       return this.#caller.shared.kept.keeping(created, ...this.#arguments(path, value, options))
     } catch {
-      // The call has been rejected with the same error.
+      // The arguments are invalid, and `created` has already been rejected with the same error.
       return created
     }
   }

@@ -1,4 +1,4 @@
-/** Deletes a subtree in steps whose nodes the server chooses, so that no name is sent to the client. */
+/** Deletes a subtree in batches whose nodes the server chooses, so that the client need not list the subtree. */
 import { Capability, type DeleteSubtreeResponse, OpCode } from '@quorate/protocol'
 import type { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
@@ -12,7 +12,7 @@ const limitMax = 0x7fff_ffff
 /**
  * Counts the nodes, and deletes that many. It counts again if other clients changed the subtree, and gives up when {@link roundsMax}
  * counts have shown no decrease.
- * @returns false if the server declines a step or lacks the extension, which may follow a reconnection; the caller then deletes the rest
+ * @returns false if the server declines a batch or, after a reconnection, lacks the extension; the caller then deletes the rest
  */
 export async function deleteOnServer(
   caller: Caller,
@@ -40,7 +40,7 @@ export async function deleteOnServer(
   }
 }
 
-/** Errors name the operation `getChildren`, the listing that this count replaces on servers with the extension. */
+/** Errors name the operation `getChildren`, so that they match those of a recursive delete that lists the subtree. */
 async function countNodes(caller: Caller, budget: CallBudget, root: string): Promise<number> {
   const descendantCount = await caller.call(budget.limits, () => ({
     ...operations.getAllChildrenNumber(caller.chroot.resolve(root)),
@@ -58,7 +58,7 @@ async function deleteCounted(
   count: number,
 ): Promise<ZooKeeperError | undefined> {
   const { root, version, batchSize, onProgress } = deletion
-  // Do not limit the step to the count: a subtree that has grown since, but fits in one batch, is still deleted atomically.
+  // Do not limit the batch to `count`: a subtree that has grown since it was counted, but fits in one batch, is still deleted atomically.
   const limit = batchSize < limitMax ? Math.max(1, Math.ceil(batchSize)) : limitMax
   const found = deletion.deleted + count
   onProgress?.({ found, deleted: deletion.deleted })

@@ -35,7 +35,7 @@ export async function removeSubtree(
   await caller.inSteps(async (steps) => {
     const budget = budgetOf(steps, options)
     const { kept, session } = caller.shared
-    // The client must see which nodes are deleted, or it would restore a kept ephemeral in its next session.
+    // If the subtree has nodes created with `keep`, the client must see their deletion, or it would recreate them in its next session.
     const needsNames = kept.mayKeepIn(caller.chroot.toServer(path))
     const triesServer = !needsNames && !session.lacks(Capability.subtreeDeletes)
     if (triesServer && (await deleteOnServer(steps, budget, deletion))) return

@@ -93,7 +93,7 @@ export async function deleteSubtree(
   }
 }
 
-/** A partitioned ensemble refuses a transaction that spans several units. Other servers give that error only for their own nodes. */
+/** Whether a partitioned ensemble refused a multi that spans partitions. Otherwise BadArguments means a system node was named. */
 export function crossesUnits(error: unknown, paths: readonly string[]): boolean {
   const isRefused = error instanceof ZooKeeperError && error.code === 'BadArguments'
   return isRefused && !paths.some((path) => /^\/(zookeeper(\/|$)|$)/.test(path))

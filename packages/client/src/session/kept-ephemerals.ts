@@ -58,7 +58,7 @@ export class KeptEphemerals {
     })
   }
 
-  /** Whether a node at or below this server path is kept, or may be once its creation completes. */
+  /** Whether a node at or below this server path was created with `keep`, or may be by a create that is in flight. */
   mayKeepIn(root: string): boolean {
     if (this.#creatingCount > 0) return true
     for (const path of this.#nodesByPath.keys())
@@ -133,7 +133,7 @@ export class KeptEphemerals {
   }
 }
 
-/** Errors that are retried in addition to the retryable ones: the lost session's node will be deleted, and a quorum will return. */
+/** Also retried: NodeExists ends when the lost session's node is deleted, and NotReadOnly ends when a quorum returns. */
 const transientCodes: ReadonlySet<string> = new Set(['NodeExists', 'NotReadOnly'])
 /** The pause after an attempt that failed with a transient error. */
 const retryPauseMs = 100
@@ -185,7 +185,7 @@ async function replaceOwn(
     )
     return results.every(({ type }) => type !== -1) ? 'restored' : 'again'
   } catch (error) {
-    // A create would not report NoAuth, and would be retried for as long as the node exists. Any other error recurs on the next create.
+    // Give up on NoAuth: the create would keep failing with NodeExists instead. Any other error recurs on the next create.
     return error instanceof ZooKeeperError && error.code === 'NoAuth' ? 'foreign' : 'again'
   }
 }

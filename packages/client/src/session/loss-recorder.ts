@@ -11,7 +11,7 @@ export interface Refusal {
   readonly refusal: number | undefined
 }
 
-/** Why a server has closed a connection, according to the transport. It has nothing to do with the state of the ensemble. */
+/** A connection failure that the transport has explained, such as a rejected certificate. It does not mean that a leader is missing. */
 export class TransportRefusal extends Error {}
 
 export class LossRecorder {
@@ -19,7 +19,7 @@ export class LossRecorder {
   readonly #times: SessionTimes
   readonly #alarm: SessionTimer
   #wasHeld = false
-  /** Dials that have failed since a server last accepted a connection without establishing the session, including that one. */
+  /** The failed connection attempts since the last failed session handshake, including that attempt. Infinity if there was none. */
   #failedDials = Infinity
 
   constructor(clock: Clock, times: SessionTimes, alarm: SessionTimer) {
@@ -57,7 +57,7 @@ export class LossRecorder {
       refusedBy: refused?.server,
       refusal: refused?.refusal,
       wasHeld: this.#wasHeld,
-      // If a handshake failed at first, but no server was reached for a whole round afterwards, the client is partitioned instead.
+      // A failed handshake counts only if it was in the last round of attempts. Otherwise the client is considered partitioned.
       isHandshakeFailing: this.#failedDials <= serverCount,
       timeoutMs,
       silentMs,

@@ -23,7 +23,7 @@ export interface LostSession {
   readonly cause: unknown
 }
 
-/** Rebuilds the application's state other than its kept ephemerals and its watches. */
+/** Rebuilds the application's state. The client itself restores the watches and the ephemeral nodes created with `keep`. */
 export type Rebuild = (renewal: SessionRenewal) => Promise<void> | void
 
 export interface RenewalOptions {
@@ -45,7 +45,7 @@ export interface Rebuilding {
 const rebuildPauseMsFirst = 50
 const rebuildPauseMsMax = 5000
 
-/** Opens the session, with the creates of the kept ephemerals queued first. Resolves to undefined if this session is lost too. */
+/** Opens the session, and first recreates the nodes created with `keep`. Resolves to undefined if this session is lost too. */
 export async function renew(options: RenewalOptions): Promise<SessionRenewal | undefined> {
   const { session, lost, pauses, kept } = options
   const restored = kept.restore({ session, previousSessionId: lost.id, pauses })

@@ -23,7 +23,7 @@ export class SeenZxids {
     return this.#last
   }
 
-  /** Every event of the transactions up to this one has been received. */
+  /** The zxid up to which all watch events have been received. */
   get complete(): Zxid {
     return this.#complete
   }

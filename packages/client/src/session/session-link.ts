@@ -37,7 +37,7 @@ import { SessionTimer } from './session-timer.ts'
 
 /** The session, as its link sees it. */
 export interface LinkOwner {
-  /** A closing session neither moves nor reconnects. */
+  /** Whether the session is closing, in which case the link neither switches servers nor reconnects. */
   isClosing(): boolean
   established(server: ServerAddress, connection: Connection): void
   /** An established connection has ended and left these calls unanswered. */
@@ -261,7 +261,7 @@ export class SessionLink {
     if (this.#phase.type !== 'dialing') return
     const response = readConnectResponse(bytes, start, end)
     if (response.timeOut <= 0) {
-      // A server that is partitioned from the ensemble does not know the sessions created since.
+      // A read-only server does not know sessions created after it lost the quorum, so its refusal does not prove that the session expired.
       if (this.#claim.resumable === undefined || response.readOnly) {
         throw this.#lossRecorder.handshakeFailed(this.#phase.server)
       }
@@ -338,7 +338,7 @@ export class SessionLink {
     return connection
   }
 
-  /** A read-only server confirms nothing: before 3.7 it accepts sessions that the ensemble has already ended. */
+  /** Records that the session was alive. Read-only servers do not count: before 3.7 they accept sessions that the ensemble has ended. */
   #confirmed(sentAtMs: number): void {
     if (!this.#claim.isReadOnly) this.#times.confirmedAtMs = sentAtMs
   }
@@ -370,7 +370,7 @@ export class SessionLink {
     this.#schedule()
   }
 
-  /** Sets the session's only alarm to the next time at which something may be due. */
+  /** Sets the session's only timer to the next connection attempt, ping or timeout. */
   #schedule(): void {
     this.#alarm.set(this.#times.nextAtMs(this.#phase), this.#times.stallRetentionMs)
   }

@@ -13,7 +13,7 @@ export class SessionTimer {
     this.#onDue = onDue
   }
 
-  /** @param atMs undefined for no alarm @param forgetAfterMs how long a stall is remembered */
+  /** @param atMs undefined cancels the timer @param forgetAfterMs how long a pause of this process is remembered */
   set(atMs: number | undefined, forgetAfterMs: number): void {
     this.#alarm?.cancel()
     this.#alarm = undefined

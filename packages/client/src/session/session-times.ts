@@ -27,7 +27,7 @@ export class SessionTimes {
     this.timeoutMs = timeoutMs
   }
 
-  /** For this long after it ends, a stall can still explain the loss of the session. */
+  /** For this long after a pause of this process ends, the pause can still explain the loss of the session. */
   get stallRetentionMs(): number {
     return this.timeoutMs * 2
   }
@@ -37,7 +37,7 @@ export class SessionTimes {
     return this.timeoutMs / Math.max(dialsPerTimeout, serverCount)
   }
 
-  /** The next time at which something may be due, or undefined if nothing will be. */
+  /** The time of the next connection attempt, ping or timeout, or undefined if there is none. */
   nextAtMs(phase: SessionPhase): number | undefined {
     if (phase.type === 'linked')
       return Math.min(this.#pingAtMs(phase.connection), this.#silentAtMs(phase.connection))

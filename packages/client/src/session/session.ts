@@ -177,7 +177,7 @@ export class Session implements Successor {
 
   /** Switches to the next server once no call is in flight. New calls wait meanwhile, and no call is interrupted. */
   move(): void {
-    // A closing session does not move, because holding calls back could delay its final request.
+    // A closing session does not switch servers: switching suspends sending, which could delay the session's final request.
     if (this.#link.connection === undefined || this.#closing !== undefined) return
     this.#calls.hold(true)
     this.#link.move()

@@ -27,7 +27,7 @@ import { WatchRegistry } from '../watches/watch-registry.ts'
 import type { Alarm, ServerAddress, World } from '../world.ts'
 import { messageOf, ZooKeeperError } from '../zookeeper-error.ts'
 
-/** A view that receives watch events, with server paths. */
+/** A client or chroot view that receives watch events. The events have server paths, which include the chroot. */
 export interface WatchingView {
   changed(
     type: ChangeType,
@@ -85,11 +85,11 @@ export class SharedSession {
   #isRenewing = false
   #connecting: PromiseWithResolvers<boolean> | undefined
   #rebuilding: Promise<void> = Promise.resolve()
-  /** The session in which the application's hook is running. */
+  /** The session in which the application's `onExpired` function is running. */
   #hookedSession: Session | undefined
   /** The writes of lost sessions whose outcomes are being queried. */
   readonly #lastWrites: Set<LastWrites> = new Set<LastWrites>()
-  /** The session that queries those outcomes if the lost session is not renewed. */
+  /** An extra session that asks whether a lost session's unanswered writes were applied. Used only if renewal is disabled. */
   #querySession: Session | undefined
 
   /** @param rebuild called for each renewed session. Without it, a lost session is not renewed. */
@@ -202,9 +202,9 @@ export class SharedSession {
     const start = { ...before, servers, openCalls, xids: this.#xids }
     const session: Session = new Session(options, start, this.world, this.watches, {
       stateChanged: (change) => this.#stateChanged(change),
-      // Deferred, so that the loss is reported before another session is created for the queries.
+      // Deferred, so that the session loss is reported before another session is created to query the outcomes of these writes.
       leftWrites: (last) => defer(() => void this.#settle(last)),
-      // Do not pass on the reads of a session whose hook is running. That hook would continue in the next session, which runs its own.
+      // If `onExpired` is still running, let its reads fail. Otherwise it would continue in the next session, which calls it again.
       successor: () =>
         session === this.#session || session === this.#hookedSession ? undefined : this.#session,
       notified: (event, zxid) => this.#notified(event, zxid),
@@ -322,7 +322,7 @@ export class SharedSession {
     this.#rebuilding = this.#finishRenewal(this.#rebuilding, renewed, session)
   }
 
-  /** Runs one hook at a time. The previous hook ends when it notices that its session is over. */
+  /** Runs one `onExpired` call at a time. The previous call ends when it notices that its session is over. */
   async #finishRenewal(
     before: Promise<void>,
     renewed: Promise<SessionRenewal | undefined>,

@@ -126,8 +126,8 @@ export class WatchCalls implements WatchingView {
         if (!this.#streams.has(stream)) return
         const { code } = error as ZooKeeperError
         if (code === 'SessionExpired' && this.#caller.shared.isRenewed) return start()
-        // The call was blamed for several lost connections, a renewed session did not connect in time, or a busy server refused the call.
-        // Changes since the call was made went unreported, so the retry adds a gap.
+        // Retry if the request was in flight on several lost connections, a renewed session did not connect in time, or the server was
+        // busy. Changes since the first attempt went unreported, so the stream then reports a gap.
         const isPassing = code === 'ConnectionLoss' || code === 'ThrottledOp'
         if (isPassing && this.#caller.shared.hasSession) return start(true)
         stream.finish(error as ZooKeeperError)
@@ -163,7 +163,7 @@ export class WatchCalls implements WatchingView {
       const result = await read(watch.listener)
       return { ...result, changed: watch.changed, [Symbol.asyncDispose]: end }
     } catch (error) {
-      // The server has set the watch even if the value cannot be decoded. For an invalid path nothing was sent, and `end` rejects.
+      // Remove the watch, which is set even if the value cannot be decoded. Ignore failures: `end` rejects if the path was invalid.
       end().catch(() => {})
       throw error
     }

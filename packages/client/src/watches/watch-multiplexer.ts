@@ -57,9 +57,9 @@ export class WatchMultiplexer {
   readonly #wanted: WantedWatches
   readonly #port: MultiplexerPort
   readonly #coversByPath = new Map<string, Cover>()
-  /** True for ZooKeeper 3.9 and later. Undefined until a reply has shown it. */
+  /** Whether the server supports several watch modes on one path, as ZooKeeper 3.9 and later do. Undefined until a reply shows it. */
   #keepsModesApart: boolean | undefined
-  /** The path of the event just derived. If the server sends the same event, it is the next one. */
+  /** The path of the `nodeChildrenChanged` that the client has just synthesized. A duplicate from the server would be the next event. */
   #derivedPath: string | undefined
 
   constructor(wanted: WantedWatches, port: MultiplexerPort) {
@@ -111,7 +111,7 @@ export class WatchMultiplexer {
     const { action, type, path } = intent
     if (action === 'remove') return this.#remove(type, path, cover)
     if (isPersistent(type)) return this.#addPersistent(type, path, cover)
-    // The server keeps child watches in a separate table, which a recursive watch does not need.
+    // A child watch is sent unchanged even if the path has a recursive watch, because the server keeps it in a separate table.
     if (cover === undefined || (cover.isRecursive && type === WatcherType.children)) return {}
     return { substitute: unwatchedRead(opCode, path) }
   }
@@ -167,8 +167,8 @@ export class WatchMultiplexer {
   }
 
   /**
-   * Registers a covered persistent watch after all, if the server can keep both. A derived event depends on an event of the child, which
-   * the server withholds if the client may not read that child.
+   * Registers a persistent watch beside the recursive watch on its path, if the server supports both. Otherwise `nodeChildrenChanged` is
+   * synthesized from the child's own event, which the server withholds if the client may not read that child.
    */
   #addBesideRecursive(path: string): void {
     if (this.#keepsModesApart === false) return
@@ -194,7 +194,7 @@ export class WatchMultiplexer {
 
   #send(operation: Operation<void>, completed?: (err: number) => void): void {
     const answered = (err: number): void => {
-      // The next event comes from a later change, so it cannot repeat the derived one.
+      // The next event comes from a later change, so it cannot duplicate the `nodeChildrenChanged` that the client synthesized.
       this.#derivedPath = undefined
       completed?.(err)
     }

@@ -23,7 +23,7 @@ import type { WantedWatches } from './watch-intent.ts'
 
 export type WatchKind = 'data' | 'exist' | 'child' | 'persistent' | 'persistentRecursive'
 
-/** In the order of restoration. On ZooKeeper 3.8 a later kind replaces an earlier one on the same path, so each must cover those before it. */
+/** The order in which watches are restored, broadest last, because on ZooKeeper 3.8 a later kind replaces an earlier one on a path. */
 const kinds: readonly WatchKind[] = ['data', 'exist', 'child', 'persistent', 'persistentRecursive']
 
 /** Stays well below the 1 MiB of jute.maxbuffer, as Apache ZooKeeper's client does. */

@@ -85,7 +85,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   #isReady = false
   #isExact = false
   #zxid: Zxid = 0
-  /** The checks scheduled by `#settleSoon` that have begun and ended. When one ends, the events received before it began have been handled. */
+  /** How many runs of `#settleSoon` have begun and ended. When a run ends, all events received before it began have been handled. */
   #begunCheckCount = 0
   #endedCheckCount = 0
   #settlesAgain = false
@@ -369,7 +369,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
   #settleSoon(): void {
     if (this.#isEnded) return
     if (this.#isSettling) {
-      // The check in progress may not cover input that arrives from now on.
+      // The zxid update in progress may miss replies and events that arrive from now on, so run another one after it.
       this.#settlesAgain = true
       return
     }
@@ -409,7 +409,7 @@ export class Cache<V> implements AsyncIterable<CacheChange<V>>, AsyncDisposable 
     const nextCheck = this.#begunCheckCount + 1
     this.#settleSoon()
     await this.#condition.within(limit, () => this.#endedCheckCount >= nextCheck)
-    // A partitioned ensemble has no single order of changes: its events have no zxid, and many replies have the same one.
+    // Count reads instead of comparing zxids: on a partitioned ensemble, events have no zxid and many replies share one.
     const { wantedCount } = this.#reader
     await this.#condition.within(
       limit,

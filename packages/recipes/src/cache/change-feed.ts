@@ -75,7 +75,7 @@ export class ChangeFeed<V> implements CacheChanges<V> {
     return Promise.resolve({ done: true, value: undefined })
   }
 
-  /** For a reader that may exit before its loop begins. */
+  /** Ends the feed even if the reader never started to iterate. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.return()
   }

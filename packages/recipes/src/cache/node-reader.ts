@@ -38,14 +38,14 @@ export interface ReaderListener {
 
 interface Wanted {
   readonly path: string
-  /** The value of {@link NodeReader.wantedCount} once it was added. */
+  /** The position of this read among all requested reads; see {@link NodeReader.wantedCount}. */
   readonly ordinal: number
   /** Found by a listing: its children are to be listed, too. */
   readonly isListed: boolean
-  /** The zxid of the first uncovered event. Undefined for a node found by a listing, or if the server reports no zxids. */
+  /** The zxid of the node's first event that no read reflects yet. Undefined for a listed node, or if the server reports no zxids. */
   readonly eventZxid: Zxid | undefined
   isUnderWay: boolean
-  /** The event that the read in flight must cover. */
+  /** The watch event whose change the read in flight must reflect. Otherwise the node is read again. */
   atLeast: { readonly zxid: Zxid; readonly isDeletion: boolean } | undefined
 }
 
@@ -68,7 +68,7 @@ export class NodeReader {
   /** The number of node reads and child lists that the current listing still waits for. */
   #listingCount = 0
   #isListing = false
-  /** Replies from an earlier round are ignored. */
+  /** Incremented by `restart`. Replies to requests from before a restart are ignored. */
   #round = 0
   #wantedCount = 0
   #isEnded = false
@@ -96,7 +96,7 @@ export class NodeReader {
     return this.#wantedCount
   }
 
-  /** Whether one of the first `count` reads is unfinished, and has no zxid by which {@link readBelow} could account for it. */
+  /** Whether one of the first `count` reads is unfinished and has no event zxid, so that {@link readBelow} does not reflect it. */
   isReadingWithoutZxid(count: number): boolean {
     for (const { ordinal, eventZxid } of this.#wantedByPath.values())
       return ordinal <= count && eventZxid === undefined

@@ -15,7 +15,7 @@ export class TableNode<V> implements CachedNode<V> {
   readonly czxid: Zxid
   readonly mzxid: Zxid
   readonly ephemeralOwner: bigint
-  /** The latest load that saw the node. */
+  /** The number of the latest full reload of the cache that found the node. */
   seenIn: number
   readonly isValid: boolean
 

@@ -290,7 +290,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     }
   }
 
-  /** Waits until {@link value} reflects the write. The write has already succeeded, so reaching the limit here is not an error. */
+  /** Waits until {@link value} reflects the write. The write has already succeeded, so a timeout or abort here is not an error. */
   async #shown(written: number, limit: Limit): Promise<number> {
     await this.#cache.caughtUp(limit.call).catch(() => {})
     return written
@@ -325,7 +325,7 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
       } catch (error) {
         if (limit.isOver) throw limit.errorOfWrite(error, isInDoubt)
         isInDoubt ||= mayHaveBeenApplied(error)
-        // If the limit is reached during the pause, the next attempt reports it, with `applied: 'unknown'` if needed.
+        // If the deadline or signal ends the pause, the next attempt reports it, with `applied: 'unknown'` if needed.
         if (isTransient(error)) await limit.pause(pauseMs(this.#zk)).catch(() => {})
         else if (codeOf(error) === 'NoNode' && present === undefined)
           await ensureContainer(this.#zk, parentOf(this.path), limit)

@@ -37,7 +37,7 @@ export async function writeConditionally(
       }
       if (limit.isOver || !isTransient(error)) throw limit.errorOfWrite(error, isInDoubt)
       isInDoubt ||= mayHaveBeenApplied(error)
-      // If the limit is reached during the pause, the next attempt reports it, with `applied: 'unknown'` if needed.
+      // If the deadline or signal ends the pause, the next attempt reports it, with `applied: 'unknown'` if needed.
       await limit.pause(pauseMs(zk)).catch(() => {})
     }
   }
@@ -50,7 +50,7 @@ export function pauseMs(zk: BytesClient, attempt = 6): number {
 
 const pauseMsMax = 200
 
-/** Whether the write that replaced `version` was certainly a different one from this write, whose outcome is unknown. */
+/** After a lost reply: whether the node's data proves that another write replaced `version`, so that this one was not applied. */
 async function isOthers(
   zk: BytesClient,
   { path, bytes, version }: ConditionalWrite,

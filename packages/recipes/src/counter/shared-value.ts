@@ -157,7 +157,7 @@ export class SharedValue<V> implements AsyncIterable<V>, AsyncDisposable {
     await this.close()
   }
 
-  /** Waits until {@link value} reflects the write. The write has already succeeded, so reaching the limit here is not an error. */
+  /** Waits until {@link value} reflects the write. The write has already succeeded, so a timeout or abort here is not an error. */
   async #shown(limit: Limit): Promise<void> {
     await this.#cache.caughtUp(limit.call).catch(() => {})
   }

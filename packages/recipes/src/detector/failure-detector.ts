@@ -171,7 +171,7 @@ export class FailureDetector implements AsyncDisposable {
 
   /** Sets the timer for when the next member would become suspected. */
   #schedule(nowMs: number): void {
-    // The end of the sync calls this method again.
+    // A sync with the ensemble is in flight, and this method is called again when it completes.
     if (this.#isAsking) return
     this.#alarm?.cancel()
     this.#alarm = undefined

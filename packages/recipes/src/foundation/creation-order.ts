@@ -62,8 +62,8 @@ export function sortByCzxid(
 }
 
 /**
- * The text that goes into the name of a node that takes over the position of an older one, as a downgraded lock does.
- * Its own czxid would put it after the waiters. Empty while the counter is far from its limit.
+ * Encodes an older node's czxid for the name of a node that takes over its queue position, as a downgraded lock does. Sorted by its own
+ * czxid, the new node would come after the waiters. Empty while the sequence counter is far from overflowing.
  */
 export function inheritanceMark(older: {
   readonly sequence: number

@@ -62,7 +62,7 @@ class DeletionWatches {
     watched.isArmed = true
     const watch = ({ type }: Change): void => {
       if (type === 'nodeDeleted') this.#notifyDeleted(path, watched)
-      // A child was created or deleted, which cannot happen to an ephemeral node. That consumed the watch, so set it again.
+      // A child was created or deleted (never the case for an ephemeral node). That event consumed the watch, so set it again.
       else this.#armAgain(path, watched)
     }
     try {

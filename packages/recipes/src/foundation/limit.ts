@@ -66,7 +66,7 @@ export class Limit implements Disposable {
     this.#releases.push(onAbort(signal, () => this.#end(error())))
   }
 
-  /** @throws the limit's error, if it is reached */
+  /** @throws the error that ended the job, if its deadline has passed or one of its signals was aborted */
   check(): void {
     if (this.isOver) throw this.#error
   }

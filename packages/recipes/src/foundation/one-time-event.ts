@@ -3,7 +3,7 @@ export class OneTimeEvent {
   #hasHappened = false
   #wake: (() => void) | undefined
 
-  /** Bound, so that it can be handed out as a listener. */
+  /** Fires the event. It is bound to this object, so that it can be passed as a listener. */
   readonly happen = (): void => {
     this.#hasHappened = true
     this.#wake?.()
@@ -13,7 +13,7 @@ export class OneTimeEvent {
     return this.#hasHappened
   }
 
-  /** For `Limit.wait`: calls `wake` when it happens, at once if it has. */
+  /** For `Limit.wait`: calls `wake` when the event fires, or at once if it already has. */
   readonly listen = (wake: () => void): (() => void) => {
     if (this.#hasHappened) wake()
     this.#wake = wake

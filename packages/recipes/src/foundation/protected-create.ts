@@ -75,7 +75,7 @@ export async function protectedCreate(
         throw limit.errorOf(error)
       }
       if (isParentMissing) await ensureContainer(zk, parent, limit)
-      // If the limit is reached during the pause, the next attempt reports it and cleans up.
+      // If the deadline or signal ends the pause, the next attempt reports it and cleans up.
       else await limit.join(pauseBeforeRetry(zk)).catch(() => {})
     }
   }

@@ -2,7 +2,7 @@
  * Deletes a recipe's nodes despite connection losses. A leftover node would block other clients for as long as the session lives (kazoo
  * #732).
  *
- * A removal ends when the node is gone, or when the session ends and takes its ephemeral nodes with it. The caller's limit does not apply.
+ * A removal ends when the node is gone, or when the session ends and takes its ephemeral nodes with it. It ignores deadlines and signals.
  * If the server is read-only, which may last long, the caller gets that error and the removal continues in the background.
  */
 import { childPath, type Stat } from '@quorate/client/core'

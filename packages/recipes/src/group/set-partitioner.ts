@@ -136,7 +136,7 @@ export class SetPartitioner implements AsyncIterable<Share>, AsyncDisposable {
     } catch (error) {
       if (!this.#closing.signal.aborted) throw error
     } finally {
-      // The loop often holds the only reference, and an idle member would keep its items from the others.
+      // Close here, because the caller often has no other reference. Items would stay assigned to a member that no longer works on them.
       await endBlock(() => this.close())
     }
     return undefined

@@ -112,7 +112,7 @@ export class LeaderSelector<C extends ClientCodec = 'utf8'> implements AsyncDisp
       )
       return 'again'
     } catch (error) {
-      // If the task did not fail, the error came from acquiring or releasing the leadership.
+      // The task's own error ends the selector. Any other error came from acquiring or releasing the leadership, and may be retried.
       if (hasFailed) throw error
       if (stop.signal.aborted) return 'again'
       const isOver = this.#client.state === 'expired' || this.#client.state === 'closed'

@@ -75,7 +75,7 @@ export class ReentrantMutex<C extends ClientCodec = 'utf8'> implements Lock<C> {
   #current(): Attempt | undefined {
     const attempt = this.#attempt
     if (attempt?.node === undefined || attempt.node.isHeld) return attempt
-    // If only the lease ran out, the node still exists, and the next attempt would queue up after it.
+    // The lock is lost, but its node may still exist if the session survived. Delete it, or the next attempt would wait for it.
     attempt.node.abandon()
     this.#forget(attempt)
     return undefined

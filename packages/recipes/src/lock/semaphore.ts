@@ -94,8 +94,8 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
     using part = limit.within(tooManyLeases.signal, () => tooManyLeases.signal.reason)
     const untilMoved = async (inTheWay: string, place: Limit): Promise<void> => {
       const change = new OneTimeEvent()
-      // A waiting client has a node in addition to those of the leases. Its wait may be long, so count without a watch first. Otherwise
-      // each repeated `tryAcquire` would leave a watch behind.
+      // More nodes than leases means that a client is waiting, possibly for long. Count without a watch first, or each repeated
+      // `tryAcquire` would leave a watch behind.
       const isCrowded =
         (await this.#countNodes(false, place)) > this.leaseCount ||
         (await this.#countNodes(change.happen, place)) > this.leaseCount

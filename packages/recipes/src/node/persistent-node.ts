@@ -290,7 +290,7 @@ export class PersistentNode<V> implements AsyncDisposable {
         if (this.#held !== wanted) await this.#zk.set(this.path, wanted.bytes, limit.call)
         return true
       }
-      // The old node may expire meanwhile and be replaced by another client's.
+      // Delete by version, because the earlier session's node may expire meanwhile and be replaced by another client's.
       const { version } = stat
       if (this.#sessions.has(owner)) await this.#zk.delete(this.path, { version, ...limit.call })
       else await untilDeleted(this.#zk, this.path, limit)

@@ -139,7 +139,7 @@ export class LockingQueue<V> {
     }
   }
 
-  /** Locks the named item, unless another consumer holds it. No limit applies, because a claim must finish once it has begun. */
+  /** Locks the named item, unless another consumer holds it. It ignores deadlines and signals, because it must finish once begun. */
   async #claim(name: string): Promise<TakenItem<V> | undefined> {
     const path = childPath(this.#entries, name)
     const czxid = this.#names.czxidIfReusable(name)
@@ -153,7 +153,7 @@ export class LockingQueue<V> {
     }
     try {
       const { value: bytes, stat } = await this.#zk.getWithStat(path)
-      // A newer item with the same name must wait for its turn.
+      // The listed item is gone, and a newer item has reused its name. Taking that one now would break the queue order.
       if (czxid !== undefined && stat.czxid !== czxid) throw new ZooKeeperError('NoNode', { path })
       const item = { path, bytes }
       return new TakenItem(lock, item, this.#codec, (isBack) => this.#names.done(name, isBack))

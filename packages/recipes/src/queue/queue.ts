@@ -188,14 +188,14 @@ export class Queue<V, P extends CallOptions = CallOptions> {
     }
   }
 
-  /** Keeps the result of a cancelled claim for the next caller. */
+  /** Keeps an item that was taken for a cancelled call, and gives it to the next caller. */
   async #keep(claiming: Promise<Claim | undefined>): Promise<void> {
     const claim = await claiming
     if (claim !== undefined) this.#kept.push(claim)
     this.#names.refresh()
   }
 
-  /** Takes the named item, unless another consumer has. No limit applies, because a claim must finish once it has begun. */
+  /** Takes the named item, unless another consumer has. It ignores deadlines and signals, because it must finish once begun. */
   async #claim(name: string): Promise<Claim | undefined> {
     const path = childPath(this.path, name)
     const czxid = this.#names.czxidIfReusable(name)
@@ -214,7 +214,7 @@ export class Queue<V, P extends CallOptions = CallOptions> {
             if (!isInDoubt) return undefined
             return { error: inDoubt(path, bytes ?? null) }
           }
-          // Before the item is read, the only write is the creation of a pin.
+          // Until the item has been read, no delete has been sent, so a lost reply cannot mean that the item was taken.
           isInDoubt ||= bytes !== undefined && mayHaveBeenApplied(error)
           if (!isTransient(error) && !isInNextSession(this.#zk, error)) {
             mayBeLeft = true
@@ -249,7 +249,7 @@ export async function putItem(
       if (limit.isOver) throw limit.errorOfWrite(error)
       const code = codeOf(error)
       if (code === 'NoNode') await ensurePersistent(zk, path.slice(0, path.lastIndexOf('/')), limit)
-      // The server repeated a number. A unique name with the usual beginning and end is still an item to every consumer.
+      // The server repeated a sequence number. Insert a UUID: consumers still recognize the name by its prefix and its number.
       else if (code === 'NodeExists' && prefix === path)
         prefix = `${path}${randomUuid(zk.world.random)}-${nameOf(path)}`
       else throw error

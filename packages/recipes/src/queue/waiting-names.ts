@@ -1,7 +1,7 @@
 /**
  * Caches the ordered names of a queue's items from the last listing, and wakes the consumers that wait for more.
  *
- * A listing is used up before the next one is made, unless a new item may belong in front. Each name is handed out once, and its receiver
+ * The children are listed again only when no cached name is left, or a new item may sort first. Each name goes to one consumer, which
  * either takes the item or finds it gone.
  */
 import type { Zxid } from '@quorate/client/core'
@@ -32,7 +32,7 @@ export class WaitingNames {
   #names: string[] = []
   /** Whether a new listing is needed before the names may be used. */
   #isStale = true
-  /** A new listing may have more names. */
+  /** Whether listing the children again may find more items. */
   #mayBeMore = true
   #listing: Promise<void> | undefined
   /** The names that were handed out and not yet passed to {@link done}. */
@@ -63,7 +63,7 @@ export class WaitingNames {
   async next(limit: Limit): Promise<string | undefined> {
     // A listing that is already in flight may miss items that were added before this call.
     if (this.#listing !== undefined) await limit.join(this.#listing)
-    // The next listing includes them. Use it even if more items have arrived since, or a steady producer would starve this call.
+    // The next listing includes those items. Accept it even if more have arrived since, or a steady producer would starve this call.
     if (this.#listing !== undefined || this.#isListingDue) {
       this.#listing ??= this.#list().finally(() => (this.#listing = undefined))
       await limit.join(this.#listing)
@@ -107,7 +107,7 @@ export class WaitingNames {
     if (mayBeHad || isReusable(name)) this.refresh()
   }
 
-  /** No limit applies, because several callers may wait for one listing. It ends with the session at the latest. */
+  /** Lists the items with no deadline or signal, because callers share one listing. It ends with the session at the latest. */
   async #list(): Promise<void> {
     const { path, order, takenPath } = this.#settings
     for (;;) {

@@ -100,7 +100,7 @@ export class Autoscaler {
     if (wanted === undefined || signal.aborted) return
     if (wanted.count !== this.#wantedCount && wanted.reason !== undefined) this.#say(wanted.reason)
     this.#wantedCount = wanted.count
-    // The number may be from an earlier start with another range.
+    // Clamp the count, because the leader may have published it during an earlier run with another `--autoscale` range.
     const { minObservers, maxObservers } = slots.range
     const count = Math.min(maxObservers, Math.max(minObservers, wanted.count))
     // A surplus observer that is still a member, after a crash or a failed removal, runs again so that it can leave.

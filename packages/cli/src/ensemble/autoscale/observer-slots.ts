@@ -62,7 +62,7 @@ export class ObserverSlots {
     return this.#options.range
   }
 
-  /** The `id` of each is its slot number, from 1. An earlier start with a higher maximum may have left more than the range allows. */
+  /** All observer slots, with ids from 1. There may be more than the current maximum, if an earlier run had a higher one. */
   get all(): readonly MemberPlan[] {
     return this.#slots
   }
@@ -99,7 +99,7 @@ export class ObserverSlots {
       `${portKey}Address=${loopback}`,
       `quorate.join=${connectString(plan)}`,
       `quorate.advertise=${loopback}:${slot.quorumPort}:${slot.electionPort}`,
-      // The supervisor may have been killed between the observer's removal and the deletion of its directory.
+      // Allow rejoining: if the supervisor was killed after removing this observer from the ensemble, its old data is still there.
       'quorate.rejoin=true',
       'peerType=observer',
       'admin.enableServer=false',

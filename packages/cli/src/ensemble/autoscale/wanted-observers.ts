@@ -8,7 +8,7 @@ export interface Wanted {
 }
 
 const deadlineMs = 5_000
-/** The leader has not created the registry yet, or an election is in progress. */
+/** Errors that mean that the leader has not published the observer count yet, or that an election is in progress. */
 const transientCodes: readonly string[] = ['NoNode', 'ConnectionLoss', 'OperationTimeout']
 
 export class WantedObserversReader {

@@ -81,7 +81,7 @@ export class Asn1 {
     return this.content.readUIntBE(0, length)
   }
 
-  /** In dotted form. */
+  /** The object identifier in dotted form. */
   get objectId(): string {
     if (this.tag !== Tag.objectId || this.content.length > 4096) throw new Asn1Error()
     const arcs: bigint[] = []

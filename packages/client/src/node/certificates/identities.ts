@@ -35,8 +35,8 @@ export function identityFor(role: Role, identities: readonly Identity[]): Identi
 }
 
 /**
- * The options for a secure context. OpenSSL completes a chain of one certificate from the trusted ones, by name. If that could add
- * another CA with the same name, which Java refuses, the right one is added here.
+ * The options for a secure context. If the chain is a single certificate, OpenSSL appends a trusted CA that it finds by name. If it could
+ * pick the wrong CA of that name, which Java peers reject, this function appends the real issuer first.
  */
 export function identityOptions(
   { key, chain, root }: Identity,

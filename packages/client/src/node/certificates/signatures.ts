@@ -4,7 +4,7 @@ import { type Asn1, Tag } from './asn1.ts'
 
 const rsaPss = '1.2.840.113549.1.1.10'
 
-/** By the identifier of the digest itself, and of its use with RSA and with ECDSA. EdDSA has no separate digest. */
+/** Digest names by OID: that of the digest, and those of its RSA and ECDSA signatures. EdDSA has no separate digest. */
 const digestById = new Map<string, string | null>([
   ['2.16.840.1.101.3.4.2.1', 'sha256'],
   ['2.16.840.1.101.3.4.2.2', 'sha384'],

@@ -107,7 +107,7 @@ function isAuthority(certificate: X509Certificate): boolean {
   return isVersion1 || extensionOf(certificate, ExtensionId.keyUsage) !== undefined
 }
 
-/** A CA that has the name of its issuer does not count. */
+/** Whether the CA's path length constraint is violated. Self-issued intermediates do not count towards the length. */
 function exceedsPathLength(authority: X509Certificate, intermediates: Path): boolean {
   const constraints = extensionOf(authority, ExtensionId.basicConstraints)?.children
   const lengthMax = constraints?.find(({ tag }) => tag === Tag.integer)?.integer ?? Infinity
