@@ -5,8 +5,8 @@ const tickCount = 10
 /**
  * Ends the process with code 1 if it is still running after the grace period. The watchdog does not keep the process alive.
  *
- * The period is counted in timer ticks, so a blocked event loop uses up only one of them. A test file's own `after` hooks run later
- * than the one that starts the watchdog, and a synchronous removal of a large directory can take longer than the whole period.
+ * The period is counted in timer ticks, so a blocked event loop uses up only one of them. A synchronous removal of a large
+ * directory can take longer than the whole period.
  */
 export function startExitWatchdog(graceMs: number): void {
   let ticksLeft = tickCount

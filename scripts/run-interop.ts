@@ -4,18 +4,14 @@
  *     npm run test:interop
  *     npm run test:interop -- 'interop/mixed/*.test.ts'
  */
-import { globSync } from 'node:fs'
-import { runTests } from './test-runner.ts'
+import { findTests, runTests } from './test-runner.ts'
 
 /** These run alone: they rebuild the command that the other tests start, or they depend on how fast a server responds. */
 const exclusive =
   /^interop\/(?:install\/install|testkit\/|client\/installation|crash\/stall|ensemble\/slow-disk|security\/client-tls)/
 
 const chosen = process.argv.slice(2)
-const files = globSync(chosen.length === 0 ? 'interop/**/*.test.ts' : chosen).toSorted((a, b) =>
-  a.localeCompare(b),
-)
-if (files.length === 0) throw new Error(`No test file matches ${chosen.join(' ')}.`)
+const files = findTests(chosen.length === 0 ? ['interop/**/*.test.ts'] : chosen)
 
 const phases = [
   { files: files.filter((file) => !exclusive.test(file)), concurrency: 2 },
@@ -23,5 +19,11 @@ const phases = [
 ]
 const results = phases
   .filter((phase) => phase.files.length > 0)
-  .map((phase) => runTests({ ...phase, timeoutMs: 900_000 }))
+  .map((phase) =>
+    runTests({
+      batches: phase.files.map((file) => [file]),
+      concurrency: phase.concurrency,
+      timeoutMs: 900_000,
+    }),
+  )
 process.exitCode = results.every(Boolean) ? 0 : 1

@@ -1,18 +1,40 @@
 /**
- * Runs the tests that need no third-party program. At least two files run at once: by default Node leaves one core free, which
- * doubles the time on a machine with two.
+ * Runs the tests that need no third-party program. Files named `*.slow.test.ts` are a suite of their own.
  *
  *     npm test
+ *     npm run test:slow
  *     npm test -- 'packages/tree/test/*.test.ts'
  */
 import { availableParallelism } from 'node:os'
-import { runTests } from './test-runner.ts'
+import { parseArgs } from 'node:util'
+import { readText } from './repository.ts'
+import { findTests, runTests } from './test-runner.ts'
 
-const chosen = process.argv.slice(2)
-const all = ['packages/*/test/**/*.test.ts', 'scripts/test/**/*.test.ts']
+const batchSizeMax = 25
+/** A file with this comment changes the state of its process, for example its environment or its module hooks. */
+const ownProcess = '// Runs in a process of its own'
+
+const { values, positionals } = parseArgs({
+  options: { slow: { type: 'boolean', default: false } },
+  allowPositionals: true,
+})
+const isSlow = (file: string): boolean => file.endsWith('.slow.test.ts')
+const files =
+  positionals.length > 0
+    ? findTests(positionals)
+    : findTests(['{packages/*,scripts}/test/**/*.test.ts']).filter(
+        (file) => isSlow(file) === values.slow,
+      )
+
+// Neighbours in the sorted list import much the same source.
+const alone = files.filter((file) => isSlow(file) || readText(file).includes(ownProcess))
+const shared = files.filter((file) => !alone.includes(file))
+const batches = Map.groupBy(shared, (_, index) => Math.floor(index / batchSizeMax))
+
 const passed = runTests({
-  files: chosen.length === 0 ? all : chosen,
-  concurrency: Math.max(2, availableParallelism() - 1),
-  timeoutMs: 300_000,
+  batches: [...batches.values(), ...alone.map((file) => [file])],
+  // Tests of real servers spend much of their time waiting.
+  concurrency: availableParallelism() + 1,
+  timeoutMs: files.some(isSlow) ? 900_000 : 300_000,
 })
 process.exitCode = passed ? 0 : 1

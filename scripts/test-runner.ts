@@ -1,30 +1,48 @@
 /** Starts Node's test runner with the settings that all suites share. */
 import { spawnSync } from 'node:child_process'
+import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 export interface TestRun {
-  /** Files or glob patterns. */
-  readonly files: readonly string[]
-  /** How many files run at once. */
+  /** The files of one batch share a process. */
+  readonly batches: readonly (readonly string[])[]
+  /** How many batches run at once. */
   readonly concurrency: number
-  /** The time limit of a test that sets none. */
+  /** The time limit of each file, and of each test that sets none. */
   readonly timeoutMs: number
 }
 
-/** Every test file imports much the same sources. Node keys its cache by their content. */
+/** Every process imports much the same sources. Node keys its cache by their content. */
 const compileCache = fileURLToPath(new URL('../node_modules/.cache/node-compile', import.meta.url))
 
+/** @throws Error if no file matches */
+export function findTests(patterns: readonly string[]): readonly string[] {
+  const files = globSync(patterns).toSorted((a, b) => a.localeCompare(b))
+  if (files.length === 0) throw new Error(`No test file matches ${patterns.join(' ')}.`)
+  return files
+}
+
 /** @returns whether all tests passed */
-export function runTests({ files, concurrency, timeoutMs }: TestRun): boolean {
-  const args = [
-    '--conditions=source',
-    '--import=./scripts/end-of-tests.ts',
-    '--import=./scripts/property-seed.ts',
-    '--test',
-    `--test-concurrency=${concurrency}`,
-    `--test-timeout=${timeoutMs}`,
-    ...files,
-  ]
-  const env = { NODE_COMPILE_CACHE: compileCache, ...process.env }
-  return spawnSync(process.execPath, args, { stdio: 'inherit', env }).status === 0
+export function runTests({ batches, concurrency, timeoutMs }: TestRun): boolean {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-tests-'))
+  try {
+    // Node starts files in the order of their names.
+    const entries = batches.map((files, index) => {
+      const name = files[0]!.replaceAll(/\W/g, '-')
+      const entry = join(folder, `${String(index).padStart(3, '0')}-${name}.mjs`)
+      writeFileSync(
+        entry,
+        `import { runBatch } from ${JSON.stringify(import.meta.resolve('./test-batch.ts'))}
+await runBatch(${JSON.stringify(files)}, ${timeoutMs})`,
+      )
+      return entry
+    })
+    const args = ['--conditions=source', '--test', `--test-concurrency=${concurrency}`, ...entries]
+    const env = { NODE_COMPILE_CACHE: compileCache, ...process.env }
+    return spawnSync(process.execPath, args, { stdio: 'inherit', env }).status === 0
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
 }
