@@ -90,7 +90,7 @@ async function main(args: readonly string[]): Promise<number> {
     return 0
   }
   if (name === '--version' || name === '-V' || name === 'version') {
-    const { buildVersion } = await import('@quorate/server')
+    const { buildVersion } = await import('@quorate/server/internal')
     process.stdout.write(`${buildVersion}\n`)
     return 0
   }

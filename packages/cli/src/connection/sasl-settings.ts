@@ -1,6 +1,5 @@
 /** A command's SASL login, from its `--sasl` and `--kerberos` options or from the JAAS section that zkCli would use. */
 import {
-  applyKerberosSettings,
   digestCredentialsOf,
   type JaasModule,
   type JaasSection,
@@ -8,6 +7,7 @@ import {
   kerberosModuleOf,
   readJaasFile,
 } from '@quorate/server'
+import { applyKerberosSettings } from '@quorate/server/internal'
 import { invalidOptions } from './connection-error.ts'
 import { hasFlag } from './connection-flags.ts'
 import type { SaslLogin } from './security-options.ts'

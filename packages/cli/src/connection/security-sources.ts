@@ -1,11 +1,7 @@
 /** The places that connection settings come from: options, environment variables and the properties of Apache's Java client. */
 import { readFileSync } from 'node:fs'
-import {
-  decodeConfigText,
-  describeStrayCharacters,
-  parseJvmFlags,
-  parseZooCfg,
-} from '@quorate/server'
+import { decodeConfigText, parseJvmFlags, parseZooCfg } from '@quorate/server'
+import { describeStrayCharacters } from '@quorate/server/internal'
 import { invalidOptions, unusableFile } from './connection-error.ts'
 import type { ConnectionFlags } from './connection-flags.ts'
 

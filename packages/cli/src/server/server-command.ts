@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs'
 import type { AdminOptions, RunningAdmin } from '@quorate/admin'
 import {
-  buildVersion,
   ConfigError,
   ExitCode,
   type LogCode,
@@ -14,6 +13,7 @@ import {
   startServer,
   usesHttp,
 } from '@quorate/server'
+import { buildVersion } from '@quorate/server/internal'
 import { checkReport, warningLines } from './check-report.ts'
 import { parseServerArguments, usage, UsageError } from './server-arguments.ts'
 import { stopSignals } from '../terminal/signals.ts'

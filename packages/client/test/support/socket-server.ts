@@ -16,7 +16,7 @@ export function serveOver(socket: Socket): void {
     link.send(new Uint8Array(chunk))
     if (!isAccepted) {
       isAccepted = true
-      link.accept({ timeOut: 300 })
+      link.accept({ timeOut: 30_000 })
       return
     }
     for (const request of link.requests()) {

@@ -1,7 +1,7 @@
 /** A server and its clients without sockets, on a virtual clock that the test advances. */
 import { nodeWorld } from '@quorate/client'
 import type { Transport, World } from '@quorate/client/core'
-import { type LogSink, startServerAlone } from '@quorate/server'
+import { type LogSink, startStandaloneServer } from '@quorate/server'
 import { TestClients } from '../client/test-clients.ts'
 import { MemoryMachine } from '../disk/memory-machine.ts'
 import { type HostedServerParts, silence } from '../server/hosted-server.ts'
@@ -114,7 +114,7 @@ class PipeHost {
       clients: new TestClients(this.world),
       machine,
       start: () =>
-        startServerAlone({
+        startStandaloneServer({
           config,
           machine,
           log,

@@ -1,18 +1,17 @@
+// Runs in a process of its own, because the first store fixes the seed.
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { purePlatform, utf8Encode } from '@quorate/protocol'
 import { seedPathHash } from '@quorate/tree'
 import { NodeStore } from '../../src/store/node-store.ts'
 import { pathHash } from '../../src/store/path-hash.ts'
-import { testInOwnProcess } from '../own-process.ts'
 
 function hashOf(path: string): number {
   const bytes = utf8Encode(path)
   return pathHash(bytes, 0, bytes.length)
 }
 
-const child = { file: import.meta.filename }
-
-await testInOwnProcess('the seed decides which paths collide, and a store fixes it', child, () => {
+test('the seed decides which paths collide, and a store fixes it', () => {
   const [path, twin] = ['/9wlfa', '/qqdha']
   assert.equal(hashOf(path), hashOf(twin))
   seedPathHash(0x1234_5678)

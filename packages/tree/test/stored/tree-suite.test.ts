@@ -2,18 +2,15 @@
  * Runs the tree's own tests again on a stored tree with a cache of a few nodes. `npm run test:stored` adds the slow ones.
  * The remaining files test parts that are the same in both modes, or the internals of the in-memory mode.
  */
-import { configureGlobal } from 'fast-check'
-import { testInOwnProcess } from '../own-process.ts'
+// Runs in a process of its own, because it imports other test files.
+import { env } from 'node:process'
 
-const child = { file: import.meta.filename, env: { TREE_STORAGE: 'stored' } }
+env['TREE_STORAGE'] = 'stored'
 
-await testInOwnProcess('the tests of the tree also pass on a stored tree', child, async () => {
-  configureGlobal({ seed: Number(process.env['PROPERTY_SEED'] ?? 1) })
-  await import('../apache-fixtures.test.ts')
-  await import('../apply/fuzzy-replay.test.ts')
-  await import('../prepare/create2-in-multi.test.ts')
-  await import('../prepare/pending-changes.test.ts')
-  await import('../prepare/reserved-paths.test.ts')
-  await import('../quota/quota-keeper.test.ts')
-  await import('../tree.model.test.ts')
-})
+await import('../apache-fixtures.test.ts')
+await import('../apply/fuzzy-replay.test.ts')
+await import('../prepare/create2-in-multi.test.ts')
+await import('../prepare/pending-changes.test.ts')
+await import('../prepare/reserved-paths.test.ts')
+await import('../quota/quota-keeper.test.ts')
+await import('../tree.model.test.ts')
