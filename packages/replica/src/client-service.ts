@@ -1,6 +1,6 @@
 /**
  * Serves the clients of a server in any role: connections, session handshakes, reads, watches and counters. Its {@link Authority} does what
- * depends on the role. A service lasts for one term; the next term starts a new one, without connections.
+ * depends on the role. A service lasts for one term (one leader's tenure). The next term starts a new service.
  *
  * 1. The clock is advanced before every event, so it is constant during an event.
  * 2. Replies are batched, and flushed once per chunk of input, per delivery and per event-loop iteration.
@@ -189,7 +189,7 @@ export class ClientService<A extends Authority = Authority>
   disconnected(connection: ClientConnection): void {
     this.#disconnecting(connection, { kind: 'lost' })
     this.#forget(connection)
-    // The connection's waiting requests no longer count, and there may be no later delivery to resume the throttled connections.
+    // Resume throttled connections now: this connection's requests no longer count, and no later commit may come to do it.
     this.#input.throttle.release()
     this.#output.flushAll()
   }
@@ -203,7 +203,7 @@ export class ClientService<A extends Authority = Authority>
     this.#output.flushAll()
   }
 
-  /** A batch of deliveries has ended. Resumes the input that waited for them and flushes their replies. */
+  /** A batch of committed transactions has been applied. Resumes the input that waited for them and flushes their replies. */
   deliveriesEnded(): void {
     this.#input.resume()
     this.#input.throttle.release()
@@ -225,7 +225,7 @@ export class ClientService<A extends Authority = Authority>
     for (const { session, isClosed } of this.#output.takers())
       if (session !== undefined && !isClosed) this.authority.touch(session)
     this.authority.ticked()
-    // Pings go to the root group only.
+    // In a partitioned ensemble, client pings reach only the root group, so other groups cannot detect silent connections.
     const pinged = this.#options.group?.isRoot === false ? [] : this.connections()
     for (const connection of this.#silent.find(pinged, this.nowMs))
       this.drop(
@@ -236,7 +236,7 @@ export class ClientService<A extends Authority = Authority>
     this.requestTurnEndIfNeeded()
   }
 
-  /** Ends the term: closes all connections and stops the service's timers. */
+  /** Stops serving: closes all connections and stops the service's timers. */
   stop(): void {
     this.#isStopped = true
     this.cold?.stop()

@@ -13,7 +13,7 @@ export interface ClientLink {
    * `reconfigEnabled`, and is exempt from enforced authentication and the session throttle. Default false.
    */
   readonly isAgent?: boolean | undefined
-  /** Set if the link is a lane from a gateway, in group mode. */
+  /** Set only in a partitioned ensemble, for a client connection that a gateway relays to this group. */
   readonly lane?: LanePort | undefined
   /**
    * Sends `bytes[start, end)`. Returns true if they have been sent and the caller may reuse the buffer. Returns false if the link keeps the

@@ -33,7 +33,7 @@ export interface ReplicaOptions {
   readonly juteMaxBuffer: number
   /** Above this many requests in flight, the server stops reading from connections that have any. */
   readonly globalOutstandingLimit: number
-  /** The same limit in bytes, for requests in flight and replies that wait for earlier ones. */
+  /** Like globalOutstandingLimit, but in bytes. It covers requests in flight and replies that wait for earlier ones. */
   readonly outstandingBytesMax: number
   /** Like globalOutstandingLimit, but checked after every request. 0 disables it. */
   readonly requestThrottleMaxRequests: number

@@ -28,7 +28,7 @@ import {
 } from './read-backup.ts'
 import type { ScratchTree } from './scratch-tree.ts'
 
-/** Work that pauses so that a {@link ScratchTree} can write to its store and free memory. */
+/** A generator that yields regularly, so that a tree kept on disk ({@link ScratchTree}) can flush its changes and free memory. */
 export type BackupWork<T> = Generator<undefined, T, undefined>
 
 /** Runs work on an in-memory tree to completion. */
@@ -38,7 +38,7 @@ export function withoutPauses<T>(work: BackupWork<T>): T {
 
 /** The epochs that a restore skips, because the old ensemble may have held elections that the remaining files do not show. */
 export const restoreEpochMargin = 1_000
-/** Zxids are safe integers, and the first leader needs one more epoch. */
+/** The highest epoch for a restore: zxids must stay safe integers, and the first leader needs one more epoch. */
 const epochMax = 2 ** 21 - 2
 
 export class BackupState {

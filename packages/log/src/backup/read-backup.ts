@@ -23,7 +23,7 @@ export interface BackupSource {
 export interface BackupSummary {
   readonly path: string
   readonly zxid: Zxid
-  /** The snapshot may hold parts of the transactions up to this one. */
+  /** A fuzzy snapshot may hold partial effects of transactions up to this zxid, so it is consistent only once they are replayed. */
   readonly consistentZxid: Zxid
   /** The latest mtime of any node. */
   readonly newestChangeMs: number

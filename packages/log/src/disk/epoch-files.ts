@@ -11,7 +11,7 @@ import { closing, inSteps, type Step } from './steps.ts'
 
 export type EpochName = 'currentEpoch' | 'acceptedEpoch'
 
-/** Longer than any number that is allowed. */
+/** A read limit that exceeds the length of any valid epoch. */
 const textBytesMax = 32
 
 /**

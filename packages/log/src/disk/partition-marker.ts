@@ -5,8 +5,8 @@
  *     <dataDir>/version-2/partitions.json        {"format":3,"patterns":["/tenants/*"],"serverId":1}
  *     <dataLogDir>/version-2/log.1fffffffffffff  a line of text
  *
- * The second is named like the newest transaction log but is none. Apache ZooKeeper and earlier versions of Quorate therefore refuse
- * to start, and do not serve the root group as if it were the whole tree.
+ * The second file is named like the newest transaction log but is not a valid log. Apache ZooKeeper and earlier versions of Quorate
+ * therefore refuse to start, and do not serve the root group as if it were the whole tree.
  */
 import { purePlatform } from '@quorate/protocol'
 import { LogError } from '../log-error.ts'
@@ -22,7 +22,7 @@ export const partitionMarkerName = 'partitions.json'
 export interface PartitionMarker {
   /** Sorted. */
   readonly patterns: readonly string[]
-  /** The server whose replicas these are; 0 for a standalone server. If absent, the first server to start claims them. */
+  /** The id of the server that owns this directory; 0 for a standalone server. If absent, the first server to start claims it. */
   readonly serverId?: number | undefined
 }
 
@@ -66,7 +66,7 @@ export function readPartitionMarker(disk: Disk, dataDir: string): PartitionMarke
   )
 }
 
-/** Writes the marker and then the guard. Repeating it completes an interrupted call. */
+/** Writes `partitions.json`, then the dummy log file that stops other versions. Calling it again completes an interrupted call. */
 export function writePartitionMarker(
   disk: Disk,
   { dataDir, dataLogDir }: Directories,

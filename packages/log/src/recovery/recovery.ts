@@ -65,7 +65,7 @@ export interface RecoveryOptions extends LoadPacing {
   readonly trustsEmptySnapshot?: boolean
   /** Whether to make the recovered log durable. A caller that gives no durability guarantee can skip this. Default true. */
   readonly settlesLog?: boolean
-  /** Whether the marker of a checkpoint counts as a loaded snapshot. Otherwise it fails with STORE_REQUIRED. Default false. */
+  /** Whether a store checkpoint's marker file counts as a loaded snapshot. If false (default), a marker fails with STORE_REQUIRED. */
   readonly acceptsMarkers?: boolean
 }
 
@@ -97,7 +97,7 @@ export interface Recovery {
 
 export type RecoveryDone = (error: Error | undefined, recovery?: Recovery) => void
 
-/** If this many snapshots fail to load, the cause is systematic. */
+/** Recovery gives up after this many snapshots have failed to load, because the cause is then unlikely to be file damage. */
 const snapshotsTriedMax = 100
 
 /** Loads a snapshot, replays the log, makes the result durable, and calls `done`, possibly before it returns. */

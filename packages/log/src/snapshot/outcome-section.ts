@@ -3,7 +3,7 @@
  * after the last section that Apache ZooKeeper reads.
  *
  *     int magic "QOut" · int version 1 · long length of what follows
- *     long floor · long clock in ms · long stamp in ms              (see OutcomeBounds)
+ *     long floor · long clock in ms · long stamp in ms              (entries are complete only after the zxid `floor`; see OutcomeBounds)
  *     the entries                                                   (see OutcomeImage)
  */
 import { type JuteWriter, readInt32, readLong } from '@quorate/protocol'

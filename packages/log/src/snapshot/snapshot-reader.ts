@@ -46,7 +46,7 @@ export interface ReadSnapshotOptions {
   /** The loader of an empty tree. */
   readonly loader: TreeLoader
   readonly platform?: Platform
-  /** Without one a gz snapshot is refused. */
+  /** Without a decompressor, a gzip snapshot is refused. */
   readonly decompressor?: Decompressor | undefined
   /** Uncompressed bytes in a slice; see {@link readSnapshotInSlices}. */
   readonly loadSliceBytes?: number | undefined

@@ -29,7 +29,7 @@ export interface SnapshotWriterOptions {
   readonly snappy?: Compressor | undefined
   /** The file's name. Default: `snapshot.<zxid>`, which recovery loads. */
   readonly fileName?: string | undefined
-  /** Bytes that a step encodes, roughly. */
+  /** The approximate number of bytes that one call of `step` encodes. */
   readonly sliceBytes: number
 }
 
@@ -88,7 +88,7 @@ export class SnapshotWriter {
 
   /**
    * Encodes and writes the next slice, or finishes the file. Do not call it again before `done`.
-   * @throws InvariantError if the tree is inconsistent. Errors passed to `done` let the server keep running, and this one must not.
+   * @throws InvariantError if the tree is inconsistent. It is thrown, not passed to `done`, because it must stop the server.
    */
   step(done: StepDone): void {
     try {
@@ -180,7 +180,7 @@ export class SnapshotWriter {
     return false
   }
 
-  /** Outcomes are written only after both other sections, because a server that expects one of those would misread the outcomes as it. */
+  /** Write results are stored only if the digest and zxid sections precede them. A reader would otherwise mistake them for one of those. */
   get #hasOutcomes(): boolean {
     const { writesDigest, writesLastZxid } = this.#options
     const { outcomes, zxid } = this.#image

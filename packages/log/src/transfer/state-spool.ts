@@ -34,7 +34,7 @@ export interface StateSpoolOptions {
   /** Unique among the spools of one process, because the previous spool may still have a write in flight when this one starts. */
   readonly attempt: number
   readonly platform?: Platform
-  /** Whether a snapshot of this server may hold outcomes: see SnapshotWriter. Default true. */
+  /** Whether to store the write results that a Quorate leader appends to the snapshot; see SnapshotWriter. Default true. */
   readonly keepsTail?: boolean
   /** Called at most once, when the disk fails. */
   failed(error: Error): void
@@ -233,7 +233,7 @@ export class StateSpool {
       disk.remove(this.path)
   }
 
-  /** Runs `run` on success. After an abort it also ignores errors: the write is not needed, and the next state may be mid-installation. */
+  /** Runs `run` on success, and after an abort also on error: the write is no longer needed, and another snapshot may be installing. */
   #guarded(run: () => void): Done {
     return (error) => (error === undefined || this.#isAborted ? run() : this.#fail(error))
   }

@@ -50,7 +50,7 @@ const fieldLength: Readonly<Record<Part, number>> = {
 
 const sessionLength = 12
 const aclIdLength = 8
-/** Far larger than any real outcomes table. */
+/** The limit for the section of stored write results, far above any real size. */
 const sectionLengthMax = 1_024 * 1_048_576
 const slash = 0x2f
 const signature = 'BenWasHere'

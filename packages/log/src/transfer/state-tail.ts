@@ -3,8 +3,8 @@
  *
  *     int magic "QTai" · long digest of the image · the section of outcomes (outcome-section.ts)
  *
- * Apache ZooKeeper servers never receive it, because a learner must announce support (PeerCapability.outcomes). Such an image is exact and
- * its digest is known, so the resulting snapshot file has all sections.
+ * Apache ZooKeeper servers never receive it, because a learner must announce support (PeerCapability.outcomes). A Quorate leader's snapshot
+ * is not fuzzy and its digest is known, so the resulting snapshot file has all sections.
  */
 import type { JuteWriter } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'

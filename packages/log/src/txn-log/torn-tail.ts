@@ -45,7 +45,7 @@ export interface LogTail {
   readonly reason: string
   /** The number of bytes from `offset` through the last non-zero byte. */
   readonly discardedBytes: number
-  /** Whether rule 1 fails to explain the torn record: too many bytes are affected, or the record is intact except for one bit. */
+  /** Whether a crash cannot explain the torn record: too many bytes are affected, or the record is intact except for one bit. */
   readonly isUnexplained?: boolean
 }
 
@@ -192,7 +192,7 @@ function findRecord(
   return -1
 }
 
-/** The cheap part of the test, which nearly every offset fails. */
+/** A cheap check for a plausible record header. It rules out nearly every offset before a checksum is computed. */
 function looksLikeRecord(bytes: Uint8Array, at: number, lastZxid: number): boolean {
   if (readInt32(bytes, at) !== 0 || readInt32(bytes, at + 8) < txnHeaderLength) return false
   const start = at + frameStartLength

@@ -4,8 +4,8 @@
  * 1. Every returned record is intact, and its zxid is greater than the previous one.
  * 2. The first record continues from `after`, and every file continues the previous file, with the next counter or the start of a later
  *    epoch. A gap is rejected.
- * 3. Normally only the last file may end in a torn record. Apache ZooKeeper leaves a torn record in place and starts a new file, so an
- *    earlier file may too if the next one starts with the next counter, or if it starts a later epoch and a crash explains the tear.
+ * 3. Normally only the last file may end in a torn record. Apache ZooKeeper leaves a torn record in place and starts a new file, so a torn
+ *    earlier file is accepted if the next file starts with the next zxid, or starts a later epoch and a crash explains the tear.
  */
 import { type Platform, purePlatform, type Zxid } from '@quorate/protocol'
 import { type DataFile, listLogs } from '../disk/data-directories.ts'

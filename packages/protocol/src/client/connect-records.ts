@@ -32,7 +32,7 @@ export const Capability = {
   childPages: 16,
   /** OpCode.deleteSubtree. */
   subtreeDeletes: 32,
-  /** The `proofs` of an OutcomesRequest about the client's own session. */
+  /** The server accepts `proofs` in an OutcomesRequest about the client's current session. */
   outcomeProofs: 64,
 } as const
 
@@ -79,7 +79,7 @@ export interface ConnectResponse {
   readonly readOnly: boolean | undefined
   /** Bits of {@link Capability}, sent only if the client announced its own. */
   readonly capabilities?: number
-  /** With Capability.outcomes only. */
+  /** Sent only if both sides support Capability.outcomes. */
   readonly outcomes?: OutcomeTerms
   /** One of {@link SessionRefusal}; with Capability.refusals only, when the session is refused. */
   readonly refusal?: number

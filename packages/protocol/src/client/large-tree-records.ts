@@ -40,7 +40,7 @@ export interface DeleteSubtreeRequest {
   readonly path: string
   /** The version that the subtree's root must have, or -1. */
   readonly version: number
-  /** The most nodes that this step deletes. At least 1. */
+  /** The most nodes that this request deletes. At least 1. */
   readonly limit: number
 }
 
@@ -58,8 +58,8 @@ export interface SubtreeRefusal {
 }
 
 /**
- * The reply to the step's multi [· refusal]. The multi starts with a check of the subtree's root unless it ends by deleting that root.
- * A step that the server refuses without proposing it has one error result and the refusal.
+ * The server runs each deleteSubtree as a multi and returns that multi's reply. The multi starts with a check of the subtree's root unless
+ * it ends by deleting that root. If the server refuses without proposing, the reply is one error result and a `SubtreeRefusal`.
  */
 export interface DeleteSubtreeResponse {
   readonly results: readonly MultiResult[]

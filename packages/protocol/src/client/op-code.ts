@@ -48,7 +48,7 @@ export const OpCode = {
   deleteSubtree: 604,
   /** Internal to a partitioned ensemble: a command to a group, and the transaction that it becomes. No client may send it. */
   partition: 605,
-  /** An extension of partitioned ensembles: lists or moves units. Request and reply are one string of JSON. */
+  /** An extension of partitioned ensembles: lists units (movable subtrees) or moves them between groups. Request and reply are JSON. */
   partitionAdmin: 606,
   error: -1,
   createSession: -10,

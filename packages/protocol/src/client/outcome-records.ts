@@ -31,7 +31,7 @@ export interface OutcomesRequest {
 }
 
 /**
- * Proves that the client knows the paths that a write creates, apart from their sequence numbers.
+ * Computes the proof that a client knows the paths that its write creates, apart from their sequence numbers.
  * @param paths in the order of the operations. The path of a sequential node ends with any ten digits
  */
 export function createdPathsProof(paths: readonly string[]): Uint8Array {

@@ -44,7 +44,7 @@ export function isWildcardHost(host: string): boolean {
   return host === '0.0.0.0' || /^[0:]*:[0:]*$/.test(host)
 }
 
-/** As Java's split does. */
+/** Removes trailing empty strings, as Java's `String.split` does. */
 function dropEmptyEnd(parts: string[]): string[] {
   while (parts.length > 0 && parts.at(-1) === '') parts.pop()
   return parts

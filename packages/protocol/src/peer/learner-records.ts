@@ -42,7 +42,7 @@ export const PeerCapability = {
    * that it accepts such ACKs, and sends such COMMITs to the learners that accept them.
    */
   cumulative: 8,
-  /** The learner accepts the outcomes of each session's latest writes after the image of a SNAP. */
+  /** The learner accepts the results of each session's latest writes, appended to the snapshot in a SNAP stream. */
   outcomes: 16,
   /**
    * If an observer forwards a write for a session that has moved to another server, the observer master replaces it with a write that must
@@ -61,7 +61,7 @@ export const PeerCapability = {
 
 export interface LearnerInfo {
   readonly serverId: number
-  /** 1 when none was sent. */
+  /** 1 if the learner sent no version. */
   readonly protocolVersion: number
   /** Version of the learner's membership; undefined when none was sent. */
   readonly configVersion: Zxid | undefined

@@ -25,13 +25,13 @@ export interface Notification {
   readonly zxid: Zxid
   readonly electionEpoch: number
   readonly peerEpoch: number
-  /** 0: none was sent; 2 with a configuration. */
+  /** The message format version: 0 if none was sent, 2 if the message includes a configuration. */
   readonly version: number
   /** The sender's committed membership; undefined before version 2. */
   readonly config: string | undefined
 }
 
-/** The version that is sent today. */
+/** The message format version that Quorate sends. */
 export const notificationVersion = 2
 
 const lengthOldest = 28

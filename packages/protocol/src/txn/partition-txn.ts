@@ -1,5 +1,5 @@
 /**
- * The transaction of a partitioned ensemble (type 605), and the pages in which a unit travels between groups.
+ * The transaction of a partitioned ensemble (type 605), and the pages in which a unit (a movable subtree) is copied between groups.
  *
  *     txn     int version (1) · vector<string key · string json> · long zxidOffset · long cleanUp · string unit · buffer page ·
  *             int purgeCount · boolean keepsTop · string result
@@ -25,20 +25,20 @@ import type { SessionId } from './zxid.ts'
 const partitionTxnVersion = 1
 
 export interface PartitionTxn {
-  /** Entries of the control table. A null value deletes the key. */
+  /** Changes to the group's replicated partitioning metadata (its control table). A null value deletes the key. */
   readonly changes: readonly { readonly key: string; readonly json: string | null }[]
-  /** The group's zxid offset from this transaction on. */
+  /** The amount added to the group's log zxids to get the zxids in Stats and watch events, from this transaction on. */
   readonly zxidOffset: number
   /** The session whose ephemerals are deleted, or 0. */
   readonly cleanUp: SessionId
-  /** The top node of the unit that `page` and `purgeCount` refer to, or empty. */
+  /** The root path of the movable subtree that `page` and `purgeCount` refer to, or empty. */
   readonly unit: string
   readonly page: Uint8Array | null
-  /** How many of the unit's nodes are deleted, at most. */
+  /** The most nodes that this transaction deletes from the subtree at `unit`. */
   readonly purgeCount: number
-  /** Whether a purge leaves the top node as an empty stub. */
+  /** Whether deleting the subtree at `unit` leaves its root as an empty placeholder node. */
   readonly keepsTop: boolean
-  /** JSON for the sender of the command. */
+  /** The result, as JSON, for the sender of the command that produced this transaction. */
   readonly result: string
 }
 
@@ -92,7 +92,7 @@ export class PageReader {
   aclStart = 0
   /** The offset of the stat, which is also the end of the ACL vector. */
   statAt = 0
-  /** The owner is a session, even if its id looks like a TTL. */
+  /** Whether the node's `ephemeralOwner` is a session id, even if its bits look like an encoded TTL. */
   isEphemeral = false
   readonly #reader: JuteReader
 

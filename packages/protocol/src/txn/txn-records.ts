@@ -109,7 +109,7 @@ export type TxnBody =
   | ({ readonly type: typeof OpCode.createContainer } & CreateContainerTxn)
   | ({ readonly type: typeof OpCode.createTTL } & CreateTtlTxn)
   | { readonly type: typeof OpCode.delete | typeof OpCode.deleteContainer; readonly path: string }
-  /** The version is the new one. */
+  /** `version` is the node's version after the change. */
   | {
       readonly type: typeof OpCode.setData | typeof OpCode.reconfig
       readonly path: string
@@ -151,7 +151,7 @@ const closeSessionTxn: Codec<{ readonly paths2Delete: readonly string[] | undefi
   decode: (reader) => ({ paths2Delete: hasPaths(reader) ? paths.decode(reader) : undefined }),
 }
 const paths = vector(string)
-/** The form before 3.6 has no vector, but may have a 12-byte digest. Its version (2) cannot be a count, as two paths need more bytes. */
+/** Before 3.6, closeSession has no paths but may have a 12-byte digest. Its version (2) cannot be a count: two paths need more bytes. */
 function hasPaths(reader: JuteReader): boolean {
   const isDigest =
     reader.remaining === txnDigestLength &&

@@ -100,7 +100,7 @@ function skipAcl(): boolean {
   return true
 }
 
-/** False for null. */
+/** Returns false if the string is null. */
 function skipString(): boolean {
   return reader.skipBuffer() >= 0
 }

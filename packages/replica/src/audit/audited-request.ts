@@ -21,7 +21,7 @@ export interface AppliedOperation {
   readonly acl?: string
 }
 
-/** Request text is kept until the reply, and flow control does not count it. */
+/** Limits the request text kept for the audit log, because it stays in memory until the reply and flow control does not count it. */
 export const requestTextLengthMax = 4_096
 
 /** Indexed by the flags of a create request. */

@@ -1,5 +1,5 @@
 /**
- * Produces the audit events of one term.
+ * Produces the audit events during one leader's tenure.
  *
  * 1. Each write of this server's clients is reported once, whether or not its connection is still open.
  * 2. A success is described from its transaction, so the log shows what happened and not what was asked for.

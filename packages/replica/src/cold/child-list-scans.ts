@@ -71,7 +71,7 @@ export class ChildListScans {
     }
   }
 
-  /** Gives the tree the current list, for a request that is executed next. */
+  /** Caches the scanned child list, brought up to date, in the tree for the request that is executed next. */
   publish(scan: ChildListScan): void {
     assertInvariant(scan.isComplete, 'only a complete child list is published')
     const { tree, storage } = this.#cold

@@ -8,7 +8,7 @@ export class CleanableScan {
   readonly #tree: Tree
   readonly #cold: ColdReads | undefined
   readonly #loaded: () => void
-  /** The kinds that are left, the current one first. */
+  /** The node kinds (container, TTL) that remain to be scanned, the current one first. */
   #kinds: readonly CleanableKind[]
   #cursor: Uint8Array | undefined
   #paths: readonly Uint8Array[] | undefined
@@ -66,7 +66,7 @@ export class CleanableScan {
     if (page.next === undefined) this.#kinds = this.#kinds.slice(1)
     this.#paths = page.paths
     this.#load = cold.load(page.paths, () => {
-      // The load is undefined if the page was cached, in which case the caller did not wait.
+      // For a cached page this runs before `#load` is assigned. The caller has not waited then, and needs no notification.
       if (this.#load !== undefined) this.#loaded()
     })
   }

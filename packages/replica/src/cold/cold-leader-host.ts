@@ -3,7 +3,7 @@
  *
  * 1. A learner's writes, syncs and revalidations stay in order. Other learners do not wait for them.
  * 2. Heartbeats and commits are never delayed.
- * 3. What is queued when the learner leaves or the term ends is dropped, as if it had been lost with the connection.
+ * 3. What is queued when the learner leaves or the leader steps down is dropped, as if it had been lost with the connection.
  */
 import type { ForwardedRequest, Learner, LeaderHost, Proposal } from '@quorate/consensus'
 import { OpCode, type SessionId } from '@quorate/protocol'
@@ -26,7 +26,7 @@ export class ColdLeaderHost implements LeaderHost {
   advance(): void {
     if (this.#cold.storage.isFull) return
     for (const queue of this.#queues.values()) queue.advance()
-    // Rotate, so that one learner cannot use the whole budget of every iteration.
+    // Rotate the queues, so that one learner cannot use up the blocking store reads allowed in every event-loop iteration.
     const [first] = this.#queues
     if (first !== undefined && this.#queues.delete(first[0])) this.#queues.set(...first)
   }

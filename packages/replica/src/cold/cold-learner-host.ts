@@ -3,7 +3,7 @@
  * answers the leader's pings and serves reads, like any learner that is slightly behind.
  *
  * 1. The leader's messages take effect in the order in which they came: a sync is answered only after the transactions before it.
- * 2. The engine counts a delivered transaction as applied, so all of them are applied before the term ends.
+ * 2. The consensus engine treats a delivered transaction as applied, so all are applied before this server leaves its leader.
  */
 import type { LearnerHost, Proposal } from '@quorate/consensus'
 import type { SessionId } from '@quorate/protocol'

@@ -1,9 +1,9 @@
 /**
- * Keeps the reads of a stored tree off the event loop during one term: it loads nodes ahead of their use, and limits the blocking reads
- * that remain. A lookup that misses the cache is still correct, so nothing here affects what a request returns.
+ * Keeps disk reads of the tree off the event loop during one leader's tenure: it loads nodes ahead of their use, and limits the blocking
+ * reads that remain. A lookup that misses the cache is still correct, so nothing here affects what a request returns.
  *
- * 1. A load that fails stops the server and is never done.
- * 2. No callback runs, and no node stays pinned, after the term has ended.
+ * 1. A load that fails stops the server and never completes.
+ * 2. No callback runs, and no node stays pinned, after that tenure has ended.
  */
 import { lastSlash, type Platform } from '@quorate/protocol'
 import { type Pin, Tree, type TreeStorage } from '@quorate/tree'
@@ -12,7 +12,7 @@ import { type Pin, Tree, type TreeStorage } from '@quorate/tree'
 export const blockingReadsPerTurnMax = 128
 /** A long load reads this many paths at a time, so that it does not fill the store's queue. */
 const pathsPerBatch = 256
-/** The long data that one load reads ahead and pins. The rest is read when it is used, which most requests never do. */
+/** The most bytes of large node data that one load prefetches and pins. The rest is read on demand; most requests never need it. */
 const dataBytesPerLoad = 4 * 1_048_576
 
 /** Nodes that are being loaded. They stay cached until the load is released. */
@@ -48,12 +48,12 @@ export class ColdReads {
     return this.#isStopped
   }
 
-  /** An event-loop iteration has ended. */
+  /** Resets the allowance of blocking store reads at the end of an event-loop iteration. */
   renewBudget(): void {
     this.#readsAtTurnStart = this.storage.blockingReads
   }
 
-  /** Whether work that may block has to wait for the next event-loop iteration. If so, the end of this one is requested. */
+  /** Whether this event-loop iteration has used its allowance of blocking reads. If so, also requests the end-of-iteration callback. */
   waitsForBudget(): boolean {
     if (this.storage.blockingReads - this.#readsAtTurnStart < blockingReadsPerTurnMax) return false
     this.requestTurnEnd()
@@ -129,7 +129,7 @@ export class ColdReads {
   }
 
   #fail(error: Error): void {
-    // A read also fails when its store has been closed after the term.
+    // Reads in flight also fail when the store is closed after the server has stopped serving. That is not an error.
     if (this.#isStopped) return
     this.stop()
     this.#ports.failed(error)

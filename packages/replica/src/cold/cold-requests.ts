@@ -1,11 +1,11 @@
 /**
- * Holds back a client's request until a stored tree can execute it without blocking. The request is parked on its connection, so the
- * connection's order is kept and other connections are not affected.
+ * Delays a client's request until a tree kept on disk can execute it without blocking. Later requests of the same connection wait too, so
+ * their order is kept. Other connections are not affected.
  *
- * A request is held while its nodes or its long child lists are being read, while it may block and the iteration's budget is spent, or
- * while it is a write on the leader and too many changes wait for the store.
+ * A request waits while its nodes or long child lists are being read, while it may block and this event-loop iteration allows no more
+ * blocking reads, or while it is a write on the leader and too many changes are unflushed.
  *
- * 1. The requests that have arrived after a held one are loaded with it, so a pipelining client waits once for many.
+ * 1. The requests that have arrived after a delayed one are loaded with it, so a pipelining client waits once for many.
  * 2. Loaded nodes stay pinned until the writes that their connection has submitted are answered, because reads wait for those.
  */
 import { OpCode, readInt32 } from '@quorate/protocol'
@@ -16,25 +16,25 @@ import { type ChildListScan, ChildListScans } from './child-list-scans.ts'
 import type { ColdReads, Load } from './cold-reads.ts'
 import { type PathVisitor, RequestPaths } from './request-paths.ts'
 
-/** How many later requests of a connection are loaded with a held one. */
+/** When a request waits for its nodes, up to this many paths of the connection's later requests are prefetched with them. */
 const lookAheadPathsMax = 128
 
 interface Hold {
-  /** Whether it waits while the dirty set is full. */
+  /** Whether the request must wait while too many modified nodes have not been flushed to the store. */
   readonly isThrottled: boolean
-  /** Whether it may read the store even when its nodes are cached. */
+  /** Whether the request may read the store even when its nodes are cached. */
   readonly mayBlock: boolean
-  /** Undefined until the rest of the connection's input has been split off. */
+  /** The load of the request's nodes. Undefined until the connection's current chunk of input has been processed. */
   load: Load | undefined
-  /** Undefined until the load is done. */
+  /** The scans of the long child lists that the request needs. Undefined until `load` is done. */
   scans: ChildListScan[] | undefined
 }
 
-/** The load of a request that has been routed. */
+/** The nodes loaded for a request that has been dispatched. They are still pinned in the cache. */
 interface UsedLoad {
   readonly connection: ClientConnection
   readonly load: Load
-  /** The connection's submitted requests at the end of the iteration in which the load was used. */
+  /** How many ordered requests the connection had submitted by the end of the event-loop iteration that dispatched the request. */
   submittedCount?: number
 }
 
@@ -57,7 +57,7 @@ export class ColdRequests {
     this.#scans = new ChildListScans(cold)
   }
 
-  /** @returns whether the caller has to park the request in this frame */
+  /** @returns whether the caller must delay the request in this frame, and stop reading its connection */
   hold(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
     const type = readInt32(bytes, start + 4)
     const isThrottled =
@@ -73,7 +73,7 @@ export class ColdRequests {
     return true
   }
 
-  /** Starts the load for a request that has just been parked. */
+  /** Starts to load the nodes of the request that the connection has just had to delay. */
   inputEnded(connection: ClientConnection): void {
     const hold = this.#holds.get(connection)
     if (hold === undefined || hold.load !== undefined) return
@@ -100,12 +100,12 @@ export class ColdRequests {
     if (hold === undefined) return false
     const { scans } = hold
     if (scans === undefined || scans.some(({ isComplete }) => !isComplete)) return true
-    // A write of this connection could change the list, and discard it, between its publication and its use.
+    // Wait for the connection's earlier requests: a write among them could invalidate the cached child list before it is used.
     if (scans.length > 0 && connection.outstandingCount > 0) return true
     return this.#waits(hold.isThrottled, hold.mayBlock)
   }
 
-  /** The connection's parked request is routed next. */
+  /** Ends the delay of the connection's waiting request, which the caller must dispatch next. */
   release(connection: ClientConnection): void {
     const hold = this.#holds.get(connection)
     if (hold === undefined) return
@@ -122,11 +122,11 @@ export class ColdRequests {
     hold.load?.release()
   }
 
-  /** @returns the connections with a held request, which may be ready now */
+  /** @returns the connections with a delayed request, which may be ready now */
   turnEnded(): Iterable<ClientConnection> {
     if (this.#used.length > 0) this.#used = this.#used.filter((used) => !releaseIfUnneeded(used))
     for (const [connection, hold] of this.#holds) {
-      // The socket of a closed connection can stay open for a long time, and its request would be offered in every iteration.
+      // A closed connection's socket can stay open for a long time, and its request would be rechecked in every iteration.
       if (connection.isClosed) this.forget(connection)
       else if (hold.load?.isDone === true)
         hold.scans ??= this.#joinScans(connection.flow.parkedRequest!)

@@ -39,7 +39,7 @@ export class LoadQueue {
     this.#add({ run, load: this.#cold.load(paths, this.#cold.requestTurnEnd), lengthBytes })
   }
 
-  /** Runs the events whose nodes are loaded, within the iteration's budget. */
+  /** Runs the events whose nodes are loaded, until this event-loop iteration's allowance of blocking reads is spent. */
   advance(): void {
     while (!this.isEmpty && !this.#cold.isStopped) {
       if (this.#events.first!.load?.isDone === false || this.#cold.waitsForBudget()) return

@@ -2,7 +2,7 @@
 import { JuteError, JuteReader, lastSlash, OpCode } from '@quorate/protocol'
 import { isCreate, WriteRequest } from '@quorate/tree'
 
-/** `data` also needs the node's data, `list` the names of all its children, and `write` its parent. */
+/** What a request needs besides the node itself: `data` its data, `list` the names of all its children, and `write` its parent. */
 export type PathUse = 'read' | 'data' | 'list' | 'write'
 
 export type PathVisitor = (bytes: Uint8Array, start: number, end: number, use: PathUse) => void
@@ -73,7 +73,7 @@ export class RequestPaths {
     }
   }
 
-  /** Only the first three lists are compared with nodes; persistent watches need none. */
+  /** Only the first three lists of a setWatches (data, exist and child watches) need nodes. Persistent watches need none. */
   #setWatches(visitor: PathVisitor): void {
     this.#reader.readLongBits()
     for (let list = 0; list < 3; list++)

@@ -100,7 +100,7 @@ export class Replica {
     this.#replica.turnEnded()
   }
 
-  /** Expires sessions, and deletes containers and TTL nodes that are due. Call it every half tick. */
+  /** Expires sessions, and deletes empty containers and expired TTL nodes. Call it every half tick. */
   ticked(): void {
     this.#replica.ticked()
   }

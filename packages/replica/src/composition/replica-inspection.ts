@@ -42,7 +42,7 @@ export class ReplicaInspection {
     return this.#terms.service?.watchesView()
   }
 
-  /** Counters by Apache ZooKeeper's metric names. The throttling counters restart with each term. */
+  /** Counters by Apache ZooKeeper's metric names. The throttling counters are reset whenever the server starts to serve clients again. */
   counters(): Counters {
     const { service, memory, deployment } = this.#terms
     const { waits, refusals } = service?.throttleCounts ?? { waits: 0, refusals: 0 }

@@ -1,6 +1,6 @@
 /**
- * The ports through which a replica reaches time, disk and peers. The driver enters the replica by one call at a time, and the
- * completions of its disk count as such calls.
+ * The ports through which a replica reaches time, disk and peers. The driver's calls into the replica, including disk completion callbacks,
+ * never overlap.
  */
 import type { Appointment, EnginePorts, MembershipStore, Role } from '@quorate/consensus'
 import type { StepQueue } from '@quorate/log'
@@ -43,7 +43,7 @@ export interface ServerDriver<Code extends string = string> {
   after(delayMs: number, run: () => void): Appointment
   /** Calls `run` once pending input has been handled. A load pauses this way between slices. Default: `after(0, run)`. */
   yieldToInput?(run: () => void): void
-  /** Runs the completion of a standalone server's fsync as an event with a time of its own. Default: calls it directly. */
+  /** Runs the completion of a standalone server's fsync as a separate event, with a fresh clock reading. Default: calls it directly. */
   runSyncCompletion?(run: () => void): void
   /** Asks for one call of `ServerReplica.turnEnded` after all available input has been handled. */
   requestTurnEnd(): void

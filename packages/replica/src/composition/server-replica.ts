@@ -1,6 +1,6 @@
 /**
- * One server without I/O: a history, a consensus engine, and the service for its clients. A standalone server and a member of an
- * ensemble are the same replica with different engines. The driver enters it by one call at a time.
+ * One server without I/O: a history, a consensus engine, and the service for its clients. A standalone server and a member of an ensemble
+ * are the same replica with different engines. The driver's calls into it never overlap.
  *
  * 1. The engine is created once, after the history is loaded.
  * 2. After `stop` the replica takes no new input, and starts no new service.
@@ -198,7 +198,7 @@ export class ServerReplica {
     if (service?.has(connection) === true) service.disconnected(connection)
   }
 
-  /** Answers `ServerDriver.requestTurnEnd`. */
+  /** The driver calls this at the end of an event-loop iteration, once for each `ServerDriver.requestTurnEnd`. */
   turnEnded(): void {
     this.terms.turnEnding()
     if (this.#engine !== undefined) this.#deployment.turnEnded(this.#engine)
@@ -211,7 +211,7 @@ export class ServerReplica {
     this.terms.requestTurnEnd()
   }
 
-  /** Expires sessions, and deletes containers and TTL nodes that are due. Call it every half tick. */
+  /** Expires sessions, and deletes empty containers and expired TTL nodes. Call it every half tick. */
   ticked(): void {
     if (this.#isStopped || this.#engine === undefined) return
     this.terms.entered()

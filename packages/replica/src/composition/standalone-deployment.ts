@@ -1,5 +1,5 @@
 /**
- * A replica without peers. Its own disk is the quorum, so it has one term, which lasts from startup to shutdown.
+ * A replica without peers. Its own disk is the quorum, so it leads without interruption from startup to shutdown.
  *
  * 1. Everything that is applied is durable, so a snapshot need not wait for an fsync.
  * 2. A shutdown completes and answers the writes in flight, because no other server can report their outcome.
@@ -56,7 +56,7 @@ export class StandaloneDeployment implements Deployment {
     this.#terms.expireOrphans()
   }
 
-  /** The fsync starts first: if it blocks, its replies leave in this same iteration. */
+  /** Starts the fsync first, so that if it completes synchronously, the replies to its writes are sent in this same iteration. */
   turnEnded(engine: Engine): void {
     this.#startSync(engine)
     this.#terms.service?.turnEnded()
@@ -73,7 +73,7 @@ export class StandaloneDeployment implements Deployment {
     this.history.close(done)
   }
 
-  /** A full disk is opened like any other: the server reads only what recovery has made durable. */
+  /** Uses the normal disk history even if the disk is full, so that clients read only what recovery has made durable. */
   #openHistory(storage: DiskStorage): DiskHistory {
     return new DiskHistory({
       ...historyOptionsOf(storage, this.#terms),

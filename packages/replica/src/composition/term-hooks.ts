@@ -1,6 +1,6 @@
 /**
- * Hooks around each event that a term passes to the authority. They advance the clock, whichever driver call caused the event, and report
- * applied transactions to the driver.
+ * Hooks around each event that the consensus engine passes to the leader or learner logic. They advance the clock, whichever driver call
+ * caused the event, and report applied transactions to the driver.
  */
 import type {
   ForwardedRequest,

@@ -1,5 +1,5 @@
 /**
- * Hosts the terms of an engine: it starts a client service with the right authority for each term, and ends it with the term.
+ * Runs one client service, in the server's current role, for each term. A term is the time spent leading or following one leader.
  *
  * 1. Terms do not overlap.
  * 2. A term serves one tree, which is not reloaded or replaced while the term delivers to it.
@@ -54,11 +54,11 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly #sessionIds: SessionIds
   readonly #isLooking: () => boolean
   #service: ClientService | undefined
-  /** The tree of the current term; undefined between terms. */
+  /** The tree that is served under the current leader; undefined while this server neither leads nor follows. */
   #termTree: Tree | undefined
   /** A leader that has not deleted its orphaned ephemeral nodes yet. */
   #newLeader: LeaderAuthority | undefined
-  /** With a stored tree, holds the term's events until their nodes are loaded. */
+  /** With a tree kept on disk, delays the consensus engine's events until the nodes that they need are loaded. */
   #coldHost: ColdLeaderHost | ColdLearnerHost | undefined
   #isTurnEndRequested = false
   #areTimersStopped = false
@@ -81,7 +81,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     return this.deployment.history.tree
   }
 
-  /** Whether a term has started, so that the tree holds only committed transactions. */
+  /** Whether this server has started to lead or follow, so that the tree holds only committed transactions. */
   get isInTerm(): boolean {
     return this.#termTree !== undefined
   }
@@ -128,7 +128,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.options.group?.turnEnding()
   }
 
-  /** Lets a new leader begin its cleanup. It may not propose during `leadingStarted`. */
+  /** Lets a new leader delete orphaned ephemeral nodes. This is a separate call because it may not propose during `leadingStarted`. */
   expireOrphans(): void {
     this.#newLeader?.expireOrphans()
     this.#newLeader = undefined
@@ -194,7 +194,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.driver.requestTurnEnd()
   }
 
-  // Calls from a term and from the service.
+  // Calls from the engine's event hooks and from the client service.
 
   get auditor(): Auditor | undefined {
     return this.#service?.auditor

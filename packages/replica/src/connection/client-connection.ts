@@ -54,7 +54,7 @@ export class ClientConnection
   readonly ordinal: number
   /** The driver's link, or a wrapper around it. */
   link: ClientLink
-  /** Undefined unless the connection comes from a gateway. */
+  /** Set only in a partitioned ensemble, for a client connection that a gateway relays to this group. */
   readonly lane?: LanePort | undefined
   readonly splitter: FrameSplitter
   readonly establishedAtMs: number
@@ -189,13 +189,13 @@ export class ClientConnection
     return true
   }
 
-  /** For a lane, whose client has authenticated on another connection. */
+  /** For a connection that a gateway relays: its client has authenticated with the gateway, which supplies the identities. */
   replaceIdentities(identities: readonly Identity[]): void {
     this.#identities = identities
     this.#withheldEvents()?.release(this)
   }
 
-  /** The client restores its watches, possibly before it sends its credentials. */
+  /** Starts to buffer the watch events that the client may not read yet, because it may send setWatches before its credentials. */
   beginWithholding(): void {
     this.#withheld = this.#withheldEvents() ?? this.#host.newWithheldEvents()
   }

@@ -1,8 +1,8 @@
 /**
  * Splits the input of connections into frames and routes them, and decides when a connection is paused and resumed.
  *
- * 1. A connection's frames are routed in order. Nothing after a parked request is routed before it.
- * 2. Input that waited for a delivery is routed after that delivery, never during it.
+ * 1. A connection's frames are routed in order. While one request has to wait (is parked), no later one is routed.
+ * 2. Input that waited for a transaction is routed after that transaction has been applied, never while it is being applied.
  */
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import type { ReplicaStats } from '../monitoring/replica-stats.ts'
@@ -87,7 +87,7 @@ export class ClientInput {
     this.#cold?.forget(connection)
   }
 
-  /** A parked request continues when its nodes are loaded, and the barriers and reads before it have been answered. */
+  /** Resumes a connection's delayed request once its nodes are loaded and the syncs and reads before it have been answered. */
   considerParked(connection: ClientConnection): void {
     if (!this.#isUnparkable(connection)) return
     this.#resumable.push(connection)
@@ -107,7 +107,7 @@ export class ClientInput {
       }
       this.#resumeReading(connection)
     }
-    // A parked request may have been a write, and this iteration's fsync has already started.
+    // A resumed request may have been a write. It needs another event-loop iteration, because this one's fsync has already started.
     this.#host.requestTurnEndIfNeeded()
   }
 

@@ -7,8 +7,8 @@
  * Two kinds of back pressure stop reading in any phase, independently of each other: the connection is throttled while the server has
  * too many requests in flight, and backlogged while the client does not read its replies.
  *
- * 1. The phase changes only as drawn above, and at most one request is parked.
- * 2. Each kind of back pressure is applied and lifted in turn, and is never applied to a closed connection.
+ * 1. The phase changes only as drawn above, and at most one request is parked (delayed, with all input after it).
+ * 2. Each kind of back pressure is lifted before it is applied again, and is never applied to a closed connection.
  * 3. Closing is final. It leaves the phase as it is, because requests that are in flight still complete.
  */
 import { assertInvariant } from '@quorate/protocol'
@@ -55,7 +55,7 @@ export class FlowControl {
     return this.#isClosed
   }
 
-  /** Whether input that still arrives must be buffered, so that it cannot overtake the handshake or the parked request. */
+  /** Whether input that still arrives must be buffered, so that it cannot overtake the handshake or a delayed request. */
   get isBuffering(): boolean {
     return this.#phase === 'connecting' || this.#phase === 'parked'
   }
@@ -70,7 +70,7 @@ export class FlowControl {
     return this.#largeReplyCount
   }
 
-  /** The size of those replies. It does not count against `queuedBytesMax`. */
+  /** The total size of the replies that `largeReplyCount` counts. It does not count against `queuedBytesMax`. */
   get largeReplyBytes(): number {
     return this.#largeReplyBytes
   }
@@ -99,7 +99,7 @@ export class FlowControl {
     this.#parkedRequest = request
   }
 
-  /** @returns the parked request, which the caller must route before any other input */
+  /** @returns the request that `park` delayed, which the caller must route before any other input */
   unpark(): Uint8Array {
     this.#move('parked', 'serving', 'only a parked request is released')
     const request = this.#parkedRequest!

@@ -4,7 +4,7 @@
  *
  * 1. No more requests are answered than were submitted.
  * 2. Only the latest request can be withdrawn, and only while it is unanswered.
- * 3. The barrier count and the byte counts are those of the requests that are still outstanding.
+ * 3. `barrierCount` and the byte counts cover only the requests that are still unanswered.
  */
 import { assertInvariant, OpCode } from '@quorate/protocol'
 
@@ -18,7 +18,7 @@ export interface DeferredRequest {
   readonly answerBytes: number
   /** The result of an auth packet, which takes effect on arrival but is answered in order. */
   readonly authErr?: number
-  /** The same for a SASL token. */
+  /** The result of a SASL token, which takes effect on arrival but is answered in order. */
   readonly saslReply?: SaslReply
 }
 
@@ -143,7 +143,7 @@ export class OutstandingRequests {
     this.#answerBytes -= lengthBytes
   }
 
-  /** Counts the deferred requests that wait for ordered ones: all of them, or none if they only wait for the client to read. */
+  /** Counts the deferred requests that wait for a write or sync: all of them, or none if they only wait for the client to read replies. */
   recountBlocked(): RequestLoad {
     this.#blocked = this.hasInFlight
       ? { count: this.#deferred.length, bytes: this.#deferredBytes }

@@ -2,7 +2,7 @@
  * Keeps each connection's replies in request order. A request that waits for a quorum's confirmation can complete after later writes.
  *
  * 1. A reply is sent only after all replies of its connection that have a lower ordinal, and each request is answered once.
- * 2. A reply that is ready early is held as bytes, so it shows the state of that moment. A read that waits is executed when it is next.
+ * 2. A reply that is ready early is encoded and queued, so it shows the state of that moment. A waiting read is executed when it is next.
  */
 import { assertInvariant } from '@quorate/protocol'
 import type { ClientConnection } from './client-connection.ts'
@@ -15,12 +15,12 @@ interface HeldAnswer {
 }
 
 export class ReplyOrder {
-  /** The number of held replies, over all connections. */
+  /** The number of replies that wait for an earlier reply, over all connections. */
   heldCount = 0
-  /** The size of the held replies that are already encoded. */
+  /** The total size of the waiting replies that are already encoded. */
   heldBytes = 0
   readonly #answered: (request: OrderedRequest) => void
-  /** Held replies by request ordinal, for the few connections that have any. */
+  /** The replies that wait for an earlier one, by request ordinal, for the few connections that have any. */
   readonly #heldByConnection = new Map<ClientConnection, Map<number, HeldAnswer>>()
 
   /** @param answered called after each reply */
@@ -50,7 +50,7 @@ export class ReplyOrder {
     } else this.#hold(request, answer)
   }
 
-  /** Discards the held replies of a closed connection. */
+  /** Discards the queued replies of a closed connection. */
   forget(connection: ClientConnection): void {
     for (const { answer } of this.#heldByConnection.get(connection)?.values() ?? [])
       this.#countHeld(answer, -1)

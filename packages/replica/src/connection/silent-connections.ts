@@ -12,7 +12,7 @@ export interface HeardConnection {
   readonly isReading: boolean
 }
 
-/** Within this margin after its timeout, a session with no other connection has expired, even if a learner relays its heartbeats. */
+/** Extra ticks after the session timeout, by which a session with no other connection has expired even if a learner relays its pings. */
 const marginTicks = 3
 
 export class SilentConnections<Connection extends HeardConnection> {

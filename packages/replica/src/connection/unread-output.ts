@@ -12,7 +12,7 @@ export interface UnreadConnection {
 }
 
 interface Backlog {
-  /** As last measured; the client may have read some since. */
+  /** The size of the client's unread output when it was last measured. The client may have read some since. */
   bytes: number
   /** How much the client had read in total at the last tick. */
   takenBytes: number

@@ -1,6 +1,6 @@
 /**
- * Carries a lane's claim from a learner to the leader, as the last identity of a forwarded request. It exists only between the two, so
- * that ACLs, `whoAmI` and the audit log never see it. No authentication scheme grants it.
+ * Tells the leader which gateway connection a forwarded request came through, by appending a `LaneClaim` to the request's identities. Only
+ * the learner and the leader see this identity: ACLs, `whoAmI` and the audit log do not. No authentication scheme grants it.
  */
 import type { Identity } from '@quorate/tree'
 import type { LaneClaim } from './leader-rules.ts'
@@ -14,7 +14,7 @@ export function withClaim(identities: readonly Identity[], claim: LaneClaim): re
   return [...identities, { scheme: laneScheme, id: `${claim.generation} ${claim.token}` }]
 }
 
-/** Undefined if the request did not come through a lane. */
+/** Undefined if the request did not come through a gateway. */
 export function claimOf(identities: readonly Identity[]): LaneClaim | undefined {
   const last = identities.at(-1)
   if (last?.scheme !== laneScheme) return undefined

@@ -2,7 +2,7 @@
  * The port through which a replica becomes one group of a partitioned ensemble. In group mode:
  *
  * 1. Clients reach the replica through lanes, which are connections from a gateway.
- * 2. Writes from a session's old connections are refused by their generation, so the leader ignores which server a write came through.
+ * 2. A write carries its session's reconnect count and is refused if that is stale, so the leader ignores which server it came through.
  * 3. Only the root group tracks sessions. In a data group a session id merely owns ephemerals.
  */
 import type { GroupService } from './group-service.ts'
@@ -10,7 +10,7 @@ import type { GroupLeader, LeaderRules } from './leader-rules.ts'
 
 export interface GroupMode {
   readonly isRoot: boolean
-  /** Called at the start of each leading term. The rules may not propose during this call. */
+  /** Called each time this server becomes the leader. The returned rules may not propose during this call. */
   leadingStarted(leader: GroupLeader): LeaderRules
   /** The replica has begun to serve. `service` may be used after this call has returned, until {@link serviceEnded}. */
   serviceStarted(service: GroupService): void

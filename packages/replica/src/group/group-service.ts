@@ -5,7 +5,7 @@ import type { Identity, SnapshotImage, Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
 
-/** The session of a lane that has no handshake. */
+/** The existing session of a connection that a gateway opens without a connect request. */
 export interface ResumedSession {
   readonly id: SessionId
   readonly timeoutMs: number

@@ -1,4 +1,4 @@
-/** What a lane from a gateway adds to a `ClientLink`. */
+/** What a lane adds to a `ClientLink`. A lane is one client's connection to one group of a partitioned ensemble, relayed by a gateway. */
 import type { JuteReader } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { LaneClaim } from './leader-rules.ts'
@@ -8,14 +8,14 @@ export interface LanePort {
   /** Ok, or the error with which every request except a ping is refused for now. */
   readonly refusal: number
   /**
-   * The read gate.
+   * Decides whether this group may serve a read.
    * @param reader positioned at the request's record, and not advanced
    * @returns Ok, or the error with which the read fails
    */
   admitRead(type: number, reader: JuteReader): number
   /** Whether the path `bytes[start, end)` may appear in events and in `getEphemerals`. */
   isVisible(bytes: Uint8Array, start: number, end: number): boolean
-  /** How many of a node's descendants belong to units that this group does not serve. */
+  /** How many of a node's descendants belong to subtrees that this group does not serve. */
   hiddenBelow(path: string): number
   /** The leader has refused a write with this error. Called before any later request is answered. */
   writeFailed(err: number): void

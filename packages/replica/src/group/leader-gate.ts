@@ -16,7 +16,7 @@ export interface GateParts {
   readonly sessions: SessionTracker
 }
 
-/** For a connection that is not a lane. */
+/** The default for a connection that does not come through a gateway. */
 const noClaim: LaneClaim = { generation: 0, token: '' }
 const noSession = new Session(0n as SessionId, 0)
 
@@ -25,7 +25,7 @@ export class LeaderGate implements GroupLeader {
   readonly preparer: Preparer
   readonly rules: LeaderRules
   readonly #parts: GateParts
-  /** Sessions that are closing, but whose closeSession the rules have postponed. */
+  /** Sessions that are closing, but whose closeSession `LeaderRules.admitClose` has postponed. */
   readonly #postponed = new Set<SessionId>()
 
   constructor(parts: GateParts) {
@@ -54,7 +54,7 @@ export class LeaderGate implements GroupLeader {
     const write = serverWrite(OpCode.closeSession, session, host.wallMs)
     this.#postponed.delete(id)
     sessions.setClosing(session)
-    // Learners report a close with the cxid 0 as an expiry.
+    // Use a non-zero cxid unless the session has expired, because learners report a closeSession with cxid 0 as an expiry.
     pipeline.closeSession(session.isExpired ? write : { ...write, xid: endedFenceCxid })
   }
 

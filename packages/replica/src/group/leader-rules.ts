@@ -1,12 +1,12 @@
-/** The decisions that the leader of a group leaves to the partition package. Each leading term has its own rules. */
+/** The decisions that the leader of a group leaves to the partition package. Each election creates a new instance. */
 import type { JuteReader, JuteWriter, SessionId, Zxid } from '@quorate/protocol'
 import type { Preparer, RequestContext, Tree } from '@quorate/tree'
 
-/** Identifies the lane through which a write came. */
+/** Identifies the lane (one client's connection to this group, relayed by a gateway) through which a write came. */
 export interface LaneClaim {
-  /** The session's generation when its client connected. */
+  /** How many times the session had reconnected when this connection was opened. */
   readonly generation: number
-  /** Unique to the lane. It changes when the lane is reset. */
+  /** Unique to the relayed connection. It changes when that connection is reset. */
   readonly token: string
 }
 
@@ -15,7 +15,7 @@ export type PrepareTxn = (context: RequestContext, writer: JuteWriter) => void
 
 export interface GroupLeader {
   readonly tree: Tree
-  /** Knows the tree's future state. */
+  /** Turns requests into transactions, against the tree as it will be once the proposals in flight are applied. */
   readonly preparer: Preparer
   /** The monotonic clock. */
   readonly nowMs: number
@@ -35,7 +35,7 @@ export interface LeaderRules {
    */
   command(body: Uint8Array): PrepareTxn
   /**
-   * The write gate, for every write of a client except closeSession and sync.
+   * Decides whether to accept a client's write. Called for every write except closeSession and sync.
    * @param reader positioned at the request's record. The caller restores its position. A JuteError may be thrown
    * @returns Ok, or the error with which the request fails
    */

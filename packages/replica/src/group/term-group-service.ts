@@ -1,8 +1,8 @@
 /**
- * Provides the `GroupService` of one term, on top of its client service.
+ * Provides the `GroupService` for one leader's tenure, on top of its client service.
  *
- * 1. Commands carry a session id that no client has, and that no other server, process or term uses. A learner therefore never
- *    mistakes another transaction for the result of its command.
+ * 1. Commands carry a session id that no client has, and that no other server, process or tenure uses. A learner therefore never mistakes
+ *    another transaction for the result of its command.
  */
 import type { Appointment } from '@quorate/consensus'
 import { encode, ErrorCode, OpCode, reconfigRequest, type SessionId } from '@quorate/protocol'

@@ -45,13 +45,13 @@ export interface DiskHistoryOptions extends LoadPacing {
   reported?(report: RecoveryReport): void
   /** Receives the events of a store or a transfer for the server's log. */
   report?(report: ReplicaReport<LogCode>): void
-  /** An image is about to be opened, so every transaction that the engine has delivered must be applied now. */
+  /** Called before a snapshot of the tree is opened. The owner must now apply every transaction that the engine has delivered. */
   imageOpening?(): void
   /** A write to the store has ended. The owner should call `DiskHistory.maintainStore` soon. */
   storeFlushed?(): void
   /** Whether an unusable store leaves the history waiting for a snapshot (`isStateLost`), instead of failing it. Default false. */
   readonly awaitsLostState?: boolean
-  /** Is notified of each step of this history, except for the transactions that a term delivers to the tree. */
+  /** Is notified of each change to this history, except for the transactions that are applied while the server leads or follows. */
   readonly observer?: HistoryObserver | undefined
 }
 

@@ -281,7 +281,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   #openEngineFiles(done: () => void): void {
     this.#attempt(() => this.#hardState.read())
     if (this.#hasFailed) return
-    // Zab refuses a directory that has a hard state, and must not leave its own files there.
+    // Do not create Zab's epoch files in a directory that has Raft or Paxos state: Zab is going to refuse that directory.
     if (this.#options.keepsEpochFiles === false || this.hardState !== undefined) return done()
     this.#attempt(() => this.#epochs.read(this.#log.lastZxid))
     this.#epochs.writeDerived(done)
@@ -314,7 +314,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.#log.close(() => this.#keeper.release(closed))
   }
 
-  /** A disk completion has no caller that could handle a failed read of the store. */
+  /** Wraps a disk callback so that a failed read of the store fails this history, because the callback has no caller to catch it. */
   #guarded(run: () => void): () => void {
     return () => {
       try {

@@ -162,7 +162,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
 
   #install(state: ReceivedSnapshot, progressed: (() => void) | undefined, done: () => void): void {
     if (!this.#attempt(() => this.#options.abortSnapshot())) return
-    // Memory may hold one tree but not two.
+    // Drop the old tree first, because there may not be enough memory for two.
     this.#tree = this.#emptyTree()
     this.#loads.loadReceived(state, progressed, (tree) => {
       if (tree instanceof Error) return this.#fail(tree)

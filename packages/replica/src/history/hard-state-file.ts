@@ -1,7 +1,7 @@
 /**
  * The file in which Raft and Paxos keep their hard state. Apache ZooKeeper ignores it.
  *
- * 1. The state in memory is on disk: it changes only after the new file is durable.
+ * 1. The state in memory changes only after the new file is durable.
  * 2. At most one write is in flight.
  */
 import {

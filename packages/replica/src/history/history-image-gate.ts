@@ -1,5 +1,5 @@
 /**
- * Only one image of a tree may be open at a time. This gate queues the learners that need a snapshot, and the periodic snapshot.
+ * Only one image (snapshot view) of a tree may be open at a time. This queues the learners that need a snapshot, and the periodic snapshot.
  *
  * A caller that is waiting when the tree is replaced gets an image of the new tree. An image that is open at that time stays readable,
  * because the old tree no longer changes.

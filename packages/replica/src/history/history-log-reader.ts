@@ -112,9 +112,8 @@ class HistoryLogReader implements ProposalReader {
   readonly #upTo: Zxid
   readonly #reader: TxnLogReader
   /**
-   * The zxids of the snapshots, in descending order. The history passed through each of them, even if the log did not. Without purging
-   * there are thousands. Apache ZooKeeper also names snapshots after the start of an epoch, and can leave one after a log that does not
-   * lead to it.
+   * The zxids of the snapshots, in descending order; without purging there are thousands. A log that skips one of them has a gap. Apache
+   * ZooKeeper also names snapshots with an epoch's counter-0 zxid, and can leave a snapshot that the preceding log does not lead up to.
    */
   readonly #snapshotZxids: Zxid[]
 

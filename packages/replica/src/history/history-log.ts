@@ -17,7 +17,7 @@ import { assertInvariant, type Zxid } from '@quorate/protocol'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 
 export interface HistoryLogOwner {
-  /** An fsync has completed. `acknowledge` notifies those who asked for it, and may be called later. */
+  /** An fsync has completed. `acknowledge` notifies the callers of `sync`, and the owner may delay calling it. */
   synced(acknowledge: () => void): void
   /** The owner must call {@link HistoryLog.abandon}. */
   failed(error: Error): void
@@ -98,7 +98,7 @@ export class HistoryLog {
     this.#proceed()
   }
 
-  /** For a task: makes what was appended durable, and closes the file. */
+  /** Makes what was appended durable, and closes the file. Call it only within {@link exclusively}. */
   close(closed: () => void): void {
     this.#assertExclusive()
     this.#isClosing = true
@@ -115,13 +115,13 @@ export class HistoryLog {
     })
   }
 
-  /** For a task: continues the closed log in a new file. */
+  /** Continues the closed log in a new file. Call it only within {@link exclusively}. */
   reopen(): void {
     this.#assertExclusive()
     this.#log = this.#newLog()
   }
 
-  /** For a task: the files have been loaded, and are durable up to `lastZxid`. */
+  /** Records that the files have been loaded and are durable up to `lastZxid`. Call it only within {@link exclusively}. */
   continueAt(lastZxid: Zxid): void {
     this.#lastZxid = lastZxid
     this.#durableZxid = lastZxid

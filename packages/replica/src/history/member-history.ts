@@ -14,7 +14,7 @@ export interface ReplicaHistory {
   /** Undefined unless a store is open. */
   storeStatus?(): StoreStatus | undefined
   /**
-   * Evicts nodes of a stored tree, which invalidates all handles, and starts a flush or a checkpoint if one is due.
+   * Evicts nodes of a stored tree, which invalidates all node handles, and starts a flush or a checkpoint if needed.
    * @param isCommitted whether every transaction in the tree is known to be committed
    */
   maintainStore?(isCommitted: boolean): void

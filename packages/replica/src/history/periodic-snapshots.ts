@@ -79,7 +79,7 @@ export class PeriodicSnapshots {
     this.takeDue()
   }
 
-  /** Takes a snapshot if one is due, and starts a new log file. */
+  /** Takes a snapshot and starts a new log file, if the schedule or an administrator has asked for one. */
   takeDue(): void {
     if (!this.#isDue || this.#isTaking) return
     this.#isDue = false
@@ -102,7 +102,7 @@ export class PeriodicSnapshots {
 
   abort(): void {
     // The old tree stays in use for a while, and a new snapshot of it would preserve the transactions that are being discarded. The next
-    // transaction makes a snapshot due again.
+    // transaction schedules a snapshot again.
     this.#isDue = false
     this.#turn?.cancel()
     this.#turn = undefined

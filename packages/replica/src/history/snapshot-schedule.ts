@@ -4,13 +4,13 @@ import type { ReplicaOptions } from '../replica-options.ts'
 export interface Replayed {
   readonly replayedCount: number
   readonly replayedBytes: number
-  /** With a store, only the log after the last flush is replayed. This is the log after the last checkpoint. */
+  /** The count and size since the last store checkpoint. They can be larger, because only the log after the last flush is replayed. */
   readonly sinceCheckpoint?: Replayed
 }
 
 /**
- * Decides when a snapshot is due: after between half and all of snapCount transactions, or of the size limit in log bytes. The threshold is
- * random, so that the servers of an ensemble do not all take snapshots at once. Transactions replayed at startup count too. Otherwise a
+ * Decides when to take a snapshot: after between half and all of snapCount transactions, or of the size limit in log bytes. The threshold
+ * is random, so that the servers of an ensemble do not all take snapshots at once. Transactions replayed at startup count too. Otherwise a
  * server that restarts often would never take a snapshot, and would replay more at every startup.
  */
 export class SnapshotSchedule {
@@ -28,7 +28,7 @@ export class SnapshotSchedule {
     this.#logBytes = replayedBytes
   }
 
-  /** Whether a snapshot is due now that one more transaction of this length has been applied. */
+  /** Whether to take a snapshot, now that one more transaction of this length has been applied. */
   isDueAfter(lengthBytes: number): boolean {
     this.#txnCount++
     this.#logBytes += lengthBytes

@@ -12,7 +12,7 @@ export interface LoadedTree {
   readonly recovery: Recovery
   /** The newest transactions of the log, without a gap. */
   readonly recent: readonly Proposal[]
-  /** What was applied, if the history's observer wants it. */
+  /** The transactions that the load replayed, if the history's observer wants them. */
   readonly replayed: readonly Proposal[]
 }
 

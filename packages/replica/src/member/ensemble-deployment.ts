@@ -22,7 +22,7 @@ import { type HistoryPorts, RepairingEngine } from './repairing-engine.ts'
 
 export interface EnsembleParts {
   readonly consensus: ConsensusName
-  /** Its server ID and tick are the replica's. */
+  /** The engine's options. Their server ID and tick time must match the replica's. */
   readonly engine: Omit<EngineOptions, 'isDiskless'>
   /** Whether clients may read while there is no leader (`readonlymode.enabled`). */
   readonly isReadOnlyModeEnabled: boolean
@@ -50,7 +50,7 @@ export class EnsembleDeployment implements Deployment {
       membershipWrites: parts.peers.membershipWrites,
       recentCountMax: parts.engine.commitLogCount,
       keepsEpochFiles: parts.consensus === 'zab',
-      // Waiting for a leader is futile if none can be elected without this server. A restart reads the store again.
+      // With a damaged store, wait for a leader's snapshot only if the other servers form a quorum. Otherwise fail; a restart retries.
       awaitsLostState: parts.peers.memberships.committed.quorums.isQuorum(
         (id) => id !== parts.engine.serverId,
       ),
@@ -130,11 +130,11 @@ export class EnsembleDeployment implements Deployment {
     this.#lookingSinceMs ??= monotonicMs
     const delayMs = Math.max(readOnlyDelayMsMin, options.tickTimeMs)
     if (service !== undefined || monotonicMs - this.#lookingSinceMs < delayMs) return
-    // While the engine settles, the tree may still change or be reloaded.
+    // Do not serve yet if the engine may still change or reload the tree.
     if (!engine.isSettling) this.#terms.serve((parts) => new ReadOnlyAuthority(parts))
   }
 
-  /** Clients learn the outcome of their writes from another server. */
+  /** Does not wait for writes in flight, because clients can learn their outcome from another server. */
   drain(done: () => void): void {
     done()
   }
@@ -171,8 +171,8 @@ export class EnsembleDeployment implements Deployment {
   }
 
   /**
-   * Shows the membership in `/zookeeper/config`, which no transaction fills before the first reconfiguration. A newer membership in
-   * the node is kept: this server does not know yet that it is active, and has no other copy once a further one is proposed.
+   * Shows the membership in `/zookeeper/config`, which no transaction fills before the first reconfiguration. If the znode has a newer
+   * membership, it is kept: this server has yet to learn that it is active, and a further proposal would leave no other copy of it.
    */
   membershipChanged(text: string): void {
     const { engine, peers } = this.#parts

@@ -6,7 +6,7 @@ import type { LogCode } from '@quorate/consensus'
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
 import type { ClientLink } from '../driver-port.ts'
 
-/** A client whose held replies exceed this size is disconnected. */
+/** A client is disconnected if the replies that wait for the membership write exceed this size. */
 const heldBytesMax = 16 * 1_048_576
 
 type Driver = Pick<PeerDriver, 'membershipWrites'> & Pick<ServerDriver<LogCode>, 'report'>

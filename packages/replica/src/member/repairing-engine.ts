@@ -4,7 +4,7 @@
  * 1. Until it has installed a snapshot, the member connects as a diskless observer does: it does not vote, is not counted, and serves no
  *    client. Voting with an empty history could elect a leader that lacks a write which this member has acknowledged.
  * 2. It accepts only a snapshot that reaches the end of its own log, so the installation discards nothing that may be committed.
- * 3. Its stored epoch is never below that of its state.
+ * 3. The epoch that it has on disk is never below the epoch of the snapshot that it installs.
  */
 import type {
   Engine,
@@ -106,7 +106,7 @@ export class RepairingEngine implements Engine {
   }
 }
 
-/** A history that accepts only a snapshot. `installed` must stop its engine. */
+/** An empty history that accepts only a snapshot from the leader. The `installed` callback must stop the engine that uses it. */
 function emptyHistory(history: MemberHistory, installed: () => void): HistoryPorts {
   /** Zab: the epoch of the leader that is about to send a snapshot. */
   let leaderEpoch = 0

@@ -12,7 +12,7 @@ export interface HistogramView {
 export class Histogram implements HistogramView {
   readonly boundsMs: readonly number[]
   readonly counts: Float64Array
-  /** A field would be boxed once it outgrows a small integer. */
+  /** A typed array, because V8 would allocate a heap number for a plain field once the sum outgrows a small integer. */
   readonly #sumMs = new Float64Array(1)
 
   constructor(boundsMs: readonly number[]) {

@@ -18,7 +18,7 @@ interface ReplicaCounters {
   watch_bytes: number
   /** Watches that were not set because of `longWatchPathBytesMax`. */
   watches_refused: number
-  /** A gauge: the current use of that limit. */
+  /** A gauge: the bytes that currently count against `longWatchPathBytesMax`. */
   readonly long_watch_path_bytes: number
 }
 

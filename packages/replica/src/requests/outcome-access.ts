@@ -1,6 +1,6 @@
 /**
- * Decides which recorded results the client of one outcome query may see. A password that can be computed does not show that this client
- * sent the writes, and the result of a create names a node.
+ * Decides which recorded results the client of one outcome query may see. Anyone can compute a default session password, so it does not
+ * prove that this client sent the writes. The result of a create would leak a path.
  *
  * 1. A created path is revealed to a client that may list every node above it, or that proves that it knows the path.
  * 2. A proof omits sequence numbers. While the parent exists, a number is revealed only to a client that may list it or create in it.
@@ -31,7 +31,7 @@ export class OutcomeAccess {
   readonly #tree: Tree
   readonly #permits: (node: number, perms: number) => boolean
   readonly #nodeByPath = new Map<string, number>()
-  /** One verdict per write, so that repeated questions neither cost more nor try more proofs. */
+  /** Caches the access decision for each write, so that repeating a query entry costs nothing and allows no further guess at the path. */
   readonly #verdictByZxid = new Map<Zxid, boolean>()
 
   /** @param permits whether the querying client has one of the permissions on a node */
@@ -84,7 +84,7 @@ export class OutcomeAccess {
     return node === absent || this.#permits(node, perms)
   }
 
-  /** @returns `absent` also for a node that was created after the write, and undefined if no lookup is left */
+  /** @returns `absent` also for a node that was created after the write, and undefined once the query has made `lookupsMax` lookups */
   #find(path: string, zxid: Zxid): number | undefined {
     const { znodes } = this.#tree
     let node = this.#nodeByPath.get(path)

@@ -98,7 +98,7 @@ export class RequestRouter {
     else this.routeParked(connection, bytes, start, end)
   }
 
-  /** Routes a request that was parked and may now proceed, or that did not need to be parked. */
+  /** Routes a request that had to wait and may now proceed, or that did not need to wait. */
   routeParked(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     const type = readInt32(bytes, start + 4)
     if (type === OpCode.auth) this.#authenticate(connection, bytes, start, end)
@@ -187,7 +187,7 @@ export class RequestRouter {
     return followsBarrier || this.#hasLongAnswers(connection)
   }
 
-  /** Once a later request is in flight, the deferred reads are answered all at once, however slowly the client reads. */
+  /** Whether the deferred reads have large replies. A later write would force them all out at once, however slowly the client reads. */
   #hasLongAnswers({ requests }: ClientConnection): boolean {
     return requests.answerBytes > this.#options.queuedReplyBytesMax
   }
@@ -233,8 +233,8 @@ export class RequestRouter {
   }
 
   /**
-   * The barrier is requested at once, even if earlier requests are in flight. The read is executed when it is next in order. A later write
-   * waits until then, as it does after a sync, so that the read cannot see it.
+   * The leader's confirmation is requested at once, even if earlier requests are in flight. The read is executed when it is next in order.
+   * A later write waits until then, as it does after a sync, so that the read cannot see it.
    */
   #readLinearizably(connection: ClientConnection, bytes: Uint8Array): void {
     const xid = readInt32(bytes, 0)
@@ -265,7 +265,7 @@ export class RequestRouter {
     else this.#reads.answer(connection, xid, type, this.#reader.reset(bytes, 12, bytes.length))
   }
 
-  /** The request was parked, so the step is planned after all earlier requests of its connection have been answered. */
+  /** This request has waited until all earlier requests of its connection were answered, so the deletion is planned on their result. */
   #deleteSubtree(
     connection: ClientConnection,
     bytes: Uint8Array,
@@ -293,8 +293,8 @@ export class RequestRouter {
   }
 
   /**
-   * Answers a rejected write in order, without using a zxid. The write was refused by its lane, has waited too long, or is a single
-   * operation that cannot be decoded. (A multi that cannot be decoded uses a zxid, in every version.)
+   * Answers a rejected write in order, without using a zxid. The write was refused on a gateway connection, has waited too long, or is a
+   * single operation that cannot be decoded. (A multi that cannot be decoded uses a zxid, in every version.)
    *
    * Compatibility: Apache ZooKeeper 3.8 logs an error transaction for a write that cannot be decoded. Quorate follows 3.9.
    */
@@ -333,7 +333,7 @@ export class RequestRouter {
     const type = reader.readInt()
     if (type !== OpCode.ping && this.#refuseUnauthenticated(connection, xid)) return
     if (this.#isOverdue(type, receivedAtMs)) this.#refuseOverdue(connection, xid)
-    // A write comes here only if its lane refuses it, or if it could not be decoded.
+    // A write comes here only if its gateway connection refuses all requests, or if it could not be decoded.
     else if (isWrite(type))
       connection.reply(
         xid,
@@ -410,9 +410,8 @@ export class RequestRouter {
 }
 
 /**
- * Whether the request in this frame lists all of a session's ephemerals, or is a step of a recursive delete. A connection may run one such
- * request per event-loop iteration, with nothing in flight before it. Otherwise a packet full of them could keep other clients waiting for
- * minutes.
+ * Whether the request in this frame lists all of a session's ephemerals, or is a deleteSubtree. A connection may run one such request per
+ * event-loop iteration, with nothing in flight before it. Otherwise a packet full of them could keep other clients waiting for minutes.
  */
 export function isLongRead(bytes: Uint8Array, start: number, end: number): boolean {
   let type = readInt32(bytes, start + 4)
@@ -420,7 +419,7 @@ export function isLongRead(bytes: Uint8Array, start: number, end: number): boole
   return type === OpCode.getEphemerals || type === OpCode.deleteSubtree
 }
 
-/** The error with which a lane refuses all requests for now. */
+/** The error with which all requests on a connection from a gateway are currently refused, if any. */
 function refusalOf({ lane }: ClientConnection): number | undefined {
   return lane === undefined || lane.refusal === ErrorCode.Ok ? undefined : lane.refusal
 }

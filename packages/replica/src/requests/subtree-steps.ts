@@ -29,7 +29,7 @@ import { childrenByName, childrenFirst, type ChildrenOf } from './subtree-walk.t
 const stepBytesMax = 512 * 1024
 /** The multi header, the path's length and the version. */
 const operationBytes = 17
-/** The blocking reads beyond which a step for a whole subtree is declined. */
+/** If planning to delete a whole subtree in one request takes more blocking store reads than this, the request is declined. */
 export const wholeStepReadsMax = 2_048
 
 export interface SubtreeOptions {
@@ -61,7 +61,7 @@ export class SubtreeSteps {
   readonly #tree: Tree
   readonly #options: SubtreeOptions
   readonly #isAllowed: AccessCheck
-  /** Where each connection's latest step ended. It only affects the order in which a stored tree is visited. */
+  /** The path at which each connection's last deleteSubtree stopped. It only affects the order in which a tree on disk is visited. */
   readonly #lastPaths = new WeakMap<ClientConnection, Uint8Array>()
 
   constructor(tree: Tree, options: SubtreeOptions, isAllowed: AccessCheck) {
@@ -113,7 +113,7 @@ export class SubtreeSteps {
     const { znodes, storage } = this.#tree
     const readsAtStart = storage?.blockingReads ?? 0
     const childrenOf = this.#lister(connection)
-    // A node that the client may not read is not entered, so the walk reaches it at once.
+    // The walk does not descend into a node that the client may not read, so it yields that node at once.
     const walk = childrenFirst(top, (node) =>
       this.#isAllowed(connection, node, Perms.read) ? childrenOf(node) : [],
     )

@@ -17,7 +17,7 @@ export function* childrenFirst(top: number, childrenOf: ChildrenOf): Generator<n
 
 /**
  * Lists children by name, for a stored tree. Below each ancestor of `resumeAt` it starts at the child that leads there, and wraps around
- * only if children are left. A scan from the first name would have to skip the deletion markers of all earlier steps.
+ * only if children are left. A scan from the first name would have to skip the store's tombstones from all earlier deletes.
  */
 export function childrenByName(znodes: NodeReader, resumeAt: Uint8Array | undefined): ChildrenOf {
   return function* (node) {
@@ -39,7 +39,7 @@ const slash = 0x2f
 const groupNamesMin = 8
 const groupNamesMax = 256
 
-/** `first`, which need not exist, the names after it, and then all names from the start. */
+/** Yields the child name `first`, which need not exist, then the names after it, and then all names from the start. */
 function* namesFrom(
   znodes: NodeReader,
   node: number,

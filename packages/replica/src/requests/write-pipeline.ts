@@ -1,9 +1,9 @@
 /**
  * The leader's write path: a write is prepared against the tree's future state, proposed, and answered when the engine delivers it.
  *
- * 1. Proposals are in flight in zxid order, and each delivery is for the oldest one. An engine applies all earlier transactions before
- *    the term starts, so it never delivers one that this pipeline did not submit. An engine that is about to end its term may drop
- *    proposals, but then drops all later ones too; they stay in flight, undelivered, until the term ends.
+ * 1. Proposals are in flight in zxid order, and each delivery is for the oldest one. An engine applies all earlier transactions before this
+ *    server starts to lead, so it never delivers one that this pipeline did not submit. An engine that is about to step down may drop
+ *    proposals, but then drops all later ones too; they stay in flight, undelivered, until it does.
  * 2. Nothing is answered before its delivery, and the engine delivers only durable transactions.
  * 3. A transaction's bytes stay unchanged until the end of the event-loop iteration in which it was delivered.
  */
@@ -33,7 +33,7 @@ interface InFlight {
   readonly zxid: Zxid
   readonly write: Write
   readonly contentCrc: number
-  /** Set for a fence (see `write.ts`), and called after its delivery. */
+  /** Set for a no-op transaction that only marks the end of a session's earlier writes (a fence). Called after it is applied. */
   readonly fenced?: () => void
 }
 
@@ -47,7 +47,7 @@ export interface PipelineListener {
   txnApplied(lengthBytes: number): void
 }
 
-/** What the pipeline uses of a term. */
+/** What the pipeline needs from the consensus engine while this server leads. */
 export interface PipelineEngine extends ProposalSink {
   planReconfiguration(request: ReconfigurationRequest): string | number
 }
@@ -151,7 +151,7 @@ export class WritePipeline {
   }
 
   /**
-   * Proposes the cleaner's deletion of a container or TTL node.
+   * Proposes the deletion of an empty container or expired TTL node that `NodeCleaner` has found.
    *
    * Compatibility: the cleaner sees only the applied state of the node. Apache ZooKeeper deletes the node even if a proposal in flight
    * modifies or recreates it. Quorate skips the node and checks it again later.

@@ -11,16 +11,16 @@ import type { Session, SessionHalves } from '../sessions/session-tracker.ts'
 export const endedFenceCxid = -600
 
 /**
- * The cxid of a fence for a request's own session. It depends on the request, because the session's previous server may still be waiting
- * for the fence of an earlier request, and each server must recognise its own.
+ * The cxid of the no-op transaction (fence) that a request proposes in its own session. It depends on the request's xid, because the
+ * session's previous server may still be waiting for the fence of an earlier request, and each server must recognise its own.
  */
 export function fenceCxid(xid: number): number {
   return endedFenceCxid - 1 - (xid & 0x3fff_ffff)
 }
 
 /**
- * The cxids of the fences that follow a reconnect, below those of all other fences. Each server has its own range, so that a learner never
- * mistakes the fence of the session's previous owner for its own.
+ * The cxids of the no-op transactions (fences) that follow a reconnect, below those of all other fences. Each server has its own range, so
+ * that a learner never mistakes the fence of the session's previous owner for its own.
  * @param count differs for each such fence that the server has in flight
  */
 export function takeoverFenceCxid(serverId: number, count: number): number {
@@ -55,7 +55,7 @@ export interface OrderedRequest extends Write {
   readonly connection: ClientConnection
   readonly session: Session
   readonly receivedAtMs: number
-  /** When it was passed to the authority. Until then it was parked or throttled. */
+  /** When the request was passed on to be proposed or forwarded. Until then it may have been delayed or throttled. */
   readonly submittedAtMs?: number
   /** Its position among the connection's ordered requests, starting at 1. */
   readonly ordinal: number

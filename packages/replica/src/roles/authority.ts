@@ -64,18 +64,18 @@ export interface Authority {
    * from the connection, the connection is closed.
    */
   fence(request: OrderedRequest, fenced: (err: number) => void): void
-  /** If false, a request that the session sent through another server before a fence may still be applied after the fence. */
+  /** Whether {@link fence} also covers the requests that the session sent through another server. If false, they may be applied later. */
   readonly fencesMoves: boolean
   /**
    * Calls `fenced` with true once the session has ended and each of its requests has been applied here or will never be applied anywhere.
    * Calls it with false if the session may still be alive.
    */
   fenceEnded(request: OrderedRequest, session: SessionId, fenced: (isOver: boolean) => void): void
-  /** Group mode, on a leader: the session unless it is closing. */
+  /** On the leader of a group in a partitioned ensemble: returns the session unless it is closing. */
   trackedSession?(id: SessionId): Session | undefined
-  /** Group mode: has the leader decide a command or a reconfiguration. Undefined on a server that cannot write. */
+  /** Partitioned ensembles: submits a command or a reconfiguration to the leader. Undefined on a server that cannot write. */
   control?(write: Write & { readonly session: Session }, body: Uint8Array): void
-  /** Group mode: like {@link confirmRead}, without a connection. Undefined on a server whose tree does not change. */
+  /** Partitioned ensembles: like {@link confirmRead}, without a connection. Undefined on a server whose tree does not change. */
   barrier?(session: Session, reached: () => void): void
   /** Applies a committed proposal, fires its watches and answers its request. */
   deliver(proposal: Proposal): void
@@ -83,7 +83,7 @@ export interface Authority {
   turnEnded(): void
 }
 
-/** What every authority is constructed from. */
+/** The constructor arguments of every {@link Authority}. */
 export interface AuthorityParts {
   readonly host: AuthorityHost
   readonly order: ReplyOrder
@@ -110,7 +110,7 @@ export interface AuthorityHost {
   isInputPaused(session: Session): boolean
   /** Requests a call of {@link Authority.turnEnded} after all available input has been handled. */
   requestTurnEnd(): void
-  /** Calls `run` after `delayMs`, unless the term ends first. If the driver has no timers, `run` is never called and only ticks occur. */
+  /** Calls `run` after `delayMs`, unless the service stops first. If the driver has no timers, `run` is never called; only ticks occur. */
   after(delayMs: number, run: () => void): void
   txnApplied(lengthBytes: number): void
   sessionExpired(): void

@@ -4,7 +4,7 @@
  *
  * 1. Every forwarded request becomes a transaction, if only an error, because the learner waits for one.
  * 2. A session has one owner: the connection or learner that it last connected to. A write from elsewhere fails with SessionMoved.
- * 3. In group mode the gate takes the place of that check, and sees every write before the preparer does.
+ * 3. In a partitioned ensemble, `LeaderGate` replaces that check, and sees every write before it is turned into a transaction.
  */
 import type {
   ForwardedRequest,
@@ -51,7 +51,7 @@ const noSession: SessionHalves = { idHigh: 0, idLow: 0 }
 
 export interface LeaderParts extends AuthorityParts {
   readonly term: LeaderTerm
-  /** Whether the server is standalone. No peer then has to confirm its leadership, so later writes cannot overtake a barrier. */
+  /** Whether the server is standalone. No peer then has to confirm its leadership, so later writes cannot overtake a sync. */
   readonly isStandalone: boolean
 }
 
@@ -74,7 +74,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   readonly #checks: SessionChecks
   readonly #reader: JuteReader
   readonly #barriers: LeaderBarriers
-  /** Undefined unless the replica is in group mode. */
+  /** Undefined unless the replica is one group of a partitioned ensemble. */
   readonly #gate: LeaderGate | undefined
 
   constructor(parts: LeaderParts) {
@@ -156,7 +156,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     return this.#pipeline.changeCounts
   }
 
-  /** Deletes the ephemerals whose owner is not in the session table, and starts the cleaner. Call it once, at the start of the term. */
+  /** Deletes the ephemerals whose owner is not in the session table, and starts the cleaner. Call it once, after the election. */
   expireOrphans(): void {
     this.#cleanup.start()
     if (this.isTurnEndNeeded) this.#host.requestTurnEnd()
@@ -240,7 +240,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
   }
 
   turnEnded(): void {
-    // A standalone server has begun this iteration's fsync already, so the closes need another iteration.
+    // A standalone server has already begun this event-loop iteration's fsync, so the closeSession proposals need another iteration.
     const isExpiring = this.#globals.expiry.isUnfinished
     if (isExpiring) this.#globals.expiry.run(this.#host.nowMs)
     if (this.#locals.turnEnded() || isExpiring) this.#host.requestTurnEnd()
@@ -273,7 +273,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
       if (this.#gate !== undefined && isControl(write.identities)) this.control(write, request.body)
       else if (type === OpCode.createSession) {
         const timeoutMs = reader.readInt()
-        // A write of the session may follow before its creation is delivered.
+        // Track the session now, because a write of the session may arrive before its createSession is committed.
         const created = this.#sessions.add(request.session, timeoutMs, this.#host.nowMs)
         created.owner = learner
         created.reportedAtMs = this.#host.nowMs
@@ -341,7 +341,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
 
   #sync(request: OrderedRequest, reader: JuteReader): void {
     const path = reader.readBuffer()?.slice() ?? null
-    // Compatibility: as in syncAsked, for the leader's own clients.
+    // Compatibility: unlike Apache ZooKeeper, the leader has a quorum confirm its leadership before it answers its own client's sync.
     this.confirmRead(request, () => {
       this.#order.ready(request, () => {
         const { connection } = request
@@ -375,7 +375,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     owner: object,
     reader: JuteReader,
   ): void {
-    // Any other error could be passed to the session's new owner; see LearnerAuthority.
+    // Check for a move first: a learner could send any other error to the session's new connection; see LearnerAuthority.
     if (hasMoved(session, owner)) {
       this.#pipeline.submitError(write, ErrorCode.SessionMoved)
       return
@@ -427,7 +427,7 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     )
   }
 
-  /** In group mode, any connection or learner counts as the session's owner. */
+  /** In a partitioned ensemble, any connection or learner counts as the session's owner. */
   #ownerOf(session: Session, origin: object): object {
     return this.#gate === undefined ? origin : (session.owner ?? origin)
   }

@@ -33,7 +33,7 @@ export class LeaderBarriers {
     this.#checks = checks
   }
 
-  /** Requests that wait for a barrier. */
+  /** The number of requests that wait for a leadership confirmation or for a no-op transaction to commit. */
   get waitingCount(): number {
     return this.#waitingCount
   }
@@ -48,7 +48,7 @@ export class LeaderBarriers {
     })
   }
 
-  /** Fences the request's own session. `fenced` receives an ErrorCode. */
+  /** Commits a no-op transaction after all earlier writes of the request's session. `fenced` then receives an ErrorCode. */
   fence(request: OrderedRequest, fenced: (err: number) => void): void {
     const { session, connection } = request
     const err = session.isLocal ? ErrorCode.Ok : globalError(session, connection)
@@ -56,7 +56,7 @@ export class LeaderBarriers {
     else fenced(err)
   }
 
-  /** Fences a session that has ended. If it is closing, its closeSession has already been proposed. */
+  /** Commits a no-op transaction after all writes of an ended session. A closing session's closeSession has already been proposed. */
   fenceEnded(id: SessionId, fenced: (isOver: boolean) => void): void {
     if (!this.#checks.isOver(id)) return fenced(false)
     this.#fence(endedFenceCxid, new Session(id, 0), () => fenced(true))

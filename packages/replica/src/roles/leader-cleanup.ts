@@ -12,7 +12,7 @@ export interface CleanupParts {
   readonly tree: Tree
   readonly options: ReplicaOptions
   readonly closeSession: (id: SessionId) => void
-  /** False for a node that a move or a backup keeps from changing. */
+  /** False for a node that must not change now, because its subtree is moving to another group or a backup has paused writes. */
   readonly mayClean: (path: Uint8Array) => boolean
   readonly deleteContainer: (path: Uint8Array) => void
 }
@@ -34,11 +34,11 @@ export class LeaderCleanup {
     )
   }
 
-  /** Call it once, at the start of the term. */
+  /** Call it once, when this server starts to lead. */
   start(): void {
     const { tree, options, closeSession, mayClean } = this.#parts
     const { znodes, timeoutMsBySession } = tree
-    // A data group knows no sessions.
+    // In a partitioned ensemble only the root group tracks sessions, so other groups cannot tell which ephemerals are orphaned.
     if (options.group?.isRoot !== false)
       for (const id of Array.from(znodes.ephemeralOwners()))
         if (!timeoutMsBySession.has(id) && znodes.ephemeralPaths(id).every(mayClean))
@@ -59,7 +59,7 @@ export class LeaderCleanup {
     this.#clean()
   }
 
-  /** With a stored tree this continues in the background, one page at a time. */
+  /** Logs the TTL nodes that may really be ephemerals of server 255. A tree on disk is scanned in the background, page by page. */
   #reportSuspects(): void {
     const { host, tree } = this.#parts
     const suspects = new SuspectTtlNodes(tree)

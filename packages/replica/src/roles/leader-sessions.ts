@@ -2,7 +2,7 @@
  * The global sessions on a leader: their owners and their expiry.
  *
  * 1. A session has one owner: the connection or learner that it last connected to.
- * 2. Every session gets its full timeout at the start of a term. After a pause of this server, so does every session that a learner owns.
+ * 2. Every session gets its full timeout after an election. After a pause of this server, so does every session that a learner owns.
  */
 import type { LeaderTerm, Learner } from '@quorate/consensus'
 import { formatSessionId, OpCode, type SessionId } from '@quorate/protocol'
@@ -67,7 +67,7 @@ export class LeaderSessions implements SessionExpiryHost {
       return
     }
     this.#moveTo(learner, session, timeoutMs)
-    // If the answer has to wait, the session may end first, and no later transaction would notify the learner.
+    // Look the session up again when answering: it may end while the answer waits, and no later transaction would tell the learner.
     this.#refusals.answer(id, () =>
       this.#term.answerRevalidation(learner, id, this.#sessions.get(id) !== undefined),
     )
@@ -80,7 +80,7 @@ export class LeaderSessions implements SessionExpiryHost {
   touched(learner: Learner, id: SessionId): void {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isClosing) return
-    // A lane is reopened after an election without a revalidation.
+    // After an election, a gateway reopens its connections without revalidating their sessions, so a session may have no owner yet.
     if (this.#parts.options.group !== undefined) session.owner ??= learner
     session.reportedAtMs = this.#host.nowMs
     this.#sessions.touch(session, this.#host.nowMs)

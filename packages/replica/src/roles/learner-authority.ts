@@ -62,7 +62,7 @@ interface Forwarded {
    * @param isError whether it is an error transaction
    */
   readonly delivered: (zxid: Zxid, isError: boolean, txn: Uint8Array) => void
-  /** Revalidations of the session that wait for this delivery; see {@link LearnerAuthority.reattach}. */
+  /** Revalidations of the session that wait until this request's transaction is applied; see {@link LearnerAuthority.reattach}. */
   questions?: (() => void)[]
 }
 
@@ -103,7 +103,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
     this.#term = parts.term
     this.#locals = new LocalSessions(host, options.tickTimeMs)
     this.#revalidations = new Revalidations()
-    // A fence from this server's previous connection to the same leader may still be in flight.
+    // Start from the clock, so that cxids differ from those of no-op writes still in flight from an earlier connection to this leader.
     this.#takeoverFenceCount = host.wallMs
   }
 
@@ -115,7 +115,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
     return this.#forwarded.length + this.#syncs.length
   }
 
-  /** The leader and all other servers hold the same amount until the requests are committed. */
+  /** The size of the forwarded requests. The leader and all other servers hold as many bytes until the requests are committed. */
   get inFlightBytes(): number {
     return this.#forwardedBytes
   }
@@ -195,7 +195,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
       if (session.isLocal) this.#closeLocal(request)
       else this.#forwardWrite(request, type, noBytes)
     } else if (this.#term.isLeaderBefore35 && isWriteSince35(type)) {
-      // Compatibility: such a leader drops the request, so a client of an Apache ZooKeeper follower waits forever.
+      // Compatibility: a leader older than 3.5 drops the request, so a client of an Apache ZooKeeper follower waits forever.
       this.fail(request, ErrorCode.Unimplemented)
     } else {
       const isEphemeral = this.#read(type, reader)
@@ -253,9 +253,9 @@ export class LearnerAuthority implements Authority, LearnerHost {
   }
 
   /**
-   * Forwards the same write on behalf of the ended session. If a leader, including Apache ZooKeeper's, answers SessionExpired, it has ended
-   * the session in an earlier transaction and accepts no more of its requests. With local sessions enabled, a leader that cannot be sure
-   * returns another error. Another server may ask about the same session, and the answer to its fence is equally valid here.
+   * Forwards a failing delete of the root for the ended session. If a leader, including Apache ZooKeeper's, answers SessionExpired, it has
+   * ended the session in an earlier transaction and accepts no more of its requests. With local sessions enabled, a leader that cannot be
+   * sure returns another error. Another server may ask about the same session, and its result is equally valid here.
    */
   fenceEnded(request: OrderedRequest, id: SessionId, fenced: (isOver: boolean) => void): void {
     const barrier = { ...request, session: new Session(id, 0), xid: endedFenceCxid }
@@ -289,7 +289,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
 
   syncAnswered(): void {
     this.#syncs.shift()?.()
-    // The answer may arrive without a delivery, so nothing else would request the end of the iteration and flush the reply.
+    // The answer may arrive without any committed transaction, so nothing else would schedule the flush of the reply.
     this.#host.requestTurnEnd()
   }
 
@@ -306,7 +306,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
     this.#host.welcome(asked.connection, session)
   }
 
-  /** This cannot close the wrong connection: if the session has since reconnected here, it is welcomed only after this message. */
+  /** This cannot close the wrong connection: if the session has reconnected here since, its handshake completes only after this message. */
   sessionMoved(id: SessionId): void {
     const connection = this.#host.connectionOf(id)
     if (connection !== undefined) this.#dropMoved(connection)

@@ -1,12 +1,12 @@
 /**
- * Finds the containers and TTL nodes that are due for deletion (ContainerManager). Only the leader cleans, with ordinary transactions.
+ * Finds the containers and TTL nodes that should be deleted (ContainerManager). Only the leader cleans, with ordinary transactions.
  *
- * A container is due when it has no children and once had some, or was never used for too long. A TTL node is due when it has no
+ * A container is deleted when it has no children and once had some, or was never used for too long. A TTL node is deleted when it has no
  * children and was not modified for its TTL.
  *
  * 1. Passes are one check interval apart, the first one interval after the start. A pass waits until the previous one has finished.
- * 2. Deletions follow a schedule of `containerMaxPerMinute`, also across passes. A late call catches up on one tick at most.
- * 3. In a stored tree a pass reads one page at a time, and deletes what is due in it before it reads the next.
+ * 2. Deletions are limited to `containerMaxPerMinute`, also across passes. After a delay, at most one tick's worth is made up.
+ * 3. In a stored tree a pass reads one page at a time, and finishes that page's deletions before it reads the next.
  */
 import { absent, ttlOf, type Tree } from '@quorate/tree'
 import type { CleanableScan } from '../cold/cleanable-scan.ts'

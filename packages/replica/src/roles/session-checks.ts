@@ -56,7 +56,7 @@ export class SessionChecks {
 
   /**
    * Checks a forwarded write whose session is not global. The session has either ended or is local to one server, and a local session
-   * cannot own a node. It may be local to this server: a client that thinks it lost its session asks about it through another one.
+   * cannot own a node. It may even be local to this leader, if its client thinks the session is lost and asks about it through a learner.
    */
   foreignError(write: Write, reader: JuteReader): number {
     if (!this.#mayBeLocal(write.session) || this.#hasEnded(write)) return ErrorCode.SessionExpired
@@ -80,9 +80,9 @@ export class SessionChecks {
   }
 
   /**
-   * Compatibility: with localSessionsEnabled, an Apache ZooKeeper leader mistakes a session that has ended for a local one, and applies
-   * its late writes although other clients may hold its locks by then. Quorate refuses them for as long as it remembers the end. That
-   * memory is bounded, so it does not prove to a client that no write of the session can follow.
+   * Compatibility: with localSessionsEnabled, an Apache ZooKeeper leader mistakes a session that has ended for a local one, and applies its
+   * late writes although other clients may hold its locks by then. Quorate refuses them for as long as it remembers the end. That record is
+   * bounded, so it is not used to promise a client that no write of the session can follow.
    */
   #hasEnded({ session, xid }: Write): boolean {
     const id = sessionIdOf(session.idHigh, session.idLow)

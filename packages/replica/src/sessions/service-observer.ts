@@ -14,7 +14,7 @@ export type Disconnection =
 /** Where the leader believes that a session is. */
 export type SessionHolder =
   | { readonly kind: 'here' }
-  /** No client has used the session during the leader's term. */
+  /** No client has used the session since this leader was elected. */
   | { readonly kind: 'nobody' }
   | { readonly kind: 'learner'; readonly serverId: number; readonly reportedAtMs: number }
 

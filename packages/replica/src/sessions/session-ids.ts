@@ -1,6 +1,6 @@
 /**
- * Ids for new sessions: one byte for the server, 40 bits of its start time, then a counter. A server uses one object through all its
- * terms, so that it never issues an id twice.
+ * Ids for new sessions: one byte for the server, 40 bits of its start time, then a counter. A server uses one object for the life of its
+ * process, so that it never issues an id twice.
  *
  * 1. No id starts with 0xff, which marks TTL nodes and other extended types.
  * 2. No id is 0 or the owner that marks containers. The counter never carries into the server's byte.
@@ -9,7 +9,7 @@ import { assertInvariant, firstSessionId, type SessionId, sessionIdHigh } from '
 
 /** The first byte of the ids of a server whose own id ends in 0xff. It is below 0x80, which 3.5.3 uses for TTL nodes. */
 const substitutePrefix = 0x7f
-/** Moves the start time by 17 years, away from the ids of server 127. */
+/** Flipping this bit shifts the start time in server 255's session ids by 17 years, so that they cannot collide with server 127's. */
 const substituteTimeBit = 1n << 55n
 const counterMask = (1n << 56n) - 1n
 

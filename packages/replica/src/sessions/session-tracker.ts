@@ -33,7 +33,7 @@ export class Session implements SessionHalves {
   isLocal = false
   /** On the leader: the connection or learner that the session's writes must come through. Undefined until the session is first used. */
   owner: object | undefined
-  /** On a learner: the session came from another connection, and nothing has been forwarded for this one yet. */
+  /** On a learner: the session has reconnected, so a no-op write must be forwarded before this connection's first request. */
   needsTakeoverFence = false
 
   constructor(id: SessionId, timeoutMs: number) {

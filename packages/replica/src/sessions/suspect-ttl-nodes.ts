@@ -1,6 +1,6 @@
 /**
- * Finds TTL nodes that may be ephemerals of server 255. Once a snapshot mentions no session of that server's run any more,
- * nothing in it distinguishes them from TTL nodes. Deleting them on a guess could lose data, so they are only reported.
+ * Finds TTL nodes that may be ephemerals of server 255. Apache ZooKeeper gives that server session ids that look like TTLs, and once those
+ * sessions have left the snapshot, nothing tells the two apart. Deleting them on a guess could lose data, so they are only reported.
  */
 import type { LogCode } from '@quorate/consensus'
 import { type Tree, ttlOf } from '@quorate/tree'

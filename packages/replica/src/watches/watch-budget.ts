@@ -20,7 +20,7 @@ export class WatchBudget {
   readonly #watches: WatchTable
   readonly #bytesMax: number
   readonly #host: WatchBudgetHost
-  /** Each connection is reported once. */
+  /** The connections for which a refused watch has been logged, so that each is logged only once. */
   readonly #reported = new WeakSet<ClientConnection>()
 
   constructor(watches: WatchTable, options: ReplicaOptions, host: WatchBudgetHost) {
@@ -55,7 +55,7 @@ export class WatchBudget {
     return true
   }
 
-  /** A watch of a setWatches was refused. Clients ignore an error in that reply and would wait for events that never come. */
+  /** Disconnects a client whose setWatches exceeds the limit. It would ignore an error reply and wait for events that never come. */
   disconnect(connection: ClientConnection): void {
     const reason = 'The watches of a reconnecting client do not fit in quorate.longWatchPathBytes'
     this.#host.drop(connection, 'WATCH_LIMIT_REACHED', reason)

@@ -1,8 +1,8 @@
 /**
  * Changes to the store and its checkpoints that must agree with the files in dataDir.
  *
- * 1. A checkpoint is complete before its marker is written, and only a checkpoint with a marker is restored. The log is purged by the
- *    markers, so it reaches back to every such checkpoint.
+ * 1. A checkpoint is complete before its marker is written, and only a checkpoint with a marker is restored. A purge treats the marker
+ *    files as snapshots, so it keeps the log back to every such checkpoint.
  * 2. While the newest snapshot file is not a marker, that file is authoritative and the store is ignored. After a crash during a migration
  *    or an installation, the next start therefore just repeats it.
  */
@@ -20,7 +20,7 @@ import { listMarkers, writeMarker } from '../checkpoint-marker.ts'
 import { type OpenStore, storeFailed, type StoreLocation } from './open-store.ts'
 import { clearStoreCheck } from './store-check.ts'
 
-/** A checkpoint keeps files alive that the store has compacted away. A purge keeps the log of at least three. */
+/** Few checkpoints are kept, as each pins files that the store has compacted away. A purge keeps the log for at least three. */
 const checkpointCount = 2
 
 /** The checkpoints that can be restored, newest first. */
@@ -69,7 +69,7 @@ export function restoreCheckpoint({ store }: StoreLocation, zxid: Zxid, done: Do
   )
 }
 
-/** Makes a new, durable store the current one. It was loaded from the newest usable snapshot, which a marker then replaces. */
+/** Makes a new, durable store the current one, and replaces the snapshot that it was loaded from with a checkpoint marker file. */
 export function adoptStore(location: StoreLocation, created: OpenStore, done: Done): void {
   const { disk } = location
   const data = versionDirectory(location.dataDirectory)

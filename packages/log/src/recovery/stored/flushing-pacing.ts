@@ -22,7 +22,7 @@ export function flushingPacing(
   }
 }
 
-/** Resumes at once, but without one stack frame for each slice. */
+/** Resumes a paused load immediately, in a loop, so that the stack does not grow with each slice. */
 function resumeInLoop(): (load: PausedLoad) => void {
   const waiting: PausedLoad[] = []
   return (load) => {

@@ -48,7 +48,7 @@ export function migrateToMemory(
   inSteps([convert, (next) => removeStore(options, next)], (error) => done(error, zxid))
 }
 
-/** Even if a snapshot is newer than every marker, the store stays until that snapshot has been loaded. */
+/** Even if a snapshot is newer than every checkpoint, the store must be kept until that snapshot has loaded successfully. */
 function mayNeedStore({ disk, dataDirectory, store }: MigrationOptions): boolean {
   return store.directory.hasStore() || isStoredDirectory(disk, dataDirectory)
 }
@@ -59,7 +59,7 @@ function writeInSlices({ storage, store }: OpenStore, options: MigrationOptions,
   const writer = new SnapshotWriter(disk, versionDirectory(dataDirectory), image, {
     ...(platform && { platform }),
     ...snapshotOptions,
-    // The digest of a fuzzy tree belongs to no zxid, and Apache would read the next section as the digest.
+    // A fuzzy tree has no valid digest. The zxid section is omitted too, because Apache ZooKeeper would misread it as the digest.
     ...(image.exactZxid > image.zxid && { writesDigest: false, writesLastZxid: false }),
   })
   if (pauseLoad === undefined) return writeSnapshot(writer, done)

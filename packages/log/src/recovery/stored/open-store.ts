@@ -29,7 +29,7 @@ export class OpenStore {
   /** Called when a read of the open store fails, before the reader gets the error. */
   onReadError: ((error: Error) => void) | undefined
 
-  /** Closes the store if it throws. */
+  /** Closes the store if this constructor throws. */
   constructor(store: KeyValueStore, location: StoreLocation) {
     this.store = store
     const storage = { store: this.#watched(store), cacheBytes: location.store.cacheBytes }
@@ -49,7 +49,7 @@ export class OpenStore {
       .write({ isDurable }, (error) => done(error && storeFailed('write', error)))
   }
 
-  /** Called between two slices of a replay. Writes the changed nodes if a flush is due. */
+  /** Called between two slices of a log replay. Writes the changed nodes to the store if the tree needs a flush. */
   writeSlice(done: Done): void {
     if (this.storage.isFlushDue) this.flush(false, done)
     else done()
@@ -128,7 +128,7 @@ export function mayBeDamage(error: unknown): boolean {
   return true
 }
 
-/** @param action completes "cannot … the store" */
+/** @param action the verb for the error message "cannot <action> the store" */
 export function storeFailed(action: string, cause: Error): Error {
   const isTooNew = cause instanceof TreeError && cause.code === 'TREE_STORE_VERSION'
   if (cause instanceof LogError || cause instanceof InvariantError || isTooNew) return cause

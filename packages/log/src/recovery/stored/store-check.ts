@@ -8,7 +8,7 @@ import type { SlicedLoad } from '../sliced-load.ts'
 import type { StoreLocation } from './open-store.ts'
 
 const requestName = 'checkStore'
-/** Each value may be as large as a node. */
+/** The number of entries read at a time. It is small because each value may be as large as a znode. */
 const pageCount = 32
 
 /** Requests a full check at the next start. Best effort and not durable: the next failed read repeats the request. */

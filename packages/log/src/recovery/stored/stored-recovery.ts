@@ -36,19 +36,19 @@ import { clearStoreCheck, isStoreCheckRequested, readAll } from './store-check.t
 export interface StoredRecoveryOptions
   extends StoreLocation, Omit<RecoveryOptions, 'target' | 'settlesLog' | 'acceptsMarkers'> {
   /**
-   * Whether the log is applied only up to the newest checkpoint, which the store has normally passed. A fuzzy tree is still
-   * completed. Default false.
+   * Whether to replay the log only up to the newest checkpoint, which the store has normally passed already. A tree from a fuzzy snapshot
+   * is still replayed until it is consistent. Default false.
    */
   readonly stopsAtCheckpoint?: boolean
   /** Receives each transaction after the newest checkpoint, whether the store has it or not. */
   readonly logged?: RecoveryTarget['replay'] | undefined
-  /** Receives each transaction that was applied. After a fallback it starts again at an earlier zxid. */
+  /** Receives each replayed transaction. If recovery falls back to a checkpoint, the calls restart at an earlier zxid. */
   readonly replayed?: RecoveryTarget['replay'] | undefined
 }
 
 /** `snapshotZxid` is that of the newest checkpoint. */
 export interface StoredRecovery extends Recovery {
-  /** The caller closes it. */
+  /** The open store, which the caller must close. */
   readonly open: OpenStore
   /** The log after the newest checkpoint. */
   readonly sinceCheckpoint: Pick<Recovery, 'replayedCount' | 'replayedBytes'>
@@ -231,7 +231,7 @@ class StoredRecoveryRun {
     const lastZxid = this.#replayEnd(log)
     this.#replayedCount = this.#replayedBytes = 0
     if (after >= lastZxid) return
-    // The log cannot show that the end of an epoch is missing, but a marker can.
+    // The log alone cannot show that an epoch's last transactions are missing, but a checkpoint at one of their zxids can.
     const markers = saved.filter((zxid) => zxid > after && counterOf(zxid) !== 0)
     const reader = new TxnLogReader({ disk, directory, after, ...(platform && { platform }) })
     try {
@@ -311,7 +311,7 @@ class StoredRecoveryRun {
   }
 }
 
-/** Falling back to a checkpoint would hide this loss: the store holds only transactions that were durable in the log. */
+/** The store holds only transactions that were durable in the log, so the log has lost data. Using a checkpoint would hide that. */
 function storeAheadOfLog(file: string, lastZxid: Zxid, storedZxid: Zxid): LogError {
   return new LogError(
     'STORE_AHEAD_OF_LOG',

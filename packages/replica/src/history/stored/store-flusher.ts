@@ -26,7 +26,7 @@ export interface FlusherHost {
   roll(): void
   /** Whether the state is being sent to a peer, which then needs the log after it. */
   isTransferring(): boolean
-  /** A flush has ended, so clean nodes can be evicted and another flush may be due. */
+  /** A flush has ended, so clean nodes can be evicted and another flush may start. */
   flushed(checkpointZxid: Zxid | undefined): void
   failed(error: Error): void
 }
@@ -53,13 +53,13 @@ interface Flush {
   readonly isCheckpoint: boolean
 }
 
-/** How often held acknowledgements may be released during one write to the store. Each release admits more changes to a full cache. */
+/** How often delayed fsync acknowledgements may be released during one store write. Each release admits more changes to a full cache. */
 const releasesPerWriteMax = 60
 
 export class StoreFlusher {
   readonly #parts: FlusherParts
   readonly #storage: TreeStorage
-  /** Frozen, and not yet durable in the log. */
+  /** A fixed batch of changes that is written to the store once its transactions are durable in the log. */
   #waiting: Flush | undefined
   #isWriting = false
   #unflushedCount: number
@@ -84,7 +84,7 @@ export class StoreFlusher {
   }
 
   /**
-   * Evicts nodes, which invalidates all handles, and starts a flush if one is due.
+   * Evicts nodes, which invalidates all node handles, and starts a flush if needed.
    * @param isCommitted whether every transaction in the tree is known to be committed
    */
   maintain(isCommitted: boolean): void {
@@ -126,8 +126,8 @@ export class StoreFlusher {
   }
 
   /**
-   * Releases the held acknowledgements. A compaction can stall the store for longer than `syncLimit`, and the leader would disconnect a
-   * follower that was silent throughout. The number of releases is limited, in case the store stays stalled.
+   * Releases the fsync acknowledgements that wait for the store. A compaction can stall the store for longer than `syncLimit`, and the
+   * leader would disconnect a follower that was silent throughout. The number of releases is limited, in case the store stays stalled.
    */
   ticked(): void {
     if (this.#isStopped || this.#afterWrite.length === 0 || this.#releasesLeft === 0) return

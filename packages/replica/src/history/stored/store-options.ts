@@ -1,7 +1,7 @@
 import type { StoreDirectory, StoreStatistics } from '@quorate/tree'
 import type { Zxid } from '@quorate/protocol'
 
-/** Keeps the tree in a key-value store. The store's callbacks enter the replica like those of its disk. */
+/** Keeps the tree in a key-value store. Like disk callbacks, the store's callbacks must not overlap other calls into the replica. */
 export interface StoreOptions {
   readonly directory: StoreDirectory
   /** The budget for cached and modified nodes. It does not cover the store's own memory. */
