@@ -70,138 +70,129 @@ function leaderMetrics(observerCount: number): Readonly<Record<string, string>> 
   }
 }
 
-function describeMix({ voters, observers }: Mix): void {
-  describe(
-    `${voters.join(', ')} with ${observers.join(', ')} observing, the last voter leading`,
-    { concurrency: 1 },
-    () => {
-      let ensemble: Ensemble
-      before(async () => {
-        ensemble = await Ensemble.start(mixedOptions({ voters, observers }))
-      })
-      after(() => ensemble.dispose())
+for (const { voters, observers } of mixes)
+  describe(`${voters.join(', ')} with ${observers.join(', ')} observing, the last voter leading`, () => {
+    let ensemble: Ensemble
+    before(async () => {
+      ensemble = await Ensemble.start(mixedOptions({ voters, observers }))
+    })
+    after(() => ensemble.dispose())
 
-      test('everybody has its role', { timeout }, async () => {
-        const states = await Promise.all(ensemble.members.map((member) => member.state()))
-        assert.deepEqual(
-          states.map((state) => state?.mode),
-          ['follower', 'follower', 'leader', ...observers.map(() => 'observer')],
+    test('everybody has its role', { timeout }, async () => {
+      const states = await Promise.all(ensemble.members.map((member) => member.state()))
+      assert.deepEqual(
+        states.map((state) => state?.mode),
+        ['follower', 'follower', 'leader', ...observers.map(() => 'observer')],
+      )
+    })
+
+    test('four-letter words of both kinds describe the ensemble alike', { timeout }, async () => {
+      const shown = await Promise.all(ensemble.members.map(({ port }) => statusOf(port)))
+      for (const [i, { metrics, settings, srvr }] of shown.entries()) {
+        const role =
+          i >= voters.length ? 'observer' : i === voters.length - 1 ? 'leader' : 'follower'
+        const { name } = ensemble.members[i]!
+        const expected = role === 'leader' ? leaderMetrics(observers.length) : metricsByRole[role]
+        for (const [metric, value] of Object.entries(expected))
+          assert.equal(metrics.get(metric), value, `${metric} of ${name}`)
+        assert.deepEqual(settings, shown[0]!.settings, `the names in conf of ${name}`)
+        const isLeader = role === 'leader'
+        assert.equal(/^Proposal sizes last\/min\/max: /m.test(srvr), isLeader, `srvr of ${name}`)
+        assert.equal(metrics.has('leader_uptime'), isLeader, name)
+        assert.equal(metrics.has('last_proposal_size'), isLeader, name)
+      }
+    })
+
+    test('what is written through any member is the same through all', { timeout }, async () => {
+      const owners = await Promise.all(
+        ensemble.members.map(async ({ port, id }) => {
+          const owner = await RawSession.open(port, { timeOut: longSessionMs })
+          await writeSampleTree(owner, `/from-${id}`)
+          return owner
+        }),
+      )
+      const tree = await assertEqualTrees(ensemble)
+      assert.ok(tree.length > 250 * ensemble.members.length)
+      await Promise.all(owners.map((owner) => owner.close()))
+      await assertEqualTrees(ensemble)
+      await assertNoDigestDiffers(ensemble)
+    })
+
+    test('a session moves between all members with its ephemerals', { timeout }, async () => {
+      let session = await openLongSession(ensemble.member(1))
+      await create(session, '/moving', ephemeral)
+      const { sessionId, password } = session
+      for (const [, to] of pairs(ensemble.members)) {
+        session = await session.moveTo(to!.port)
+        assert.equal(session.sessionId, sessionId, `at ${to!.name}`)
+        const { ephemerals } = await session.ask(
+          OpCode.getEphemerals,
+          getEphemeralsRequest,
+          { prefixPath: '/' },
+          getEphemeralsResponse,
         )
-      })
+        assert.deepEqual(ephemerals, ['/moving'], `at ${to!.name}`)
+      }
+      await session.close()
+      // An Apache member that has not applied the close yet accepts the session, and then disconnects without a reply.
+      const other = await RawSession.open(ensemble.member(2).port)
+      await sync(other)
+      await assert.rejects(
+        RawSession.open(ensemble.member(2).port, { sessionId, password }),
+        /refused/,
+      )
+      await other.close()
+    })
 
-      test('four-letter words of both kinds describe the ensemble alike', { timeout }, async () => {
-        const shown = await Promise.all(ensemble.members.map(({ port }) => statusOf(port)))
-        for (const [i, { metrics, settings, srvr }] of shown.entries()) {
-          const role =
-            i >= voters.length ? 'observer' : i === voters.length - 1 ? 'leader' : 'follower'
-          const { name } = ensemble.members[i]!
-          const expected = role === 'leader' ? leaderMetrics(observers.length) : metricsByRole[role]
-          for (const [metric, value] of Object.entries(expected))
-            assert.equal(metrics.get(metric), value, `${metric} of ${name}`)
-          assert.deepEqual(settings, shown[0]!.settings, `the names in conf of ${name}`)
-          const isLeader = role === 'leader'
-          assert.equal(/^Proposal sizes last\/min\/max: /m.test(srvr), isLeader, `srvr of ${name}`)
-          assert.equal(metrics.has('leader_uptime'), isLeader, name)
-          assert.equal(metrics.has('last_proposal_size'), isLeader, name)
+    test('a watch at one member fires for a write at another', { timeout }, async () => {
+      const sessions = await Promise.all(ensemble.members.map(openLongSession))
+      for (const [i, writer] of sessions.entries()) {
+        const path = `/watched-${i}`
+        for (const session of sessions) assert.equal(await exists(session, path, true), false)
+        await create(writer, path)
+        for (const [at, session] of sessions.entries()) {
+          await sync(session)
+          // An Apache leader can answer its own client's sync before it has applied a committed write.
+          const event =
+            ensemble.members[at]!.kind === 'apache'
+              ? await eventually({ what: `the event of ${path}`, timeoutMs: 10_000 }, async () =>
+                  session.notifications.shift(),
+                )
+              : session.notifications.shift()
+          assert.deepEqual([event?.path, event?.type], [path, EventType.nodeCreated])
         }
-      })
+      }
+      for (const session of sessions) await session.close()
+    })
 
-      test('what is written through any member is the same through all', { timeout }, async () => {
-        const owners = await Promise.all(
-          ensemble.members.map(async ({ port, id }) => {
-            const owner = await RawSession.open(port, { timeOut: longSessionMs })
-            await writeSampleTree(owner, `/from-${id}`)
-            return owner
+    test('silent sessions expire in time, and those that ping do not', { timeout }, () =>
+      assertOnlySilentSessionsExpire(ensemble.member(1), ensemble.members),
+    )
+
+    test('kill -9 of whoever leads loses no acknowledged write', { timeout }, async () => {
+      const writers = ensemble.members.map(({ id }) => new AcknowledgedWriter(`/writer-${id}`))
+      for (const writer of writers) await writer.prepare(ensemble.member(1).port)
+      for (let round = 0; round < 2; round++) {
+        const leader = await ensemble.awaitLeader()
+        // So the mixes together kill leaders of either kind; who leads next is up to the election.
+        if (round === 0) assert.equal(leader.kind, voters.at(-1))
+        let left = 200
+        const enough = Promise.withResolvers<void>()
+        const writing = writers.map((writer, i) =>
+          writer.writeUntilClosed(ensemble.members[i]!.port, () => {
+            if (--left === 0) enough.resolve()
           }),
         )
-        const tree = await assertEqualTrees(ensemble)
-        assert.ok(tree.length > 250 * ensemble.members.length)
-        await Promise.all(owners.map((owner) => owner.close()))
+        await Promise.race([enough.promise, ...writing])
+        await leader.kill()
+        await Promise.all(writing)
+        const next = await ensemble.awaitLeader()
+        for (const writer of writers) await writer.verify(next.port)
+        await leader.start()
+        await ensemble.awaitServing()
         await assertEqualTrees(ensemble)
-        await assertNoDigestDiffers(ensemble)
-      })
-
-      test('a session moves between all members with its ephemerals', { timeout }, async () => {
-        let session = await openLongSession(ensemble.member(1))
-        await create(session, '/moving', ephemeral)
-        const { sessionId, password } = session
-        for (const [, to] of pairs(ensemble.members)) {
-          session = await session.moveTo(to!.port)
-          assert.equal(session.sessionId, sessionId, `at ${to!.name}`)
-          const { ephemerals } = await session.ask(
-            OpCode.getEphemerals,
-            getEphemeralsRequest,
-            { prefixPath: '/' },
-            getEphemeralsResponse,
-          )
-          assert.deepEqual(ephemerals, ['/moving'], `at ${to!.name}`)
-        }
-        await session.close()
-        // An Apache member that has not applied the close yet accepts the session, and then disconnects without a reply.
-        const other = await RawSession.open(ensemble.member(2).port)
-        await sync(other)
-        await assert.rejects(
-          RawSession.open(ensemble.member(2).port, { sessionId, password }),
-          /refused/,
-        )
-        await other.close()
-      })
-
-      test('a watch at one member fires for a write at another', { timeout }, async () => {
-        const sessions = await Promise.all(ensemble.members.map(openLongSession))
-        for (const [i, writer] of sessions.entries()) {
-          const path = `/watched-${i}`
-          for (const session of sessions) assert.equal(await exists(session, path, true), false)
-          await create(writer, path)
-          for (const [at, session] of sessions.entries()) {
-            await sync(session)
-            // An Apache leader can answer its own client's sync before it has applied a committed write.
-            const event =
-              ensemble.members[at]!.kind === 'apache'
-                ? await eventually({ what: `the event of ${path}`, timeoutMs: 10_000 }, async () =>
-                    session.notifications.shift(),
-                  )
-                : session.notifications.shift()
-            assert.deepEqual([event?.path, event?.type], [path, EventType.nodeCreated])
-          }
-        }
-        for (const session of sessions) await session.close()
-      })
-
-      test('silent sessions expire in time, and those that ping do not', { timeout }, () =>
-        assertOnlySilentSessionsExpire(ensemble.member(1), ensemble.members),
-      )
-
-      test('kill -9 of whoever leads loses no acknowledged write', { timeout }, async () => {
-        const writers = ensemble.members.map(({ id }) => new AcknowledgedWriter(`/writer-${id}`))
-        for (const writer of writers) await writer.prepare(ensemble.member(1).port)
-        for (let round = 0; round < 2; round++) {
-          const leader = await ensemble.awaitLeader()
-          // So the mixes together kill leaders of either kind; who leads next is up to the election.
-          if (round === 0) assert.equal(leader.kind, voters.at(-1))
-          let left = 200
-          const enough = Promise.withResolvers<void>()
-          const writing = writers.map((writer, i) =>
-            writer.writeUntilClosed(ensemble.members[i]!.port, () => {
-              if (--left === 0) enough.resolve()
-            }),
-          )
-          await Promise.race([enough.promise, ...writing])
-          await leader.kill()
-          await Promise.all(writing)
-          const next = await ensemble.awaitLeader()
-          for (const writer of writers) await writer.verify(next.port)
-          await leader.start()
-          await ensemble.awaitServing()
-          await assertEqualTrees(ensemble)
-        }
-        assert.ok(writers.every(({ acknowledgedCount }) => acknowledgedCount > 0))
-        await assertNoDigestDiffers(ensemble)
-      })
-    },
-  )
-}
-
-describe('mixed ensembles', { concurrency: 2 }, () => {
-  for (const mix of mixes) describeMix(mix)
-})
+      }
+      assert.ok(writers.every(({ acknowledgedCount }) => acknowledgedCount > 0))
+      await assertNoDigestDiffers(ensemble)
+    })
+  })

@@ -42,115 +42,100 @@ async function masterOf(observer: EnsembleMember): Promise<number> {
   return Number((await serverMetrics(observer.port)).get('observer_master_id'))
 }
 
-function describeMix({ voters, observers }: Mix): void {
-  describe(
-    `${observers.join(', ')} observing at ${voters.join(', ')}, the last voter leading`,
-    { concurrency: 1 },
-    () => {
-      let ensemble: Ensemble
-      let observing: readonly EnsembleMember[]
-      before(async () => {
-        const [port] = await freePorts(1)
-        const configuration = [`observerMasterPort=${port}`]
-        ensemble = await Ensemble.start(
-          mixedOptions({ voters, observers, configuration, peerHosts }),
-        )
-        observing = ensemble.members.slice(voters.length)
-      })
-      after(() => ensemble.dispose())
+for (const { voters, observers } of mixes)
+  describe(`${observers.join(', ')} observing at ${voters.join(', ')}, the last voter leading`, () => {
+    let ensemble: Ensemble
+    let observing: readonly EnsembleMember[]
+    before(async () => {
+      const [port] = await freePorts(1)
+      const configuration = [`observerMasterPort=${port}`]
+      ensemble = await Ensemble.start(mixedOptions({ voters, observers, configuration, peerHosts }))
+      observing = ensemble.members.slice(voters.length)
+    })
+    after(() => ensemble.dispose())
 
-      test('what is written through any member is the same through all', { timeout }, async () => {
-        for (const { port, id } of ensemble.members) {
-          const owner = await RawSession.open(port, { timeOut: longSessionMs })
-          await writeSampleTree(owner, `/from-${id}`)
-          await owner.close()
+    test('what is written through any member is the same through all', { timeout }, async () => {
+      for (const { port, id } of ensemble.members) {
+        const owner = await RawSession.open(port, { timeOut: longSessionMs })
+        await writeSampleTree(owner, `/from-${id}`)
+        await owner.close()
+      }
+      const tree = await assertEqualTrees(ensemble)
+      assert.ok(tree.length > 200 * ensemble.members.length)
+      await assertNoDigestDiffers(ensemble)
+    })
+
+    test('sessions move to and from observers with their ephemerals', { timeout }, async () => {
+      let session = await openLongSession(observing[0]!)
+      await create(session, '/moving', ephemeral)
+      const { sessionId, password } = session
+      for (const to of [ensemble.member(1), ...observing, ensemble.member(3), observing[0]!]) {
+        session = await session.moveTo(to.port)
+        assert.equal(session.sessionId, sessionId, `at ${to.name}`)
+        assert.ok(await exists(session, '/moving'), `at ${to.name}`)
+      }
+      await session.close()
+      const { port } = observing[0]!
+      await assert.rejects(RawSession.open(port, { sessionId, password }), /refused/)
+    })
+
+    test(
+      'a watch at an observer fires before a sync that follows the write',
+      { timeout },
+      async () => {
+        const writer = await openLongSession(ensemble.member(2))
+        for (const { port, id } of observing) {
+          const session = await RawSession.open(port, { timeOut: longSessionMs })
+          const path = `/watched-${id}`
+          assert.equal(await exists(session, path, true), false)
+          await create(writer, path)
+          await sync(session)
+          const event = session.notifications.shift()
+          assert.deepEqual([event?.path, event?.type], [path, EventType.nodeCreated])
+          await session.close()
         }
-        const tree = await assertEqualTrees(ensemble)
-        assert.ok(tree.length > 200 * ensemble.members.length)
-        await assertNoDigestDiffers(ensemble)
-      })
+        await writer.close()
+      },
+    )
 
-      test('sessions move to and from observers with their ephemerals', { timeout }, async () => {
-        let session = await openLongSession(observing[0]!)
-        await create(session, '/moving', ephemeral)
-        const { sessionId, password } = session
-        for (const to of [ensemble.member(1), ...observing, ensemble.member(3), observing[0]!]) {
-          session = await session.moveTo(to.port)
-          assert.equal(session.sessionId, sessionId, `at ${to.name}`)
-          assert.ok(await exists(session, '/moving'), `at ${to.name}`)
-        }
-        await session.close()
-        const { port } = observing[0]!
-        await assert.rejects(RawSession.open(port, { sessionId, password }), /refused/)
-      })
+    test('silent sessions at observers expire, and those that ping do not', { timeout }, () =>
+      assertOnlySilentSessionsExpire(ensemble.member(1), observing),
+    )
 
-      test(
-        'a watch at an observer fires before a sync that follows the write',
-        { timeout },
-        async () => {
-          const writer = await openLongSession(ensemble.member(2))
-          for (const { port, id } of observing) {
-            const session = await RawSession.open(port, { timeOut: longSessionMs })
-            const path = `/watched-${id}`
-            assert.equal(await exists(session, path, true), false)
-            await create(writer, path)
-            await sync(session)
-            const event = session.notifications.shift()
-            assert.deepEqual([event?.path, event?.type], [path, EventType.nodeCreated])
-            await session.close()
-          }
-          await writer.close()
-        },
-      )
-
-      test('silent sessions at observers expire, and those that ping do not', { timeout }, () =>
-        assertOnlySilentSessionsExpire(ensemble.member(1), observing),
-      )
-
-      test(
-        'kill -9 of the follower that serves an observer only interrupts it',
-        { timeout },
-        async () => {
-          for (const observer of observing) {
-            const session = await openLongSession(observer)
-            await create(session, `/before-${observer.id}`)
-            session.abandon()
-            const master = ensemble.member(await masterOf(observer))
-            const leader = await ensemble.awaitLeader()
-            await master.kill()
-            const what = `another master for ${observer.name}`
-            await eventually({ what, timeoutMs: moveTimeoutMs }, async () => {
-              const id = await masterOf(observer)
-              const isAnother = id >= 1 && id !== master.id
-              return isAnother ? observer.state() : undefined
-            })
-            const again = await session.moveTo(observer.port)
-            assert.ok(await exists(again, `/before-${observer.id}`))
-            await create(again, `/after-${observer.id}`)
-            await again.close()
-            // A leader of ours serves observers as well, and its loss is another matter.
-            if (master !== leader) assert.equal(await ensemble.awaitLeader(), leader)
-            await master.start()
-            await ensemble.awaitServing()
-          }
-          await assertEqualTrees(ensemble)
-          await assertNoDigestDiffers(ensemble)
-        },
-      )
-
-      test(
-        'our observers are served by followers, and not by the leader',
-        { timeout },
-        async () => {
+    test(
+      'kill -9 of the follower that serves an observer only interrupts it',
+      { timeout },
+      async () => {
+        for (const observer of observing) {
+          const session = await openLongSession(observer)
+          await create(session, `/before-${observer.id}`)
+          session.abandon()
+          const master = ensemble.member(await masterOf(observer))
           const leader = await ensemble.awaitLeader()
-          for (const observer of observing)
-            if (observer.kind === 'quorate') assert.notEqual(await masterOf(observer), leader.id)
-        },
-      )
-    },
-  )
-}
+          await master.kill()
+          const what = `another master for ${observer.name}`
+          await eventually({ what, timeoutMs: moveTimeoutMs }, async () => {
+            const id = await masterOf(observer)
+            const isAnother = id >= 1 && id !== master.id
+            return isAnother ? observer.state() : undefined
+          })
+          const again = await session.moveTo(observer.port)
+          assert.ok(await exists(again, `/before-${observer.id}`))
+          await create(again, `/after-${observer.id}`)
+          await again.close()
+          // A leader of ours serves observers as well, and its loss is another matter.
+          if (master !== leader) assert.equal(await ensemble.awaitLeader(), leader)
+          await master.start()
+          await ensemble.awaitServing()
+        }
+        await assertEqualTrees(ensemble)
+        await assertNoDigestDiffers(ensemble)
+      },
+    )
 
-describe('observer masters', { concurrency: 2 }, () => {
-  for (const mix of mixes) describeMix(mix)
-})
+    test('our observers are served by followers, and not by the leader', { timeout }, async () => {
+      const leader = await ensemble.awaitLeader()
+      for (const observer of observing)
+        if (observer.kind === 'quorate') assert.notEqual(await masterOf(observer), leader.id)
+    })
+  })
