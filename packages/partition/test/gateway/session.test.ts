@@ -123,6 +123,18 @@ test('requests to a data group keep the session alive in the root group', () => 
   assert.equal(bed.lane(0).touchCount, 1)
 })
 
+test('requests since the last tick keep the session alive even if the connection closes', () => {
+  const bed = new GatewayBed()
+  const client = bed.connect()
+  bed.pass(500)
+  const root = bed.lane(0)
+  root.touchCount = 0
+  client.read('/t/a')
+  bed.lane(1).reply()
+  bed.lane(1).end('dropped')
+  assert.deepEqual([client.isClosed, root.touchCount], [true, 1])
+})
+
 test('a failed authentication is answered before the connection closes, and nothing after it is sent', () => {
   const bed = new GatewayBed()
   const client = bed.connect()

@@ -311,6 +311,8 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     assertInvariant(!this.#isAdvancing, 'a connection is torn down between events')
     if (this.#isTornDown) return
     this.#isTornDown = true
+    // Otherwise the timeout would count from the last tick, and the session could expire early.
+    if (this.#hasInputSinceTick) this.touch()
     for (const lane of this.#session.lanes.all) this.#removeLane(lane)
     this.#requests.abandon()
     assertInvariant(this.#order.heldBytes === 0, 'a closed connection holds no output')
