@@ -137,14 +137,18 @@ export class LeaderSessions implements SessionExpiryHost {
       pipeline.createSession(serverWrite(OpCode.createSession, session, wallMs), timeoutMs)
   }
 
-  /** While this server was paused, it did not ask the learners for their heartbeats. */
+  /**
+   * While this server was paused, it did not ask the learners for their heartbeats. In a partitioned ensemble, those of its own clients
+   * are late too, because the gateway passes them on only after this tick.
+   */
   #extendSessionsAfterPause(nowMs: number): void {
     const pausedMs = nowMs - this.#tickedAtMs
     this.#tickedAtMs = nowMs
     if (pausedMs <= this.#parts.options.tickTimeMs) return
+    const hasGateway = this.#parts.options.group !== undefined
     for (const session of this.#sessions.all()) {
       const { owner } = session
-      if (owner !== undefined && !(owner instanceof ClientConnection))
+      if (hasGateway || (owner !== undefined && !(owner instanceof ClientConnection)))
         this.#sessions.touch(session, nowMs)
     }
   }
