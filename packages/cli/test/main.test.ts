@@ -11,3 +11,9 @@ for (const [name, flag] of [
     assert.equal(code, 0)
     assert.ok(stdout.startsWith(`usage: quorate ${name} `))
   })
+
+it('takes -h after -- as a file name', async () => {
+  const { code, stderr } = await runCommand(['log', '--', '-h'])
+  assert.notEqual(code, 0)
+  assert.match(stderr, /-h/)
+})

@@ -15,7 +15,8 @@ export function readCommandLine<A>(
   args: readonly string[],
   output?: TextOutput,
 ): A | number {
-  if (args.includes('--help') || args.includes('-h')) {
+  const options = args.includes('--') ? args.slice(0, args.indexOf('--')) : args
+  if (options.includes('--help') || options.includes('-h')) {
     process.stdout.write(syntax.usage)
     return 0
   }

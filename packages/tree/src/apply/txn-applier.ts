@@ -17,10 +17,10 @@ import {
 } from '@quorate/protocol'
 import { descendantsOf } from '../store/child-lists.ts'
 import { containerOwnerHigh, ttlOwnerHigh, ttlOwnerLow } from '../store/node-owner.ts'
-import { absent, IntField, LongField, rootNode } from '../store/node-store.ts'
+import { absent, type InitialStat, IntField, LongField, rootNode } from '../store/node-store.ts'
 import { UnitImporter } from '../partition/unit-importer.ts'
 import type { QuotaKeeper } from '../quota/quota-keeper.ts'
-import type { InitialStat, TreeState } from '../store/tree-state.ts'
+import type { TreeState } from '../store/tree-state.ts'
 import { TxnOp } from './txn-op.ts'
 import type { WatchTable } from '../watches/watch-table.ts'
 

@@ -11,10 +11,9 @@ import type { Acl, PartitionTxn, Platform } from '@quorate/protocol'
 import type { AclTable } from '../acl/acl-table.ts'
 import { controlPath } from '../prepare/reserved-paths.ts'
 import { childPath, descendantsOf, nameOffset } from '../store/child-lists.ts'
-import { absent, LongField } from '../store/node-store.ts'
+import { absent, type InitialStat, LongField } from '../store/node-store.ts'
 import type { NodeParts } from '../store/node-reader.ts'
 import { TreeError } from '../tree-error.ts'
-import type { InitialStat } from '../store/tree-state.ts'
 
 /** Read access to a consensus group's applied partitioning metadata. Values are shared and must not be changed. */
 export interface ControlView {

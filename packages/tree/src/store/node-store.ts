@@ -6,7 +6,7 @@
  * 2. Siblings are linked in creation order; a new node is the last child.
  * 3. A node keeps its number while it exists. The number is reused afterwards.
  */
-import { assertInvariant, lastSlash, type Platform, writeInt32, writeLong } from '@quorate/protocol'
+import { assertInvariant, lastSlash, type Platform, writeInt32, writeLong, type Zxid } from '@quorate/protocol'
 import { ByteSlab } from './byte-slab.ts'
 import { keepPathHash, pathHash } from './path-hash.ts'
 import { PathIndex } from './path-index.ts'
@@ -375,3 +375,14 @@ export class NodeStore {
 }
 
 export const noBytes: Uint8Array = new Uint8Array(0)
+
+/** The initial stat and ACL of a node. */
+export interface InitialStat {
+  readonly zxid: Zxid
+  readonly timeMs: number
+  readonly ownerHigh: number
+  readonly ownerLow: number
+  readonly aclId: number
+  /** The owner is known to be a session, even if its id looks like a TTL. */
+  readonly isEphemeral?: boolean
+}

@@ -6,7 +6,7 @@ import { type Acl, type Platform, type SessionId, sessionIdOf, type Zxid } from 
 import { AclTable } from '../acl/acl-table.ts'
 import { DigestSum, isBelowSystemRoot, NodeDigester } from './node-digest.ts'
 import { type OwnerKind, ownerKind } from './node-owner.ts'
-import { absent, IntField, LongField, type NodeStore } from './node-store.ts'
+import { absent, type InitialStat, IntField, LongField, type NodeStore } from './node-store.ts'
 import type { ChildLists } from './child-lists.ts'
 import { OrderedChildLists, OrderedNodeStore } from './ordered-children.ts'
 import type { NodeParts } from './node-reader.ts'
@@ -261,15 +261,4 @@ export class TreeState {
 function memoryParts(platform: Platform): NodeParts {
   const nodes = new OrderedNodeStore(platform)
   return { nodes, lists: new OrderedChildLists(nodes), owners: new MemoryOwnerIndex(nodes) }
-}
-
-/** The initial stat and ACL of a node. */
-export interface InitialStat {
-  readonly zxid: Zxid
-  readonly timeMs: number
-  readonly ownerHigh: number
-  readonly ownerLow: number
-  readonly aclId: number
-  /** The owner is known to be a session, even if its id looks like a TTL. */
-  readonly isEphemeral?: boolean
 }
