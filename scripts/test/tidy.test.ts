@@ -31,7 +31,9 @@ const pages = [
   'CHANGELOG.md',
   'CONTRIBUTING.md',
   'STYLE.md',
-  ...['docs', 'bench', 'examples', 'harness', 'interop'].flatMap((folder) => filesBelow(folder, '.md')),
+  ...['docs', 'bench', 'examples', 'harness', 'interop'].flatMap((folder) =>
+    filesBelow(folder, '.md'),
+  ),
   ...packageNames().map((name) => `packages/${name}/README.md`),
 ]
 

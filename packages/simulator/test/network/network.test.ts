@@ -122,6 +122,29 @@ test('what comes during a stall or a pause of reading is handed over after it, i
   }
 })
 
+test('a process that resumes and then stops reading is not handed the rest of its input', () => {
+  const { world, near, far, server } = connectedPair(2)
+  const { handler } = far.endpoint
+  far.endpoint.handler = {
+    ...handler!,
+    received(bytes) {
+      handler!.received(bytes)
+      if (far.parts === 1) far.endpoint.pauseReading()
+    },
+  }
+  server.pause()
+  for (const first of [0, 10]) {
+    near.endpoint.send(numbers(10, first))
+    world.runAll()
+  }
+  server.resume()
+  world.runAll()
+  assert.equal(far.parts, 1)
+  far.endpoint.resumeReading()
+  world.runAll()
+  assert.deepEqual(far.received, [...numbers(20)])
+})
+
 test('a killed process resets its connections', () => {
   const { world, network, near, server } = connectedPair(3)
   network.processEnded(server, false)

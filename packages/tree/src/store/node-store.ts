@@ -6,7 +6,14 @@
  * 2. Siblings are linked in creation order; a new node is the last child.
  * 3. A node keeps its number while it exists. The number is reused afterwards.
  */
-import { assertInvariant, lastSlash, type Platform, writeInt32, writeLong, type Zxid } from '@quorate/protocol'
+import {
+  assertInvariant,
+  lastSlash,
+  type Platform,
+  writeInt32,
+  writeLong,
+  type Zxid,
+} from '@quorate/protocol'
 import { ByteSlab } from './byte-slab.ts'
 import { keepPathHash, pathHash } from './path-hash.ts'
 import { PathIndex } from './path-index.ts'
