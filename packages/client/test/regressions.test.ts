@@ -7,7 +7,7 @@ import * as fc from 'fast-check'
 import { frame } from '../../../harness/frames.ts'
 import { XidSequence } from '../src/connection/connection.ts'
 import { ZooKeeper, type ZooKeeperError } from '../src/index.ts'
-import { FakeWorld } from './support/fake-world.ts'
+import { FakeWorld, typesOf } from './support/fake-world.ts'
 import { dataBody } from './support/records.ts'
 
 const timeout = 30_000
@@ -39,8 +39,7 @@ it('an out-of-order reply ends the connection, but not the process or the sessio
   await world.settle()
   world.lastLink.reply(2, { body: dataBody('of another request') })
   await world.advance(100)
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   const [again] = world.lastLink.requests()
   world.lastLink.reply(again.xid, { body: dataBody('x') })
   assert.equal(await get, 'x')
@@ -57,8 +56,7 @@ it(
     const [length, xid, zxidOutOfRange] = ['7fff0000', '00000001', '7fffffffffffffff']
     world.lastLink.receive(Buffer.from(`${length}${xid}${zxidOutOfRange}00000000`, 'hex'))
     await world.advance(100)
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     const [again] = world.lastLink.requests()
     world.lastLink.reply(again.xid, { body: dataBody('x') })
     assert.equal(await get, 'x')
@@ -120,8 +118,7 @@ it('calls fail while the ensemble is down, and the client recovers when it is ba
   await world.advance((timeout * 4) / 3 + 1)
   assert.equal(await get, 'ConnectionLoss')
   const again = zk.get('/a')
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   world.lastLink.reply(world.lastLink.requests()[0].xid, { body: dataBody('x') })
   assert.equal(await again, 'x')
 })
@@ -138,8 +135,7 @@ it('each call settles once despite reconnections and duplicate socket events and
     world.lastLink.break(new Error('reset again'))
     await world.advance(1_000)
   }
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   for (const { xid } of world.lastLink.requests())
     world.lastLink.reply(xid, { body: dataBody('x') })
   await world.settle()
@@ -153,11 +149,9 @@ it('each call settles once despite reconnections and duplicate socket events and
 it('a watch without readers is removed from the server', async () => {
   await world.connect(zk)
   const changes = zk.watch('/a')
-  await world.settle()
-  world.lastLink.reply(world.lastLink.requests()[0].xid, { body: new Uint8Array(4) })
+  await world.replyToNext({ body: new Uint8Array(4) })
   const left = changes.return()
-  await world.settle()
-  const [removal] = world.lastLink.requests()
+  const [removal] = await world.sentRequests()
   assert.equal(removal.type, OpCode.removeWatches)
   world.lastLink.reply(removal.xid)
   await left
@@ -166,22 +160,16 @@ it('a watch without readers is removed from the server', async () => {
 it('a watch that was abandoned before the server had set it is taken from the server, too', async () => {
   await world.connect(zk)
   const changes = zk.watch('/a')
-  await world.settle()
-  const [addition] = world.lastLink.requests()
+  const [addition] = await world.sentRequests()
   await changes.return()
-  world.lastLink.reply(addition.xid, { body: new Uint8Array(4) })
-  await world.settle()
-  assert.deepEqual(
-    world.lastLink.requests().map(({ type }) => type),
-    [OpCode.removeWatches],
-  )
+  await world.reply(addition.xid, { body: new Uint8Array(4) })
+  assert.deepEqual(typesOf(world.lastLink.requests()), [OpCode.removeWatches])
 })
 
 it('a watch is left at once when the connection is lost with it, however long no server is there', async () => {
   await world.connect(zk)
   const changes = zk.watch('/a')
-  await world.settle()
-  world.lastLink.reply(world.lastLink.requests()[0].xid, { body: new Uint8Array(4) })
+  await world.replyToNext({ body: new Uint8Array(4) })
   let isLeft = false
   const left = changes.return().then(() => (isLeft = true))
   await world.settle()
@@ -190,8 +178,7 @@ it('a watch is left at once when the connection is lost with it, however long no
   assert.ok(isLeft)
   await left
   await world.advance(100)
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   assert.deepEqual(world.lastLink.requests(), [], 'the server has forgotten it, too')
 })
 
@@ -225,10 +212,8 @@ it('the package installs without scripts, a compiler or third-party packages', a
 it('server restarts do not leak connections', async () => {
   await world.connect(zk)
   for (let restart = 0; restart < 20; restart++) {
-    world.lastLink.break()
-    await world.advance(timeout / 10)
-    world.lastLink.accept()
-    await world.settle()
+    await world.dropConnection(timeout / 10)
+    await world.accept()
     const open = world.links.filter(({ isClosed }) => !isClosed)
     assert.deepEqual(open, [world.lastLink])
   }

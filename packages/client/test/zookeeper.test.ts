@@ -33,8 +33,7 @@ async function answered<T>(
   body: Uint8Array,
   err = 0,
 ): Promise<T & { opType: number }> {
-  await world.settle()
-  const [request] = world.lastLink.requests()
+  const [request] = await world.sentRequests()
   const record = request.body(codec)
   world.lastLink.reply(request.xid, { body, err })
   return { ...record, opType: request.type }
@@ -56,8 +55,7 @@ describe('paths', () => {
     for (const path of ['', 'a', '/a/', '//', '/a/../b', '/\u0001', 7 as never])
       await assert.rejects(zk.get(path), { code: 'BadArguments' })
     await assert.rejects(zk.create('/a/'), { code: 'BadArguments' })
-    await world.settle()
-    assert.deepEqual(world.lastLink.requests(), [])
+    assert.deepEqual(await world.sentRequests(), [])
   })
 })
 
@@ -128,8 +126,7 @@ describe('set and delete', () => {
       assert.throws(() => zk.transaction().delete('/a', { version }), refused)
       assert.throws(() => zk.transaction().check('/a', version), refused)
     }
-    await world.settle()
-    assert.deepEqual(world.lastLink.requests(), [])
+    assert.deepEqual(await world.sentRequests(), [])
   })
 })
 
@@ -176,8 +173,7 @@ describe('a watch', () => {
 
   it('of a stream is taken from an old server by the type that it knows', async () => {
     const stream = zk.watch('/a')
-    await world.settle()
-    world.lastLink.reply(world.lastLink.requests()[0].xid, { body: new Uint8Array(4) })
+    await world.replyToNext({ body: new Uint8Array(4) })
     const left = stream.return()
     assert.equal((await answered(watchTypeRequest, new Uint8Array(0))).type, 3)
     await left
@@ -197,8 +193,7 @@ describe('a transaction', () => {
       .delete('/c')
       .check('/d', 2)
       .commit()
-    await world.settle()
-    const [request] = world.lastLink.requests()
+    const [request] = await world.sentRequests()
     assert.deepEqual(
       request.body(multiRequest).map(({ type, path }) => [type, path]),
       [

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import { authPacket, OpCode } from '@quorate/protocol'
 import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld } from '../support/fake-world.ts'
+import { FakeWorld, typesOf } from '../support/fake-world.ts'
 import { reconnected } from '../support/scripted-server.ts'
 import { settled } from '../support/settled.ts'
 
@@ -30,12 +30,8 @@ describe('an identity that cannot be claimed', () => {
       assert.equal(claim.error?.code, code)
       assert.match(claim.error.message, message)
       void zk.get('/a').catch(() => {})
-      world.lastLink.accept()
-      await world.settle()
-      assert.deepEqual(
-        world.lastLink.requests().map(({ type }) => type),
-        [OpCode.getData],
-      )
+      await world.accept()
+      assert.deepEqual(typesOf(world.lastLink.requests()), [OpCode.getData])
     })
 })
 
@@ -43,8 +39,7 @@ it('an identity is claimed with the bytes that the call was given, whatever its 
   const secret = new TextEncoder().encode('bob:secret')
   void zk.addAuth('digest', secret).catch(() => {})
   secret.fill(0)
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   const [claim] = world.lastLink.requests()
   assert.deepEqual(claim.body(authPacket).auth, new TextEncoder().encode('bob:secret'))
 })
@@ -52,8 +47,7 @@ it('an identity is claimed with the bytes that the call was given, whatever its 
 /** What goes out on the first connection. */
 async function claimed(): Promise<readonly number[]> {
   void zk.get('/a').catch(() => {})
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   return world.lastLink.requests().map(({ type }) => type)
 }
 

@@ -40,13 +40,11 @@ beforeEach(() => {
 
 /** Plays the server: reads the client's token, and replies with its own. */
 async function tokenAnswered(token: string | null, err = 0): Promise<string> {
-  await world.settle()
-  const [request, ...more] = world.lastLink.requests()
+  const [request, ...more] = await world.sentRequests()
   assert.deepEqual([request.type, more], [OpCode.sasl, []])
   const seen = Buffer.from(request.body(saslToken).token!).toString()
   const body = encode(saslToken, { token: token === null ? null : utf8Encode(token) })
-  world.lastLink.reply(request.xid, { err, body })
-  await world.settle()
+  await world.reply(request.xid, { err, body })
   return seen
 }
 
@@ -70,8 +68,7 @@ describe('a client with SASL', () => {
     zk.connect()
     world.lastLink.accept()
     await authenticated()
-    world.lastLink.break()
-    await world.advance(1000)
+    await world.dropConnection(1000)
     world.lastLink.accept()
     assert.deepEqual(states, ['connecting', 'connected', 'disconnected'])
     await authenticated()
@@ -124,8 +121,7 @@ describe('a client with SASL', () => {
     const value = zk.get('/a')
     await world.settle()
     world.lastLink.requests()
-    world.lastLink.break()
-    await world.advance(1000)
+    await world.dropConnection(1000)
     world.lastLink.accept()
     await tokenAnswered(null, -115)
     assert.equal(zk.state, 'disconnected')
@@ -151,8 +147,7 @@ describe('a client with SASL', () => {
     assert.equal(world.lastLink.accept({ id: 3n }).sessionId, 0n)
     await authenticated()
     const [get] = world.lastLink.requests()
-    world.lastLink.reply(get.xid, { body: dataBody('x') })
-    await world.settle()
+    await world.reply(get.xid, { body: dataBody('x') })
     assert.equal(value.value, 'x')
   })
 

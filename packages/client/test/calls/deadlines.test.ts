@@ -28,8 +28,7 @@ const states: Readonly<Record<string, (zk: ZooKeeper, world: FakeWorld) => Promi
   'while it reconnects': async (zk, world) => {
     zk.connect()
     world.lastLink.accept()
-    world.lastLink.break()
-    await world.advance(100)
+    await world.dropConnection(100)
   },
   'while a lost session is replaced': async (zk, world) => {
     zk.connect()
@@ -173,8 +172,7 @@ describe('a call whose deadline passes without a connection says why there is no
     zk.connect()
     world.lastLink.break(new Error('refused'))
     await world.advance(100)
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     const late = assert.rejects(zk.get('/a', { deadlineMs: 500 }), {
       message: /no reply before its deadline\.$/,
     })

@@ -14,8 +14,7 @@ beforeEach(async () => {
 })
 
 async function refuseAll(): Promise<void> {
-  await world.settle()
-  for (const { xid } of world.lastLink.requests())
+  for (const { xid } of await world.sentRequests())
     world.lastLink.reply(xid, { err: xid < 0 ? ErrorCode.AuthFailed : ErrorCode.NoNode })
   await world.settle()
 }

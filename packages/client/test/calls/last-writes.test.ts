@@ -12,7 +12,7 @@ import {
   OutcomeState,
 } from '@quorate/protocol'
 import { SessionLoss, ZooKeeper } from '../../src/index.ts'
-import { type FakeLink, FakeWorld, type SeenRequest } from '../support/fake-world.ts'
+import { type FakeLink, FakeWorld, typesOf } from '../support/fake-world.ts'
 import { pathBody, statBody } from '../support/records.ts'
 import { type Settled, settled } from '../support/settled.ts'
 
@@ -38,8 +38,7 @@ async function expire(): Promise<void> {
   await world.settle()
   world.lastLink.break(new Error('cut'))
   await dialled()
-  world.lastLink.accept({ id: 0n, timeOut: 0 })
-  await world.settle()
+  await world.accept({ id: 0n, timeOut: 0 })
   assert.equal(world.links.at(-1)?.isClosed, false, 'somebody dials to ask')
 }
 
@@ -87,10 +86,6 @@ function appliedWith(body: Uint8Array | null, err = 0): Told {
 const never = { state: OutcomeState.neverApplied, zxid: 0, err: 0, body: null }
 const unknown = { state: OutcomeState.unknown, zxid: 0, err: 0, body: null }
 const undecided = { state: OutcomeState.undecided, zxid: 0, err: 0, body: null }
-
-function typesOf(requests: readonly SeenRequest[]): readonly number[] {
-  return requests.map(({ type }) => type)
-}
 
 beforeEach(() => {
   world = new FakeWorld()
@@ -310,8 +305,7 @@ describe('an expired session that left no write', () => {
     await world.settle()
     world.lastLink.break(new Error('cut'))
     await dialled()
-    world.lastLink.accept({ id: 0n, timeOut: 0 })
-    await world.settle()
+    await world.accept({ id: 0n, timeOut: 0 })
     assert.deepEqual(codeOf(call), ['ConnectionLoss', 'unknown'])
     assert.ok(world.lastLink.isClosed)
   })

@@ -14,7 +14,7 @@ import {
   OutcomeState,
 } from '@quorate/protocol'
 import { ZooKeeper } from '../../src/index.ts'
-import { type FakeLink, FakeWorld, type SeenRequest } from '../support/fake-world.ts'
+import { type FakeLink, FakeWorld, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
 
@@ -37,8 +37,7 @@ async function movedOn(outcomes: typeof terms | null = terms): Promise<FakeLink>
 
 async function dialledAgain(outcomes: typeof terms | null = terms): Promise<FakeLink> {
   while (world.lastLink.isClosed) await world.advance(50)
-  world.lastLink.accept(outcomes === null ? {} : { outcomes })
-  await world.settle()
+  await world.accept(outcomes === null ? {} : { outcomes })
   return world.lastLink
 }
 
@@ -50,11 +49,7 @@ function questionOf(requests: readonly SeenRequest[]): {
   readonly xid: number
   readonly questions: readonly OutcomeQuestion[]
 } {
-  assert.deepEqual(
-    requests.map(({ type }) => type),
-    [OpCode.outcomes],
-    'nothing else goes out before the answer',
-  )
+  assert.deepEqual(typesOf(requests), [OpCode.outcomes], 'nothing else goes out before the answer')
   const [request] = requests
   return { xid: request.xid, questions: request.body(outcomesRequest).questions }
 }
@@ -129,17 +124,19 @@ describe('a write that was lost with its connection', () => {
     world.lastLink.break(new Error('cut'))
     const later = settled(zk.create('/c', 'z'))
     while (world.lastLink.isClosed) await world.advance(50)
-    world.lastLink.accept({ outcomes: terms })
-    await world.settle()
+    await world.accept({ outcomes: terms })
     const second = world.lastLink
     const meanwhile = settled(zk.get('/m'))
     await world.settle()
     await tell(second, [never, never])
     const sent = second.requests()
-    assert.deepEqual(
-      sent.map(({ type }) => type),
-      [OpCode.create, OpCode.getData, OpCode.create, OpCode.create, OpCode.getData],
-    )
+    assert.deepEqual(typesOf(sent), [
+      OpCode.create,
+      OpCode.getData,
+      OpCode.create,
+      OpCode.create,
+      OpCode.getData,
+    ])
     assert.ok(sent.every(({ xid }) => xid > lost.xid + 2))
     assert.deepEqual(
       [0, 2, 3].map((at) => sent[at].body(createRequest).path),
@@ -294,8 +291,7 @@ describe('a write that was lost with its connection', () => {
     const bytes = new ZooKeeper('a', { codec: 'bytes' }, world)
     const data = Uint8Array.of(1, 2, 3)
     const call = settled(bytes.create('/a', data))
-    world.lastLink.accept({ outcomes: terms })
-    await world.settle()
+    await world.accept({ outcomes: terms })
     data.fill(9)
     const second = settled(bytes.create('/b', data))
     await world.settle()
@@ -369,8 +365,7 @@ describe('a session that was taken over', () => {
     const session = { id: 0x1234n as never, password: new Uint8Array(16).fill(7) }
     const other = new ZooKeeper('a', { session }, world)
     const call = settled(other.create('/a', 'x'))
-    world.lastLink.accept({ outcomes: terms })
-    await world.settle()
+    await world.accept({ outcomes: terms })
     const link = world.lastLink
     const { xid, questions } = questionOf(link.requests())
     assert.deepEqual(questions, [])
@@ -422,8 +417,7 @@ async function proofsSentTo(capabilities: number) {
   await world.settle()
   world.lastLink.break(new Error('cut'))
   while (world.lastLink.isClosed) await world.advance(50)
-  world.lastLink.accept({ outcomes: terms, capabilities })
-  await world.settle()
+  await world.accept({ outcomes: terms, capabilities })
   return world.lastLink.requests()[0].body(outcomesRequest).proofs
 }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { encode, getChildren2Response, OpCode } from '@quorate/protocol'
 import { type ChildrenPage, ZooKeeper } from '../../src/index.ts'
-import { FakeWorld } from '../support/fake-world.ts'
+import { FakeWorld, typesOf } from '../support/fake-world.ts'
 import { someStat } from '../support/records.ts'
 
 async function answering<T>(
@@ -14,12 +14,8 @@ async function answering<T>(
   const zk = new ZooKeeper('a:1', {}, world)
   await world.connect(zk)
   const result = call(zk)
-  await world.settle()
-  const requests = world.lastLink.requests()
-  assert.deepEqual(
-    requests.map(({ type }) => type),
-    [OpCode.getChildren2],
-  )
+  const requests = await world.sentRequests()
+  assert.deepEqual(typesOf(requests), [OpCode.getChildren2])
   world.lastLink.reply(requests[0].xid, {
     body: encode(getChildren2Response, { children, stat: someStat }),
   })

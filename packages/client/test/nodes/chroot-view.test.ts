@@ -30,8 +30,7 @@ beforeEach(async () => {
 describe('a chroot view', () => {
   it('shares the session, below its own root and with its own codec', async () => {
     const created = view.create('/a', { k: 1 })
-    await world.settle()
-    const [request] = world.lastLink.requests()
+    const [request] = await world.sentRequests()
     const { path, data } = request.body(createRequest)
     assert.deepEqual([path, String(data && Buffer.from(data))], ['/top/app/a', '{"k":1}'])
     world.lastLink.reply(request.xid, { body: pathBody('/top/app/a') })
@@ -42,8 +41,7 @@ describe('a chroot view', () => {
 
   it('keeps sequential nodes of its root inside of it, in transactions as well', async () => {
     const created = view.create('/', 1, { sequential: true })
-    await world.settle()
-    const [request] = world.lastLink.requests()
+    const [request] = await world.sentRequests()
     assert.equal(request.body(createRequest).path, '/top/app/')
     world.lastLink.reply(request.xid, { body: pathBody('/top/app/0000000007') })
     assert.equal(await created, '/0000000007')
@@ -72,8 +70,7 @@ describe('a chroot view', () => {
       listed: Promise<readonly string[]>,
       ...ephemerals: readonly string[]
     ): Promise<readonly [string | null, readonly string[]]> => {
-      await world.settle()
-      const [request] = world.lastLink.requests()
+      const [request] = await world.sentRequests()
       world.lastLink.reply(request.xid, { body: encode(getEphemeralsResponse, { ephemerals }) })
       return [request.body(getEphemeralsRequest).prefixPath, await listed]
     }
@@ -102,8 +99,7 @@ describe('a chroot view', () => {
       view.get('/a', { watch: listener }),
       zk.get('/b', { watch: true }),
     ]
-    await world.settle()
-    for (const { xid } of world.lastLink.requests())
+    for (const { xid } of await world.sentRequests())
       world.lastLink.reply(xid, { body: dataBody('1') })
     await Promise.all(reads)
     world.lastLink.event(EventType.nodeDataChanged, '/top/app/a')
@@ -119,11 +115,9 @@ describe('a chroot view', () => {
   it('ends alone when it is closed: its streams and its calls, and not the session', async () => {
     const changes = view.watch('/a')
     const next = changes.next()
-    await world.settle()
-    world.lastLink.reply(world.lastLink.requests()[0].xid, { body: new Uint8Array(4) })
+    await world.replyToNext({ body: new Uint8Array(4) })
     const closed = view.close()
-    await world.settle()
-    const [removal] = world.lastLink.requests()
+    const [removal] = await world.sentRequests()
     assert.equal(removal.type, OpCode.removeWatches)
     world.lastLink.reply(removal.xid)
     await closed
@@ -133,8 +127,7 @@ describe('a chroot view', () => {
     assert.equal(zk.state, 'connected')
 
     const get = zk.get('/a')
-    await world.settle()
-    world.lastLink.reply(world.lastLink.requests()[0].xid, { body: dataBody('x') })
+    await world.replyToNext({ body: dataBody('x') })
     assert.equal(await get, 'x')
   })
 
@@ -146,13 +139,11 @@ describe('a chroot view', () => {
       view.get('/b', { watch: true }),
       zk.chroot('/app', { codec: 'json' }).get('/b', { watch: ({ path }) => seen.push(path) }),
     ]
-    await world.settle()
-    for (const { xid } of world.lastLink.requests())
+    for (const { xid } of await world.sentRequests())
       world.lastLink.reply(xid, { body: dataBody('1') })
     await Promise.all(reads)
     const closed = view.close()
-    await world.settle()
-    const removals = world.lastLink.requests()
+    const removals = await world.sentRequests()
     assert.deepEqual(
       removals.map((request) => request.body(watchTypeRequest)),
       [{ path: '/top/app/a', type: WatcherType.data }],
@@ -169,8 +160,7 @@ describe('a chroot view', () => {
     const listener = ({ path }: { readonly path: string }): void => void seen.push(path)
     const added = view.addWatch('/a', { listener })
     const read = view.get('/b', { watch: listener })
-    await world.settle()
-    const [addition, get] = world.lastLink.requests()
+    const [addition, get] = await world.sentRequests()
     await view.close()
     world.lastLink.reply(addition.xid, { body: new Uint8Array(4) })
     world.lastLink.reply(get.xid, { body: dataBody('1') })

@@ -130,8 +130,7 @@ describe('createParents', () => {
 /** Sends the create, which the server may see, and loses the connection. */
 async function lost(isSeen: boolean): Promise<void> {
   nodes.set('/app', 0n)
-  await world.settle()
-  const [request] = world.lastLink.requests()
+  const [request] = await world.sentRequests()
   if (isSeen) create(request)
   else request.body(createRequest)
   await reconnected(world)

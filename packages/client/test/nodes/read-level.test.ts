@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import { Capability, OpCode, pathRecord, pathWatchRequest } from '@quorate/protocol'
 import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, type SeenRequest } from '../support/fake-world.ts'
+import { FakeWorld, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody } from '../support/records.ts'
 
 let world: FakeWorld
@@ -20,17 +20,12 @@ async function connected(capabilities?: number): Promise<void> {
   await world.settle()
 }
 
-function typesOf(requests: readonly SeenRequest[]): readonly number[] {
-  return requests.map(({ type }) => type)
-}
-
 describe('a linearizable read', () => {
   it('is one request where the server knows it', async () => {
     await connected(Capability.linearizableReads)
     const value = zk.get('/a', { read: 'linearizable' })
     const local = zk.get('/a')
-    await world.settle()
-    const [read, other] = world.lastLink.requests()
+    const [read, other] = await world.sentRequests()
     assert.deepEqual(typesOf([read, other]), [OpCode.linearizableRead, OpCode.getData])
     const type = read.body({
       encode: () => assert.fail('only read'),
@@ -47,10 +42,8 @@ describe('a linearizable read', () => {
     const value = zk.exists('/a', { read: 'linearizable' })
     await world.settle()
     assert.deepEqual(typesOf(world.lastLink.requests()), [OpCode.sync, OpCode.exists])
-    world.lastLink.break()
-    await world.advance(1000)
-    world.lastLink.accept({ capabilities: Capability.linearizableReads })
-    await world.settle()
+    await world.dropConnection(1000)
+    await world.accept({ capabilities: Capability.linearizableReads })
     const requests = world.lastLink.requests()
     const read = requests.find(({ type }) => type === OpCode.linearizableRead)!
     for (const { xid, type } of requests)
@@ -67,8 +60,7 @@ describe('a linearizable read', () => {
       op: 'getChildren',
       applied: 'no',
     })
-    await world.settle()
-    const [sync, read] = world.lastLink.requests()
+    const [sync, read] = await world.sentRequests()
     assert.equal(sync.body(pathRecord).path, '/')
     world.lastLink.reply(sync.xid, { err: -1 })
     await value

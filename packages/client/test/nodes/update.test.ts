@@ -217,10 +217,8 @@ describe('an update whose function does not settle', () => {
 /** Runs up to the write, which the server may see, and loses the connection. */
 async function lost(reaches: () => void): Promise<{ updated: Promise<{ value: string }> }> {
   const updated = zk.update('/n', increment)
-  await world.settle()
-  const [read] = world.lastLink.requests()
-  world.lastLink.reply(read.xid, answers[OpCode.getData](read))
-  await world.settle()
+  const [read] = await world.sentRequests()
+  await world.reply(read.xid, answers[OpCode.getData](read))
   assert.equal(world.lastLink.requests()[0].type, OpCode.setData)
   reaches()
   await reconnected(world)

@@ -20,18 +20,15 @@ beforeEach(() => {
 
 /** Plays the server: every pending request succeeds. */
 async function answerAll(): Promise<void> {
-  await world.settle()
-  for (const { xid } of world.lastLink.requests())
+  for (const { xid } of await world.sentRequests())
     world.lastLink.reply(xid, { body: new Uint8Array(4) })
   await world.settle()
 }
 
 /** Answers the pending create, and returns the requests that follow it. */
 async function createAnswered(): Promise<ReturnType<FakeWorld['lastLink']['requests']>[number]> {
-  await world.settle()
-  const [create] = world.lastLink.requests()
-  world.lastLink.reply(create.xid, { body: pathBody('/a') })
-  await world.settle()
+  const [create] = await world.sentRequests()
+  await world.reply(create.xid, { body: pathBody('/a') })
   return world.lastLink.requests()[0]
 }
 
@@ -132,8 +129,7 @@ describe('closing', () => {
   it('lets a call finish that was made before there was a connection', async () => {
     const create = zk.create('/a', 'x')
     const closed = zk.close()
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     const [request] = world.lastLink.requests()
     world.lastLink.reply(request.xid, { body: pathBody('/a') })
     assert.equal(await create, '/a')
@@ -146,10 +142,8 @@ describe('closing', () => {
     const get = zk.get('/a')
     const closed = zk.close()
     await world.settle()
-    world.lastLink.break()
-    await world.advance(100)
-    world.lastLink.accept()
-    await world.settle()
+    await world.dropConnection(100)
+    await world.accept()
     const [request] = world.lastLink.requests()
     world.lastLink.reply(request.xid, { body: dataBody('x') })
     assert.equal(await get, 'x')
@@ -160,19 +154,14 @@ describe('closing', () => {
   it('lets calls finish with all their steps though the hook of a renewal is refused its next one', async () => {
     zk = new ZooKeeper('a:1', { timeout, onExpired: readTwice }, world)
     await world.connect(zk)
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.replaceSession({ id: 2n })
     const created = zk.create('/c/d', '', { createParents: true })
     const closed = zk.close()
-    await world.settle()
-    const [exists, create] = world.lastLink.requests()
-    world.lastLink.reply(exists.xid, { body: statBody })
-    await world.settle()
+    const [exists, create] = await world.sentRequests()
+    await world.reply(exists.xid, { body: statBody })
     world.lastLink.reply(create.xid, { err: ErrorCode.NoNode })
     for (const path of ['/c', '/c/d']) {
-      await world.settle()
-      const [next] = world.lastLink.requests()
+      const [next] = await world.sentRequests()
       assert.equal(next?.type, OpCode.create)
       world.lastLink.reply(next.xid, { body: pathBody(path) })
     }

@@ -16,7 +16,7 @@ import {
   statResponse,
 } from '@quorate/protocol'
 import { type SaslExchange, type SessionRenewal, ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, type Reply, type SeenRequest } from '../support/fake-world.ts'
+import { FakeWorld, type Reply, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { pathBody, someStat, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
 
@@ -42,23 +42,19 @@ async function answered(type: number, reply: Reply): Promise<SeenRequest> {
   await world.settle()
   const request = world.lastLink.requests().find((one) => one.type === type)
   assert.ok(request !== undefined)
-  world.lastLink.reply(request.xid, reply)
-  await world.settle()
+  await world.reply(request.xid, reply)
   return request
 }
 
 /** The server rejects the session, and grants a new one. */
 async function renewed(id = 2n): Promise<void> {
   await world.settle()
-  await world.loseSession()
-  world.lastLink.accept({ id, outcomes })
-  await world.settle()
+  await world.replaceSession({ id, outcomes })
 }
 
 /** Answers the pending requests in order. */
 async function answerEach(...replies: readonly Reply[]): Promise<void> {
-  await world.settle()
-  const requests = world.lastLink.requests()
+  const requests = await world.sentRequests()
   assert.equal(requests.length, replies.length)
   for (const [at, { xid }] of requests.entries()) world.lastLink.reply(xid, replies[at])
   await world.settle()
@@ -81,10 +77,7 @@ describe('a kept ephemeral node', () => {
     const deleted = settled(zk.delete('/k'))
     await renewed()
     const requests = world.lastLink.requests()
-    assert.deepEqual(
-      requests.map(({ type }) => type),
-      [OpCode.outcomes],
-    )
+    assert.deepEqual(typesOf(requests), [OpCode.outcomes])
     world.lastLink.reply(requests[0].xid, outcome(applied, requests[0]))
     await world.advance(1000)
     assert.ok('value' in deleted)
@@ -131,10 +124,7 @@ describe('a kept ephemeral node', () => {
     await answered(OpCode.create, { err: ErrorCode.NodeExists })
     const stat = { ...someStat, ephemeralOwner: 1n }
     await answered(OpCode.exists, { body: encode(statResponse, { stat }) })
-    assert.deepEqual(
-      world.lastLink.requests().map(({ type }) => type),
-      [OpCode.multi],
-    )
+    assert.deepEqual(typesOf(world.lastLink.requests()), [OpCode.multi])
   })
 
   it('is given up when a node stands in its place that this client may not look at', async () => {
@@ -183,8 +173,7 @@ describe('a kept ephemeral node', () => {
     // Without a quorum, the server grants a local session and accepts no writes.
     world.lastLink.accept({ id: 4n, readOnly: true })
     await answerEach({ err: ErrorCode.NotReadOnly })
-    world.lastLink.break()
-    await world.advance(100)
+    await world.dropConnection(100)
     world.lastLink.accept({ id: 5n })
     await world.advance(100)
     await answered(OpCode.create, { body: pathBody('/k') })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import { EventType, OpCode, pathWatchRequest, type SessionId, utf8Encode } from '@quorate/protocol'
 import { SessionLoss, ZooKeeper } from '../../src/index.ts'
-import { FakeWorld } from '../support/fake-world.ts'
+import { FakeWorld, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, statBody } from '../support/records.ts'
 
 const timeout = 30_000
@@ -24,8 +24,7 @@ async function answerConfig(config: Uint8Array): Promise<void> {
   assert.ok(read !== undefined)
   const { path, watch } = read.body(pathWatchRequest)
   assert.deepEqual([path, watch], ['/zookeeper/config', true])
-  world.lastLink.reply(read.xid, { body: config })
-  await world.settle()
+  await world.reply(read.xid, { body: config })
 }
 
 describe('a client that follows the configuration', () => {
@@ -64,24 +63,17 @@ describe('a client that follows the configuration', () => {
     world.lastLink.event(EventType.nodeDataChanged, '/zookeeper/config')
     await world.settle()
     const set = zk.set('/a', 'x')
-    await world.settle()
-    const requests = world.lastLink.requests()
-    assert.deepEqual(
-      requests.map(({ type }) => type),
-      [OpCode.getData, OpCode.setData],
-    )
-    world.lastLink.reply(requests[0].xid, { body: membership(2, 'two') })
-    await world.settle()
+    const requests = await world.sentRequests()
+    assert.deepEqual(typesOf(requests), [OpCode.getData, OpCode.setData])
+    await world.reply(requests[0].xid, { body: membership(2, 'two') })
     const get = zk.get('/a')
-    await world.settle()
-    assert.deepEqual(world.lastLink.requests(), [])
+    assert.deepEqual(await world.sentRequests(), [])
     assert.equal(zk.state, 'connected')
 
     world.lastLink.reply(requests[1].xid, { body: statBody })
     assert.equal((await set).version, 5)
     assert.equal(world.lastLink.server.host, 'two')
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     const read = world.lastLink.requests().findLast(({ type }) => type === OpCode.getData)
     const late = world.lastLink
     late.reply(read!.xid - 1, { body: dataBody('x') })
@@ -92,8 +84,7 @@ describe('a client that follows the configuration', () => {
     await start('one', dataBody('server.1=one:2888:3888:participant\nversion=1'))
     assert.equal(zk.state, 'connected')
     world.lastLink.event(EventType.nodeDataChanged, '/zookeeper/config')
-    await world.settle()
-    world.lastLink.reply(world.lastLink.requests()[0].xid, { err: -102 })
+    await world.replyToNext({ err: -102 })
     await world.settle()
     assert.equal(zk.state, 'connected')
     assert.equal(world.links.length, 1)
@@ -102,9 +93,7 @@ describe('a client that follows the configuration', () => {
   it('leaves the server of a new session, too, by what the lost one had asked for', async () => {
     zk = new ZooKeeper('one', { timeout, followConfig: true, onExpired: 'renew' }, world)
     await world.connect(zk)
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.replaceSession({ id: 2n })
     for (const { xid } of world.lastLink.requests())
       world.lastLink.reply(xid, { body: membership(1, 'two') })
     await world.settle()
@@ -114,27 +103,21 @@ describe('a client that follows the configuration', () => {
   it('closes though its own server leaves while the end of the session waits for a write', async () => {
     zk = new ZooKeeper('one', { timeout, followConfig: true, onExpired: 'renew' }, world)
     const created = zk.create('/k', 'x', { ephemeral: true, keep: true })
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     const [create] = world.lastLink.requests()
     world.lastLink.reply(create.xid, { body: pathBody('/k') })
     await created
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n, outcomes: { writesMax: 1, zxid: 100 } })
-    await world.settle()
+    await world.replaceSession({ id: 2n, outcomes: { writesMax: 1, zxid: 100 } })
     const closed = zk.close()
-    await world.settle()
-    const [restored, ...reads] = world.lastLink.requests()
+    const [restored, ...reads] = await world.sentRequests()
     assert.equal(restored.type, OpCode.create)
     for (const [i, { type, xid }] of reads.entries()) {
       assert.equal(type, OpCode.getData)
-      world.lastLink.reply(xid, { body: membership(i + 1, `next${i}`) })
-      await world.settle()
+      await world.reply(xid, { body: membership(i + 1, `next${i}`) })
     }
     await world.settle()
     world.lastLink.reply(restored.xid, { body: pathBody('/k') })
-    await world.settle()
-    const [last] = world.lastLink.requests()
+    const [last] = await world.sentRequests()
     assert.equal(last?.type, OpCode.closeSession)
     world.lastLink.reply(last.xid)
     await closed
@@ -198,8 +181,7 @@ describe('a session on a server that is cut off from its ensemble', () => {
 
   it('comes back for its watches after a time without any server, though nobody calls', async () => {
     const changes = zk.watch('/a')
-    await world.settle()
-    world.lastLink.reply(world.lastLink.requests()[0].xid, { body: new Uint8Array(4) })
+    await world.replyToNext({ body: new Uint8Array(4) })
     const idle = Promise.withResolvers<void>()
     zk.on('state', ({ state }) => {
       if (state === 'idle') idle.resolve()
@@ -210,8 +192,7 @@ describe('a session on a server that is cut off from its ensemble', () => {
     }
     await idle.promise
     if (world.lastLink.isClosed) await world.advance(1000)
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.accept({ id: 2n })
     assert.equal(world.lastLink.requests()[0].type, OpCode.setWatches2)
     assert.equal((await changes.next()).value?.type, 'gap')
   })
@@ -231,11 +212,9 @@ it('a session of the whole ensemble stays what it is on a server that is cut off
   const other = new ZooKeeper('a,b', { timeout, readOnly: true }, world)
   other.connect()
   world.lastLink.accept({ id: 7n })
-  world.lastLink.break()
-  await world.advance(100)
+  await world.dropConnection(100)
   world.lastLink.accept({ id: 7n, readOnly: true })
-  world.lastLink.break()
-  await world.advance(100)
+  await world.dropConnection(100)
   assert.equal(world.lastLink.accept({ id: 7n }).sessionId, 7n)
 })
 

@@ -22,7 +22,7 @@ import {
   ZooKeeperError,
   type ZooKeeperOptions,
 } from '../../src/index.ts'
-import { FakeWorld } from '../support/fake-world.ts'
+import { FakeWorld, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, someStat, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
 
@@ -50,11 +50,9 @@ async function answer(
   type: number,
   reply: { readonly err?: number; readonly body?: Uint8Array },
 ): Promise<{ body<T>(codec: Codec<T>): T }> {
-  await world.settle()
-  const [request] = world.lastLink.requests()
+  const [request] = await world.sentRequests()
   assert.equal(request?.type, type)
-  world.lastLink.reply(request.xid, reply)
-  await world.settle()
+  await world.reply(request.xid, reply)
   return request
 }
 
@@ -96,11 +94,9 @@ describe('an expired session', () => {
     await start({})
     await world.advance(timeout * 0.3)
     world.lastLink.event(EventType.nodeDataChanged, '/a')
-    world.lastLink.break()
-    await world.advance(timeout * 0.7)
+    await world.dropConnection(timeout * 0.7)
     while (world.lastLink.isClosed) await world.advance(10)
-    world.lastLink.accept({ id: 0n, timeOut: 0 })
-    await world.settle()
+    await world.accept({ id: 0n, timeOut: 0 })
     await assert.rejects(zk.get('/a'), (error: ZooKeeperError) => {
       assert.ok(error.cause instanceof SessionLoss)
       assert.equal(error.cause.reason, 'expiredByServer')
@@ -154,17 +150,14 @@ describe('a client that renews its session', () => {
     world.lastLink.break()
     const [waiting, unsent] = [settled(zk.exists('/c')), settled(zk.set('/d', 'x'))]
     await world.advance(100)
-    world.lastLink.accept({ id: 0n, timeOut: 0 })
-    await world.settle()
+    await world.accept({ id: 0n, timeOut: 0 })
     assert.deepEqual([sent.error?.applied, unsent.error?.code], ['unknown', 'SessionExpired'])
     assert.deepEqual([asked, waiting], [{}, {}])
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.accept({ id: 2n })
     const [first, second, ...more] = world.lastLink.requests()
     assert.deepEqual([first.type, second.type, more], [OpCode.getData, OpCode.exists, []])
     world.lastLink.reply(first.xid, { body: dataBody('x') })
-    world.lastLink.reply(second.xid, { err: ErrorCode.NoNode })
-    await world.settle()
+    await world.reply(second.xid, { err: ErrorCode.NoNode })
     assert.deepEqual([asked.value, waiting.value], ['x', null])
   })
 
@@ -197,8 +190,7 @@ describe('a client that renews its session', () => {
     }
     assert.ok(states.includes('expired') && states.includes('idle'))
     if (world.lastLink.isClosed) await world.advance(1000)
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.accept({ id: 2n })
     assert.equal(zk.state, 'connected')
     assert.equal(renewals.length, 1)
   })
@@ -224,8 +216,7 @@ describe('a client that renews its session', () => {
   it('puts its watches back, with the zxid from which on changes were missed', async () => {
     await start({ onExpired: 'renew' })
     const get = zk.get('/a', { watch: true })
-    await world.settle()
-    const [{ xid }] = world.lastLink.requests()
+    const [{ xid }] = await world.sentRequests()
     world.lastLink.reply(xid, { zxid: 77, body: dataBody('x') })
     await get
     const stream = zk.watch('/b')
@@ -254,8 +245,7 @@ describe('a client that renews its session', () => {
     await world.loseSession()
     for (let ms = 0; !states.includes('idle'); ms += 1000) {
       assert.ok(ms < timeout * 2)
-      world.lastLink.break()
-      await world.advance(1000)
+      await world.dropConnection(1000)
     }
     if (world.lastLink.isClosed) await world.advance(1000)
     world.lastLink.accept({ id: 2n })
@@ -272,13 +262,8 @@ describe('a client that renews its session', () => {
     await world.settle()
     world.lastLink.reply(-4)
     await auth
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
-    assert.deepEqual(
-      world.lastLink.requests().map(({ type }) => type),
-      [OpCode.auth],
-    )
+    await world.replaceSession({ id: 2n })
+    assert.deepEqual(typesOf(world.lastLink.requests()), [OpCode.auth])
   })
 
   it('runs the hook until it succeeds', async () => {
@@ -290,9 +275,7 @@ describe('a client that renews its session', () => {
       if (failure !== undefined) throw failure
     }
     await start({ onExpired })
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.replaceSession({ id: 2n })
     await world.advance(1000)
     assert.deepEqual(seen, [
       [true, 1n],
@@ -323,9 +306,7 @@ describe('a client that renews its session', () => {
         void seen.push([sessionId, previousSessionId]),
     })
     await keep('/k', 'x')
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.replaceSession({ id: 2n })
     await world.loseSession()
     world.lastLink.accept({ id: 3n })
     await answer(OpCode.create, { body: pathBody('/k') })
@@ -358,15 +339,12 @@ describe('a client that renews its session', () => {
         await client.create('/members/m-', '', { ephemeral: true, sequential: true })
       },
     })
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.replaceSession({ id: 2n })
     await world.loseSession()
     world.lastLink.accept({ id: 3n })
     const created: number[] = []
     for (let turn = 0; turn < 5; turn++) {
-      await world.settle()
-      for (const { xid, type } of world.lastLink.requests()) {
+      for (const { xid, type } of await world.sentRequests()) {
         if (type === OpCode.create) created.push(xid)
         world.lastLink.reply(xid, {
           body: type === OpCode.create ? pathBody('/members/m-1') : dataBody('x'),
@@ -380,9 +358,7 @@ describe('a client that renews its session', () => {
   it('is not told of as renewed when it was closed while the hook ran', async () => {
     const { promise, resolve } = Promise.withResolvers<void>()
     await start({ onExpired: () => promise })
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.replaceSession({ id: 2n })
     const closed = zk.close({ deadlineMs: 1 })
     await world.advance(1)
     await closed
@@ -422,17 +398,12 @@ describe('a kept ephemeral node', () => {
     await set
     await world.loseSession()
     void zk.get('/other')
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.accept({ id: 2n })
     const requests = world.lastLink.requests()
-    assert.deepEqual(
-      requests.map(({ type }) => type),
-      [OpCode.create, OpCode.getData],
-    )
+    assert.deepEqual(typesOf(requests), [OpCode.create, OpCode.getData])
     const { path, data, flags } = requests[0].body(createRequest)
     assert.deepEqual([path, String(data && Buffer.from(data)), flags], ['/k', 'second', 1])
-    world.lastLink.reply(requests[0].xid, { body: pathBody('/k') })
-    await world.settle()
+    await world.reply(requests[0].xid, { body: pathBody('/k') })
     assert.deepEqual(renewals[0]?.unrestored, [])
   })
 
@@ -445,9 +416,7 @@ describe('a kept ephemeral node', () => {
     const committed = zk.transaction().delete('/l').commit()
     await answer(OpCode.multi, { body: encode(multiResponse, [{ type: OpCode.delete }]) })
     await Promise.all([deleted, committed])
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
+    await world.replaceSession({ id: 2n })
     assert.deepEqual(world.lastLink.requests(), [])
   })
 
@@ -485,11 +454,8 @@ describe('a kept ephemeral node', () => {
   it('is asked for again when the connection breaks meanwhile', async () => {
     await start({ onExpired: 'renew' })
     await keep('/k', 'x')
-    await world.loseSession()
-    world.lastLink.accept({ id: 2n })
-    await world.settle()
-    world.lastLink.break()
-    await world.advance(200)
+    await world.replaceSession({ id: 2n })
+    await world.dropConnection(200)
     world.lastLink.accept({ id: 2n })
     await answer(OpCode.create, { err: -110 })
     await answer(OpCode.exists, { body: ownedBy(2n) })

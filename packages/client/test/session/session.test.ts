@@ -13,7 +13,7 @@ import {
 } from '@quorate/protocol'
 import { frame } from '../../../../harness/frames.ts'
 import { type StateChange, ZooKeeper } from '../../src/index.ts'
-import { eventFrame, FakeWorld, replyFrame } from '../support/fake-world.ts'
+import { eventFrame, FakeWorld, replyFrame, typesOf } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
 
@@ -38,9 +38,7 @@ describe('connecting', () => {
     assert.equal(zk.state, 'connecting')
     const request = world.lastLink.accept()
     assert.deepEqual([request.timeOut, request.sessionId, request.readOnly], [timeout, 0n, false])
-    await world.settle()
-    const [get] = world.lastLink.requests()
-    world.lastLink.reply(get.xid, { body: dataBody('x') })
+    await world.replyToNext({ body: dataBody('x') })
     assert.equal(await value, 'x')
     assert.deepEqual(states, ['connecting', 'connected'])
   })
@@ -58,8 +56,7 @@ describe('connecting', () => {
     assert.equal(world.alarmCount, 0)
 
     const again = zk.get('/a')
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     world.lastLink.reply(world.lastLink.requests()[0].xid, { body: dataBody('x') })
     assert.equal(await again, 'x')
   })
@@ -149,8 +146,7 @@ describe('a connection', () => {
     zk.on('change', ({ path, zxid }) => seen.push(`event ${path} ${zxid}`))
     const first = zk.get('/a', { watch: true }).then(() => seen.push('first reply'))
     const second = zk.get('/b').then(() => seen.push('second reply'))
-    await world.settle()
-    const [a, b] = world.lastLink.requests()
+    const [a, b] = await world.sentRequests()
     world.lastLink.receive(
       replyFrame(a.xid, { zxid: 5, body: dataBody('x') }),
       eventFrame(EventType.nodeDataChanged, '/a', 6),
@@ -219,8 +215,7 @@ describe('a connection', () => {
     zk = new ZooKeeper('a:1', { timeout, readOnly: true }, world)
     await world.connect(zk)
     const { confirmedAtMs } = zk
-    world.lastLink.break()
-    await world.advance(100)
+    await world.dropConnection(100)
     world.lastLink.accept({ readOnly: true })
     const reading = zk.exists('/')
     await world.settle()
@@ -281,10 +276,7 @@ describe('a lost connection', () => {
     const set = settled(zk.set('/b', 'x'))
     const exists = zk.exists('/c')
     await world.settle()
-    assert.deepEqual(
-      before.requests().map(({ type }) => type),
-      [OpCode.getData, OpCode.setData, OpCode.exists],
-    )
+    assert.deepEqual(typesOf(before.requests()), [OpCode.getData, OpCode.setData, OpCode.exists])
     before.break(new Error('reset'))
     const late = zk.set('/d', 'x')
     await world.advance(100)
@@ -297,10 +289,7 @@ describe('a lost connection', () => {
     assert.equal(request.sessionId, 0x1234n)
     await world.settle()
     const sent = after.requests()
-    assert.deepEqual(
-      sent.map(({ type }) => type),
-      [OpCode.getData, OpCode.exists, OpCode.setData],
-    )
+    assert.deepEqual(typesOf(sent), [OpCode.getData, OpCode.exists, OpCode.setData])
     after.reply(sent[0].xid, { body: dataBody('x') })
     after.reply(sent[1].xid, { err: -101 })
     after.reply(sent[2].xid, { body: statBody })
@@ -311,19 +300,16 @@ describe('a lost connection', () => {
   it('is asked again for what may be missing of the transaction of the last event', async () => {
     void settled(zk.get('/a', { watch: true }))
     void settled(zk.get('/b', { watch: true }))
-    await world.settle()
-    for (const { xid } of world.lastLink.requests())
+    for (const { xid } of await world.sentRequests())
       world.lastLink.reply(xid, { zxid: 9, body: dataBody('x') })
     // Both are changed by transaction 12, and the connection is lost between the two events.
     world.lastLink.receive(eventFrame(EventType.nodeDataChanged, '/a', 12))
     await world.settle()
     assert.deepEqual([zk.lastZxid, zk.completeZxid], [12, 11])
 
-    world.lastLink.break()
-    await world.advance(100)
+    await world.dropConnection(100)
     assert.equal(world.lastLink.accept().lastZxidSeen, 12)
-    await world.settle()
-    const [setWatches] = world.lastLink.requests()
+    const [setWatches] = await world.sentRequests()
     const { relativeZxid, dataWatches } = setWatches.body(setWatchesRequest)
     assert.deepEqual([relativeZxid, dataWatches], [11, ['/b']])
   })
@@ -332,8 +318,7 @@ describe('a lost connection', () => {
     const auth = zk.addAuth('digest', 'bob:secret')
     const get = zk.get('/a', { watch: true })
     const missing = zk.exists('/b', { watch: true })
-    await world.settle()
-    const [packet, a, b] = world.lastLink.requests()
+    const [packet, a, b] = await world.sentRequests()
     world.lastLink.reply(packet.xid)
     world.lastLink.reply(a.xid, { zxid: 9, body: dataBody('x') })
     world.lastLink.reply(b.xid, { zxid: 9, err: -101 })
@@ -344,8 +329,7 @@ describe('a lost connection', () => {
     await world.advance(100)
     const request = world.lastLink.accept()
     assert.equal(request.lastZxidSeen, 9)
-    await world.settle()
-    const sent = world.lastLink.requests()
+    const sent = await world.sentRequests()
     assert.deepEqual(
       sent.map(({ xid, type }) => [xid, type]),
       [
@@ -373,10 +357,8 @@ describe('a lost connection', () => {
     world.lastLink.event(EventType.nodeCreated, '/a/b')
     assert.equal((await stream.next()).value?.type, 'nodeCreated')
 
-    world.lastLink.break()
-    await world.advance(100)
-    world.lastLink.accept()
-    await world.settle()
+    await world.dropConnection(100)
+    await world.accept()
     const [setWatches] = world.lastLink.requests()
     assert.equal(setWatches.type, OpCode.setWatches2)
     assert.deepEqual(setWatches.body(setWatches2Request).persistentRecursiveWatches, ['/a'])
@@ -388,14 +370,11 @@ describe('a lost connection', () => {
     await world.settle()
     for (let i = 0; i < 7; i++) {
       assert.equal(world.lastLink.requests()[0]?.type, OpCode.addWatch)
-      world.lastLink.break()
-      await world.advance(3_000)
-      world.lastLink.accept()
-      await world.settle()
+      await world.dropConnection(3_000)
+      await world.accept()
     }
     const [request] = world.lastLink.requests()
-    world.lastLink.reply(request.xid, { body: new Uint8Array(4) })
-    await world.settle()
+    await world.reply(request.xid, { body: new Uint8Array(4) })
     world.lastLink.event(EventType.nodeCreated, '/a')
     const types: (string | undefined)[] = []
     while (types.at(-1) !== 'nodeCreated') types.push((await stream.next()).value?.type)
@@ -408,13 +387,11 @@ describe('a lost connection', () => {
     const get = zk.get('/a')
     await world.settle()
     for (let i = 0; i < 7; i++) {
-      world.lastLink.break()
-      await world.advance(3_000)
+      await world.dropConnection(3_000)
       world.lastLink.accept()
       if (i > 0) assert.deepEqual(world.lastLink.requests(), [])
     }
-    await world.settle()
-    const [request] = world.lastLink.requests()
+    const [request] = await world.sentRequests()
     assert.equal(request.type, OpCode.getData)
     world.lastLink.reply(request.xid, { body: dataBody('x') })
     assert.equal(await get, 'x')
@@ -449,8 +426,7 @@ describe('a lost connection', () => {
     world.lastLink.break()
     const get = settled(zk.get('/a'))
     await world.advance(100)
-    world.lastLink.accept({ id: 0n, timeOut: 0 })
-    await world.settle()
+    await world.accept({ id: 0n, timeOut: 0 })
     assert.equal(zk.state, 'expired')
     assert.equal(get.error?.code, 'SessionExpired')
   })
@@ -462,8 +438,7 @@ describe('a call', () => {
     await world.advance(51)
     assert.deepEqual([unsent.error?.code, unsent.error?.applied], ['OperationTimeout', 'no'])
 
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     assert.deepEqual(world.lastLink.requests(), [])
     const sent = settled(zk.set('/a', 'x', { deadlineMs: 50 }))
     const read = settled(zk.get('/a', { deadlineMs: 50 }))
@@ -530,8 +505,7 @@ describe('a call', () => {
     await world.connect(zk)
     const get = settled(zk.get('/a'))
     await world.settle()
-    world.lastLink.reply(1, { body: new Uint8Array(2) })
-    await world.settle()
+    await world.reply(1, { body: new Uint8Array(2) })
     assert.equal(get.error?.code, 'MarshallingError')
     assert.equal(zk.state, 'connected')
   })
@@ -541,8 +515,7 @@ describe('a call', () => {
     const value = new Uint8Array([1, 2, 3])
     void settled(bytes.create('/a', value))
     value.fill(0)
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     const [create] = world.lastLink.requests()
     assert.deepEqual(create.body(createRequest).data, new Uint8Array([1, 2, 3]))
   })
@@ -555,11 +528,9 @@ describe('credentials', () => {
     const auth = settled(zk.addAuth('digest', 'nobody'))
     await world.settle()
     world.lastLink.reply(-4, { err: -115 })
-    world.lastLink.break()
-    await world.advance(100)
+    await world.dropConnection(100)
     assert.equal(auth.error?.code, 'AuthFailed')
-    world.lastLink.accept()
-    await world.settle()
+    await world.accept()
     assert.deepEqual(world.lastLink.requests(), [])
   })
 })

@@ -34,6 +34,15 @@ export interface Reply {
   readonly body?: Uint8Array
 }
 
+export interface GrantedSession {
+  readonly id?: bigint
+  readonly timeOut?: number
+  readonly readOnly?: boolean
+  readonly capabilities?: number
+  /** Set for a server that reports the outcomes of writes. */
+  readonly outcomes?: OutcomeTerms
+}
+
 /** The server's end of a link. */
 export class FakeLink implements Link {
   readonly server: ServerAddress
@@ -69,16 +78,7 @@ export class FakeLink implements Link {
   }
 
   /** Opens the link and takes the session. */
-  accept(
-    session: {
-      readonly id?: bigint
-      readonly timeOut?: number
-      readonly readOnly?: boolean
-      readonly capabilities?: number
-      /** Set for a server that reports the outcomes of writes. */
-      readonly outcomes?: OutcomeTerms
-    } = {},
-  ): ConnectRequest {
+  accept(session: GrantedSession = {}): ConnectRequest {
     const request = this.open()
     const { outcomes } = session
     const id = (session.id ?? 0x1234n) as SessionId
@@ -163,21 +163,51 @@ export class FakeWorld implements World {
   }
 
   /** Connects the client, and accepts its session. */
-  async connect(
-    zk: { connect(): void },
-    session?: Parameters<FakeLink['accept']>[0],
-  ): Promise<void> {
+  async connect(zk: { connect(): void }, session?: GrantedSession): Promise<void> {
     zk.connect()
+    await this.accept(session)
+  }
+
+  /** Accepts the session on the last link, and lets the client react. */
+  async accept(session?: GrantedSession): Promise<void> {
     this.lastLink.accept(session)
     await this.settle()
   }
 
-  /** Drops the connection, and lets the next server reject the session. A renewing client has dialled again when this resolves. */
-  async loseSession(redialMs = 100): Promise<void> {
+  /** Lets the client send, and returns the requests that are new on the last link. */
+  async sentRequests(): Promise<readonly SeenRequest[]> {
+    await this.settle()
+    return this.lastLink.requests()
+  }
+
+  /** Replies on the last link, and lets the client react. */
+  async reply(xid: number, reply?: Reply): Promise<void> {
+    this.lastLink.reply(xid, reply)
+    await this.settle()
+  }
+
+  /** Lets the client send, and replies to the first new request. */
+  async replyToNext(reply: Reply): Promise<void> {
+    const [request] = await this.sentRequests()
+    this.lastLink.reply(request.xid, reply)
+  }
+
+  /** Breaks the last link, and gives the client time to dial again. */
+  async dropConnection(redialMs: number): Promise<void> {
     this.lastLink.break()
     await this.advance(redialMs)
-    this.lastLink.accept({ id: 0n, timeOut: 0 })
-    await this.settle()
+  }
+
+  /** Drops the connection, and lets the next server reject the session. A renewing client has dialled again when this resolves. */
+  async loseSession(redialMs = 100): Promise<void> {
+    await this.dropConnection(redialMs)
+    await this.accept({ id: 0n, timeOut: 0 })
+  }
+
+  /** Ends the session of a renewing client, and grants it a new one. */
+  async replaceSession(session: GrantedSession): Promise<void> {
+    await this.loseSession()
+    await this.accept(session)
   }
 
   /** Runs all pending callbacks and promises. */
@@ -216,6 +246,10 @@ export class FakeWorld implements World {
     this.#alarms.add(alarm)
     return { cancel: () => void this.#alarms.delete(alarm) }
   }
+}
+
+export function typesOf(requests: readonly SeenRequest[]): readonly number[] {
+  return requests.map(({ type }) => type)
 }
 
 export function replyFrame(xid: number, { zxid = 0, err = 0, body }: Reply): Uint8Array {

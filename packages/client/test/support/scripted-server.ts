@@ -7,8 +7,7 @@ export type Answers = Readonly<Record<number, (request: SeenRequest) => Reply>>
 /** Answers on the present link until nothing more is asked. */
 export async function serve(world: FakeWorld, answers: Answers): Promise<void> {
   for (;;) {
-    await world.settle()
-    const requests = world.lastLink.requests()
+    const requests = await world.sentRequests()
     if (requests.length === 0) return
     for (const request of requests) {
       const answer = answers[request.type]
@@ -20,7 +19,6 @@ export async function serve(world: FakeWorld, answers: Answers): Promise<void> {
 
 /** The next connection is made and takes the session. */
 export async function reconnected(world: FakeWorld): Promise<void> {
-  world.lastLink.break()
-  await world.advance(1000)
+  await world.dropConnection(1000)
   world.lastLink.accept()
 }

@@ -45,8 +45,7 @@ async function served<T>(call: Promise<T>): Promise<T> {
 describe('a value with a promise of its change', () => {
   it('sets the watch with the read, and reports the change', async () => {
     const read = zk.getAndWatch('/a')
-    await world.settle()
-    const [request] = world.lastLink.requests()
+    const [request] = await world.sentRequests()
     assert.deepEqual(request.body(pathWatchRequest), { path: '/app/a', watch: true })
     world.lastLink.reply(request.xid, { body: dataBody('x') })
     const { value, changed } = await read
@@ -58,8 +57,7 @@ describe('a value with a promise of its change', () => {
   it('keeps the change over a lost connection', async () => {
     const { changed } = await served(zk.getAndWatch('/a'))
     await reconnected(world)
-    await world.settle()
-    const [watches] = world.lastLink.requests()
+    const [watches] = await world.sentRequests()
     assert.deepEqual(watches.body(setWatchesRequest).dataWatches, ['/app/a'])
     world.lastLink.event(EventType.nodeDeleted, '/app/a')
     assert.equal((await changed).type, 'nodeDeleted')
@@ -99,8 +97,7 @@ describe('a value with a promise of its change', () => {
     await serve(world, failing)
     await read
     await reconnected(world)
-    await world.settle()
-    assert.deepEqual(world.lastLink.requests(), [])
+    assert.deepEqual(await world.sentRequests(), [])
   })
 
   it('leaves no watch behind when the value does not fit', async () => {
@@ -178,8 +175,7 @@ it('servers before 3.5, which close the connection when they are to take a watch
   for (let round = 0; round < 3; round++) {
     const { changed, ...watched } = await served(zk.getAndWatch('/a'))
     const left = watched[Symbol.asyncDispose]()
-    await world.settle()
-    for (const { xid, type } of world.lastLink.requests()) {
+    for (const { xid, type } of await world.sentRequests()) {
       removed.push(type)
       world.lastLink.reply(xid, { err: ErrorCode.Unimplemented })
       await reconnected(world)

@@ -12,8 +12,7 @@ it('watches that a busy server refuses to set again are set at the next one, fro
   const zk = new ZooKeeper('a,b', {}, world)
   const seen: string[] = []
   const read = zk.get('/a', { watch: ({ type }) => seen.push(type) })
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   world.lastLink.reply(world.lastLink.requests()[0].xid, { zxid: 9, body: dataBody('x') })
   await read
 
@@ -24,8 +23,7 @@ it('watches that a busy server refuses to set again are set at the next one, fro
   assert.ok(busy.isClosed)
 
   await world.advance(1000)
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   const [again] = world.lastLink.requests()
   assert.equal(again.type, OpCode.setWatches)
   const { relativeZxid, dataWatches } = again.body(setWatchesRequest)
@@ -41,8 +39,7 @@ it('a stream whose watch a busy server refuses asks for it again, and says that 
   const stream = zk.watch('/a')
   world.lastLink.accept()
   for (const reply of [{ err: ErrorCode.ThrottledOp }, { body: new Uint8Array(4) }]) {
-    await world.settle()
-    const [request] = world.lastLink.requests()
+    const [request] = await world.sentRequests()
     assert.equal(request?.type, OpCode.addWatch)
     world.lastLink.reply(request.xid, reply)
   }
@@ -55,15 +52,13 @@ it('watches that were not set again before the connection was lost, too, are tol
   // More watches than fit in one request.
   const paths = ['a', 'b'].map((name) => `/${name.repeat(100_000)}`)
   const reads = paths.map((path) => zk.get(path, { watch: true }))
-  world.lastLink.accept()
-  await world.settle()
+  await world.accept()
   for (const { xid } of world.lastLink.requests())
     world.lastLink.reply(xid, { zxid: 9, body: dataBody('x') })
   await Promise.all(reads)
 
   await reconnected(world)
-  await world.settle()
-  const [first, second] = world.lastLink.requests()
+  const [first, second] = await world.sentRequests()
   assert.deepEqual([first.type, second.type], [OpCode.setWatches, OpCode.setWatches])
   world.lastLink.reply(first.xid, { zxid: 20 })
   world.lastLink.event(EventType.nodeDataChanged, paths[0], 21)
@@ -71,8 +66,7 @@ it('watches that were not set again before the connection was lost, too, are tol
   assert.deepEqual([zk.lastZxid, zk.completeZxid], [21, 9])
 
   await reconnected(world)
-  await world.settle()
-  const [again] = world.lastLink.requests()
+  const [again] = await world.sentRequests()
   const { relativeZxid, dataWatches } = again.body(setWatchesRequest)
   assert.deepEqual([relativeZxid, dataWatches], [9, [paths[1]]])
   world.lastLink.reply(again.xid, { zxid: 22 })

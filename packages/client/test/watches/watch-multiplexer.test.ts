@@ -30,11 +30,9 @@ beforeEach(async () => {
 
 /** Answers the one request that is pending, and returns it. */
 async function answer(err = 0): Promise<SeenRequest> {
-  await world.settle()
-  const requests = world.lastLink.requests()
+  const requests = await world.sentRequests()
   assert.equal(requests.length, 1)
-  world.lastLink.reply(requests[0].xid, { err, body: dataBody('value') })
-  await world.settle()
+  await world.reply(requests[0].xid, { err, body: dataBody('value') })
   return requests[0]
 }
 
@@ -64,8 +62,7 @@ it('derives child events on a server that keeps one watch per path', async () =>
   world.lastLink.event(EventType.nodeCreated, '/a/b')
   world.lastLink.event(EventType.nodeCreated, '/a/b/c')
   world.lastLink.event(EventType.nodeDeleted, '/a/d')
-  await world.settle()
-  assert.deepEqual(world.lastLink.requests(), [])
+  assert.deepEqual(await world.sentRequests(), [])
   assert.deepEqual(events, ['nodeChildrenChanged /a', 'nodeChildrenChanged /a'])
 })
 
@@ -111,8 +108,7 @@ it('reconnects and repeats a read whose covering watch the server refused', asyn
 })
 
 it('sends every watch to Quorate as it was requested', async () => {
-  world.lastLink.break()
-  await world.advance(1000)
+  await world.dropConnection(1000)
   world.lastLink.accept({ capabilities: 0 })
   await Promise.all([zk.addWatch('/a'), answer()])
   const [, read] = await Promise.all([zk.get('/a', { watch: listener }), answer()])
