@@ -1,8 +1,7 @@
 /** Recipes report a chroot that does not exist, and do not create it. */
 import assert from 'node:assert/strict'
-import { after, before, it } from 'node:test'
+import { it } from 'node:test'
 import type { CallOptions, ZooKeeper } from '@quorate/client/core'
-import { startServer, type TestServer } from '@quorate/testkit'
 import {
   atomicLong,
   Barrier,
@@ -16,10 +15,9 @@ import {
   Semaphore,
   sharedValue,
 } from '../src/index.ts'
+import { server, useServer } from './support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 const schema = { parse: (value: unknown) => value as number }
 

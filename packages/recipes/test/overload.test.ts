@@ -1,21 +1,19 @@
 /** Recipes recover when their client has reached its limit of pending calls, because they let the replies arrive before they retry. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { after, before, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { nodeWorld, type World } from '@quorate/client'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { startServer, type TestServer } from '@quorate/testkit'
 import { bytesClient } from '../src/foundation/bytes-client.ts'
 import { Limit } from '../src/foundation/limit.ts'
 import { protectedCreate } from '../src/foundation/protected-create.ts'
 import { lockingQueue, Mutex, queue, requestRevocation } from '../src/index.ts'
+import { server, useServer } from './support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 const pendingMax = 2
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 /** Node's world, except that it throws if calls are retried endlessly. The client reads the clock for each failed call. */
 function boundedWorld(): World {

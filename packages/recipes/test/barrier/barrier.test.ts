@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict'
-import { after, before, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { nodeWorld } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { Barrier, DoubleBarrier } from '../../src/index.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 describe('Barrier', { timeout: 60_000 }, () => {
   it('holds everybody up until it is removed', async () => {

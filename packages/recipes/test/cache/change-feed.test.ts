@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { ChangeFeed } from '../../src/cache/change-feed.ts'
 import { config, group, party, serviceDiscovery } from '../../src/index.ts'
-import { path, useTwoClients, zk } from '../support/two-clients.ts'
+import { path, useTwoClients, zk } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 

@@ -5,7 +5,7 @@ import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { type Config, config } from '../../src/index.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
-import { other, path, server, zk, useTwoClients } from '../support/two-clients.ts'
+import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 import { unsureClient } from '../support/unsure-client.ts'
 
 const limits = { timeout: 20_000 }

@@ -12,7 +12,7 @@ import {
   sharedValue,
 } from '../../src/index.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
-import { other, path, server, zk, useTwoClients } from '../support/two-clients.ts'
+import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 import { unsureClient } from '../support/unsure-client.ts'
 
 const limits = { timeout: 20_000 }

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict'
-import { after, before, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client/core'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { cache, FailureDetector, failureDetector, heartbeat } from '../../src/index.ts'
 import { AlarmWorld } from '../support/alarm-world.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 /** Reads on until the member has the status. */
 async function untilStatus(

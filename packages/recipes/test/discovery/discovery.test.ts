@@ -9,7 +9,7 @@ import {
   type StrategyChoice,
   uriOf,
 } from '../../src/index.ts'
-import { other, path as base, server, zk, useTwoClients } from '../support/two-clients.ts'
+import { other, path as base, server, zk, useTwoClients } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 

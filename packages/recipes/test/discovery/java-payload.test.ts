@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { serviceDiscovery } from '../../src/index.ts'
-import { path as base, useTwoClients, zk } from '../support/two-clients.ts'
+import { path as base, useTwoClients, zk } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 

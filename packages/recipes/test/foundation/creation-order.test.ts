@@ -3,7 +3,7 @@ import { describe, it } from 'node:test'
 import type { CreateOptions, ZooKeeper } from '@quorate/client/core'
 import { Mutex, queue, ReadWriteLock } from '../../src/index.ts'
 import { exhaustedCounterCases } from '../support/exhausted-counter-cases.ts'
-import { other, path, useTwoClients, zk } from '../support/two-clients.ts'
+import { other, path, useTwoClients, zk } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 const sequenceMax = 0x7fff_ffff

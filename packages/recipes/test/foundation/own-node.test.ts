@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { after, before, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { nodeWorld } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
-import { startServer, type TestServer } from '@quorate/testkit'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { Limit } from '../../src/foundation/limit.ts'
 import { OwnNode } from '../../src/foundation/own-node.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 const limit = new Limit(nodeWorld.clock, {}, { op: 'acquire', path: '/own' })
 

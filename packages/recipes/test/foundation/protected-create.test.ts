@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict'
-import { after, before, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { ZooKeeper, ZooKeeperError } from '@quorate/client/core'
-import { startServer, type TestServer } from '@quorate/testkit'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { Limit } from '../../src/foundation/limit.ts'
 import { protectedCreate } from '../../src/foundation/protected-create.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 async function connected() {
   const world = new LossyWorld()

@@ -10,7 +10,7 @@ import {
   setPartitioner,
 } from '../../src/index.ts'
 import { collectGarbage } from '../support/collect-garbage.ts'
-import { other, path, server, zk, useTwoClients } from '../support/two-clients.ts'
+import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 

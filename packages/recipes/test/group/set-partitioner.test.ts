@@ -3,7 +3,7 @@ import { describe, it } from 'node:test'
 import type { ZooKeeper } from '@quorate/client'
 import { startInMemoryServer } from '@quorate/testkit'
 import { setPartitioner, type SetPartitioner } from '../../src/index.ts'
-import { other, path, server, useTwoClients, zk } from '../support/two-clients.ts'
+import { other, path, server, useTwoClients, zk } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 const items = ['a', 'b', 'c', 'd', 'e']

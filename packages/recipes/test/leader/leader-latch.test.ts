@@ -1,19 +1,15 @@
 // Runs in a process of its own, because it measures the heap.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { after, before, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client/core'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { startInMemoryServer } from '@quorate/testkit'
 import { LeaderLatch } from '../../src/index.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
 import { collectGarbage } from '../support/collect-garbage.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => {
-  server = await startServer()
-  await (await server.client()).create('/data')
-})
-after(() => server.close())
+useServer({ '/data': '' })
 
 async function started(path: string, id: string) {
   const zk = await server.client()

@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { after, before, describe, it } from 'node:test'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { describe, it } from 'node:test'
+import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { type Leadership, LeaderSelector, runAsLeader } from '../../src/index.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => {
-  server = await startServer()
-  await (await server.client()).create('/data')
-})
-after(() => server.close())
+useServer({ '/data': '' })
 
 function aborted({ signal }: Leadership<'utf8'>): Promise<unknown> {
   return signal.aborted ? Promise.resolve() : once(signal, 'abort')

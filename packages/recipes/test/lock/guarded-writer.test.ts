@@ -1,17 +1,11 @@
 import assert from 'node:assert/strict'
-import { after, before, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client/core'
-import { startServer, type TestServer } from '@quorate/testkit'
 import { Mutex } from '../../src/index.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => {
-  server = await startServer()
-  const zk = await server.client()
-  await zk.create('/data', 'start')
-})
-after(() => server.close())
+useServer({ '/data': 'start' })
 
 describe('the guarded writer of a lock', () => {
   it('writes while the lock is held', async () => {

@@ -1,15 +1,11 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { after, before, describe, it } from 'node:test'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { describe, it } from 'node:test'
+import { startInMemoryServer } from '@quorate/testkit'
 import { MultiLock, Mutex, ReadWriteLock, Semaphore } from '../../src/index.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => {
-  server = await startServer()
-  await (await server.client()).create('/data')
-})
-after(() => server.close())
+useServer({ '/data': '' })
 
 describe('MultiLock', { timeout: 60_000 }, () => {
   it('is held whole, in whatever order it is named', async () => {

@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { after, before, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client/core'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { Mutex, Semaphore } from '../../src/index.ts'
 import { Exclusion } from '../support/exclusion.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 /** Resolves when the lock has this many contenders. */
 function lineOf(mutex: Mutex, count: number): Promise<void> {

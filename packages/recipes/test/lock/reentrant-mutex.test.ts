@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { after, before, describe, it } from 'node:test'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { describe, it } from 'node:test'
+import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { Mutex, ReentrantMutex } from '../../src/index.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 describe('ReentrantMutex', { timeout: 60_000 }, () => {
   it('is acquired again by its holder, and goes when all is released', async () => {

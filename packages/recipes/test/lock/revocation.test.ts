@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { after, before, describe, it } from 'node:test'
-import { startServer, type TestServer } from '@quorate/testkit'
+import { describe, it } from 'node:test'
 import { Mutex, requestRevocation } from '../../src/index.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 describe('a revocation', { timeout: 60_000 }, () => {
   it('is told to the holder, who keeps the lock until it releases it', async () => {

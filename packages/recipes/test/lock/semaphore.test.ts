@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict'
-import { after, before, describe, it } from 'node:test'
-import { startInMemoryServer, startServer, type TestServer } from '@quorate/testkit'
+import { describe, it } from 'node:test'
+import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { Semaphore } from '../../src/index.ts'
 import { Exclusion } from '../support/exclusion.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
-before(async () => void (server = await startServer()))
-after(() => server.close())
+useServer()
 
 describe('Semaphore', { timeout: 60_000 }, () => {
   it('has no more holders than leases, and all of them when many want one', async () => {

@@ -6,7 +6,7 @@ import { cache, persistentNode, persistentTtlNode } from '../../src/index.ts'
 import { AlarmWorld } from '../support/alarm-world.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
 import { type Stat, ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
-import { other, path, server, zk, useTwoClients } from '../support/two-clients.ts'
+import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 const tooLarge = 'x'.repeat(2_000_000)

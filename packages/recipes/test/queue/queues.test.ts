@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { Perms } from '@quorate/client/core'
 import { lockingQueue, priorityQueue, queue, QueueItemError } from '../../src/index.ts'
-import { other, path, server, zk, useTwoClients } from '../support/two-clients.ts'
+import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 
