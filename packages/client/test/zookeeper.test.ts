@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import {
   type Codec,
   createRequest,
@@ -14,18 +14,11 @@ import {
   setDataRequest,
   watchTypeRequest,
 } from '@quorate/protocol'
-import { type SetOptions, ZooKeeper } from '../src/index.ts'
-import { FakeWorld } from './support/fake-world.ts'
+import type { SetOptions } from '../src/index.ts'
 import { childrenBody, dataBody, pathBody, someStat, statBody } from './support/records.ts'
+import { useConnectedClient, world, zk } from './support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
-
-beforeEach(async () => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1/app', {}, world)
-  await world.connect(zk)
-})
+useConnectedClient('a:1/app')
 
 /** The next request, decoded, with its answer sent. */
 async function answered<T>(

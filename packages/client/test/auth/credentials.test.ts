@@ -1,18 +1,12 @@
 import assert from 'node:assert/strict'
-import { beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { authPacket, OpCode } from '@quorate/protocol'
-import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, typesOf } from '../support/fake-world.ts'
+import { typesOf } from '../support/fake-world.ts'
 import { reconnected } from '../support/scripted-server.ts'
 import { settled } from '../support/settled.ts'
+import { useClient, world, zk } from '../support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
-
-beforeEach(() => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a', { timeout: 30_000 }, world)
-})
+useClient('a', { timeout: 30_000 })
 
 describe('an identity that cannot be claimed', () => {
   const unset = undefined as unknown as string

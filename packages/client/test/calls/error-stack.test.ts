@@ -1,17 +1,10 @@
 import assert from 'node:assert/strict'
-import { beforeEach, it } from 'node:test'
+import { it } from 'node:test'
 import { ErrorCode } from '@quorate/protocol'
-import { ZooKeeper, type ZooKeeperError } from '../../src/index.ts'
-import { FakeWorld } from '../support/fake-world.ts'
+import type { ZooKeeperError } from '../../src/index.ts'
+import { useConnectedClient, world, zk } from '../support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
-
-beforeEach(async () => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a', {}, world)
-  await world.connect(zk)
-})
+useConnectedClient('a')
 
 async function refuseAll(): Promise<void> {
   for (const { xid } of await world.sentRequests())

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import {
   encode,
   ErrorCode,
@@ -12,15 +12,15 @@ import {
   OutcomeState,
 } from '@quorate/protocol'
 import { SessionLoss, ZooKeeper } from '../../src/index.ts'
-import { type FakeLink, FakeWorld, typesOf } from '../support/fake-world.ts'
+import { type FakeLink, typesOf } from '../support/fake-world.ts'
 import { pathBody, statBody } from '../support/records.ts'
 import { type Settled, settled } from '../support/settled.ts'
+import { useFakeWorld, world } from '../support/fake-client.ts'
 
 const timeout = 30_000
 const outcomes = { writesMax: 256, zxid: 100 }
 const lost = { id: 0xaan, password: new Uint8Array(16).fill(7) }
 
-let world: FakeWorld
 let zk: ZooKeeper
 
 function codeOf({ error }: Settled): readonly unknown[] {
@@ -37,18 +37,14 @@ async function start(options: { readonly onExpired?: 'renew'; readonly servers?:
 async function expire(): Promise<void> {
   await world.settle()
   world.lastLink.break(new Error('cut'))
-  await dialled()
+  await world.untilRedialled()
   await world.accept({ id: 0n, timeOut: 0 })
   assert.equal(world.links.at(-1)?.isClosed, false, 'somebody dials to ask')
 }
 
-async function dialled(): Promise<void> {
-  while (world.lastLink.isClosed) await world.advance(50)
-}
-
 /** Accepts the session that queries the outcomes. */
 async function taken(terms: typeof outcomes | null = outcomes): Promise<FakeLink> {
-  await dialled()
+  await world.untilRedialled()
   const { lastLink } = world
   const { sessionId } = lastLink.accept(
     terms === null ? { id: 0xbbn } : { id: 0xbbn, outcomes: terms },
@@ -87,9 +83,7 @@ const never = { state: OutcomeState.neverApplied, zxid: 0, err: 0, body: null }
 const unknown = { state: OutcomeState.unknown, zxid: 0, err: 0, body: null }
 const undecided = { state: OutcomeState.undecided, zxid: 0, err: 0, body: null }
 
-beforeEach(() => {
-  world = new FakeWorld()
-})
+useFakeWorld()
 
 describe('a write that was unanswered when its session was lost', () => {
   it('is settled with what became of it, which another session asks for', async () => {
@@ -291,7 +285,7 @@ describe('an expired session that left no write', () => {
     const read = settled(zk.get('/a'))
     await world.settle()
     world.lastLink.break(new Error('cut'))
-    await dialled()
+    await world.untilRedialled()
     world.lastLink.accept({ id: 0n, timeOut: 0 })
     await world.advance(timeout)
     assert.deepEqual(codeOf(read), ['SessionExpired', 'no'])
@@ -304,7 +298,7 @@ describe('an expired session that left no write', () => {
     const call = settled(zk.delete('/a'))
     await world.settle()
     world.lastLink.break(new Error('cut'))
-    await dialled()
+    await world.untilRedialled()
     await world.accept({ id: 0n, timeOut: 0 })
     assert.deepEqual(codeOf(call), ['ConnectionLoss', 'unknown'])
     assert.ok(world.lastLink.isClosed)

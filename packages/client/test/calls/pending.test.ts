@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict'
-import { beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { OpCode } from '@quorate/protocol'
 import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
 import { reconnected, serve } from '../support/scripted-server.ts'
+import { useFakeWorld, world } from '../support/fake-client.ts'
 
-let world: FakeWorld
-
-beforeEach(() => {
-  world = new FakeWorld()
-})
+useFakeWorld()
 
 async function connected(options: object): Promise<ZooKeeper> {
   const zk = new ZooKeeper('a:1', options, world)

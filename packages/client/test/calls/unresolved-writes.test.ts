@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import {
   Capability,
   createdPathsProof,
@@ -14,15 +14,13 @@ import {
   OutcomeState,
 } from '@quorate/protocol'
 import { ZooKeeper } from '../../src/index.ts'
-import { type FakeLink, FakeWorld, type SeenRequest, typesOf } from '../support/fake-world.ts'
+import { type FakeLink, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
+import { useClient, world, zk } from '../support/fake-client.ts'
 
 const timeout = 30_000
 const terms = { writesMax: 3, zxid: 100 }
-
-let world: FakeWorld
-let zk: ZooKeeper
 
 async function connected(outcomes: typeof terms | null = terms): Promise<FakeLink> {
   await world.connect(zk, outcomes === null ? {} : { outcomes })
@@ -36,7 +34,7 @@ async function movedOn(outcomes: typeof terms | null = terms): Promise<FakeLink>
 }
 
 async function dialledAgain(outcomes: typeof terms | null = terms): Promise<FakeLink> {
-  while (world.lastLink.isClosed) await world.advance(50)
+  await world.untilRedialled()
   await world.accept(outcomes === null ? {} : { outcomes })
   return world.lastLink
 }
@@ -70,10 +68,7 @@ async function tell(
   await world.settle()
 }
 
-beforeEach(() => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1,b:2,c:3', { timeout }, world)
-})
+useClient('a:1,b:2,c:3', { timeout })
 
 describe('a write that was lost with its connection', () => {
   it('is settled with the result of its lost reply', async () => {
@@ -123,7 +118,7 @@ describe('a write that was lost with its connection', () => {
     const [lost] = first.requests()
     world.lastLink.break(new Error('cut'))
     const later = settled(zk.create('/c', 'z'))
-    while (world.lastLink.isClosed) await world.advance(50)
+    await world.untilRedialled()
     await world.accept({ outcomes: terms })
     const second = world.lastLink
     const meanwhile = settled(zk.get('/m'))
@@ -416,7 +411,7 @@ async function proofsSentTo(capabilities: number) {
   for (const write of writes) write.catch(() => {})
   await world.settle()
   world.lastLink.break(new Error('cut'))
-  while (world.lastLink.isClosed) await world.advance(50)
+  await world.untilRedialled()
   await world.accept({ outcomes: terms, capabilities })
   return world.lastLink.requests()[0].body(outcomesRequest).proofs
 }

@@ -13,16 +13,13 @@ import {
   watchTypeRequest,
 } from '@quorate/protocol'
 import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld } from '../support/fake-world.ts'
 import { dataBody, pathBody } from '../support/records.ts'
+import { useClient, world, zk } from '../support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
 let view: ZooKeeper<'json'>
 
+useClient('a:1/top')
 beforeEach(async () => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1/top', {}, world)
   view = zk.chroot('/app', { codec: 'json' })
   await world.connect(zk)
 })

@@ -10,15 +10,13 @@ import {
   pathWatchRequest,
   statResponse,
 } from '@quorate/protocol'
-import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, type Reply, type SeenRequest } from '../support/fake-world.ts'
+import type { Reply, SeenRequest } from '../support/fake-world.ts'
 import { pathBody, someStat } from '../support/records.ts'
 import { reconnected, serve } from '../support/scripted-server.ts'
+import { useConnectedClient, world, zk } from '../support/fake-client.ts'
 
 const sessionId = 0x1234n
 
-let world: FakeWorld
-let zk: ZooKeeper
 /** The owners of the nodes that the server has. */
 let nodes: Map<string, bigint>
 /** The paths of all creates that the server saw. */
@@ -26,10 +24,8 @@ let created: string[]
 let acls: unknown[]
 let syncs: number
 
-beforeEach(async () => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1/app', {}, world)
-  await world.connect(zk)
+useConnectedClient('a:1/app')
+beforeEach(() => {
   nodes = new Map([['/', 0n]])
   created = []
   acls = []

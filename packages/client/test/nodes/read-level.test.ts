@@ -1,17 +1,11 @@
 import assert from 'node:assert/strict'
-import { beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { Capability, OpCode, pathRecord, pathWatchRequest } from '@quorate/protocol'
-import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, typesOf } from '../support/fake-world.ts'
+import { typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody } from '../support/records.ts'
+import { useClient, world, zk } from '../support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
-
-beforeEach(() => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1/app', {}, world)
-})
+useClient('a:1/app')
 
 async function connected(capabilities?: number): Promise<void> {
   zk.connect()

@@ -11,23 +11,19 @@ import {
   statResponse,
   utf8Encode,
 } from '@quorate/protocol'
-import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, type Reply } from '../support/fake-world.ts'
+import type { Reply } from '../support/fake-world.ts'
 import { someStat } from '../support/records.ts'
 import { type Answers, reconnected, serve } from '../support/scripted-server.ts'
+import { useConnectedClient, world, zk } from '../support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
 /** The server's node, or undefined if it does not exist. */
 let node: { value: string; stat: Stat } | undefined
 /** Runs before each write that the server sees. */
 let beforeWrite: () => void
 let writes: number
 
-beforeEach(async () => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1', {}, world)
-  await world.connect(zk)
+useConnectedClient('a:1')
+beforeEach(() => {
   node = { value: '5', stat: { ...someStat, version: 0 } }
   beforeWrite = () => {}
   writes = 0

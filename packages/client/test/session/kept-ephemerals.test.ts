@@ -16,21 +16,19 @@ import {
   statResponse,
 } from '@quorate/protocol'
 import { type SaslExchange, type SessionRenewal, ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, type Reply, type SeenRequest, typesOf } from '../support/fake-world.ts'
+import { type Reply, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { pathBody, someStat, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
+import { useClient, world, zk } from '../support/fake-client.ts'
 
 const saslAnswer = encode(saslToken, { token: new Uint8Array(0) })
 const outcomes = { writesMax: 256, zxid: 100 }
 
-let world: FakeWorld
-let zk: ZooKeeper
 let renewals: SessionRenewal[]
 
+useClient('a:1', { onExpired: 'renew' })
 beforeEach(async () => {
-  world = new FakeWorld()
   renewals = []
-  zk = new ZooKeeper('a:1', { onExpired: 'renew' }, world)
   zk.on('renewed', (renewal) => renewals.push(renewal))
   const created = zk.create('/k', 'first', { ephemeral: true, keep: true })
   world.lastLink.accept({ id: 1n, outcomes })

@@ -4,14 +4,11 @@ import { EventType, OpCode, pathWatchRequest, type SessionId, utf8Encode } from 
 import { SessionLoss, ZooKeeper } from '../../src/index.ts'
 import { FakeWorld, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, statBody } from '../support/records.ts'
+import { useFakeWorld, world } from '../support/fake-client.ts'
 
 const timeout = 30_000
 
-let world: FakeWorld
-
-beforeEach(() => {
-  world = new FakeWorld()
-})
+useFakeWorld()
 
 function membership(version: number, ...hosts: readonly string[]): Uint8Array {
   const lines = hosts.map((host, i) => `server.${i + 1}=${host}:2888:3888:participant;2181`)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import {
   addWatchRequest,
   type Codec,
@@ -22,20 +22,18 @@ import {
   ZooKeeperError,
   type ZooKeeperOptions,
 } from '../../src/index.ts'
-import { FakeWorld, typesOf } from '../support/fake-world.ts'
+import { typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, someStat, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
+import { useFakeWorld, world } from '../support/fake-client.ts'
 
 const timeout = 30_000
 
-let world: FakeWorld
 let zk: ZooKeeper
 let states: string[]
 let renewals: SessionRenewal[]
 
-beforeEach(() => {
-  world = new FakeWorld()
-})
+useFakeWorld()
 
 async function start(options: ZooKeeperOptions<'utf8'>): Promise<void> {
   zk = new ZooKeeper('a:1', { timeout, ...options }, world)

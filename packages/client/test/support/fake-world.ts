@@ -198,6 +198,11 @@ export class FakeWorld implements World {
     await this.advance(redialMs)
   }
 
+  /** Advances the clock until the client has an open link. */
+  async untilRedialled(): Promise<void> {
+    while (this.lastLink.isClosed) await this.advance(50)
+  }
+
   /** Drops the connection, and lets the next server reject the session. A renewing client has dialled again when this resolves. */
   async loseSession(redialMs = 100): Promise<void> {
     await this.dropConnection(redialMs)

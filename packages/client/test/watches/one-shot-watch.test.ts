@@ -9,20 +9,16 @@ import {
   WatcherType,
   watchTypeRequest,
 } from '@quorate/protocol'
-import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, type Reply } from '../support/fake-world.ts'
+import type { Reply } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
 import { reconnected, serve } from '../support/scripted-server.ts'
+import { useConnectedClient, world, zk } from '../support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
 /** The types of the watches that were removed. */
 let removed: number[]
 
-beforeEach(async () => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1/app', {}, world)
-  await world.connect(zk)
+useConnectedClient('a:1/app')
+beforeEach(() => {
   removed = []
 })
 

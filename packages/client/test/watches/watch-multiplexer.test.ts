@@ -11,21 +11,18 @@ import {
   WatcherType,
   watchTypeRequest,
 } from '@quorate/protocol'
-import { type Change, ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, type SeenRequest } from '../support/fake-world.ts'
+import type { Change } from '../../src/index.ts'
+import type { SeenRequest } from '../support/fake-world.ts'
 import { dataBody } from '../support/records.ts'
+import { useConnectedClient, world, zk } from '../support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
 let events: string[]
 
 const listener = ({ type, path }: Change): void => void events.push(`${type} ${path}`)
 
-beforeEach(async () => {
-  world = new FakeWorld()
+useConnectedClient('a:1')
+beforeEach(() => {
   events = []
-  zk = new ZooKeeper('a:1', {}, world)
-  await world.connect(zk)
 })
 
 /** Answers the one request that is pending, and returns it. */

@@ -1,6 +1,6 @@
 /** Compares the cache with the tree whenever it claims to be exact, under random changes and connection losses. */
 import assert from 'node:assert/strict'
-import { after, before, test } from 'node:test'
+import { before, test } from 'node:test'
 import {
   array,
   assert as check,
@@ -12,18 +12,16 @@ import {
   type Arbitrary,
 } from 'fast-check'
 import type { ZooKeeper, Zxid } from '@quorate/client'
-import { startServer, type TestServer } from '@quorate/testkit'
 import { type Cache, cache, type CacheChange } from '../../src/index.ts'
+import { server, useServer } from '../support/shared-server.ts'
 
-let server: TestServer
 let writer: ZooKeeper
 let count = 0
 
+useServer()
 before(async () => {
-  server = await startServer()
   writer = await server.client()
 })
-after(() => server.close())
 
 const path = array(constantFrom('a', 'b', 'c'), { minLength: 0, maxLength: 3 }).map((names) =>
   names.map((name) => `/${name}`).join(''),

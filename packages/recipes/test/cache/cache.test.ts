@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { after, afterEach, before, beforeEach, describe, it } from 'node:test'
+import { afterEach, beforeEach, describe, it } from 'node:test'
 import {
   type Alarm,
   type Clock,
@@ -11,25 +11,17 @@ import {
   ZooKeeper,
 } from '@quorate/client'
 import { ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
-import { startServer, type TestServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { type Cache, cache, type CacheChange } from '../../src/index.ts'
+import { other, server, useTwoClients, zk } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 
-let server: TestServer
-let zk: ZooKeeper
-let other: ZooKeeper
 let root = ''
 let count = 0
 const open: AsyncDisposable[] = []
 
-before(async () => {
-  server = await startServer()
-  zk = await server.client()
-  other = await server.client()
-})
-after(() => server.close())
+useTwoClients()
 beforeEach(() => {
   root = `/cache${++count}`
 })

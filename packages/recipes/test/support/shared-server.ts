@@ -19,7 +19,7 @@ export function useServer(nodes: Readonly<Record<string, string>> = {}): void {
 }
 
 /** Sets `server`, `zk` and `other`, and gives each test an unused `path` below `parent`. */
-export function useTwoClients(parent: string): void {
+export function useTwoClients(parent = ''): void {
   let count = 0
   useServer()
   before(async () => {

@@ -1,0 +1,28 @@
+/** A new `FakeWorld`, and optionally a client in it, for each test. Call one of these functions at the top of the file. */
+import { beforeEach } from 'node:test'
+import { ZooKeeper, type ZooKeeperOptions } from '../../src/index.ts'
+import { FakeWorld } from './fake-world.ts'
+
+export let world: FakeWorld
+export let zk: ZooKeeper
+
+/** Sets `world`. */
+export function useFakeWorld(): void {
+  beforeEach(() => {
+    world = new FakeWorld()
+  })
+}
+
+/** Sets `world` and `zk`, which has not dialled yet. */
+export function useClient(servers: string, options: ZooKeeperOptions<'utf8'> = {}): void {
+  useFakeWorld()
+  beforeEach(() => {
+    zk = new ZooKeeper(servers, options, world)
+  })
+}
+
+/** Sets `world` and `zk`, which has a session. */
+export function useConnectedClient(servers: string, options?: ZooKeeperOptions<'utf8'>): void {
+  useClient(servers, options)
+  beforeEach(() => world.connect(zk))
+}
