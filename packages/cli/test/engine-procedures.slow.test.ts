@@ -2,34 +2,23 @@
 import assert from 'node:assert/strict'
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { run } from '../src/convert/convert-command.ts'
 import { scratchFolder } from './scratch-folder.ts'
-import { LostMajority } from './recover/lost-majority.ts'
+import { type DiskEnsemble, participants, useEnsembles } from './disk-ensemble.ts'
 import { runTool } from './tool-run.ts'
 
-const scratch = scratchFolder()
-const ensembles: LostMajority[] = []
-afterEach(async () => {
-  for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
-})
+const createEnsemble = useEnsembles(scratchFolder())
 
 const limits = { timeout: 60_000 }
 const isHistoryFile = (name: string): boolean => /^(snapshot|log)\./.test(name)
 
-async function created(name: string, size: number, settings: string): Promise<LostMajority> {
-  const roles = Array.from({ length: size }, () => 'participant')
-  const ensemble = await LostMajority.create(
-    join(scratch, name),
-    roles,
-    `preAllocSize=0\n${settings}`,
-  )
-  ensembles.push(ensemble)
-  return ensemble
+function created(name: string, size: number, settings: string): Promise<DiskEnsemble> {
+  return createEnsemble(name, participants(size), `preAllocSize=0\n${settings}`)
 }
 
-function filesOf(ensemble: LostMajority, id: number): string {
+function filesOf(ensemble: DiskEnsemble, id: number): string {
   return join(ensemble.dataDirectory(id), 'version-2')
 }
 
@@ -39,19 +28,19 @@ function copyHistory(from: string, to: string): void {
 }
 
 /** Removes matching lines from a zoo.cfg. @returns a function that restores them */
-function hideLines(ensemble: LostMajority, id: number, lines: RegExp): () => void {
+function hideLines(ensemble: DiskEnsemble, id: number, lines: RegExp): () => void {
   const path = ensemble.configuration(id)
   const text = readFileSync(path, 'utf8')
   writeFileSync(path, text.replaceAll(lines, ''))
   return () => writeFileSync(path, text)
 }
 
-async function convertAll(ensemble: LostMajority, to: string): Promise<void> {
+async function convertAll(ensemble: DiskEnsemble, to: string): Promise<void> {
   const files = ensemble.ids.map((id) => ensemble.configuration(id))
   assert.deepEqual((await runTool(run, ['--to', to, '--yes', ...files])).notices, [])
 }
 
-async function namesOn(ensemble: LostMajority, id: number): Promise<readonly string[]> {
+async function namesOn(ensemble: DiskEnsemble, id: number): Promise<readonly string[]> {
   const names = await ensemble.through(id, (zk) => zk.children('/'))
   return names.filter((name) => name !== 'zookeeper').toSorted()
 }

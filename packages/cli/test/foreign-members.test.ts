@@ -2,26 +2,20 @@
 import assert from 'node:assert/strict'
 import { appendFileSync, cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { consensusNames, readConfigFile, resolveConfig } from '@quorate/server'
 import { checkReport } from '../src/server/check-report.ts'
 import { scratchFolder } from './scratch-folder.ts'
-import { LostMajority } from './recover/lost-majority.ts'
+import { type DiskEnsemble, participants, useEnsembles } from './disk-ensemble.ts'
 
-const scratch = scratchFolder()
-const ensembles: LostMajority[] = []
-afterEach(async () => {
-  for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
-})
+const createEnsemble = useEnsembles(scratchFolder())
 
 const limits = { timeout: 60_000 }
 
 /** A running ensemble in which server 3 has the node /`name`. */
-async function started(name: string, consensus: string): Promise<LostMajority> {
-  const roles = ['participant', 'participant', 'participant']
+async function started(name: string, consensus: string): Promise<DiskEnsemble> {
   const settings = `preAllocSize=0\nquorate.consensus=${consensus}`
-  const ensemble = await LostMajority.create(join(scratch, name), roles, settings)
-  ensembles.push(ensemble)
+  const ensemble = await createEnsemble(name, participants(3), settings)
   await ensemble.start(...ensemble.ids)
   await ensemble.through(3, (zk) => zk.create(`/${name}`, ''))
   return ensemble

@@ -1,7 +1,4 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { resolveConfig, Server } from '@quorate/server'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
@@ -12,8 +9,9 @@ import { modes } from '../../src/bench/modes.ts'
 import type { Figures } from '../../src/bench/report.ts'
 import { startScriptedServer } from './scripted-server.ts'
 import { startStoppingServer } from './stopping-server.ts'
+import { scratchDirectory } from '../../../../harness/scratch.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-test-'))
+const directory = scratchDirectory('bench-test')
 let server: Server
 
 before(async () => {
@@ -22,10 +20,7 @@ before(async () => {
   server = await Server.start({ config, log: { write() {} } })
 })
 
-after(async () => {
-  await server.stop()
-  rmSync(directory, { recursive: true })
-})
+after(() => server.stop())
 
 function measure(mode: string, ...args: readonly string[]): Promise<Figures> {
   const address = `127.0.0.1:${server.port}`

@@ -5,38 +5,30 @@ import { once } from 'node:events'
 import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
-import { afterEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { run } from '../../src/convert/convert-command.ts'
 import { EnsembleFolder } from '../../src/ensemble/ensemble-folder.ts'
 import { parseEnsembleArguments } from '../../src/ensemble/ensemble-options.ts'
 import { isUnchangedZooCfg } from '../../src/ensemble/ensemble-plan.ts'
 import { choosePlan } from '../../src/ensemble/plan-choice.ts'
 import { scratchFolder } from '../scratch-folder.ts'
-import { LostMajority } from '../recover/lost-majority.ts'
+import { type DiskEnsemble, useEnsembles } from '../disk-ensemble.ts'
 import { runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()
-const ensembles: LostMajority[] = []
-afterEach(async () => {
-  for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
-})
+const createEnsemble = useEnsembles(scratch)
 
 const convert = (...args: readonly string[]) => runTool(run, args)
 const roles = ['participant', 'participant', 'participant', 'observer']
 const limits = { timeout: 120_000 }
 
 async function ensembleOf(name: string, settings = '') {
-  const ensemble = await LostMajority.create(
-    join(scratch, name),
-    roles,
-    `preAllocSize=0\n${settings}`,
-  )
-  ensembles.push(ensemble)
+  const ensemble = await createEnsemble(name, roles, `preAllocSize=0\n${settings}`)
   return { ensemble, files: ensemble.ids.map((id) => ensemble.configuration(id)) }
 }
 
 /** Runs the ensemble and checks the earlier writes. Then it writes `path` while server 3 is stopped, and stops. */
-async function runOnce(ensemble: LostMajority, written: string[], path: string): Promise<void> {
+async function runOnce(ensemble: DiskEnsemble, written: string[], path: string): Promise<void> {
   await ensemble.start(...ensemble.ids)
   for (const id of ensemble.ids) {
     await ensemble.through(id, async (zk) => {

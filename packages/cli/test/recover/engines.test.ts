@@ -2,37 +2,27 @@
 import assert from 'node:assert/strict'
 import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { run } from '../../src/recover/recover-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { runTool } from '../tool-run.ts'
-import { LostMajority } from './lost-majority.ts'
+import { type DiskEnsemble, participants, useEnsembles } from '../disk-ensemble.ts'
 
-const scratch = scratchFolder()
-const ensembles: LostMajority[] = []
-afterEach(async () => {
-  for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
-})
+const createEnsemble = useEnsembles(scratchFolder())
 
 const recover = (...args: readonly string[]) => runTool(run, args)
 const limits = { timeout: 60_000 }
 
 /** A running ensemble in which every server has /a. */
-async function started(name: string, size: number, settings: string): Promise<LostMajority> {
-  const roles = Array.from({ length: size }, () => 'participant')
-  const ensemble = await LostMajority.create(
-    join(scratch, name),
-    roles,
-    `preAllocSize=0\n${settings}`,
-  )
-  ensembles.push(ensemble)
+async function started(name: string, size: number, settings: string): Promise<DiskEnsemble> {
+  const ensemble = await createEnsemble(name, participants(size), `preAllocSize=0\n${settings}`)
   await ensemble.start(...ensemble.ids)
   await ensemble.through(1, (zk) => zk.create('/a', 'a'))
   for (const id of ensemble.ids) await ensemble.through(id, (zk) => zk.sync('/a'))
   return ensemble
 }
 
-function clusterIdOf(ensemble: LostMajority, id: number): string | undefined {
+function clusterIdOf(ensemble: DiskEnsemble, id: number): string | undefined {
   const path = join(ensemble.dataDirectory(id), 'version-2', 'consensusState')
   return /^clusterId=(.*)$/m.exec(readFileSync(path, 'utf8'))?.[1]
 }

@@ -4,30 +4,21 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { basename, join } from 'node:path'
-import { afterEach, before, describe, it } from 'node:test'
+import { before, describe, it } from 'node:test'
 import type { ZooKeeper } from '@quorate/client'
 import { blockingConfigurationDisk } from '@quorate/server'
 import { run } from '../../src/recover/recover-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
-import { LostMajority } from './lost-majority.ts'
+import { DiskEnsemble, participants, useEnsembles } from '../disk-ensemble.ts'
 import { runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()
-const ensembles: LostMajority[] = []
-afterEach(async () => {
-  for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
-})
+const createEnsemble = useEnsembles(scratch)
 
 const recover = (...args: readonly string[]) => runTool(run, args)
 const create = (path: string) => (zk: ZooKeeper) => zk.create(path, path)
-const three = Array.from({ length: 3 }, () => 'participant')
-const five = Array.from({ length: 5 }, () => 'participant')
-
-async function ensembleOf(name: string, roles: readonly string[], settings: string) {
-  const ensemble = await LostMajority.create(join(scratch, name), roles, settings)
-  ensembles.push(ensemble)
-  return ensemble
-}
+const three = participants(3)
+const five = participants(5)
 
 interface Plan {
   readonly needsRecovery: boolean
@@ -51,8 +42,8 @@ async function planOf(...args: readonly string[]): Promise<Plan> {
 }
 
 /** Server 2 misses /b, and 1 and 2 both miss /c, which was acknowledged by 3, 4 and 5. All are stopped. */
-async function withLaggards(name: string, settings: string): Promise<LostMajority> {
-  const ensemble = await ensembleOf(name, five, settings)
+async function withLaggards(name: string, settings: string): Promise<DiskEnsemble> {
+  const ensemble = await createEnsemble(name, five, settings)
   await ensemble.start(...ensemble.ids)
   await ensemble.through(1, create('/a'))
   // The write must have reached both servers, as a new connection shows.
@@ -207,7 +198,7 @@ describe('quorate recover', () => {
   })
 
   it('lets a single survivor serve, with its ports open for others', async () => {
-    const ensemble = await ensembleOf('single', three, 'reconfigEnabled=true')
+    const ensemble = await createEnsemble('single', three, 'reconfigEnabled=true')
     await ensemble.start(...ensemble.ids)
     await ensemble.through(1, create('/a'))
     await ensemble.stopAll()
@@ -276,7 +267,7 @@ describe('quorate recover', () => {
   })
 
   it('forgets an unfinished commit when the server has followed a leader since', async () => {
-    const ensemble = await ensembleOf('since', three, 'reconfigEnabled=true')
+    const ensemble = await createEnsemble('since', three, 'reconfigEnabled=true')
     await ensemble.start(...ensemble.ids)
     await ensemble.stopAll()
     const survivor = ensemble.configuration(1)
@@ -293,7 +284,7 @@ describe('quorate recover', () => {
   })
 
   it('can be repeated after a crash between any two writes, and undone', async ({ mock }) => {
-    const ensemble = await ensembleOf('crashes', three, 'reconfigEnabled=true')
+    const ensemble = await createEnsemble('crashes', three, 'reconfigEnabled=true')
     await ensemble.start(...ensemble.ids)
     await ensemble.through(1, create('/a'))
     await ensemble.stopAll()
@@ -326,7 +317,7 @@ describe('quorate recover', () => {
   })
 
   it('leaves the configuration to the operator when only data was named, which a snapshot makes do', async () => {
-    const ensemble = await ensembleOf('data', three, 'snapCount=2')
+    const ensemble = await createEnsemble('data', three, 'snapCount=2')
     await ensemble.start(...ensemble.ids)
     await ensemble.through(1, async (zk) => {
       for (let i = 0; snapshotCount(ensemble.dataDirectory(1)) < 2; i++) await zk.create(`/${i}`)
@@ -342,9 +333,9 @@ describe('quorate recover', () => {
 })
 
 describe('quorate recover, without changing anything', () => {
-  let ensemble: LostMajority
+  let ensemble: DiskEnsemble
   before(async () => {
-    ensemble = await LostMajority.create(join(scratch, 'still'), three, 'reconfigEnabled=true')
+    ensemble = await DiskEnsemble.create(join(scratch, 'still'), three, 'reconfigEnabled=true')
     await ensemble.start(...ensemble.ids)
     await ensemble.through(1, create('/a'))
     await ensemble.stopAll()
@@ -481,7 +472,7 @@ function lastLog(dataDirectory: string): string {
 }
 
 /** The lines as the server has written them to its file. */
-function serverLines(ensemble: LostMajority): string {
+function serverLines(ensemble: DiskEnsemble): string {
   const directory = join(ensemble.root, 'server1')
   const name = readdirSync(directory).find((file) => file.startsWith('zoo.cfg.dynamic.'))
   return readFileSync(join(directory, name ?? ''), 'utf8')

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { after, afterEach, before, describe, it } from 'node:test'
+import { after, before, describe, it } from 'node:test'
 import { type RunningAdmin, startAdmin } from '@quorate/admin'
 import { childPath, ZooKeeper } from '@quorate/client'
 import { formatZxid } from '@quorate/protocol'
@@ -22,7 +22,7 @@ import { administratorSettings } from '../../../admin/test/admin-fixture.ts'
 import { run as backupCommand } from '../../src/backup/backup-command.ts'
 import { run as restoreCommand } from '../../src/restore/restore-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
-import { LostMajority } from '../recover/lost-majority.ts'
+import { type DiskEnsemble, participants, useEnsembles } from '../disk-ensemble.ts'
 import { runTool, type ToolRun } from '../tool-run.ts'
 
 const scratch = scratchFolder()
@@ -32,16 +32,10 @@ const passwordFile = join(scratch, 'password')
 const login = ['--digest-user', 'super', '--digest-password-file', passwordFile]
 writeFileSync(passwordFile, '\uFEFFtest-password\r\n')
 
-const ensembles: LostMajority[] = []
-afterEach(async () => {
-  for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
-})
+const createEnsemble = useEnsembles(scratch)
 
-async function newEnsemble(name: string, size: number, lines = ''): Promise<LostMajority> {
-  const roles = Array.from({ length: size }, () => 'participant')
-  const ensemble = await LostMajority.create(join(scratch, name), roles, `preAllocSize=0\n${lines}`)
-  ensembles.push(ensemble)
-  return ensemble
+function newEnsemble(name: string, size: number, lines = ''): Promise<DiskEnsemble> {
+  return createEnsemble(name, participants(size), `preAllocSize=0\n${lines}`)
 }
 
 function backUp(url: string | undefined, file: string, flags = login): Promise<ToolRun> {

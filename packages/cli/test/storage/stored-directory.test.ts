@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { readAcl, type ZooKeeper } from '@quorate/client'
 import { administrator, send } from '../../../admin/test/admin-fixture.ts'
 import { run as backup } from '../../src/backup/backup-command.ts'
@@ -20,7 +20,7 @@ import { run as recover } from '../../src/recover/recover-command.ts'
 import { run as restore } from '../../src/restore/restore-command.ts'
 import { run as snapshot } from '../../src/snapshot/snapshot-command.ts'
 import { scratchFolder } from '../scratch-folder.ts'
-import { LostMajority } from '../recover/lost-majority.ts'
+import { participants, useEnsembles } from '../disk-ensemble.ts'
 import { fixturePath, jsonLines, runTool, type ToolRun } from '../tool-run.ts'
 import { StoredServer } from './stored-server.ts'
 
@@ -200,17 +200,11 @@ describe('a directory of store version 1', () => {
 })
 
 describe('an ensemble in the rocksdb mode', () => {
-  let ensemble: LostMajority | undefined
-  afterEach(() => ensemble?.stopAll())
+  const createEnsemble = useEnsembles(scratch)
 
   it('changes its engine, and recovers from the loss of its majority', limits, async () => {
-    const roles = ['participant', 'participant', 'participant']
     const settings = 'preAllocSize=0\nreconfigEnabled=true\nquorate.storage=rocksdb\nsnapCount=10'
-    const members = (ensemble = await LostMajority.create(
-      join(scratch, 'ensemble'),
-      roles,
-      settings,
-    ))
+    const members = await createEnsemble('ensemble', participants(3), settings)
     const files = members.ids.map((id) => members.configuration(id))
     const assertWritten = (id: number): Promise<void> =>
       members.through(id, async (zk) => assert.equal(await zk.allChildrenNumber('/a'), 25))

@@ -1,13 +1,31 @@
-/** An ensemble in this process whose members are stopped for good, one by one. */
+/** An ensemble in this process whose members have real `zoo.cfg` files and data directories, for the offline commands. */
 import { EventEmitter, on, once } from 'node:events'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { afterEach } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { type LogLine, resolveConfig, type RunningServer, startServer } from '@quorate/server'
-import { freePorts } from '../../../../harness/ports.ts'
-import { memberMode } from '../../src/ensemble/member-mode.ts'
+import { freePorts } from '../../../harness/ports.ts'
+import { memberMode } from '../src/ensemble/member-mode.ts'
 
-export class LostMajority {
+export function participants(count: number): readonly string[] {
+  return Array.from({ length: count }, () => 'participant')
+}
+
+/** Returns a function that creates stopped ensembles below `parent`. Those that run are stopped after each test. */
+export function useEnsembles(parent: string): typeof DiskEnsemble.create {
+  const ensembles: DiskEnsemble[] = []
+  afterEach(async () => {
+    for (const ensemble of ensembles.splice(0)) await ensemble.stopAll()
+  })
+  return async (name, roles, settings) => {
+    const ensemble = await DiskEnsemble.create(join(parent, name), roles, settings)
+    ensembles.push(ensemble)
+    return ensemble
+  }
+}
+
+export class DiskEnsemble {
   readonly root: string
   readonly ids: readonly number[]
   readonly #lines: readonly string[]
@@ -25,12 +43,12 @@ export class LostMajority {
     root: string,
     roles: readonly string[],
     settings: string,
-  ): Promise<LostMajority> {
+  ): Promise<DiskEnsemble> {
     const ports = await freePorts(2 * roles.length)
     const lines = roles.map(
       (role, i) => `server.${i + 1}=127.0.0.1:${ports[2 * i]}:${ports[2 * i + 1]}:${role}`,
     )
-    const ensemble = new LostMajority(root, lines)
+    const ensemble = new DiskEnsemble(root, lines)
     for (const id of ensemble.ids) {
       const directory = join(root, `server${id}`)
       mkdirSync(join(directory, 'data'), { recursive: true })
