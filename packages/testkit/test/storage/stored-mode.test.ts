@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { consensusNames } from '@quorate/server'
 import { startServer } from '../../src/index.ts'
-import { limits, metricsOf, rolesOf, until, watchedEnsemble } from '../engines/watched-ensemble.ts'
+import { until } from '../../../../harness/wait.ts'
+import { limits, metricsOf, rolesOf, watchedEnsemble } from '../engines/watched-ensemble.ts'
 
 for (const consensus of consensusNames) {
   it(`keeps the data of ${consensus} through a kill and a wipe`, limits, async () => {
