@@ -17,6 +17,16 @@ for (const [at, consensus] of (['zab', 'raft', 'paxos'] as const).entries())
       assert.ok(reports.get(`PARTITIONS ${count}`)! > 0, count)
   })
 
+test('partitioned runs lose and fill disks, change their membership and have large units', async () => {
+  const missing = new Set(['disk.lost', 'disk.full', 'reconfigurations', 'units above one page'])
+  for (let seed = 1; seed <= 30 && missing.size > 0; seed++) {
+    const { faultHits, reports } = await passes({ seed, faultNames: ['disk.lost', 'disk.full'] })
+    for (const [name, count] of [...faultHits, ...reports])
+      if (count > 0) missing.delete(name.replace('PARTITIONS ', ''))
+  }
+  assert.deepEqual([...missing], [])
+})
+
 test('a seed gives the same partitioned run twice', async () => {
   const request = { seed: 5, durationMs: 1_000 }
   assert.equal((await passes(request)).hash, (await passes(request)).hash)

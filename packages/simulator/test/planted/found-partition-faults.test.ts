@@ -10,6 +10,7 @@ const checkerByBug = {
   'clean-up-without-block': 'session-fencing',
   'activated-before-release': 'unit-ownership',
   'offset-not-raised': 'rising-tokens',
+  'partitioned-front-by-name': 'lock-exclusion',
   'partitioned-ack-before-fsync': 'commit-quorum',
   'partitioned-raft-ack-before-fsync': 'durable-messages',
 }

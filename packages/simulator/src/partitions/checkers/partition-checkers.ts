@@ -86,8 +86,7 @@ export class PartitionCheckers {
       const seen = this.#options.isStandalone ? asStandalone(observation) : observation
       if (seen === undefined) return
       runner.observe(seen, checkers)
-      // The root group's leader expires the sessions.
-      if (group === 0 && seen.type === 'termStarted') this.singleLog.observe(seen, nowUs)
+      if (group === 0) this.singleLog.observeRoot(seen)
       for (let next = cursor.next(); next !== undefined; next = cursor.next())
         this.commit(group, next.txn)
     }

@@ -13,6 +13,9 @@ import { AppliedOnce } from '../../checkers/consensus/applied-once.ts'
 import { Linearizability } from '../../checkers/linearizability.ts'
 import { MultiAtomicity } from '../../checkers/multi-atomicity.ts'
 import { NodeRemovals } from '../../checkers/node-removals.ts'
+import { EphemeralOwners } from '../../checkers/sessions/ephemeral-owners.ts'
+import { SessionLifetimes } from '../../checkers/sessions/session-lifetimes.ts'
+import { SessionRefusals } from '../../checkers/sessions/session-refusals.ts'
 import { recipeCheckers } from '../../checkers/standard-checkers.ts'
 import { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
@@ -46,6 +49,9 @@ export class SingleLogView implements Checker {
     this.#acknowledged = new CheckerSet(violate).add([new AcknowledgedWrites(this.#log)])
     this.#checkers = new CheckerSet(violate).add([
       new AppliedOnce(this.#log),
+      new EphemeralOwners(this.#log),
+      new SessionLifetimes(this.#log),
+      new SessionRefusals(),
       new MultiAtomicity(),
       new NodeRemovals(this.#tree),
       ...recipeCheckers(this.#tree),
@@ -57,9 +63,12 @@ export class SingleLogView implements Checker {
     const isCleanUp = cause === 'close' && (group !== 0 || body.type !== OpCode.closeSession)
     // A request that one group refuses is sent to another with the same xid.
     const cxid = cause === 'request' && writes.length > 0 ? header.cxid : 0
+    // The root group also deletes from the copies that it no longer serves.
+    const visible =
+      cause === 'close' ? { ...body, paths2Delete: writes.map(({ path }) => path) } : body
     const txn = {
       header: { ...header, zxid, cxid },
-      body: isCleanUp ? { type: OpCode.multi, txns: writes } : body,
+      body: isCleanUp ? { type: OpCode.multi, txns: writes } : visible,
     } as Txn
     this.#log.commit(this.#log.add(this.#log.lastCommitted, txn, noBytes))
     this.#pass({ type: 'applied', server: '', isReplay: false, zxid, txn, bytes: noBytes })
@@ -72,14 +81,35 @@ export class SingleLogView implements Checker {
     this.#pass({ type: 'settled', server: 'the combined tree', isServing: true, view })
   }
 
-  observe(observation: Observation, _atUs: number): undefined {
+  /** The root group owns the sessions, so its terms and its decisions to end one stand for those of the ensemble. */
+  observeRoot(observation: Observation): void {
+    const { type } = observation
+    if (type === 'termStarted' || type === 'termEnded' || type === 'serverEnded')
+      this.#pass(observation)
+    else if (type === 'proposed' && observation.txn.body.type === OpCode.createSession)
+      this.#pass(observation)
+    else if (type === 'proposed' && observation.txn.body.type === OpCode.closeSession)
+      this.#proposeClose(observation.server, observation.txn.header.clientId, 'closed')
+    else if (type === 'sessionExpired')
+      this.#proposeClose(observation.server, observation.session, 'expired')
+  }
+
+  /** The checkers know an expiry by its xid of 0. Here that transaction comes later, and also ends the closes that clients request. */
+  #proposeClose(server: string, clientId: SessionId, cause: 'closed' | 'expired'): void {
+    const type = OpCode.closeSession
+    const header = { clientId, cxid: cause === 'expired' ? 0 : 1, zxid: 0, time: 0, type }
+    const txn = { header, body: { type, paths2Delete: [] }, digest: undefined }
+    this.#pass({ type: 'proposed', server, zxid: 0, txn })
+  }
+
+  observe(observation: Observation): undefined {
     switch (observation.type) {
       case 'connected':
         this.sessionByClient.set(observation.client, observation.session)
         return this.#pass(observation)
       case 'replied':
         this.#replied(observation)
-        return this.#pass(observation)
+        return this.#pass({ ...observation, zxid: this.#views.of(observation.session).floor })
       case 'granted':
       case 'shareTaken':
       case 'nodeHeld':

@@ -2,6 +2,7 @@
 import type { Race } from '../../partitions/races.ts'
 import type { PlantedFault, SourceEdit } from '../planted-fault.ts'
 import { durabilityFaults } from './durability.ts'
+import { recipeFaults } from './recipes.ts'
 
 /** The scripted races that reveal these bugs at once. Random runs may need many seeds for them. */
 const raceByBug = new Map<string, Race>([
@@ -336,8 +337,16 @@ const moveBugs = [
   }),
 ]
 
-/** Bugs in replication, which the standard checkers of each group must detect. */
-const replicationBugs: readonly PlantedFault[] = [
+/** Bugs outside partitioning, which the standard checkers must also detect in a partitioned run. */
+const generalBugs: readonly PlantedFault[] = [
+  {
+    ...bug(
+      'partitioned-front-by-name',
+      'Lock contenders in a partitioned ensemble are ordered by name instead of by sequence number.',
+      ...recipeFaults.find(({ name }) => name === 'front-by-name')!.edits,
+    ),
+    hasRecipes: true,
+  },
   bug(
     'partitioned-ack-before-fsync',
     'A Zab follower of a partitioned ensemble acknowledges a proposal before it is durable.',
@@ -368,5 +377,5 @@ export const partitionFaults: readonly PlantedFault[] = [
   ...watchBugs,
   ...sessionBugs,
   ...moveBugs,
-  ...replicationBugs,
+  ...generalBugs,
 ]
