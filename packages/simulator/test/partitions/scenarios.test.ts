@@ -82,3 +82,16 @@ test('a move does not block the close that it waits for, if the session has also
     await bed.settle()
   })
 })
+
+test("a pause of the root group's leader does not expire a session whose heartbeat is waiting in its socket", async () => {
+  await play({ voterCount: 1 }, async (bed) => {
+    const client = bed.connect({ sessionTimeoutMs: 1_000 })
+    await client.ensure(['/shared'])
+    const [{ session }, { host }] = [client, bed.servers[0]]
+    host.pause()
+    await bed.sleep(1_100)
+    host.resume()
+    await client.insist(set('/shared', 'after'))
+    assert.equal(client.session, session)
+  })
+})

@@ -70,7 +70,9 @@ export class WatchEvents implements Checker {
     if (operation.type !== 'setWatches') return
     const { watches } = operation
     watcher.restoring.push([...watches.data, ...watches.exist, ...watches.child])
-    for (const kind of lastingKinds) for (const path of watches[kind]) allow(kind, path)
+    // A client that has renewed its session also restores the one-shot watches of the old one.
+    for (const kind of Object.keys(watches) as WatchKind[])
+      for (const path of watches[kind]) allow(kind, path)
   }
 
   #replied({ client, session, xid, operation, err }: Replied): string | undefined {
