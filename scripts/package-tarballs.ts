@@ -54,7 +54,7 @@ export interface Project {
   /** What else it depends on: a version or the place by each name. */
   readonly others: Readonly<Record<string, string>>
   /** Said to `npm install`, beside what keeps it from running scripts and from asking for more than packages. */
-  readonly words: readonly string[]
+  readonly args: readonly string[]
   readonly timeoutMs: number
 }
 
@@ -68,14 +68,14 @@ export async function installProject(project: Project): Promise<void> {
   const dependencies = { ...Object.fromEntries(ours), ...others } as Record<string, string>
   const manifest = { name: 'empty', private: true, type: 'module', dependencies }
   writeFileSync(join(directory, 'package.json'), JSON.stringify(manifest))
-  const words = ['install', '--ignore-scripts', '--no-audit', '--no-fund', ...project.words]
+  const args = ['install', '--ignore-scripts', '--no-audit', '--no-fund', ...project.args]
   try {
-    await promisify(execFile)('npm', words, { cwd: directory, timeout: timeoutMs })
+    await promisify(execFile)('npm', args, { cwd: directory, timeout: timeoutMs })
   } catch (error) {
     const { killed, stderr = '' } = error as { readonly killed?: boolean; readonly stderr?: string }
     const end = killed === true ? `did not end within ${timeoutMs} ms` : 'failed'
     const said = stderr.trim().split('\n').slice(-15).join('\n')
-    throw new Error(`npm ${words.join(' ')} ${end}:\n${said}`, { cause: error })
+    throw new Error(`npm ${args.join(' ')} ${end}:\n${said}`, { cause: error })
   }
 }
 

@@ -1,29 +1,28 @@
 /**
- * Runs the tests against third-party programs. Most of their time is spent waiting for timeouts, so two files run at once.
+ * Runs the tests against third-party programs. Most of their time is spent waiting for timeouts, so several files run at once.
  *
  *     npm run test:interop
  *     npm run test:interop -- 'interop/mixed/*.test.ts'
  */
 import { findTests, runTests } from './test-runner.ts'
 
-/** These run alone: they rebuild the command that the other tests start, or they depend on how fast a server responds. */
+/** These rebuild the command that the other tests start, or they depend on how fast a server responds. */
 const exclusive =
   /^interop\/(?:install\/install|testkit\/|client\/installation|crash\/stall|ensemble\/slow-disk|security\/client-tls)/
+/** These keep many processes busy, or have sessions that a loaded machine would lose. */
+const demanding =
+  /^interop\/(?:kills\/kills|cuts\/|mixed\/(?:mixes|observer-masters)|scaling\/autoscale)/
+/** The longest file starts first, so that it does not end up running alone. */
+const longest = 'interop/faults/faults.test.ts'
 
 const chosen = process.argv.slice(2)
-const files = findTests(chosen.length === 0 ? ['interop/**/*.test.ts'] : chosen)
-
-const phases = [
-  { files: files.filter((file) => !exclusive.test(file)), concurrency: 2 },
-  { files: files.filter((file) => exclusive.test(file)), concurrency: 1 },
-]
-const results = phases
-  .filter((phase) => phase.files.length > 0)
-  .map((phase) =>
-    runTests({
-      batches: phase.files.map((file) => [file]),
-      concurrency: phase.concurrency,
-      timeoutMs: 900_000,
-    }),
-  )
+const files = findTests(chosen.length === 0 ? ['interop/**/*.test.ts'] : chosen).toSorted(
+  (a, b) => Number(b === longest) - Number(a === longest),
+)
+const phases = Map.groupBy(files, (file) =>
+  exclusive.test(file) ? 1 : demanding.test(file) ? 2 : 3,
+)
+const results = [...phases].map(([concurrency, phase]) =>
+  runTests({ batches: phase.map((file) => [file]), concurrency, timeoutMs: 900_000 }),
+)
 process.exitCode = results.every(Boolean) ? 0 : 1

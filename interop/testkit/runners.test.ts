@@ -48,7 +48,7 @@ async function makeProject(): Promise<void> {
     directory: project,
     tarballs,
     others: {},
-    words: ['--prefer-offline', '--no-package-lock', ...impatient],
+    args: ['--prefer-offline', '--no-package-lock', ...impatient],
     timeoutMs: 120_000,
   })
   for (const name of Object.keys(versionByRunner))

@@ -25,7 +25,7 @@ before(
       directory: project,
       tarballs,
       others: Object.fromEntries(stubs) as Readonly<Record<string, string>>,
-      words: ['--offline', `--cache=${join(project, '.npm')}`],
+      args: ['--offline', `--cache=${join(project, '.npm')}`],
       timeoutMs: timeout,
     })
     for (const name of foreignDependencies()) {

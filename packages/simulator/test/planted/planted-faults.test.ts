@@ -1,4 +1,4 @@
-/** The planted faults fit the code as it is. That the simulator finds them is for found-faults.test.ts and `npm run planted`. */
+/** The planted faults fit the code as it is. That the simulator finds them is for found-faults.slow.test.ts and `npm run planted`. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** A few fixed seeds for Raft and Paxos. Zab's are in seeds.test.ts. */
+/** A few fixed seeds for Raft and Paxos. Zab's are in seeds.slow.test.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { faultsByName, reportRun, simulate, simulateAsync } from '@quorate/simulator'
