@@ -1,20 +1,13 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import { encode, OpCode, saslToken, utf8Encode } from '@quorate/protocol'
-import {
-  type AsyncSaslMechanism,
-  type SaslExchange,
-  type StateChange,
-  ZooKeeper,
-} from '../../src/index.ts'
-import { FakeWorld } from '../support/fake-world.ts'
+import type { AsyncSaslMechanism, SaslExchange, StateChange } from '../../src/index.ts'
 import { dataBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
+import { setClient, useClient, world, zk } from '../support/fake-client.ts'
 
 const timeout = 30_000
 
-let world: FakeWorld
-let zk: ZooKeeper
 let states: StateChange['state'][]
 let exchanges: number
 
@@ -30,10 +23,9 @@ function mechanism(): SaslExchange {
   }
 }
 
+useClient('a:1', { timeout, sasl: mechanism })
 beforeEach(() => {
-  world = new FakeWorld()
   exchanges = 0
-  zk = new ZooKeeper('a:1', { timeout, sasl: mechanism }, world)
   states = []
   zk.on('state', ({ state }) => states.push(state))
 })
@@ -134,7 +126,7 @@ describe('a client with SASL', () => {
   })
 
   it('lets calls wait for another server when one refuses the session after a lost one', async () => {
-    zk = new ZooKeeper('a:1,b:1', { timeout, sasl: mechanism, onExpired: 'renew' }, world)
+    setClient('a:1,b:1', { timeout, sasl: mechanism, onExpired: 'renew' })
     zk.connect()
     world.lastLink.accept()
     await authenticated()
@@ -152,7 +144,7 @@ describe('a client with SASL', () => {
   })
 
   it('reports the calls that wait for the next session when all servers refuse it', async () => {
-    zk = new ZooKeeper('a:1,b:1', { timeout, sasl: mechanism, onExpired: 'renew' }, world)
+    setClient('a:1,b:1', { timeout, sasl: mechanism, onExpired: 'renew' })
     zk.connect()
     world.lastLink.accept()
     await authenticated()
@@ -198,7 +190,7 @@ describe('a client with an asynchronous SASL mechanism', () => {
     starts = []
     hosts = []
     closeCount = 0
-    zk = new ZooKeeper('a:1', { timeout, sasl }, world)
+    setClient('a:1', { timeout, sasl })
   })
 
   it('sends its initial token, and accepts a last reply without a token', async () => {

@@ -11,17 +11,15 @@ import {
   outcomesResponse,
   OutcomeState,
 } from '@quorate/protocol'
-import { SessionLoss, ZooKeeper } from '../../src/index.ts'
+import { SessionLoss } from '../../src/index.ts'
 import { type FakeLink, typesOf } from '../support/fake-world.ts'
 import { pathBody, statBody } from '../support/records.ts'
 import { type Settled, settled } from '../support/settled.ts'
-import { useFakeWorld, world } from '../support/fake-client.ts'
+import { setClient, useFakeWorld, world, zk } from '../support/fake-client.ts'
 
 const timeout = 30_000
 const outcomes = { writesMax: 256, zxid: 100 }
 const lost = { id: 0xaan, password: new Uint8Array(16).fill(7) }
-
-let zk: ZooKeeper
 
 function codeOf({ error }: Settled): readonly unknown[] {
   return [error?.code, error?.applied]
@@ -29,7 +27,7 @@ function codeOf({ error }: Settled): readonly unknown[] {
 
 async function start(options: { readonly onExpired?: 'renew'; readonly servers?: string } = {}) {
   const { servers = 'a:1', ...rest } = options
-  zk = new ZooKeeper(servers, { timeout, ...rest }, world)
+  setClient(servers, { timeout, ...rest })
   await world.connect(zk, { id: lost.id, outcomes })
 }
 
@@ -293,7 +291,7 @@ describe('an expired session that left no write', () => {
   })
 
   it('that was sent to a server that remembers nothing is asked about nowhere', async () => {
-    zk = new ZooKeeper('a:1', { timeout }, world)
+    setClient('a:1', { timeout })
     await world.connect(zk, { id: lost.id })
     const call = settled(zk.delete('/a'))
     await world.settle()

@@ -8,21 +8,17 @@ import {
   multiResponse,
   OpCode,
 } from '@quorate/protocol'
-import { ZooKeeper } from '../../src/index.ts'
-import { FakeWorld, type Reply, type SeenRequest } from '../support/fake-world.ts'
+import type { Reply, SeenRequest } from '../support/fake-world.ts'
 import { childrenBody, someStat } from '../support/records.ts'
 import { serve } from '../support/scripted-server.ts'
 import { settled } from '../support/settled.ts'
+import { setClient, useConnectedClient, world, zk } from '../support/fake-client.ts'
 
-let world: FakeWorld
-let zk: ZooKeeper
 /** How many reads each request had. */
 let sizes: number[]
 
-beforeEach(async () => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1/app', { replyBytesMax: 2_000_000 }, world)
-  await world.connect(zk)
+useConnectedClient('a:1/app', { replyBytesMax: 2_000_000 })
+beforeEach(() => {
   sizes = []
 })
 
@@ -70,7 +66,7 @@ describe('children with values', () => {
   })
 
   it('are read however many there are, and not all at once', async () => {
-    zk = new ZooKeeper('a:1', { pendingBytesMax: 300_000 }, world)
+    setClient('a:1', { pendingBytesMax: 300_000 })
     const names = Array.from({ length: 8000 }, (_, i) => `child-${i}`.padEnd(30, 'x'))
     const read = settled(zk.childrenWithValues('/many'))
     world.lastLink.accept()

@@ -24,6 +24,15 @@ beforeEach(async () => {
   await world.connect(zk)
 })
 
+async function listedWith(
+  listed: Promise<readonly string[]>,
+  ...ephemerals: readonly string[]
+): Promise<readonly [string | null, readonly string[]]> {
+  const [request] = await world.sentRequests()
+  world.lastLink.reply(request.xid, { body: encode(getEphemeralsResponse, { ephemerals }) })
+  return [request.body(getEphemeralsRequest).prefixPath, await listed]
+}
+
 describe('a chroot view', () => {
   it('shares the session, below its own root and with its own codec', async () => {
     const created = view.create('/a', { k: 1 })
@@ -63,26 +72,18 @@ describe('a chroot view', () => {
   })
 
   it('lists the ephemeral nodes inside of it alone, by a prefix that is a plain text', async () => {
-    const answered = async (
-      listed: Promise<readonly string[]>,
-      ...ephemerals: readonly string[]
-    ): Promise<readonly [string | null, readonly string[]]> => {
-      const [request] = await world.sentRequests()
-      world.lastLink.reply(request.xid, { body: encode(getEphemeralsResponse, { ephemerals }) })
-      return [request.body(getEphemeralsRequest).prefixPath, await listed]
-    }
     assert.deepEqual(
-      await answered(view.ephemerals(), '/top/app', '/top/app/e1', '/top/app2/e2', '/top/app2'),
+      await listedWith(view.ephemerals(), '/top/app', '/top/app/e1', '/top/app2/e2', '/top/app2'),
       ['/top/app', ['/', '/e1']],
     )
-    assert.deepEqual(await answered(view.ephemerals('/e'), '/top/app/e1', '/top/app/e2/f'), [
+    assert.deepEqual(await listedWith(view.ephemerals('/e'), '/top/app/e1', '/top/app/e2/f'), [
       '/top/app/e',
       ['/e1', '/e2/f'],
     ])
     const whole = new ZooKeeper('a:1', {}, world)
     whole.connect()
     world.lastLink.accept()
-    assert.deepEqual(await answered(whole.ephemerals(), '/top/e'), ['/', ['/top/e']])
+    assert.deepEqual(await listedWith(whole.ephemerals(), '/top/e'), ['/', ['/top/e']])
   })
 
   it('hears of its own watches, by its own paths, and of the state of the session', async () => {

@@ -1,22 +1,17 @@
 /** Closing a client, with or without ending its session. */
 import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
-import { beforeEach, describe, it } from 'node:test'
+import { describe, it } from 'node:test'
 import { ErrorCode, OpCode } from '@quorate/protocol'
 import { ZooKeeper } from '../../src/index.ts'
 import { FakeWorld } from '../support/fake-world.ts'
 import { dataBody, pathBody, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
+import { setClient, useClient, world, zk } from '../support/fake-client.ts'
 
 const timeout = 30_000
 
-let world: FakeWorld
-let zk: ZooKeeper
-
-beforeEach(() => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1,b:2,c:3', { timeout }, world)
-})
+useClient('a:1,b:2,c:3', { timeout })
 
 /** Plays the server: every pending request succeeds. */
 async function answerAll(): Promise<void> {
@@ -152,7 +147,7 @@ describe('closing', () => {
   })
 
   it('lets calls finish with all their steps though the hook of a renewal is refused its next one', async () => {
-    zk = new ZooKeeper('a:1', { timeout, onExpired: readTwice }, world)
+    setClient('a:1', { timeout, onExpired: readTwice })
     await world.connect(zk)
     await world.replaceSession({ id: 2n })
     const created = zk.create('/c/d', '', { createParents: true })

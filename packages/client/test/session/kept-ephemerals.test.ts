@@ -37,8 +37,7 @@ beforeEach(async () => {
 })
 
 async function answered(type: number, reply: Reply): Promise<SeenRequest> {
-  await world.settle()
-  const request = world.lastLink.requests().find((one) => one.type === type)
+  const request = (await world.sentRequests()).find((one) => one.type === type)
   assert.ok(request !== undefined)
   await world.reply(request.xid, reply)
   return request

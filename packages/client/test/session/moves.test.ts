@@ -16,8 +16,7 @@ function membership(version: number, ...hosts: readonly string[]): Uint8Array {
 }
 
 async function answerConfig(config: Uint8Array): Promise<void> {
-  await world.settle()
-  const read = world.lastLink.requests().find((request) => request.type === OpCode.getData)
+  const read = (await world.sentRequests()).find((request) => request.type === OpCode.getData)
   assert.ok(read !== undefined)
   const { path, watch } = read.body(pathWatchRequest)
   assert.deepEqual([path, watch], ['/zookeeper/config', true])

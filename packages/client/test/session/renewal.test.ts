@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import {
   addWatchRequest,
-  type Codec,
   createRequest,
   encode,
   ErrorCode,
@@ -18,25 +17,23 @@ import {
   type OnExpired,
   SessionLoss,
   type SessionRenewal,
-  ZooKeeper,
   ZooKeeperError,
   type ZooKeeperOptions,
 } from '../../src/index.ts'
-import { typesOf } from '../support/fake-world.ts'
+import { type Reply, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { dataBody, pathBody, someStat, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
-import { useFakeWorld, world } from '../support/fake-client.ts'
+import { setClient, useFakeWorld, world, zk } from '../support/fake-client.ts'
 
 const timeout = 30_000
 
-let zk: ZooKeeper
 let states: string[]
 let renewals: SessionRenewal[]
 
 useFakeWorld()
 
 async function start(options: ZooKeeperOptions<'utf8'>): Promise<void> {
-  zk = new ZooKeeper('a:1', { timeout, ...options }, world)
+  setClient('a:1', { timeout, ...options })
   states = []
   renewals = []
   zk.on('state', ({ state }) => states.push(state))
@@ -44,10 +41,7 @@ async function start(options: ZooKeeperOptions<'utf8'>): Promise<void> {
   await world.connect(zk, { id: 1n })
 }
 
-async function answer(
-  type: number,
-  reply: { readonly err?: number; readonly body?: Uint8Array },
-): Promise<{ body<T>(codec: Codec<T>): T }> {
+async function answer(type: number, reply: Reply): Promise<SeenRequest> {
   const [request] = await world.sentRequests()
   assert.equal(request?.type, type)
   await world.reply(request.xid, reply)

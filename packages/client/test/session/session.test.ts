@@ -13,19 +13,17 @@ import {
 } from '@quorate/protocol'
 import { frame } from '../../../../harness/frames.ts'
 import { type StateChange, ZooKeeper } from '../../src/index.ts'
-import { eventFrame, FakeWorld, replyFrame, typesOf } from '../support/fake-world.ts'
+import { eventFrame, replyFrame, typesOf } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
 import { settled } from '../support/settled.ts'
+import { setClient, useClient, world, zk } from '../support/fake-client.ts'
 
 const timeout = 30_000
 
-let world: FakeWorld
-let zk: ZooKeeper
 let states: StateChange['state'][]
 
+useClient('a:1,b:2,c:3', { timeout })
 beforeEach(() => {
-  world = new FakeWorld()
-  zk = new ZooKeeper('a:1,b:2,c:3', { timeout }, world)
   states = []
   zk.on('state', ({ state }) => states.push(state))
 })
@@ -212,7 +210,7 @@ describe('a connection', () => {
   })
 
   it('is not confirmed by a server that is cut off from the ensemble, where it may have expired', async () => {
-    zk = new ZooKeeper('a:1', { timeout, readOnly: true }, world)
+    setClient('a:1', { timeout, readOnly: true })
     await world.connect(zk)
     const { confirmedAtMs } = zk
     await world.dropConnection(100)

@@ -1,10 +1,15 @@
-/** A new `FakeWorld`, and optionally a client in it, for each test. Call one of these functions at the top of the file. */
+/** A new `FakeWorld`, and optionally a client in it, for each test. Call one of the `use` functions at the top of the file. */
 import { beforeEach } from 'node:test'
 import { ZooKeeper, type ZooKeeperOptions } from '../../src/index.ts'
 import { FakeWorld } from './fake-world.ts'
 
 export let world: FakeWorld
 export let zk: ZooKeeper
+
+/** Sets `zk` to a new client in the current world. */
+export function setClient(servers: string, options: ZooKeeperOptions<'utf8'> = {}): void {
+  zk = new ZooKeeper(servers, options, world)
+}
 
 /** Sets `world`. */
 export function useFakeWorld(): void {
@@ -14,11 +19,9 @@ export function useFakeWorld(): void {
 }
 
 /** Sets `world` and `zk`, which has not dialled yet. */
-export function useClient(servers: string, options: ZooKeeperOptions<'utf8'> = {}): void {
+export function useClient(servers: string, options?: ZooKeeperOptions<'utf8'>): void {
   useFakeWorld()
-  beforeEach(() => {
-    zk = new ZooKeeper(servers, options, world)
-  })
+  beforeEach(() => setClient(servers, options))
 }
 
 /** Sets `world` and `zk`, which has a session. */

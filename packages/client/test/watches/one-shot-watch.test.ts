@@ -9,7 +9,7 @@ import {
   WatcherType,
   watchTypeRequest,
 } from '@quorate/protocol'
-import type { Reply } from '../support/fake-world.ts'
+import type { Reply, SeenRequest } from '../support/fake-world.ts'
 import { dataBody, statBody } from '../support/records.ts'
 import { reconnected, serve } from '../support/scripted-server.ts'
 import { useConnectedClient, world, zk } from '../support/fake-client.ts'
@@ -25,9 +25,7 @@ beforeEach(() => {
 const answers = {
   [OpCode.getData]: (): Reply => ({ body: dataBody('x') }),
   [OpCode.exists]: (): Reply => ({ err: -101 }),
-  [OpCode.removeWatches](request: {
-    body(codec: typeof watchTypeRequest): { type: number }
-  }): Reply {
+  [OpCode.removeWatches](request: SeenRequest): Reply {
     removed.push(request.body(watchTypeRequest).type)
     return {}
   },
