@@ -75,8 +75,11 @@ test('an expired session with attachments ends only when its close is finished',
   root.create('/e', { flags: CreateMode.ephemeral })
   world.attach(1, root.id)
   const { replica } = world.endpoints.get(0)!
-  world.run(15_000)
-  replica.ticked()
+  // One long step would count as a pause of the server, which extends all sessions.
+  for (let second = 0; second < 15; second++) {
+    world.run(1_000)
+    replica.ticked()
+  }
   const observer = world.connect()
   assert.equal(observer.exists('/e'), Ok)
   world.must(0, 'finishClose', { session: formatSessionId(root.id) })
