@@ -16,7 +16,7 @@ export type LineSink = (line: string) => void
 /** Fills a `%` of a pattern. */
 export type Part = string | number | LongPart
 
-/** A part that is converted to text only when its line is read. The hash uses `mark` instead. */
+/** A log argument that is converted to text only when its line is read. The log's hash uses `mark` instead of the text. */
 export interface LongPart {
   readonly mark: string
   toString(): string
@@ -65,7 +65,7 @@ export class EventLog {
 
   /**
    * `<ms since the start> #<step> <actor> <text>`
-   * @param isNote whether the line is a note within this step's event; notes are indented
+   * @param isNote whether the line is an indented detail of the current event, rather than an event of its own
    * @param pattern contains a `%` for each given part
    */
   write(

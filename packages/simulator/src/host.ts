@@ -2,8 +2,8 @@
  * A machine that runs one process. Every event for the process passes through its host.
  *
  * 1. An event scheduled for one incarnation (`life`) of the process never reaches a later one.
- * 2. While the process is paused, its events are held. When it resumes, timers run before input, as in Node's event loop. This order makes
- *    a careless server expire live sessions.
+ * 2. While the process is paused, its events are queued. When it resumes, timers run before input, as in Node's event loop. This order
+ *    makes a careless server expire live sessions.
  * 3. The host's monotonic clock runs at its own rate, and so do its timers.
  */
 import type { Part } from './event-log.ts'
@@ -101,7 +101,7 @@ export class Host implements Gate {
     this.#isPaused = true
   }
 
-  /** Delivers all held events at once, so that later events cannot overtake them. */
+  /** Delivers all events queued during the pause at once, so that later events cannot overtake them. */
   resume(): void {
     if (!this.#isPaused) return
     this.#isPaused = false
@@ -159,7 +159,7 @@ export class Host implements Gate {
     return this.#scheduler.afterAtGate(ownDelayUs, through, this.name, what, run, a, b)
   }
 
-  /** Runs or holds an event of the current incarnation, and drops one of an earlier incarnation. */
+  /** Runs an event, or queues it if the process is paused. Drops an event that was scheduled before the last restart. */
   pass(life: number, cause: Cause, event: Event): void {
     if (life !== this.#life) return
     if (this.#isPaused) this.#held.push({ cause, event })

@@ -139,7 +139,7 @@ export class Runner {
     }
   }
 
-  /** Takes the steps, and runs promise continuations between them. */
+  /** Runs the generator to its end, and runs promise continuations whenever it yields. */
   protected async drive(steps: Steps): Promise<void> {
     let instantUs = 0
     let turnCount = 0
@@ -152,7 +152,7 @@ export class Runner {
     }
   }
 
-  /** Returns whether steps are left. Catches the server's own assertions and any other exception, from any event. */
+  /** Resumes the generator, and returns whether it has more to do. Catches any exception from an event, including server assertions. */
   protected advance(steps: Steps): boolean {
     try {
       return steps.next().done !== true
@@ -170,7 +170,7 @@ export class Runner {
     }
   }
 
-  /** Runs events until continuations are due. Returns false when the phase is over. Separate, because loops in generators are slow. */
+  /** Runs events until continuations are pending. Returns false when the phase is over. Kept out of the generator for speed. */
   #runUntilDue(atUs: number, isOver: () => boolean): boolean {
     while (this.#violation === undefined && this.scheduler.nowUs < atUs && !isOver()) {
       if (!this.scheduler.runNext()) return false

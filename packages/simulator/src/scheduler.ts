@@ -84,7 +84,7 @@ export class Scheduler {
     return this.#nowUs
   }
 
-  /** Events that have run. */
+  /** The number of events that have run. */
   get step(): number {
     return this.#step
   }
@@ -104,7 +104,7 @@ export class Scheduler {
     return this.#push(delayUs, actor, what, run, a, b)
   }
 
-  /** Like `after`, but the event must pass a gate when it is due. */
+  /** Like `after`, but the gate decides at the scheduled time whether the event runs, waits or is dropped. */
   afterAtGate(
     delayUs: number,
     through: { readonly gate: Gate; readonly life: number; readonly cause: Cause },
@@ -121,7 +121,7 @@ export class Scheduler {
     return entry
   }
 
-  /** Logs a note within the current event. */
+  /** Logs an indented line under the current event. */
   note(actor: string, what: string, a?: Part, b?: Part, c?: Part): void {
     this.#log.write(this.#nowUs, this.#step, actor, true, what, a, b, c)
   }

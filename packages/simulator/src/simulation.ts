@@ -181,7 +181,7 @@ class Simulation extends Runner {
     this.world.observe({ type: 'ended' })
   }
 
-  /** Also called before the final restart, because a restart would bring back a server that its peers have stopped noticing. */
+  /** Waits until the servers converge. Also runs before the final restart, which would mask a server that its peers have lost track of. */
   *#converge(when: string): Steps {
     yield* this.#runFor(settleBoundMs, () => this.#fleet.isSettled())
     if (this.#fleet.isSettled()) return

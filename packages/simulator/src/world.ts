@@ -7,7 +7,7 @@ import type { StorageChoice } from './store/storage-choice.ts'
 
 export interface World {
   readonly scheduler: Scheduler
-  /** Fork it; do not draw from it. */
+  /** The run's root random stream. Fork it rather than drawing from it, so that components stay independent. */
   readonly random: Prng
   readonly faults: FaultCounts
   /** The default is `memory`. */

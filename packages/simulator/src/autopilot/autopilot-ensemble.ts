@@ -33,7 +33,7 @@ export class AutopilotEnsemble extends Ensemble implements ServerPool {
     super(world, network, {
       ...options,
       spareCount: options.spareCount + extraMachines,
-      // Autopilot supports neither.
+      // Autopilot supports neither hierarchical quorums nor observer masters.
       fixedSettings: { hasGroups: false, hasObserverMasters: false },
       createServer(number, ensemble) {
         machines.push(new JoiningServer(number, parts, ensemble as AutopilotEnsemble))
@@ -61,7 +61,7 @@ export class AutopilotEnsemble extends Ensemble implements ServerPool {
     return this.machines.filter(({ isOff }) => !isOff)
   }
 
-  /** The running machines that are members or will be. A removed server with server lines keeps running, and never joins. */
+  /** The running machines that are or will be members. A removed server configured by `server.N` lines runs on, but never rejoins. */
   get available(): readonly JoiningServer[] {
     const { members } = this
     return this.running.filter((it) => !it.hasServerLines || (members?.includes(it) ?? true))

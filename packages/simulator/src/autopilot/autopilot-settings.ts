@@ -12,7 +12,7 @@ export const autopilotTiming: Omit<Policy, 'enabled' | 'voters'> = {
 
 export const voterChangeBounds: VoterChangeBounds = {
   detectionMs: autopilotTiming.contactMs + 1_000,
-  // The leader counts from the end of a synchronisation, which the observer hears of a little later.
+  // The leader starts the stability timer when a synchronisation ends. The observer starts to serve a little later.
   servedMs: autopilotTiming.stableAfterMs / 2,
 }
 
@@ -36,7 +36,7 @@ export const autopilotRunDefaults: {
 }
 
 export interface AutopilotSettings {
-  /** Whether one server bootstraps and the others join. Otherwise the first members have server lines. */
+  /** Whether one server bootstraps and the others join. Otherwise the first members are configured by `server.N` lines. */
   readonly isBootstrapped: boolean
   /** The number of zones. With 0, servers have no zone. */
   readonly zoneCount: number
@@ -51,7 +51,7 @@ export function drawAutopilotSettings(random: Prng): AutopilotSettings {
   return {
     isBootstrapped,
     zoneCount: random.pick([0, 0, 2, 3]),
-    // A removed server with server lines has no UUID, so nothing can tell it from the next holder of its ID.
+    // A removed server configured by `server.N` lines has no UUID, so it is indistinguishable from the next holder of its ID.
     extraIdCount: isBootstrapped ? random.pick([0, 2, 200]) : 200,
     churnPauseMsMax: random.pick([1_000, 2_500, 4_000]),
   }

@@ -3,7 +3,7 @@
  * long time or for ever, or restarts one with an empty volume.
  *
  * Autopilot cannot recover from a lost majority, so a disk is destroyed only while the other voters have a quorum, and only when
- * autopilot cannot be about to count on it. A machine that fails this test comes back with its disk.
+ * autopilot cannot be about to rely on that machine. Otherwise the machine comes back with its disk.
  */
 import type { Prng } from '../prng.ts'
 import type { Appointment } from '../scheduler.ts'
@@ -120,7 +120,7 @@ export class Churn {
     if (this.#random.chance(maintenanceChance)) this.#leaveDuringOutage()
   }
 
-  /** Maintenance goes on although a machine is down, and autopilot has had the time to notice. */
+  /** Asks a voter to leave while another machine is down, once autopilot has had time to detect the outage. */
   #leaveDuringOutage(): void {
     const delayMs = voterChangeBounds.detectionMs + this.#random.below(500)
     this.#after(delayMs, 'plans maintenance', () => {
@@ -129,7 +129,7 @@ export class Churn {
     })
   }
 
-  /** The machine is back at once, at the same address, while its last identity is still a member. */
+  /** Restarts the machine at once with an empty disk and the same address, while its previous identity is still a member. */
   #loseVolume(server: JoiningServer): void {
     if (!this.#ensemble.isAtTarget || !this.#ensemble.canSpare(server)) return
     this.#done('lost volume', server)

@@ -1,4 +1,4 @@
-/** The real agent in a simulated member, with the ports that the server gives it. */
+/** Runs the real autopilot agent in a simulated member, with the same interfaces that a real server provides. */
 import { ZooKeeper } from '@quorate/client/core'
 import { Agent, type AgentOptions, type AgentPorts, leaderReportOf } from '@quorate/cluster'
 import { purePlatform, utf8Encode } from '@quorate/protocol'
@@ -12,7 +12,7 @@ export interface AgentParts extends Pick<AgentPorts, 'newUuid' | 'log'> {
   readonly driver: SimulatedMemberDriver
   readonly ports: ProcessPorts
   readonly random: Prng
-  /** Zab cannot choose a successor in an election. */
+  /** Whether the engine can transfer leadership to a chosen server. Zab cannot. */
   readonly canTransfer: boolean
   readonly isInTerm: () => boolean
 }

@@ -1,4 +1,4 @@
-/** A machine that runs `quorate server --join` with autopilot and `quorate.rejoin`, or at first a server with server lines. */
+/** A machine that runs `quorate server --join` with autopilot and `quorate.rejoin`. A founder may start from `server.N` lines. */
 import {
   type AcceptorPorts,
   type Agent,
@@ -68,7 +68,7 @@ export class JoiningServer extends EnsembleServer {
     return this.role === undefined ? undefined : this.#agent
   }
 
-  /** Makes it one of the first members. */
+  /** Makes this server one of the ensemble's initial members. */
   found(origin: 'lines' | 'bootstrap'): void {
     this.#origin = origin
   }
@@ -191,7 +191,7 @@ export class JoiningServer extends EnsembleServer {
     }
     this.#acceptJoins((request) => service.answer(request))
     const removed = service.untilRemoved().catch((error: unknown) => {
-      // No simulated server moves, so its ID has passed to another one.
+      // Simulated servers never change address, so JOIN_ADDRESS_CHANGED means that another server now has this server's ID.
       if (!(error instanceof JoinError) || error.code !== 'JOIN_ADDRESS_CHANGED') throw error
     })
     ports.follow(removed, () => this.#exit(identity))

@@ -13,7 +13,7 @@ export interface ClusterParts {
   readonly turns: PromiseTurns
 }
 
-/** The simulated network has no attackers, so this only shows that both ends sign texts of the same length. */
+/** A stub credential: the simulated network has no attackers. It checks only that both ends sign texts of the same length. */
 export const credential: JoinCredential = {
   nonce: () => 'nonce',
   sign: (text) => String(text.length),
@@ -135,7 +135,7 @@ export class ProcessPorts {
     return { send: (bytes) => endpoint.send(bytes), close }
   }
 
-  /** As in the server, pending input goes before a timer. */
+  /** Sets a timer that fires after any pending input has been handled, as in the real server. */
   #wakeAfter(delayMs: number, wake: () => void): ReturnType<Clock['wakeAfter']> {
     const host = this.#host
     if (this.#isEnded) return { cancel() {} }

@@ -68,9 +68,9 @@ export class ClientModel {
   readonly #watches = new WatchListeners()
   /** The number of consecutive replies in which a server did not know the outcome of a write. */
   #unknownCount = 0
-  /** In order. */
+  /** What the client must still report to its caller, in order. */
   readonly #due: Due[] = []
-  /** Returns that pass through a chain of several promises, and so may come out of order. */
+  /** Calls whose results pass through a chain of several promises, and so may be returned out of order. */
   readonly #dueLater = new Map<Call, Replied>()
   #dueAtUs = 0
   #timeoutMs: number
@@ -398,7 +398,7 @@ export class ClientModel {
     if (completeZxid > this.#completeZxid) this.#completeZxid = completeZxid
   }
 
-  /** The reply that the call must return, or a violation if something else is due first. A late call may return out of order. */
+  /** The reply that the call must return, or a violation if the client had to report something else first. `isLate` waives the order. */
   #replyDue(call: Call, isLate: boolean): Replied | string | undefined {
     const later = this.#dueLater.get(call)
     if (later !== undefined) {

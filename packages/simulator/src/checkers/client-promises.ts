@@ -42,7 +42,7 @@ export class ClientPromises implements Checker {
   readonly #hasOutcomes: boolean
   #checkAtUs = 0
 
-  /** @param hasOutcomes whether the servers report the outcomes of interrupted writes. Partitioned servers do not. */
+  /** @param hasOutcomes whether the servers report the outcomes of interrupted writes. With a partitioned tree, they do not. */
   constructor(hasOutcomes = true) {
     this.#hasOutcomes = hasOutcomes
   }

@@ -24,9 +24,9 @@ interface WatchEvent {
 
 interface WatchedConnection {
   readonly tables: WatchTables
-  /** Events that came and that no reply has accounted for yet. */
+  /** Watch events that have arrived but have not yet been checked against a reply. */
   received: Notified[]
-  /** How many transactions the tables have seen. */
+  /** How many committed transactions have been applied to this connection's watch tables. */
   txnCount: number
   /** Whether a reply on this connection has carried a positive zxid. */
   isUsed: boolean

@@ -40,7 +40,7 @@ export class WatchTables {
     if (isAny || kind === WatcherType.persistentRecursive) this.#recursive.delete(path)
   }
 
-  /** Whether this step triggers an event on the connection. Removes the one-shot watches that it triggers. */
+  /** Whether this tree change triggers an event on the connection. Removes the one-shot watches that it triggers. */
   fire({ event, path }: Step): boolean {
     const isChildEvent = event === EventType.nodeChildrenChanged
     const isDeletion = event === EventType.nodeDeleted

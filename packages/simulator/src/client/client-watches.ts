@@ -72,7 +72,7 @@ export function watchKind(operation: Operation, isFound: boolean): Kind | undefi
   }
 }
 
-/** The one-shot watches that an event uses up. */
+/** The kinds of one-shot watch that an event of this type triggers, and so removes. */
 function endedKinds(type: EventType): readonly Kind[] {
   switch (type) {
     case EventType.nodeCreated:

@@ -35,7 +35,7 @@ const lockingQueuePath = `${recipesRoot}/locking-queue`
 /** The maximum wait for an item. */
 const takeMsMax = 1_500
 const priorityCount = 3
-/** Small, so that blocks are often taken. */
+/** How many numbers a client reserves at a time. It is small, so that clients often need a new block. */
 const blockSize = 3
 /** The pause between two inspections of the cached tree. */
 const copyPauseMs = 200
@@ -114,7 +114,7 @@ export class DataClient extends JobProcess {
     ]
     this.loop(zk, () => this.#increment(this.random.pick(counters)))
     const numbers = new CachedNumbers(atomicInteger(zk, `${recipesRoot}/blocks`), { blockSize })
-    // Each client is a separate taker: a lost session's last block may be confirmed late, after the next client has a later block.
+    // Numbers ascend only per client object: a lost session's last block may be confirmed after the next client has a later block.
     const taker = `${this.host.name}.${++this.#takerCount}`
     this.loop(zk, async () => {
       const number = await numbers.next({ deadlineMs: takeMsMax })

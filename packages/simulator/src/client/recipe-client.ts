@@ -165,7 +165,7 @@ export class RecipeClient extends ApplicationProcess {
     await this.pause(this.random.below(holdMsMax))
   }
 
-  /** Takes a few turns as leader, if they come before the deadline. Occasionally a turn is interrupted. */
+  /** Acts as leader a few times, if elected before the deadline. Occasionally the leadership is interrupted. */
   async #select(zk: ZooKeeper, what: Contended, deadlineMs: number): Promise<void> {
     let turnCount = 0
     const selector = new LeaderSelector(zk, what.path, async (leadership) => {

@@ -48,7 +48,7 @@ interface Link {
   hasLinearizableReads: boolean
 }
 
-/** Longest stay with a read-only server. */
+/** The longest time that the client stays connected to a read-only server. */
 const readOnlyStayMs = 1_000
 
 const noSession = 0n as SessionId
@@ -318,7 +318,7 @@ export class SimulatedClient implements ClientProcess {
       const link = this.#link
       const { nowUs } = this.host
       const silentMs = (nowUs - this.#heardAtUs) / usPerMs
-      // Twice within a third of the timeout.
+      // Ping twice per third of the session timeout.
       const isPingDue = (nowUs - this.#sentAtUs) / usPerMs >= this.#timeoutMs / 6
       if (link !== undefined && silentMs > this.#patienceMs(link)) this.#leave(link)
       else if (link?.session !== undefined && isPingDue) {

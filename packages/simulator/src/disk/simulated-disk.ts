@@ -57,7 +57,7 @@ export class SimulatedDisk implements Disk {
   #lastCompletionUs = 0
   readonly #interruptions = new Map<string, Interruption>()
 
-  /** @param conditions another disk's, if faults are to affect both alike */
+  /** @param conditions pass another disk's conditions to make faults affect both disks */
   constructor(host: Host, world: World, conditions: DiskConditions = { ...calmDisk }) {
     this.conditions = conditions
     this.#host = host
@@ -259,7 +259,7 @@ export class SimulatedDisk implements Disk {
       random: () => this.#random.next(),
       failsWrite: () => this.#fails(conditions.writeErrorChance, 'disk.write-error'),
       failsSync: () => this.#fails(conditions.syncErrorChance, 'disk.sync-error'),
-      // A getter, as the fault comes and goes.
+      // A getter, because a disk-full fault changes the capacity during the run.
       get capacityBytes() {
         return conditions.capacityBytes
       },

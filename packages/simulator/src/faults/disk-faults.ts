@@ -49,7 +49,7 @@ const full: Fault = {
   },
 }
 
-/** A fault after which the server cannot be trusted with its data, so the operator must allow it. */
+/** A fault that loses or corrupts a server's data. It is injected only when the simulated operator says that this is safe. */
 function dataLoss(name: string, damage: (server: EnsembleServer) => void): Fault {
   return {
     name,

@@ -34,7 +34,7 @@ const shares = [1, 2, 2, 4, 8]
 /** Some runs repeat only a few kinds of fault, so that one fault's effect is not undone by a fault of another kind. */
 const fewKindsChance = 0.3
 const fewKinds = 5
-/** The probability that a fault starts even though a delicate one is active. */
+/** The probability that a fault starts even though a multi-step fault (`isDelicate`) is active. */
 const disturbanceChance = 0.25
 
 export class Nemesis {
@@ -95,7 +95,7 @@ export class Nemesis {
     return false
   }
 
-  /** Harsh faults usually wait for a leader, so that the ensemble gets to serve. Some do not, so that elections are hit too. */
+  /** Faults that take out servers usually wait for a leader, so that the ensemble gets to serve. Some do not, to hit elections too. */
   #mayBeHarsh(): boolean {
     const { ensemble } = this.#targets
     return ensemble === undefined || ensemble.leader !== undefined || this.#random.chance(0.2)

@@ -10,8 +10,8 @@
  *              │                        └────────────────────────────────────────────────────────────┤
  *              └── the process ends (serverEnded, which ends the term too) ───────────────────────────┘
  *
- * Outside a term, a member may apply uncommitted transactions from its log, which a later `historyCut` or `loaded` may discard. During a
- * term, every applied transaction is committed.
+ * A term is one period of service as leader, follower or observer. Outside a term, a member may apply uncommitted transactions from its
+ * log, which a later `historyCut` or `loaded` may discard. During a term, every applied transaction is committed.
  */
 import type { HardState } from '@quorate/consensus'
 import type { EventType, SessionId, Txn, Zxid } from '@quorate/protocol'
@@ -107,8 +107,8 @@ export interface Synced {
 }
 
 /**
- * A server applied a transaction to its tree. With `isReplay`, the server read it from the log while loading its state. Otherwise, during a
- * term or on a standalone server, the transaction was delivered and is therefore committed.
+ * A server applied a transaction to its tree. With `isReplay`, the server read it from the log while loading its state. Otherwise, on a
+ * serving member or a standalone server, the transaction was delivered and is therefore committed.
  */
 export interface Applied {
   readonly type: 'applied'
@@ -232,11 +232,11 @@ export interface HistoryCut {
   readonly zxid: Zxid
 }
 
-/** An ensemble member has loaded its state from disk, or installed a snapshot from its leader. `held` means in memory only. */
+/** An ensemble member has loaded its state from disk, or installed its leader's snapshot. With cause `held`, only memory changed. */
 export interface Loaded {
   readonly type: 'loaded'
   readonly server: string
-  /** The state is loaded at startup, again between two terms, after a {@link HistoryCut}, or because a leader sent a snapshot. */
+  /** The state is loaded at startup, again before the member rejoins, after a {@link HistoryCut}, or from a leader's snapshot. */
   readonly cause: 'recovered' | 'truncated' | 'replaced' | 'held'
   readonly view: TreeView
 }
@@ -419,7 +419,7 @@ export interface Counted {
 /** A client was given a number that must be unique. */
 export interface NumberTaken {
   readonly type: 'numberTaken'
-  /** A process uses a different taker name for each session. */
+  /** Who received the number. A process uses a different name for each session. */
   readonly taker: string
   readonly number: number
 }

@@ -9,7 +9,7 @@ export interface ServerDisk {
   /** The last durable entry of the log. */
   last: HistoryEntry
   hardState: HardState | undefined
-  /** The machine that the hard state has a vote for. */
+  /** The machine that this server has durably voted for. */
   candidate?: string
   /** The disk was wiped or damaged, and the server has not served from a sound one since. */
   isLost: boolean

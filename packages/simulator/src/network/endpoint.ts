@@ -4,7 +4,7 @@
  * 1. Bytes arrive in order after a delay, split at arbitrary points.
  * 2. The end of the stream arrives after its bytes. A reset does not wait for them to be read.
  * 3. `closed` is called once, whichever side ended the connection. No bytes arrive after it, or after {@link Endpoint.close}.
- * 4. While the link is blocked, everything is held. Delivery resumes in order when the link heals.
+ * 4. While the link is blocked, everything is buffered. Delivery resumes in order when the link heals.
  */
 import { ByteArena } from '@quorate/protocol'
 import type { Host } from '../host.ts'

@@ -24,7 +24,7 @@ interface Dial {
   readonly handler: DialHandler
 }
 
-/** The maximum delay before held traffic resumes on a healed link. It models retransmission backoff. */
+/** The maximum delay before buffered traffic resumes on a healed link. It models retransmission backoff. */
 const resumeUsMax = 100_000
 /** The maximum lifetime of the extra connection of a duplicated dial. */
 const twinLifeUsMax = 600_000
@@ -88,7 +88,7 @@ export class Network {
     this.link(from, to).blockedBy ??= cause
   }
 
-  /** Unblocks the link if `cause` blocked it. Each held connection resumes after its own random delay. */
+  /** Unblocks the link if `cause` blocked it. Each stalled connection resumes after its own random delay. */
   unblock(from: string, to: string, cause: FaultKind): void {
     const link = this.link(from, to)
     if (link.blockedBy !== cause) return

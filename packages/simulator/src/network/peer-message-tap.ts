@@ -1,4 +1,4 @@
-/** Decodes what Raft and Paxos servers send each other, and reports the messages that promise something about a disk. */
+/** Decodes what Raft and Paxos servers send each other, and reports the votes and acknowledgements, which must be durable. */
 import { replicationWire } from '@quorate/consensus'
 import { QuorumPacketSplitter } from '@quorate/protocol'
 import type { World } from '../world.ts'
@@ -24,7 +24,7 @@ export class PeerMessageTap {
 
   /** @param port what the connection carries, if several kinds share one port */
   sent(sender: Endpoint, bytes: Uint8Array, port: string = sender.port): void {
-    // What a leader sends on the quorum port promises nothing, and may contain a raw snapshot.
+    // A leader's messages on the quorum port contain no votes or acknowledgements, and may contain a raw snapshot.
     if (port !== 'election' && !(port === 'quorum' && sender.isDialler)) return
     const stream = this.#streamOf(sender)
     stream.splitter.push(bytes, 0, bytes.length, (type, zxid, data, start, end, authinfo) => {
@@ -58,7 +58,7 @@ export class PeerMessageTap {
         stream.join = dataOf(joinCodec, packet)
         return
       case Message.ack: {
-        // A server without a disk says so, and is never counted.
+        // A diskless server declares that when it joins, and the leader never counts its acknowledgements.
         if (stream.join === undefined || stream.join.isDiskless) return
         const { epoch } = stream.join
         return this.#world.observe({ type: 'ackSent', server, epoch, zxid: packet.zxid })

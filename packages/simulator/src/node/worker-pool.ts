@@ -4,7 +4,7 @@ import { argumentsOf, runRequest, type RunRequest, type SimulationResult } from 
 
 const workerFiles = ['./seed-worker.ts', './seed-worker.js'] as const
 
-/** Each worker has about one core, so multi-threaded garbage collection costs more than it gains. So does collecting often. */
+/** Each worker has about one core, so garbage collection is tuned to be single-threaded and infrequent. */
 const workerFlags = [
   '--single-threaded-gc',
   '--max-semi-space-size=64',

@@ -31,7 +31,7 @@ const isolateLeader: Fault = {
   },
 }
 
-/** One connection between servers carries one group, so only that group has an election or loses a channel. */
+/** Breaks one connection between servers. Each connection carries a single group's traffic, so only that group is affected. */
 const cutConnection: Fault = {
   name: 'group.cut-connection',
   weight: 10,

@@ -1,5 +1,5 @@
 /**
- * Acts during the load bursts of a partitioned run: moves units, delays replicas, changes leaders and the membership, reconnects clients
+ * Acts during the load bursts of a partitioned run: moves subtrees, delays replicas, changes leaders and the membership, reconnects clients
  * and ends sessions.
  */
 import type { GroupId } from '@quorate/partition'
@@ -45,7 +45,7 @@ export class PartitionOperator {
         act,
       )
     }
-    // The steps of moves and closes are short, so actions at random times would rarely fall between them.
+    // Subtree moves and session closes have short steps, so an action at a random time would rarely fall between two steps.
     const stepChance = random.pick([0, 0.05, 0.15])
     const observer = (): void => {
       if (random.chance(stepChance)) plan(3, random.pick(actions.slice(0, -1)))
@@ -107,7 +107,7 @@ export class PartitionOperator {
     this.#random.pick(machines).requestMove(this.#random.pick(units), this.#pickGroup())
   }
 
-  /** A busy replica falls behind, for less than any timeout. Mistakes in the order across groups show only then. */
+  /** Delays a busy replica for less than any timeout. Ordering bugs across groups appear only while a replica lags. */
   #lag(): void {
     const ensemble = this.#ensemble
     const random = this.#random
@@ -121,7 +121,7 @@ export class PartitionOperator {
     )
   }
 
-  /** Also delays acknowledgements, forwarded writes and channels. */
+  /** Stalls one connection between servers, which may delay acknowledgements, forwarded writes or routed client requests. */
   #stall(): void {
     const connections = this.#ensemble.runner.network.connections.filter(
       ({ port }) => port === 'quorum',
@@ -138,7 +138,7 @@ export class PartitionOperator {
     process.host.gate('input', 'leaves its server', () => process.reconnect())
   }
 
-  /** A real expiry needs a long silence, after which the client rarely has a write in flight. */
+  /** Ends a session directly. A real expiry needs a long silence, after which the client rarely has a write in flight. */
   #endSession(): void {
     if (this.#clients.length === 0) return
     const { session } = this.#random.pick(this.#clients)

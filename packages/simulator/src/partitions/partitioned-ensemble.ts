@@ -48,7 +48,7 @@ export class PartitionedEnsemble {
   readonly root: Ensemble
   readonly machines: readonly PartitionServer[]
   readonly traffic: PeerTraffic = new PeerTraffic((group) => this.#groups.get(group)?.tap)
-  /** Callbacks that run before each step of a move or a close, on any server. */
+  /** Callbacks that run on any server before each step of moving a subtree or closing a session. */
   readonly stepObservers: Set<StepObserver> = new Set()
   readonly #options: BedOptions
   readonly #ensembleOptions: EnsembleOptions
@@ -78,7 +78,7 @@ export class PartitionedEnsemble {
     for (const { disk } of this.machines) Object.assign(disk.conditions, options.disk)
   }
 
-  /** The groups that exist according to the root group, which comes first. */
+  /** The IDs of all groups that the root group has recorded, starting with the root group itself. */
   get groupIds(): readonly GroupId[] {
     return [0, ...this.history.groupRecords.keys()]
   }
@@ -108,7 +108,7 @@ export class PartitionedEnsemble {
     receiver?.stall(durationMs * usPerMs)
   }
 
-  /** Closes a session without involving its client, as an expiry does. The first command precedes the controller's next one. */
+  /** Closes a session without involving its client, as an expiry does. The close begins before the root leader's next command. */
   endSession(session: SessionId): void {
     const request = { session, generation: this.history.generationOf(session) }
     const leader = this.leaderOf(0)
@@ -117,7 +117,7 @@ export class PartitionedEnsemble {
     })
   }
 
-  /** Undefined once moves and closes are finished, and each group is in sync on exactly the servers that the root group names. */
+  /** Describes a move or session close in progress, or a group not yet in sync on exactly its assigned servers. Otherwise undefined. */
   unfinishedWork(): string | undefined {
     const work = this.history.unfinishedWork()
     if (work !== undefined) return work

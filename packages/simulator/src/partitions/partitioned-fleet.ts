@@ -1,6 +1,6 @@
 /**
  * The topology of `quorate simulate --partitions`. Beside the run's real clients and recipes, it has scripted clients that work in
- * bursts on a few units, and an operator who moves those units.
+ * bursts on a few subtrees, and an operator who moves those subtrees between groups.
  *
  * 1. When the faults end, so do the bursts. Each scripted client completes a write, and closes its session or leaves it to expire.
  * 2. The fleet is settled when every move and close has finished, and only the sessions of the real clients remain.
@@ -40,7 +40,7 @@ const realLoadPerClient = 25
 const workloadWeights = { registers: 6, pairs: 2, queue: 1, members: 1, watches: 2, sessions: 1 }
 /** One seed in five has recipes of one kind. */
 const seedsPerRecipeRun = 5
-/** Together they exceed the 256 KiB of a transfer page. */
+/** Large nodes that together exceed 256 KiB, the size of one page in a subtree transfer. */
 const bulk = { nodeCount: 5, nodeBytes: 70_000, chance: 0.15 }
 const settledCheckUs = 10 * usPerMs
 
@@ -156,7 +156,7 @@ class PartitionedFleet implements Fleet {
     this.#bursts.stop()
   }
 
-  /** It is asked after every event, which would be too often for a full check. */
+  /** Called after every event, so the full check is rate-limited. */
   isSettled(): boolean {
     const { nowUs } = this.#runner.scheduler
     if (nowUs < this.#unsettledUntilUs) return false
@@ -192,7 +192,7 @@ class PartitionedFleet implements Fleet {
     const { isQuiet } = this.#options
     const bursts = this.#bursts
     const isCreated = this.#createNodes(admin)
-    // In the other runs, faults also hit the creation of the groups.
+    // Most runs create the initial nodes before faults start. In the rest, faults also hit the creation of the groups.
     if (isQuiet || this.#random.chance(0.8)) await isCreated
     this.#phase = 'loading'
     const operator = new PartitionOperator(this.#groups, isQuiet ? [] : workers)
@@ -213,7 +213,7 @@ class PartitionedFleet implements Fleet {
     await admin.ensure(initialPaths)
     if (!this.#random.chance(bulk.chance)) return
     const unit = this.#random.pick(lastingUnits)
-    // Under two parents, so that busy nodes are in different pages.
+    // Put the large nodes under two parents, so that the frequently written nodes fall in different transfer pages.
     for (let at = 0; at < bulk.nodeCount; at++) {
       const path = `${unit}/${at % 2 === 0 ? 'x' : 'y'}/bulk-${at}`
       await admin.insist(create(path, undefined, String(at).repeat(bulk.nodeBytes)))

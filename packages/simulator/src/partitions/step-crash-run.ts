@@ -15,7 +15,7 @@ import { create } from './workload/areas.ts'
 
 type Step = MoveStep | CloseStep
 
-/** Any of the source's three replicas may be the one that exports the unit. */
+/** The processes that can be crashed. All three replicas of the source group are listed, because any may export the subtree. */
 const parties = [
   'controller',
   'source leader',
@@ -43,9 +43,9 @@ class StepCrashRun {
   readonly #isFirstPass: boolean
   readonly #bed: PartitionBed
   readonly #random: Prng
-  /** Owns an ephemeral node in each unit. */
+  /** The client that owns an ephemeral node in each of the two subtrees. */
   readonly #owner: ScriptedClient
-  /** Watches both units, and writes to them all the time. */
+  /** The client that watches both subtrees and writes to them continuously. */
   readonly #writer: ScriptedClient
   #hasCrashed = false
 
@@ -93,7 +93,7 @@ class StepCrashRun {
     await this.#bed.settle()
   }
 
-  /** Some steps occur only when an attempt fails. */
+  /** Moves the subtree. If the step under test occurs only in a failed move, this also makes the move fail. */
   async #move(): Promise<void> {
     const bed = this.#bed
     if (this.#step === 'thaw' || this.#step === 'unseal')
@@ -162,7 +162,7 @@ class StepCrashRun {
       'source leader': bed.leaderOf(source),
       'first source follower': followers[0],
       'second source follower': followers[1],
-      // A target without a majority has no leader.
+      // The target group has no leader while its majority is down, so fall back to its first replica.
       'target leader': bed.leaderOf(target) ?? replicasOf(target)[0],
       gateway: bed.servers.find(({ host }) => host.name === client.server),
     }

@@ -97,7 +97,7 @@ export class EnsembleServer extends Machine implements MemberListener {
     return this.#operator.consensus === 'zab' || this.#hardState.state?.standing === 'member'
   }
 
-  /** The log on its disk holds everything up to here. */
+  /** The zxid up to which the server's log is durable. */
   get durableZxid(): Zxid {
     return this.#durableZxid
   }
@@ -264,7 +264,7 @@ export class EnsembleServer extends Machine implements MemberListener {
   termStarted(role: Role, epoch: number): void {
     this.#role = role
     this.#epoch = epoch
-    // A diskless server has not updated its disk, so any doubt about the disk remains.
+    // A diskless server has not written to its disk, so the disk still counts as lost or damaged.
     if (this.#isDiskless) return
     this.#dataLostAtUs = undefined
     this.#isFlipped = false

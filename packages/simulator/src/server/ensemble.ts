@@ -160,7 +160,7 @@ export class Ensemble implements EnsembleOperator {
     return this.servers.some(({ dataLostAtUs }) => dataLostAtUs !== undefined)
   }
 
-  /** No reconfiguration while a disk is lost: a membership that needs that server could never commit, and would block all else. */
+  /** Forbids reconfiguration while a disk is lost: a membership that needs that server could never commit, and would block all writes. */
   #mayChange(): boolean {
     if (this.#isAnyDataLost) return false
     this.#changeAskedAtUs = this.#world.scheduler.nowUs
@@ -188,7 +188,7 @@ export class Ensemble implements EnsembleOperator {
   #hasQuorumWithout(server: EnsembleServer, { quorums }: Membership): boolean {
     const { leader } = this
     if (leader === undefined) return false
-    // An idle Paxos leader logs nothing that would overtake entries which were never committed.
+    // Uncommitted entries may have had higher zxids than an idle Paxos leader ever logs, so require no more than the leader's log.
     const neededZxid =
       this.consensus === 'paxos' ? Math.min(this.#lostAtZxid, leader.loggedZxid) : this.#lostAtZxid
     return quorums.isQuorum((id) => {

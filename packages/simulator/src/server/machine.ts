@@ -90,7 +90,7 @@ export abstract class Machine {
     this.#crashInRecoveryAfter = count
   }
 
-  /** The same for the next snapshot. */
+  /** Schedules a power failure at the `count`-th disk operation of the next snapshot. */
   crashInSnapshotAfter(count: number): void {
     this.#crashInSnapshotAfter = count
   }
@@ -157,7 +157,7 @@ export abstract class Machine {
   /** The process cannot go on. */
   failed(error: Error): void {
     if (this.phase === 'down') return
-    // Recovery reports only that no copy of the store could be read. The next start must succeed once the read errors have ended.
+    // Injected read errors surface in recovery as STORE_UNUSABLE, so report them as EIO. A start after they end must succeed.
     const isUnreadable = codeOf(error) === 'STORE_UNUSABLE' && this.storage.store.hasFailedRead
     const code = isUnreadable ? 'EIO' : codeOf(error)
     this.host.note('fails with %: %', code, error.message)

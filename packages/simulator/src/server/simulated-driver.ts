@@ -1,9 +1,9 @@
 /**
- * The driver of a replica in the simulated world. It enters the replica by one event at a time, and shows the checkers every
+ * The driver of a replica in the simulated world. It passes events to the replica one at a time, and shows the checkers every
  * transaction that is logged or applied. `SimulatedMemberDriver` adds peers.
  *
  * 1. A timer runs after the input that has arrived, so that a pause of the process is not mistaken for a failure of others.
- * 2. No event of an earlier process reaches the replica: all of them pass the host's gate.
+ * 2. No event of an earlier process reaches the replica: the host drops them.
  */
 import type { Appointment } from '@quorate/consensus'
 import { versionDirectory } from '@quorate/log'
@@ -189,7 +189,7 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   }
 }
 
-/** A timer that lets pending input go first when it is due. */
+/** A timer that fires only after pending input has been handled. */
 class Timer implements Appointment {
   #next: Appointment | undefined
 

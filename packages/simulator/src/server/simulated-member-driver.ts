@@ -42,7 +42,7 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
   readonly memberships: SimulatedMemberships
   readonly membershipWrites: StepQueue
   readonly member: Member
-  /** A partitioned server replaces it, because its failure tolerance covers all groups. */
+  /** Reports the failure tolerance. A partitioned server replaces this hook, because its tolerance covers all groups. */
   afterTick: () => void = () => this.#reportTolerance()
   readonly #parts: MemberDriverParts
   readonly #enter = (event: () => void): void => event()

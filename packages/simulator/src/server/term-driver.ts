@@ -1,4 +1,4 @@
-/** The simulated driver of a replica with peers. It shows the checkers terms, loads and synchronisations. */
+/** The simulated driver of a replica with peers. It reports role changes, state loads and synchronisations to the checkers. */
 import { type Role, serverOfLearner } from '@quorate/consensus'
 import type { SessionId, Zxid } from '@quorate/protocol'
 import type { ReplicaReport, TermObserver } from '@quorate/replica'

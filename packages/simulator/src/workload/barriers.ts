@@ -10,7 +10,7 @@ import type { Workload } from './workload.ts'
 export class Barriers implements Workload {
   readonly #random: Prng
   readonly #registers: Registers
-  /** Clients whose last request was a sync. */
+  /** For each client whose last request was a sync, the path that it must read next. */
   readonly #synced = new Map<string, string>()
 
   constructor(random: Prng, registers: Registers) {

@@ -19,7 +19,7 @@ export class OverdueClients implements Checker {
     this.#liveness.observe(observation, atUs)
   }
 
-  /** Whether every client has had its answer since the last fault. */
+  /** Whether every client has had a reply to a request that needs a quorum since the last fault. */
   get areAllServed(): boolean {
     return this.#liveness.isSatisfied
   }

@@ -35,7 +35,7 @@ export class Readers implements Workload {
     if (isReader === undefined)
       this.#isReader.set(client, (isReader = this.#random.chance(this.#part)))
     if (!isReader || this.#random.chance(otherChance)) return this.#others.next(client)
-    // At a low load there may be no register to read, but every client has to show that it is served.
+    // At a low load there may be no register to read. The liveness check still needs a reply for every client, so send a sync.
     const read: Operation | undefined =
       this.#reads.next(client) ??
       (this.#isOverdue(client) ? { type: 'sync', path: '/' } : undefined)

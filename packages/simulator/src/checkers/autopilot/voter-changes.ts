@@ -45,10 +45,10 @@ export class VoterChanges implements Checker {
   ]
   readonly #bounds: VoterChangeBounds
   readonly #termByServer = new Map<string, Term>()
-  /** The last term of each server in each epoch. A partitioned leader does not know that its learners have moved to a later epoch. */
+  /** Each server's last period of service in each epoch. A partitioned leader may still count learners that are in a later epoch. */
   readonly #termsByEpoch = new Map<string, Map<number, Term>>()
   readonly #textByServer = new Map<string, string>()
-  /** A follower counts for its leader slightly before its own term starts. */
+  /** When each learner's synchronisation was planned. A leader counts a follower slightly before that follower starts to serve. */
   readonly #syncedAtUs = new Map<string, number>()
   /** When each transaction was first delivered, in order. */
   readonly #commits: { readonly zxid: Zxid; readonly atUs: number }[] = []
@@ -150,7 +150,7 @@ export class VoterChanges implements Checker {
     return term !== undefined && term.endUs >= this.#noticedUpTo(atUs) ? term : undefined
   }
 
-  /** A leader knows about every failure before this time. */
+  /** The time up to which a leader must have detected every failure, as of `atUs`. */
   #noticedUpTo(atUs: number): number {
     return atUs - this.#bounds.detectionMs * usPerMs
   }

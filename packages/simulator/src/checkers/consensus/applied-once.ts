@@ -36,7 +36,7 @@ export class AppliedOnce implements Checker {
   }
 
   #checkRequest({ header }: Txn): string | undefined {
-    // The server's own transactions (createSession, expiry, fences) have no client's xid.
+    // Transactions that the server generates itself, such as createSession or an expiry, have no client xid.
     if (header.cxid <= 0) return undefined
     let ofSession = this.#requests.get(header.clientId)
     if (ofSession === undefined) this.#requests.set(header.clientId, (ofSession = new Map()))
@@ -77,7 +77,7 @@ export class AppliedOnce implements Checker {
 
   #checkSequential(path: string): string | undefined {
     const digits = sequential.exec(path)?.[1]
-    // A locking queue names its lock nodes after its items.
+    // The locking queue names each lock node after its item, so these digits are not a new sequence number.
     if (digits === undefined || path.includes('/taken/')) return undefined
     if (this.#sequentialPaths.has(path)) return `the sequential name ${path} was assigned twice`
     this.#sequentialPaths.add(path)

@@ -67,7 +67,7 @@ export class CommitQuorum implements Checker {
         this.#madeDurable(observation.server, observation.zxid)
         return undefined
       case 'loaded':
-        // The state is held in memory only, so the disk is unchanged.
+        // `held` means that the server loaded the state into memory only, so its disk is unchanged.
         if (observation.cause === 'held') return undefined
         return this.#endsAt(observation.server, observation.view.lastZxid)
       case 'historyCut':

@@ -92,7 +92,7 @@ export class FailureTolerance implements Checker {
     )
     if (holders.length <= count)
       return `${formatZxid(this.#committed)} is committed, and durable only on ${holders.join(', ') || 'no server'}`
-    // A server acknowledges its leader's history slightly before its own term starts.
+    // A replaced disk counts as intact once its log is durable, which is slightly before its server starts to serve.
     const intact = voters.filter(
       (name) => !this.#lostAtUsByServer.has(name) || (this.#durableByServer.get(name) ?? 0) > 0,
     )

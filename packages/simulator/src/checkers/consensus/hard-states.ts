@@ -75,7 +75,7 @@ export class HardStates implements Checker {
     const { candidateByVoter } = this.#record(state.epoch)
     if (state.votedFor >= 0 && !candidateByVoter.has(server))
       candidateByVoter.set(server, candidateOf(observation))
-    // A damaged disk shows its old record again, possibly with a shorter log.
+    // After disk damage, a server reports its old hard state again, possibly with a shorter log. That is not a new acceptance.
     const isOld = before === undefined ? isLost : before.acceptedEpoch === state.acceptedEpoch
     if (isOld) return undefined
     this.#record(state.acceptedEpoch).lastByAcceptor.set(server, last)
@@ -103,7 +103,7 @@ export class HardStates implements Checker {
     const record = this.#record(epoch)
     if (record.hasLeader) return undefined
     record.hasLeader = true
-    // A vote and a later epoch may reach the disk in one write.
+    // A vote may be superseded by a later epoch before it reaches the disk, so a stored later epoch counts as a vote.
     const hasVoted = (name: string): boolean =>
       record.candidateByVoter.has(name)
         ? record.candidateByVoter.get(name) === server

@@ -5,9 +5,9 @@ import type { Checker } from '../checker.ts'
  * Epochs and their leaders.
  *
  * 1. An epoch has one leader, which leads it only once.
- * 2. The epochs of a server's terms never decrease, even across restarts. A server leads only an epoch that is new to it.
+ * 2. The epochs in which a server serves never decrease, even across restarts. A server leads only an epoch that is new to it.
  * 3. No server follows or observes in an epoch before that epoch has a leader.
- * 4. A server has one term at a time.
+ * 4. A server stops serving in one role and epoch before it starts in another.
  */
 export class LeaderEpochs implements Checker {
   readonly name = 'leader-epochs'

@@ -21,7 +21,7 @@ import type { Checker } from '../checker.ts'
  *    extra line for itself.
  * 2. Versions increase on each server, except that a restart may go back to what was durable, and a lost disk to the beginning.
  * 3. Every membership after the first comes from a transaction that is committed when the membership becomes active. A new Raft or Paxos
- *    leader activates it immediately before its term starts, and only that start reveals the commit.
+ *    leader activates it immediately before it starts to serve, and the checker sees the commit only then.
  * 4. A Zab leader is a voter of the last membership, or of a later one in its own history. A Raft or Paxos server may be elected without
  *    knowing that its removal is committed, and then counts as removed.
  * 5. A Zab leader delivers nothing after the transaction that removes its vote. A Raft or Paxos leader still commits what is in flight,

@@ -14,7 +14,7 @@ interface ServerStore {
 }
 
 /**
- * A store cannot undo a transaction, and the log is its only write-ahead log.
+ * The key-value store cannot undo a transaction, and the transaction log is its only write-ahead log.
  *
  * 1. A flush contains only transactions that are durable in the server's own log. During a load, that is the log that the load finds.
  * 2. A flush contains only committed transactions. The exception is a server that is not serving and whose changes may not fit its cache.

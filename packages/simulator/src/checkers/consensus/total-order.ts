@@ -22,7 +22,7 @@ import {
 } from '../../history/txn-history.ts'
 import type { Checker } from '../checker.ts'
 
-/** Plans kept per leader and learner. After a reconnect, the leader may execute an earlier connection's plan after the latest one. */
+/** Synchronisation plans kept per leader and learner. After a reconnect, a leader may run an older plan after the latest one. */
 const plansMax = 4
 
 /** What is known about one server. `logged` and `applied` are undefined until its current process reports something. */
@@ -49,7 +49,7 @@ interface ServerLog {
  * 1. The transaction that servers log or apply at a zxid is identical everywhere, byte for byte, and has the same predecessor. (After a
  *    crash, a standalone server may log a different transaction at a zxid that it never delivered.)
  * 2. Zxids are consecutive, or restart at 1 in a later epoch. A leader proposes only in its own epoch.
- * 3. Each server applies transactions in order. During a term, it applies only committed ones.
+ * 3. Each server applies transactions in order. While it serves, it applies only committed ones.
  * 4. A leader starts with every transaction committed in an earlier epoch, and everything that it starts with is committed. A learner
  *    starts with committed transactions only, including all that its leader started with. A standalone server recovers every committed
  *    transaction.
@@ -171,7 +171,7 @@ export class TotalOrder implements Checker {
     const isStart = server.logged === undefined
     server.logged = entry
     server.applied = entry
-    // A state held only in memory leaves the disk unchanged.
+    // `held` means that the server loaded the state into memory only, so its disk is unchanged.
     if (cause === 'held') return undefined
     const { durableZxid, cutFrom, isReplacing } = server
     server.isReplacing = false

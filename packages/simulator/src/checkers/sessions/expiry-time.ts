@@ -1,6 +1,6 @@
 import type { Observation } from '../../history/observation.ts'
 
-/** No session has a longer timeout than three seconds. */
+/** The longest time that a session needs to expire. No session timeout exceeds three seconds. */
 const expiryUsMax = 4_000_000
 
 /**
@@ -10,7 +10,7 @@ const expiryUsMax = 4_000_000
 export class ExpiryTime {
   static readonly reads: readonly ['faultsEnded', 'termStarted'] = ['faultsEnded', 'termStarted']
   #leaderSinceUs = 0
-  /** The longest term of a leader since the last fault. */
+  /** The longest time for which one leader has served since the last fault. */
   #longestTermUs = 0
 
   observe(observation: Observation, nowUs: number): void {

@@ -71,7 +71,7 @@ export class LocalSessions implements Checker {
       case 'termStarted':
       case 'termEnded':
       case 'serverEnded':
-        // A local session lasts only for one term, or for the time between two terms.
+        // A server drops its local sessions whenever it starts or stops serving as a leader or learner.
         this.#livesByServer.delete(observation.server)
         return undefined
       case 'sessionExpired':

@@ -13,7 +13,7 @@ interface SessionLife {
   heardAtUs: number
   /** When each server last received a message from the session. */
   heardAtUsByServer: Map<string, number>
-  /** A sample of the arrivals, oldest first. */
+  /** A sample of the session's message arrivals, oldest first. */
   readonly heard: Heard[]
 }
 
@@ -22,7 +22,7 @@ interface Heard {
   readonly server: string
 }
 
-/** The extra time beyond the timeout that a leader may need to expire a session: for ticks, the round of touches and the commit. */
+/** How long after the timeout a leader may expire a session. It allows for ticks, learners' activity reports and the commit. */
 const latenessMs = 2_500
 /** This long after the last fault, elections have finished and messages in flight have arrived. */
 const calmAfterMs = 3_000
@@ -39,7 +39,7 @@ const heardMax = 200
  *
  * 1. A leader or a standalone server expires a session only if it has itself received nothing from the session for its timeout. Data
  *    waiting in the sockets of a paused process counts as received. (Activity that a learner saw may never have reached the leader.)
- * 2. A leader expires no session until it has led for that session's timeout, because a new term restarts all timeouts.
+ * 2. A leader expires no session until it has led for that session's timeout, because a new leader restarts all timeouts.
  * 3. After the faults have ended, a leader does not expire a session that another server has heard from within the timeout, if that server
  *    was in sync for the whole time.
  * 4. At the end, no session remains that has been silent for its timeout plus a margin while a leader was serving.
@@ -64,10 +64,10 @@ export class SessionLifetimes implements Checker {
     { readonly session: SessionId; readonly server: string }
   >()
   readonly #leadingSinceUs = new Map<string, number>()
-  /** When each server's current term started. */
+  /** When each server started to serve in its current role and epoch. */
   readonly #termSinceUs = new Map<string, number>()
   #faultsEndedAtUs = 0
-  /** Whether the servers have terms. A standalone server never reports one. */
+  /** Whether the servers form an ensemble. A standalone server never reports `termStarted`. */
   #isEnsemble = false
 
   constructor(history: TxnHistory) {

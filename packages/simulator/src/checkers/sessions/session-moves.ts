@@ -106,7 +106,7 @@ export class SessionMoves implements Checker {
     else known.set(xid, connection)
   }
 
-  /** Flags a proposal for a request from an earlier connection. A deposed leader may make one, so only its commit is a violation. */
+  /** Flags a proposal for a request from an earlier connection. A deposed leader may propose it, so only a commit is a violation. */
   #proposed({ server, zxid, txn }: Proposed): void {
     const { clientId: session, cxid } = txn.header
     if (txn.body.type === OpCode.createSession) this.#globalSessions.add(session)

@@ -65,8 +65,8 @@ export class BarrierJob implements MemberJob {
   }
 
   /**
-   * The last zxid that was reported to this process. After a process pause, the input that arrived meanwhile counts as received before
-   * listeners are notified, and a `pause()` can resolve between the two.
+   * The last zxid that this process has seen, read only after pending listeners have run. When a paused process resumes, `lastZxid`
+   * advances before listeners are notified, and the job's `pause()` can resolve in between.
    */
   async #toldZxid(): Promise<Zxid> {
     await this.#parts.pause(0)

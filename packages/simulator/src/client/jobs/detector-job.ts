@@ -15,7 +15,7 @@ export class DetectorJob implements MemberJob {
     parts.follow(() => this.#giveSigns())
   }
 
-  /** Omits suspected members. After a quiet period there should be none. */
+  /** The job's final view, without members that are suspected to have failed. After a quiet period, none should be suspected. */
   rest(): Rest {
     const alive = [...this.#detector.members].filter(([, status]) => status === 'alive')
     return {
@@ -24,7 +24,7 @@ export class DetectorJob implements MemberJob {
     }
   }
 
-  /** Rejects if the servers refuse the node. Otherwise it runs for the lifetime of the client. */
+  /** Sends heartbeats for the lifetime of the client. Rejects if the servers refuse to create the heartbeat node. */
   async #giveSigns(): Promise<void> {
     const { client, observe, zk } = this.#parts
     const path = `${beatsPath}/${client}`

@@ -23,7 +23,7 @@ export class PartitionJob implements MemberJob {
 
   rest(): Rest {
     const share = this.#share
-    // Servers that refuse ephemeral nodes have no members.
+    // This client is not a member if the servers refused its ephemeral node.
     if (this.#partitioner?.members.includes(this.#parts.client) !== true) return {}
     return { items: share === undefined || share.ended.aborted ? [] : share.items }
   }
@@ -64,7 +64,7 @@ export class PartitionJob implements MemberJob {
     observe({ type: 'shareEnded', client })
   }
 
-  /** Works until the share ends. Sometimes it stops earlier, and sometimes later. */
+  /** Simulates work on the assigned items until the assignment ends. Sometimes the work stops earlier, and sometimes later. */
   async #work({ ended }: Share): Promise<void> {
     const { random, pause, isStopping } = this.#parts
     const isOver = new Promise<void>((resolve) => {

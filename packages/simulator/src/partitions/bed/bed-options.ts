@@ -22,7 +22,7 @@ export interface BedOptions {
   readonly storage: StorageChoice
   /** No faults will be injected, so a client may lose its connection only to an election in a group that it uses. */
   readonly isQuiet: boolean
-  /** The units are `/units/*` and the nodes `shard-*` in each child of `/apps`. */
+  /** Partitioning settings. The movable subtrees (units) are fixed: `/units/*`, and `shard-*` in each child of `/apps`. */
   readonly partitions: Partial<Omit<PartitionSettings, 'patterns' | 'groups'>>
   /** Settings that the seed does not choose. */
   readonly settings: Partial<EnsembleSettings>
@@ -58,7 +58,7 @@ export function partitionSettingsOf({ groups, partitions }: BedOptions): Partiti
   return { ...partitionDefaults, checkpointIntervalMs: 300, ...partitions, patterns, groups }
 }
 
-/** The settings that the seed does not choose as in an unpartitioned run, mostly features that partitioning excludes. */
+/** The settings that are fixed rather than drawn from the seed. Most of them turn off features that partitioning does not support. */
 export function fixedSettingsOf(options: BedOptions, random: Prng): Partial<EnsembleSettings> {
   return {
     isReadOnlyModeEnabled: false,

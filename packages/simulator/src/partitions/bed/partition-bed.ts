@@ -30,7 +30,7 @@ export class PartitionBed extends Runner {
   readonly peerMessageCounts: Map<string, number>
   /** The transactions that each group has committed. */
   readonly commitCounts: Map<GroupId, number>
-  /** Callbacks that run before each step of a move or a close, on any server. */
+  /** Callbacks that run on any server before each step of moving a subtree or closing a session. */
   readonly stepObservers: Set<StepObserver>
   readonly #topology: Topology
 
@@ -79,7 +79,7 @@ export class PartitionBed extends Runner {
     this.ensemble.endSession(session)
   }
 
-  /** Resolves when the group owns the unit and the move is finished. */
+  /** Moves a subtree to another replication group. Resolves when that group owns it and the move is finished. */
   async move(unit: string, to: GroupId): Promise<void> {
     const { unitRecords } = this.history
     let askedAtUs = -Infinity
@@ -95,7 +95,7 @@ export class PartitionBed extends Runner {
     })
   }
 
-  /** Waits until moves and closes are finished and all replicas are in sync. Then it checks every replica's nodes. */
+  /** Waits until subtree moves and session closes have finished and all replicas are in sync, then checks every replica's nodes. */
   async settle(): Promise<void> {
     await this.until(() => this.ensemble.unfinishedWork())
     this.ensemble.settle()

@@ -134,7 +134,7 @@ export class PartitionCheckers {
   }
 }
 
-/** The checkers know a standalone server by its reports: it recovers, and has neither terms nor a membership. */
+/** Makes a report look like that of a standalone server, which recovers but reports neither roles nor a membership. */
 function asStandalone(observation: Observation): Observation | undefined {
   const { type } = observation
   if (type === 'loaded')

@@ -2,7 +2,8 @@
  * Runs the standard checkers of clients and recipes on a partitioned ensemble. They see the combined history as the log of one
  * ensemble, in which a commit's index is its zxid.
  *
- * 1. The zxid that a client knows names a checkpoint. It is replaced by the index that the client's session has provably reached.
+ * 1. A client's zxid only identifies a record of all groups' positions. It is replaced by the index that the client's session has provably
+ *    reached.
  * 2. A cache has no such index, because events carry no zxid. Its contents are not checked.
  */
 import { ErrorCode, OpCode, type SessionId, type Txn, type Zxid } from '@quorate/protocol'
@@ -36,9 +37,9 @@ export class SingleLogView implements Checker {
   readonly #log = new TxnHistory()
   readonly #tree = new CommittedTree(this.#log)
   readonly #checkers: CheckerSet
-  /** It sees only successful writes. `cross-group-order` checks the failed ones, which need not have a transaction. */
+  /** Checkers that see only successful writes. `cross-group-order` checks failed writes, which need not have a transaction. */
   readonly #acknowledged: CheckerSet
-  /** By client and checkpoint, the index that the client had reached when a reply first named that checkpoint. */
+  /** By client and reply zxid, the commit index that the client had reached when a reply first carried that zxid. */
   readonly #indexByCheckpoint = new Map<string, number>()
 
   constructor(runner: Runner, history: CombinedHistory, views: SessionViews) {
@@ -61,9 +62,9 @@ export class SingleLogView implements Checker {
 
   append({ index: zxid, group, cause, writes }: Commit, { header, body }: Txn): void {
     const isCleanUp = cause === 'close' && (group !== 0 || body.type !== OpCode.closeSession)
-    // A request that one group refuses is sent to another with the same xid.
+    // Keep the xid only if the request took effect: a request that one group refuses is sent to another with the same xid.
     const cxid = cause === 'request' && writes.length > 0 ? header.cxid : 0
-    // The root group also deletes from the copies that it no longer serves.
+    // List only the deletes that clients can see. The root group also deletes ephemerals in subtrees that have moved away.
     const visible =
       cause === 'close' ? { ...body, paths2Delete: writes.map(({ path }) => path) } : body
     const txn = {
@@ -81,7 +82,7 @@ export class SingleLogView implements Checker {
     this.#pass({ type: 'settled', server: 'the combined tree', isServing: true, view })
   }
 
-  /** The root group owns the sessions, so its terms and its decisions to end one stand for those of the ensemble. */
+  /** The root group owns the sessions, so its leader changes and session closes are reported as those of the whole ensemble. */
   observeRoot(observation: Observation): void {
     const { type } = observation
     if (type === 'termStarted' || type === 'termEnded' || type === 'serverEnded')
@@ -94,7 +95,7 @@ export class SingleLogView implements Checker {
       this.#proposeClose(observation.server, observation.session, 'expired')
   }
 
-  /** The checkers know an expiry by its xid of 0. Here that transaction comes later, and also ends the closes that clients request. */
+  /** Reports a close with xid 0 for an expiry, as checkers expect. The real final transaction comes later and does not show the cause. */
   #proposeClose(server: string, clientId: SessionId, cause: 'closed' | 'expired'): void {
     const type = OpCode.closeSession
     const header = { clientId, cxid: cause === 'expired' ? 0 : 1, zxid: 0, time: 0, type }

@@ -36,10 +36,10 @@ export class CombinedHistory {
   /** The placement map, as the root group has committed it. */
   readonly unitRecords: Map<string, UnitRecord> = new Map()
   readonly groupRecords: Map<GroupId, GroupRecord> = new Map()
-  /** The records that groups hold of sessions, by description. */
+  /** The session records that the groups store, keyed by a description of each record. */
   readonly sessionRecords: Map<string, SessionId> = new Map()
   readonly openSessions: Set<SessionId> = new Set()
-  /** Open sessions whose stepwise close has begun. */
+  /** Sessions whose multi-step close across the groups has begun but not finished. */
   readonly closingSessions: Set<SessionId> = new Set()
   /** The number of transactions that each group has committed. */
   readonly commitCounts: Map<GroupId, number> = new Map()
@@ -54,12 +54,12 @@ export class CombinedHistory {
     return this.#index
   }
 
-  /** The records that groups hold of their copies, by unit. */
+  /** For each movable subtree, each group's record of its own copy. During a move, two groups have one. */
   get copies(): ReadonlyMap<string, ReadonlyMap<GroupId, CopyRecord>> {
     return this.#copiesByUnit
   }
 
-  /** The state of a group's copy. A unit without a record is active in the root group. */
+  /** The state of a group's copy of a movable subtree. A subtree without a record is active in the root group. */
   stateOf(unit: string, group: GroupId): CopyRecord['state'] | undefined {
     return this.#copiesByUnit.get(unit)?.get(group)?.state ?? (group === 0 ? 'active' : undefined)
   }
@@ -72,7 +72,7 @@ export class CombinedHistory {
     return this.#generationBySession.get(session) ?? 0
   }
 
-  /** Describes a move, a close or a change of replicas that is in progress. */
+  /** Describes a subtree move, a session close or a change of replicas that is in progress. */
   unfinishedWork(): string | undefined {
     for (const [unit, { move }] of this.unitRecords)
       if (move !== undefined) return `the move of ${unit} is not finished: ${JSON.stringify(move)}`
@@ -124,7 +124,7 @@ export class CombinedHistory {
     }
   }
 
-  /** Clients cannot see what a group deletes in the copies that it does not serve. */
+  /** The visible deletes of the session's ephemerals in this group. Those in subtrees that the group does not serve are omitted. */
   #deletesOf(session: SessionId, group: GroupId): readonly NodeWrite[] {
     const isVisible = (unit: string | undefined): boolean =>
       unit === undefined ? group === 0 : isServed(this.stateOf(unit, group))

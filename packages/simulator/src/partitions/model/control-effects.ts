@@ -1,8 +1,8 @@
-/** What a partition transaction changes in a group's control table. */
+/** What a partition transaction changes in a group's replicated metadata about subtrees, sessions and other groups. */
 import type { CopyRecord, GroupId, GroupRecord, UnitRecord } from '@quorate/partition'
 import type { PartitionTxn, SessionId } from '@quorate/protocol'
 
-/** A session's record in the root group, or its attachment in a data group. */
+/** A session's record in the root group, or the record that allows the session to write in a data group. */
 interface SessionEntry {
   readonly closingAt?: number
   readonly generation: number

@@ -1,6 +1,6 @@
-/** The units of a simulated ensemble. The checkers recognise them without the code under test. */
+/** The units of a simulated ensemble: subtrees that move between groups as a whole. Checkers match them without the code under test. */
 
-/** The subtrees of the standard workloads and of the recipes that are one unit each. */
+/** The subtrees of the standard workloads and recipes that each move between groups as a whole. */
 export const workloadUnits: readonly string[] = [
   '/registers',
   '/pairs',
@@ -11,12 +11,12 @@ export const workloadUnits: readonly string[] = [
 
 export const unitPatternTexts: readonly string[] = ['/units/*', '/apps/*/shard-*', ...workloadUnits]
 
-/** Creating this node would limit several units together. */
+/** A quota node whose limit would span several movable subtrees. */
 export const quotaAboveUnits = '/zookeeper/quota/units/zookeeper_limits'
 
 const topNode = /^(?:\/units\/[^/]+|\/apps\/[^/]+\/shard-[^/]*)/
 
-/** The top node of the unit that contains the path, or undefined for a path outside all units. */
+/** The top node of the movable subtree that contains the path, or undefined if there is none. */
 export function unitOf(path: string): string | undefined {
   return topNode.exec(path)?.[0] ?? workloadUnits.find((unit) => isAtOrBelow(path, unit))
 }

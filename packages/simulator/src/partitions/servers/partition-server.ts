@@ -17,7 +17,7 @@ import { type DataGroupServer, ReplicaServer, type ReplicaServerParts } from './
 export interface PartitionServerParts extends ReplicaServerParts {
   readonly partitions: PartitionSettings
   readonly observer: StepObserver
-  /** This server's place in a data group. */
+  /** Returns the object that runs this server's replica of a data group. */
   readonly placeIn: (group: GroupId) => DataGroupServer
 }
 

@@ -96,7 +96,7 @@ export abstract class ReplicaServer extends EnsembleServer {
   }
 }
 
-/** A server's place in a data group. Its parent, which runs the root group, starts it when the server hosts the group. */
+/** A server's replica of a data group. Its parent, which runs the root group, starts it when the server hosts the group. */
 export class DataGroupServer extends ReplicaServer {
   /** The layout of the stored replica. Undefined if the server does not store the group. */
   layoutId: number | undefined

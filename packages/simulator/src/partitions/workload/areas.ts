@@ -1,4 +1,4 @@
-/** The subtrees that clients work in. Each has the same nodes; all but one are units. */
+/** The subtrees that clients work in. Each has the same nodes, and all but one can move between groups. */
 import { CreateMode } from '@quorate/protocol'
 import type { WriteOperation } from '../../client/operation.ts'
 
@@ -9,12 +9,12 @@ export const lastingUnits: readonly string[] = [
   '/apps/web/shard-1',
 ]
 
-/** Units that clients create and delete. */
+/** Movable subtrees that clients create and delete. */
 export const passingUnits: readonly string[] = ['/units/p', '/apps/web/shard-2']
 
 export const areas: readonly string[] = [...lastingUnits, '/shared']
 
-/** Paths with units below them. */
+/** The ancestors of the movable subtrees. */
 export const ancestors: readonly string[] = ['/', '/units', '/apps', '/apps/web']
 
 const areaNodes = ['', '/x', '/y', '/queue', '/members', '/lock', '/fence']

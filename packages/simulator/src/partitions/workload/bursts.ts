@@ -1,5 +1,5 @@
 /**
- * Concentrates the load of a run in short bursts on two areas. A race between groups needs several things to happen to the same
+ * Concentrates the load of a run in short bursts on two subtrees. A race between groups needs several things to happen to the same
  * nodes within milliseconds, which an even load of the same cost would almost never cause.
  */
 import type { Prng } from '../../prng.ts'
@@ -38,7 +38,7 @@ export class Bursts {
     const random = this.#random
     let chosen = random.shuffled(areas).slice(0, 2)
     while (!this.#isStopped) {
-      // Often the clients still have watches and ephemerals there from the last burst.
+      // Usually keep the last burst's subtrees, where the clients often still have watches and ephemerals.
       if (random.chance(0.3)) chosen = random.shuffled(areas).slice(0, 2)
       const burst = { areas: chosen, durationMs: random.between(100, 300), isOver: false }
       this.#current = burst

@@ -1,4 +1,4 @@
-/** The requests of one client of a partitioned ensemble. In each burst it takes a role, and repeats that role's episodes. */
+/** The requests of one client of a partitioned ensemble. In each burst of load it takes a role, and repeats that role's requests. */
 import { CreateMode, ErrorCode, WatcherType } from '@quorate/protocol'
 import type { Operation, WriteOperation } from '../../client/operation.ts'
 import { parentOf } from '../../history/txn-steps.ts'
@@ -8,7 +8,10 @@ import { quotaAboveUnits } from '../model/units.ts'
 import { ancestors, create, passingUnits } from './areas.ts'
 import type { Bursts } from './bursts.ts'
 
-/** `reader` sets few watches, because their barriers would hide stale reads. `single-area` stays in one area, so that elections in other groups must not affect it. */
+/**
+ * `reader` sets few watches, because watches make the server sync with a group, which would hide stale reads. `single-area` stays in one
+ * subtree, so elections in other groups must not affect it.
+ */
 export type ClientProfile = 'writer' | 'reader' | 'watcher' | 'mixed' | 'single-area'
 
 type Episode = () => Promise<unknown>
@@ -85,7 +88,7 @@ export class UnitTraffic {
     return this.#send(ready, ...this.#several(() => this.#get()))
   }
 
-  /** Sets a watch in one area, and keeps reading the other area until just after an event. */
+  /** Sets a watch in one subtree, and keeps reading the other subtree until just after an event. */
   async #watchAndWait(): Promise<void> {
     const [watched, other = watched] = this.#random.shuffled(this.#areas)
     const names = this.#profile === 'reader' ? ['/x'] : ['/x', '/y', '/members', '/queue', '']
@@ -111,7 +114,7 @@ export class UnitTraffic {
     if (random.chance(0.2)) await this.#send({ type: 'removeWatches', path, kind })
   }
 
-  /** Half of the multis cross units. */
+  /** Sends a multi. Half of them cross the boundary of a movable subtree. */
   #transact(): Promise<unknown> {
     const paths = [this.#register(), this.#register()]
     const operations = [this.#set(), this.#set()]

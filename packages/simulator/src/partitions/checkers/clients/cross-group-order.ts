@@ -29,8 +29,9 @@ type Answered = Replied & { readonly operation: Operation }
  * 1. A read shows a state that existed, with the Stat and the children of the combined tree.
  * 2. No reply shows an older state than an earlier reply of its session, or than an event that preceded the request.
  * 3. A successful write is committed, after everything that its session was shown. A failed write is never committed, and its
- *    error fits a state.
- * 4. A linearizable read, and a read of the same unit after `sync`, show everything that was committed before the request.
+ *    error is explained by some state of the tree.
+ * 4. A linearizable read, and a read of the same unit (movable subtree) after `sync`, show everything that was committed before the
+ *    request.
  * 5. BadArguments is the result of a multi that crosses the boundary of a unit, of a quota above units, and of nothing else.
  */
 export class CrossGroupOrder implements Checker {

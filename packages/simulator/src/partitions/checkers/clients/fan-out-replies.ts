@@ -6,7 +6,7 @@ import type { Replied } from '../../../history/observation.ts'
 import type { CombinedNode, CombinedTree } from '../../model/combined-tree.ts'
 import { isAtOrBelow } from '../../model/units.ts'
 
-/** @param floor the oldest index that the reply may show */
+/** @param floor the position in the combined commit history of the oldest state that the reply may show */
 export function fanOutProblem(
   tree: CombinedTree,
   { operation, answer, session }: Replied,

@@ -8,14 +8,14 @@ import { writesIn } from './reply-states.ts'
 
 interface Connection {
   readonly units: Set<string>
-  /** The groups that held one of the connection's units while it was open, and the root group if it used a path outside the units. */
+  /** The groups that owned a subtree used by this connection while it was open. Paths outside movable subtrees count as the root group. */
   readonly groups: Set<GroupId>
-  /** Whether the connection has a recursive watch above units, or has sent a request that fans out. */
+  /** Whether the connection has a recursive watch above the movable subtrees, or has sent a request that goes to all groups. */
   usesAllGroups: boolean
   isLeaving: boolean
 }
 
-/** A client notices the end of a term within this time. */
+/** A client notices within this time that a group has lost its leader. */
 const noticeUs = 2_000 * usPerMs
 
 /**
@@ -40,7 +40,7 @@ export class GroupIsolation implements Checker {
     this.#electionAtUsByGroup.set(group, atUs)
   }
 
-  /** A replica that joins a group after a unit has arrived has no journal for that unit, as after an election. */
+  /** Counts a replica's start as an election: like one, it leaves the replica without a change journal for the group's subtrees. */
   termStarted(group: GroupId, atUs: number): void {
     if ([...this.#history.unitRecords.values()].some((record) => record.group === group))
       this.#electionAtUsByGroup.set(group, atUs)

@@ -34,7 +34,7 @@ export function readsIn(operation: Operation, err: number, answer: Answer): read
   }
 }
 
-/** The spans that end at `floor` or later in which the node was as shown, oldest first. */
+/** The ranges of commit indexes in which the node matched the reply, oldest first. Ranges that end before `floor` are omitted. */
 export function spansShowing(tree: CombinedTree, shown: Shown, floor: number): readonly NodeSpan[] {
   const spans = tree.spansOf(shown.path)
   const found: NodeSpan[] = []
@@ -94,7 +94,7 @@ export function writeProblem(
   return differenceOf({ path, err, answer: { ...answer, data } }, tree.nodeAt(path, commit.index))
 }
 
-/** The first index from `floor` on at which the write would fail with `err`. */
+/** The first commit index, at or after `floor`, at which the write would fail with `err`. */
 export function firstFailure(
   tree: CombinedTree,
   write: WriteOperation,

@@ -2,11 +2,11 @@
 import type { SessionId } from '@quorate/protocol'
 
 export interface SessionView {
-  /** The index that the session's replies have reached. No later reply may show an older state. */
+  /** The commit index that the session's replies have reached. No later reply may show an older state. */
   floor: number
-  /** The index that the session's events have reached. Requests sent afterwards must not see an older state. */
+  /** The commit index that the session's watch events have reached. Requests sent afterwards must not see an older state. */
   eventFloor: number
-  /** The last reply that showed a state was computed at one of these indexes. */
+  /** The range of commit indexes at which the session's last state-bearing reply may have been computed. */
   shown: { readonly earliest: number; readonly latest: number } | undefined
 }
 

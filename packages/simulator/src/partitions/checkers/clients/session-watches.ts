@@ -36,7 +36,7 @@ export class SessionWatches {
     recursive: new Map(),
   }
   readonly #tree: CombinedTree
-  /** Ordinals of changes, in ascending order. */
+  /** For each path, the ordinals of the changes that its last event may have reported, in ascending order. */
   readonly #cursorsByPath = new Map<string, readonly number[]>()
   /** The number of changes in the tree that were examined by {@link firstUnreported}. */
   #examinedCount: number
@@ -54,7 +54,7 @@ export class SessionWatches {
       if (!this.#isCovered(change, 'mustAfter')) continue
       const cursors = this.#cursorsByPath.get(change.path) ?? []
       const reported = cursors.filter((cursor) => cursor >= change.ordinal)
-      // A one-shot watch that had reported anything would be gone.
+      // A one-shot watch is removed when it fires, so one that is still set has missed this change.
       if (reported.length === 0 || this.#hasOneShot(change, 'mustAfter')) return change
       this.#cursorsByPath.set(change.path, reported)
     }

@@ -10,7 +10,7 @@ import { SessionWatches, type WatchKind } from './session-watches.ts'
 
 interface Watcher {
   readonly watches: SessionWatches
-  /** The index that the events of each unit have reached on this connection. */
+  /** For each movable subtree, the commit index that its watch events have reached on this connection. */
   readonly floorByUnit: Map<string, number>
   /** For each unanswered `setWatches`, the paths of its one-shot watches. They may fire without a change. */
   readonly restoring: (readonly string[])[]
@@ -19,7 +19,7 @@ interface Watcher {
 const lastingKinds = ['persistent', 'recursive'] as const
 
 /**
- * Watches behave as on one server, wherever their units are and however often these move. It runs after `CrossGroupOrder`.
+ * Watches behave as on one server, wherever their units (movable subtrees) are and however often they move. Runs after `CrossGroupOrder`.
  *
  * 1. Every event reports a committed change that a watch covers, and no change is reported twice. Only the restoration of one-shot
  *    watches after a reconnect may cause extra events.

@@ -3,7 +3,7 @@ import type { Observation } from '../../../history/observation.ts'
 import { type Commit, describeCommit } from '../../model/combined-history.ts'
 import { unitOf } from '../../model/units.ts'
 
-/** The zxids in a unit's Stats rise with every change, across moves and deletions of the unit. Locks use them as fencing tokens. */
+/** The zxids in a subtree's Stats rise with every change, even if it is moved or deleted. Locks use them as fencing tokens. */
 export class RisingTokens implements Checker {
   readonly name = 'rising-tokens'
   readonly reads: Checker['reads'] = ['committing']

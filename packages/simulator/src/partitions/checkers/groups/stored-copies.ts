@@ -19,8 +19,8 @@ const fields: readonly (keyof NodeView)[] = [
 ]
 
 /**
- * A replica holds exactly the nodes of its group's units, with their Stats, sequence counters and owners. Beyond those, the root group
- * holds the top nodes of all units, and a data group holds placeholders above its units.
+ * A replica holds exactly the nodes of its group's units (movable subtrees), with their Stats, sequence counters and owners. The root group
+ * also holds the top node of every unit, and a data group holds placeholders for the ancestors of its units.
  */
 export function storedCopies(history: CombinedHistory, group: GroupId): Checker {
   return {

@@ -5,7 +5,7 @@ import { type CombinedHistory, type Commit, describeCommit } from '../../model/c
 import { unitOf } from '../../model/units.ts'
 
 /**
- * A unit has one owner.
+ * Each unit (a subtree that moves between replication groups as a whole) is owned by one group.
  *
  * 1. A node changes only in the group where its unit is active. Nodes outside the units change only in the root group.
  * 2. A group starts to serve a unit only if the placement map names it and no other group serves the unit.
