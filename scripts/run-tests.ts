@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util'
 import { readText } from './repository.ts'
 import { findTests, runTests } from './test-runner.ts'
 
-const batchSizeMax = 25
+const batchSizeMax = 50
 /** A file with this comment changes the state of its process, for example its environment or its module hooks. */
 const ownProcess = '// Runs in a process of its own'
 

@@ -330,6 +330,11 @@ export class ClientService<A extends Authority = Authority>
     return !isBacklogged && (isThrottled || phase === 'parked')
   }
 
+  /** @deprecated Use {@link isInputPaused}. */
+  isKeptFromReading(session: Session): boolean {
+    return this.isInputPaused(session)
+  }
+
   requestTurnEnd(): void {
     this.#ports.requestTurnEnd()
   }

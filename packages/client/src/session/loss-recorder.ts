@@ -58,7 +58,7 @@ export class LossRecorder {
       refusal: refused?.refusal,
       wasHeld: this.#wasHeld,
       // A failed handshake counts only if it was in the last round of attempts. Otherwise the client is considered partitioned.
-      isHandshakeFailing: this.#failedDials <= serverCount,
+      isTurnedAway: this.#failedDials <= serverCount,
       timeoutMs,
       silentMs,
       unansweredMs: nowMs - confirmedAtMs,

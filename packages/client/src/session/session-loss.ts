@@ -28,7 +28,7 @@ export interface SessionLossEvidence {
   /** Whether this client ever held the session. */
   readonly wasHeld: boolean
   /** Whether a server accepted a connection in the last round of attempts, but neither resumed nor rejected the session. */
-  readonly isHandshakeFailing: boolean
+  readonly isTurnedAway: boolean
   readonly timeoutMs: number
   /** The time since the last data from a server. */
   readonly silentMs: number
@@ -65,8 +65,7 @@ function reasonOf(evidence: SessionLossEvidence): SessionLossReason {
   if (!evidence.wasHeld && evidence.refusedBy !== undefined) return 'unknownToServer'
   if (evidence.refusal === SessionRefusal.closed) return 'closedElsewhere'
   if (evidence.stallMs >= evidence.timeoutMs / 2) return 'stall'
-  if (evidence.refusedBy === undefined)
-    return evidence.isHandshakeFailing ? 'notServing' : 'silence'
+  if (evidence.refusedBy === undefined) return evidence.isTurnedAway ? 'notServing' : 'silence'
   if (isOverdue(evidence) || evidence.refusal === SessionRefusal.expired) return 'expiredByServer'
   return evidence.refusal === SessionRefusal.local ? 'localToServer' : 'closedElsewhere'
 }

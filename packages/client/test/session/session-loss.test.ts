@@ -9,7 +9,7 @@ function lossOf(evidence: Partial<SessionLossEvidence>): SessionLoss {
     refusedBy: { host: 'a', port: 1 },
     refusal: undefined,
     wasHeld: true,
-    isHandshakeFailing: false,
+    isTurnedAway: false,
     timeoutMs: 30_000,
     silentMs: 0,
     unansweredMs: evidence.silentMs ?? 0,
@@ -27,7 +27,7 @@ describe('the loss of a session', () => {
     ['expiredByServer', { silentMs: 31_000, stallMs: 2_000 }],
     ['closedElsewhere', { silentMs: 29_000 }],
     ['unknownToServer', { wasHeld: false }],
-    ['notServing', { refusedBy: undefined, silentMs: 40_000, isHandshakeFailing: true }],
+    ['notServing', { refusedBy: undefined, silentMs: 40_000, isTurnedAway: true }],
     ['stall', { refusal: SessionRefusal.expired, stallMs: 20_000, silentMs: 40_000 }],
     ['expiredByServer', { refusal: SessionRefusal.expired, silentMs: 29_000 }],
     ['expiredByServer', { refusal: SessionRefusal.local, silentMs: 31_000 }],
@@ -48,7 +48,7 @@ describe('the loss of a session', () => {
     ['the same, on servers of Apache’s', { silentMs: 1_000 }, /this machine was suspended/],
     [
       'a proxy that has no server, or one whose data is older',
-      { refusedBy: undefined, silentMs: 40_000, isHandshakeFailing: true },
+      { refusedBy: undefined, silentMs: 40_000, isTurnedAway: true },
       /session was not resumed.* no leader.* older .* proxy/,
     ],
     [

@@ -127,6 +127,11 @@ export class EnsembleServer extends Machine implements MemberListener {
     return this.#dataLostAtUs
   }
 
+  /** @deprecated Use {@link dataLostAtUs}. */
+  get doubtfulSinceUs(): number | undefined {
+    return this.#dataLostAtUs
+  }
+
   isInSyncWith(leader: EnsembleServer): boolean {
     return (
       this.#role !== undefined && this.epoch === leader.epoch && this.lastZxid === leader.lastZxid
@@ -221,6 +226,11 @@ export class EnsembleServer extends Machine implements MemberListener {
     const view = this.#driver?.member.sessionsView()
     const sessions = [...(view?.localSessionIdsByExpiryMs?.values() ?? [])].flat()
     this.world.observe({ type: 'localSessions', server: this.host.name, sessions })
+  }
+
+  /** @deprecated Use {@link reportLocalSessions}. */
+  tellLocalSessions(): void {
+    this.reportLocalSessions()
   }
 
   /** Reports the server's final state to the checkers. */

@@ -43,7 +43,7 @@ export class ScriptedClient {
     network.addHost(host)
     const observe = (observation: Observation): void => {
       world.observe(observation)
-      this.#observe(observation)
+      this.observe(observation)
     }
     const workload = { next: () => undefined, answered() {} }
     const parts = { world: { ...world, observe }, network, settings, workload }
@@ -105,7 +105,7 @@ export class ScriptedClient {
       if (err !== ErrorCode.Ok && err !== ErrorCode.NodeExists) await this.insist(requests[at]!)
   }
 
-  #observe(observation: Observation): void {
+  observe(observation: Observation): void {
     if (observation.type === 'connected') {
       this.connectionCount++
       this.session = observation.session

@@ -25,6 +25,7 @@ export class PartitionServer extends ReplicaServer {
   readonly #parts: PartitionServerParts
   readonly #places = new Map<GroupId, DataGroupServer>()
   #node: PartitionNode | undefined
+  #earlierCounts: ReadonlyMap<string, number> = new Map()
 
   constructor(serverId: number, parts: PartitionServerParts) {
     super(serverId, parts)
@@ -62,8 +63,17 @@ export class PartitionServer extends ReplicaServer {
       this.world.reported(`PARTITIONS ${name}`, count)
   }
 
+  /** The gateway's counters, summed over all processes. */
+  get gatewayCounts(): ReadonlyMap<string, number> {
+    const counts = new Map(this.#earlierCounts)
+    for (const [name, count] of Object.entries(this.#node?.gateway.counters ?? {}))
+      counts.set(name, (counts.get(name) ?? 0) + count)
+    return counts
+  }
+
   override end(losesPower: boolean, losesDisk = false): void {
     this.reportCounters()
+    this.#earlierCounts = this.gatewayCounts
     this.#node = undefined
     super.end(losesPower, losesDisk)
     for (const place of this.#places.values()) place.end(losesPower)
