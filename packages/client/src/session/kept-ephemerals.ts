@@ -185,7 +185,8 @@ async function replaceOwn(
     )
     return results.every(({ type }) => type !== -1) ? 'restored' : 'again'
   } catch (error) {
-    // Give up on NoAuth: the create would keep failing with NodeExists instead. Any other error recurs on the next create.
+    // If the ACL denies access to the existing node, give up: each new create would fail with NodeExists.
+    // Any other error recurs on the next create.
     return error instanceof ZooKeeperError && error.code === 'NoAuth' ? 'foreign' : 'again'
   }
 }

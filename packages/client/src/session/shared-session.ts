@@ -274,7 +274,7 @@ export class SharedSession {
         this.#connecting?.resolve(true)
         return
       case 'idle':
-        // A new client waits for its next call. One that had a session keeps trying, to restore its nodes and watches.
+        // A new client dials again at its next call. One that had a session keeps dialling, to restore its nodes and watches.
         if (this.#wasConnected || this.#isRenewing) defer(() => this.#session.open())
         return
       case 'expired':

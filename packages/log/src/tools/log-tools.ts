@@ -101,7 +101,7 @@ function findPrefix(disk: Disk, task: PrefixCopy): Omit<LogCopy, 'leftOutBytes'>
     const { kind, offset, reason } = reader.tail!
     return end(kind === 'clean' || kind === 'padding' ? 'end' : 'damage', offset, reason)
   } catch (error) {
-    // A record that is intact but invalid ends the prefix, just like a damaged one.
+    // A record that is intact but invalid ends the valid part of the log, just like a damaged one.
     if (error instanceof LogError && error.offset !== undefined && reader.header !== undefined) {
       return end('damage', error.offset, error.message)
     }

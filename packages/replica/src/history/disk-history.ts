@@ -7,7 +7,7 @@
  * 3. Truncations, installations and loads run one at a time, with no fsync in flight and the log closed. Later appends go to a new
  *    file (ZOOKEEPER-1154, 1489).
  * 4. After a disk failure, `failed` is called once, and nothing else is called or written (ZOOKEEPER-3701).
- * 5. No transaction or epoch reaches the disk before the memberships that this server had accepted by then (ADR 18).
+ * 5. A membership that this server accepts is on disk before any later transaction or epoch is (ADR 18).
  */
 import type {
   Appointment,

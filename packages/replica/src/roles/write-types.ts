@@ -30,7 +30,7 @@ export function isWriteSince35(type: number): boolean {
   )
 }
 
-/** Whether this type of write has its own handler in the authority, instead of being prepared directly from its record. */
+/** Whether this type of write has its own handler on the server that orders writes, instead of being prepared directly from its record. */
 export function isServerWrite(type: number): boolean {
   return type === OpCode.sync || type === OpCode.closeSession || type === OpCode.reconfig
 }

@@ -48,7 +48,7 @@ type Held = HeldLock<'utf8'>
 type Guarded = Pick<Held, 'path' | 'token' | 'guarded'> & Partial<Pick<Held, 'revocation'>>
 
 export class RecipeClient extends ApplicationProcess {
-  /** The index of the first favoured lock. All processes rotate through the locks from there. */
+  /** All processes prefer the same lock for a while, and then the next one. This is the index of the first. */
   readonly #firstRush: number
   #isBusy = false
 

@@ -152,10 +152,10 @@ export class OutcomeTable {
   }
 
   /**
-   * Records an applied transaction. Internal transactions, which have no positive cxid, are skipped because no client asks for them. A
-   * write that came through a server that its session had left, or after the session ended, counts as never applied. It fails with
-   * SessionMoved or SessionExpired, or with BadArguments if an observer master substituted another request. A write that fails with
-   * BadArguments for its own reasons is safe to send again.
+   * Records an applied transaction. Internal transactions, which have no positive cxid, are skipped because no client asks for them.
+   * A write that failed with SessionMoved or SessionExpired counts as never applied. So does one that failed with BadArguments, because
+   * an observer master replaces the write of a moved session with an invalid request. If the client's own write was invalid, sending it
+   * again is harmless.
    */
   record(moment: OutcomeMoment, result: OutcomeResult): void {
     const { cxid, zxid } = moment

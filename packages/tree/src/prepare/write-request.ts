@@ -1,5 +1,5 @@
 /**
- * A write as the client sent it, as spans of its bytes: one reused object, so that the leader decodes without allocating.
+ * A client's write, decoded into spans of the request's bytes. The leader reuses one object, so decoding allocates nothing.
  */
 import {
   type Acl,

@@ -82,7 +82,7 @@ export class Discovery {
     return true
   }
 
-  /** Whether the epoch has become agreed with this call. */
+  /** Returns true once: at the first call after a quorum has accepted the epoch. */
   agree(): boolean {
     if (this.#isAgreed || this.#epoch === undefined || !this.#hasQuorum(this.#accepted))
       return false

@@ -203,7 +203,7 @@ export class ClientPort<C> implements LinkOwner<C> {
     if (this.#options.keepsAlive) socket.keepAlive()
   }
 
-  /** Connects a client of this process. It does not count against the connection limits, so the caller must bound its connections. */
+  /** Opens an in-process connection. The connection limits do not count these, so the caller must bound their number. */
   openConnection(peer: InProcessPeer, listener: InProcessListener): InProcessConnection {
     const socket = new InProcessSocket(peer, listener)
     if (this.#isAccepting) {
