@@ -10,7 +10,6 @@ import { parseArgs } from 'node:util'
 import { readText } from './repository.ts'
 import { findTests, runTests } from './test-runner.ts'
 
-const batchSizeMax = 50
 /** A file with this comment changes the state of its process, for example its environment or its module hooks. */
 const ownProcess = '// Runs in a process of its own'
 
@@ -26,13 +25,15 @@ const files =
         (file) => isSlow(file) === values.slow,
       )
 
-// Neighbours in the sorted list import much the same source.
-const alone = files.filter((file) => isSlow(file) || readText(file).includes(ownProcess))
+// Neighbours in the sorted list import much the same source, and share the compiler's optimised code.
+const batchSizeMax = files.some(isSlow) ? 6 : 50
+const alone = files.filter((file) => readText(file).includes(ownProcess))
 const shared = files.filter((file) => !alone.includes(file))
 const batches = Map.groupBy(shared, (_, index) => Math.floor(index / batchSizeMax))
 
 const passed = runTests({
-  batches: [...batches.values(), ...alone.map((file) => [file])],
+  // The simulator's batches are the longest, and come late in the alphabet.
+  batches: [...[...batches.values()].toReversed(), ...alone.map((file) => [file])],
   // Tests of real servers spend much of their time waiting.
   concurrency: availableParallelism() + 1,
   timeoutMs: files.some(isSlow) ? 900_000 : 300_000,
