@@ -9,9 +9,12 @@ import { findTests, runTests } from './test-runner.ts'
 /** These rebuild the command that the other tests start, or they depend on how fast a server responds. */
 const exclusive =
   /^interop\/(?:install\/install|testkit\/|client\/installation|crash\/stall|ensemble\/slow-disk|security\/client-tls)/
-/** These keep many processes busy, or have sessions that a loaded machine would lose. */
+/**
+ * These keep many processes busy, or have sessions that a loaded machine would lose. The console's tests must not run beside the fault
+ * runs, which add network interfaces: Chromium then aborts its pending requests.
+ */
 const demanding =
-  /^interop\/(?:kills\/kills|cuts\/|mixed\/(?:mixes|observer-masters)|scaling\/autoscale)/
+  /^interop\/(?:console\/|kills\/kills|cuts\/|mixed\/(?:mixes|observer-masters)|scaling\/autoscale)/
 /** The longest file starts first, so that it does not end up running alone. */
 const longest = 'interop/faults/faults.test.ts'
 
