@@ -6,21 +6,21 @@
  */
 import { findTests, runTests } from './test-runner.ts'
 
-/** These rebuild the command that the other tests start, or they depend on how fast a server responds. */
+/** These depend on how fast a server or a client responds. */
 const exclusive =
-  /^interop\/(?:install\/install|testkit\/|client\/installation|crash\/stall|ensemble\/slow-disk|security\/client-tls)/
+  /^interop\/(?:client\/installation|crash\/stall|ensemble\/slow-disk|security\/client-tls)/
 /**
  * These keep many processes busy, or have sessions that a loaded machine would lose. The console's tests must not run beside the fault
  * runs, which add network interfaces: Chromium then aborts its pending requests.
  */
 const demanding =
-  /^interop\/(?:console\/|kills\/kills|cuts\/|mixed\/(?:mixes|observer-masters)|scaling\/autoscale)/
-/** The longest file starts first, so that it does not end up running alone. */
-const longest = 'interop/faults/faults.test.ts'
+  /^interop\/(?:console\/|testkit\/|kills\/kills|cuts\/|mixed\/(?:mixes|observer-masters)|scaling\/autoscale)/
+/** The longest files start first, so that they do not end up running alone. */
+const longest = /^interop\/(?:faults\/faults|install\/install|recipes\/)/
 
 const chosen = process.argv.slice(2)
 const files = findTests(chosen.length === 0 ? ['interop/**/*.test.ts'] : chosen).toSorted(
-  (a, b) => Number(b === longest) - Number(a === longest),
+  (a, b) => Number(longest.test(b)) - Number(longest.test(a)),
 )
 const phases = Map.groupBy(files, (file) =>
   exclusive.test(file) ? 1 : demanding.test(file) ? 2 : 3,

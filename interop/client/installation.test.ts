@@ -36,7 +36,7 @@ describe('the client in a project of its own', () => {
         directory: project,
         tarballs,
         others: {},
-        args: args,
+        args,
         timeoutMs: 60_000,
       })
       writeFileSync(join(project, 'first-call.js'), program)

@@ -78,7 +78,8 @@ describe('installing the tarball', { concurrency: 2 }, () => {
   let tarball = ''
   before(
     () => {
-      const args = ['pack', '--silent', '--pack-destination', scratch]
+      // The checkout is built, and other tests are running its command. The installations from git cover the build by `prepare`.
+      const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', scratch]
       tarball = join(
         scratch,
         execFileSync('npm', args, { cwd: repositoryRoot, encoding: 'utf8' }).trim(),
