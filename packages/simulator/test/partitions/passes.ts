@@ -4,13 +4,17 @@ import { after } from 'node:test'
 import { reportRun, type SimulationResult } from '@quorate/simulator'
 import { type SearchRequest, SeedProcess } from '../planted/seed-search.ts'
 
-const child = new SeedProcess(undefined)
-after(() => child.end())
-
-export async function passes(asked: Omit<SearchRequest, 'topology'>): Promise<SimulationResult> {
-  const request = { topology: {}, partitions: true, ...asked }
-  const result = await child.run(request)
-  assert.ok(result !== undefined, 'the run hangs')
-  assert.equal(result.violation, undefined, reportRun(result, request))
-  return result
+/** Starts a child process for the calling test file. @returns a function that fails unless a run passes */
+export function useSeedProcess(): (
+  asked: Omit<SearchRequest, 'topology'>,
+) => Promise<SimulationResult> {
+  const child = new SeedProcess(undefined)
+  after(() => child.end())
+  return async (asked) => {
+    const request = { topology: {}, partitions: true, ...asked }
+    const result = await child.run(request)
+    assert.ok(result !== undefined, 'the run hangs')
+    assert.equal(result.violation, undefined, reportRun(result, request))
+    return result
+  }
 }

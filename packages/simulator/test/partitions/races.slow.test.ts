@@ -1,6 +1,8 @@
 import { test } from 'node:test'
-import { passes } from './passes.ts'
+import { useSeedProcess } from './passes.ts'
 import { type Race, races } from './races.ts'
+
+const passes = useSeedProcess()
 
 for (const race of Object.keys(races) as Race[])
   test(`no guarantee is broken by the race "${race}"`, async () => {

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { closeSteps, moveSteps } from '@quorate/partition'
 import { stepCrashCount } from '../../src/partitions/step-crash-run.ts'
-import { passes } from './passes.ts'
+import { useSeedProcess } from './passes.ts'
+
+const passes = useSeedProcess()
 
 for (const [at, consensus] of (['zab', 'raft', 'paxos'] as const).entries())
   test(`a partitioned ${consensus} ensemble moves stored units under faults`, async () => {
