@@ -104,8 +104,9 @@ class TappedLink implements Link {
   #received(bytes: Uint8Array): void {
     if (this.#isOver) return
     this.#turns.begin()
-    this.#tap.received(bytes)
-    this.#listener.received(bytes)
+    this.#tap.received(bytes, (part) => {
+      if (!this.#isOver) this.#listener.received(part)
+    })
   }
 
   #closed(cause: string): void {

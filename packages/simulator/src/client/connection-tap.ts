@@ -39,6 +39,8 @@ export interface TapParts {
   readonly writes: Map<number, SentRequest>
 }
 
+const isUnknown = ({ state }: { readonly state: string }): boolean => state === 'unknown'
+
 export class ConnectionTap {
   readonly #parts: TapParts
   readonly #sent = new FrameReader()
@@ -65,12 +67,23 @@ export class ConnectionTap {
     }
   }
 
-  received(bytes: Uint8Array): void {
+  /**
+   * Observes the frames and passes the bytes to the client. A client that is told of an unknown outcome may close the connection to ask
+   * another server, and then reads no later frame. The bytes are therefore split after such a reply.
+   */
+  received(bytes: Uint8Array, deliver: (part: Uint8Array) => void): void {
+    let start = 0
+    let end = -this.#received.keptLength
     for (const frame of this.#received.push(bytes)) {
-      if (this.#isOver) return
+      if (this.#isOver) break
+      end += 4 + frame.length
       if (this.#session === undefined) this.#welcome(frame)
-      else this.#frame(frame, this.#session)
+      else if (this.#frame(frame, this.#session)?.outcomes?.some(isUnknown) === true) {
+        deliver(bytes.subarray(start, end))
+        start = end
+      }
     }
+    if (start < bytes.length) deliver(bytes.subarray(start))
   }
 
   /** Called when either side closes the connection. Only the first call has an effect. */
@@ -119,7 +132,7 @@ export class ConnectionTap {
     })
   }
 
-  #frame(frame: Uint8Array, session: SessionId): void {
+  #frame(frame: Uint8Array, session: SessionId): Answer | undefined {
     const { host, connection, observe } = this.#parts
     const client = host.name
     const header = readReplyHeader(frame)
@@ -129,10 +142,10 @@ export class ConnectionTap {
       host.note('receives event % % at %', type, path, header.zxid)
       const event = type as EventType
       observe({ type: 'notified', client, session, connection, event, path, zxid: header.zxid })
-      return
+      return undefined
     }
     const request = this.#unanswered.get(header.xid)?.shift()
-    if (header.xid === Xid.auth) return
+    if (header.xid === Xid.auth) return undefined
     host.note('receives reply % at % with result %', header.xid, header.zxid, header.err)
     this.#parts.writes.delete(header.xid)
     const isOk = request !== undefined && header.err === ErrorCode.Ok
@@ -148,6 +161,7 @@ export class ConnectionTap {
       operation: request?.operation,
       answer,
     })
+    return answer
   }
 
   #answer(request: SentRequest, body: Uint8Array): Answer {

@@ -6,6 +6,11 @@ const nothing: Uint8Array = new Uint8Array(0)
 export class FrameReader {
   #kept: Uint8Array = nothing
 
+  /** The bytes of an incomplete frame. */
+  get keptLength(): number {
+    return this.#kept.length
+  }
+
   /** Returns the frames that these bytes complete, without length prefixes. Frames may be views of `bytes`, which must not be modified. */
   push(bytes: Uint8Array): readonly Uint8Array[] {
     const all = this.#kept.length === 0 ? bytes : concatBytes([this.#kept, bytes])
