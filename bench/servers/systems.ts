@@ -39,7 +39,7 @@ export const javaOptions: JavaOptions = {
   apacheClasspath: '/usr/share/java/zookeeper.jar',
 }
 
-/** The timeouts of Apache's example configuration, in place of those that the harness uses for tests. */
+/** The timeouts of ZooKeeper's example configuration, in place of those that the harness uses for tests. */
 const timeouts = ['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'maxSessionTimeout=40000']
 
 /** These settings also turn purging off, so that snapshots can be counted. */
@@ -56,7 +56,7 @@ export function quorate(
   return zooKeeperCompatible(name, command, /quorate-([\d.]+\d)/, options)
 }
 
-/** Runs with the JVM's defaults and the heap size of Apache's start script. The harness's own flags would slow it down. */
+/** Runs with the JVM's defaults and the heap size of ZooKeeper's start script. The harness's own flags would slow it down. */
 export function zooKeeper(
   { java, apacheClasspath }: JavaOptions,
   options: SystemOptions & { readonly heapMb?: number } = {},

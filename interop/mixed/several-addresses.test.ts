@@ -63,7 +63,7 @@ function describeMix(voters: readonly KindName[]): void {
         await assertEqualTrees(ensemble)
       }
 
-      test('everybody listens for elections at both addresses', { timeout }, async () => {
+      test('every server listens for elections at both addresses', { timeout }, async () => {
         for (const { id, settings } of ensemble.members)
           for (const network of networkNumbers)
             assert.ok(
