@@ -34,7 +34,7 @@ export function judgeHolders(input: CheckInput): Findings {
       problems.push(`somebody wrote while ${by} held a read lock by ${event.path}`)
     else if (event.type === 'refused') refusedCount++
     else if (event.type === 'kept' && committed.nodeAt(event.path, event.zxid) === undefined)
-      problems.push(`${by} has not released ${event.path} for the last time, and it was gone`)
+      problems.push(`${by} still held ${event.path}, which was gone`)
     else if (event.type === 'wrote' && committed.nodeAt(event.path, event.zxid) === undefined)
       problems.push(`${by} wrote at ${event.zxid} by ${event.path}, which was gone`)
   }

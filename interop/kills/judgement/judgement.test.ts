@@ -371,7 +371,7 @@ test('a re-entrant lock that is given back before its last release is told', () 
   }
   assert.match(
     problemsOf({ steps: locked, workers: [witness('a', [one, kept])] }).join('\n'),
-    /a has not released \/recipes\/mutex\/one for the last time, and it was gone/,
+    /a still held \/recipes\/mutex\/one, which was gone/,
   )
 })
 

@@ -6,7 +6,14 @@
  * 2. Nodes below /zookeeper have special counters and are left out. The exception is that {@link ModelTree.nodeAt} knows when the
  *    membership node changed, so that watches on it can be checked.
  */
-import { OpCode, type SessionId, type Txn, type TxnBody, type Zxid } from '@quorate/protocol'
+import {
+  makeZxid,
+  OpCode,
+  type SessionId,
+  type Txn,
+  type TxnBody,
+  type Zxid,
+} from '@quorate/protocol'
 import { charsOf, type NodeView } from './tree-view.ts'
 import { effectiveBodies, parentOf } from './txn-steps.ts'
 
@@ -33,8 +40,9 @@ export class ModelTree {
   #lastZxid: Zxid = 0
 
   constructor() {
+    // The first leader gives the initial membership a version, without a transaction.
+    this.#statesByPath.set(configPath, [{ zxid: 0, node: membershipNode(makeZxid(1, 0)) }])
     // /zookeeper is the only child that exists from the start.
-    this.#statesByPath.set(configPath, [{ zxid: 0, node: membershipNode(0) }])
     this.#put('/', 0, { ...newNode({ zxid: 0, time: 0 }, '', noOwner), childCount: 1 })
   }
 

@@ -116,6 +116,16 @@ test('watch-order: setWatches tells what was missed before its reply, and watche
   assert.match(judged(watchOrder, [...nothingMissed, ...later])!, /nodeCreated \/y at 3/)
 })
 
+test('watch-order: the initial membership is news to a client that has seen no zxid', () => {
+  const path = '/zookeeper/config'
+  const watches = { data: [path], exist: [], child: [], persistent: [], recursive: [] }
+  const start = [applied(txnOf(1, createBody('/x'))), connected()]
+  const reply = replied(-8, 1, { type: 'setWatches', relativeZxid: 0, watches })
+  const missed = event(EventType.nodeDataChanged, path, -1)
+  assert.equal(judged(watchOrder, [...start, missed, reply]), undefined)
+  assert.match(judged(watchOrder, [...start, reply])!, /event 1 is missing/)
+})
+
 test('watch-order: a watch that is set before the first change counts', () => {
   const add: Operation = { type: 'addWatch', path: '/x', isRecursive: true }
   const start = [connected(), replied(1, 0, add), applied(txnOf(1, createBody('/x')))]
