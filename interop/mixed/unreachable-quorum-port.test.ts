@@ -42,7 +42,7 @@ function testCase([failure, ...voters]: (typeof cases)[number]): void {
     await until(() => acceptsConnections(third.settings.electionPort))
     await Promise.all([first.start(), second.start()])
     await ensemble.awaitServing()
-    assert.ok(ensemble.members.some((member) => member.log().includes('LEADER_AVOIDED')))
+    await until(() => ensemble.members.some((member) => member.log().includes('LEADER_AVOIDED')))
     const leader = await ensemble.awaitLeader()
     assert.notEqual(leader, third)
     const survivor = leader === first ? second : first
@@ -56,7 +56,8 @@ function testCase([failure, ...voters]: (typeof cases)[number]): void {
     await leader.kill()
     if (mustFetch) await survivor.start()
     await survivor.awaitServing('leader')
-    assert.equal(survivor.log().includes('HISTORY_FETCHED'), mustFetch)
+    if (mustFetch) await survivor.awaitLog(/HISTORY_FETCHED/)
+    else assert.doesNotMatch(survivor.log(), /HISTORY_FETCHED/)
     await third.awaitServing('follower')
     assert.ok(await existsAt(survivor, '/written'))
   })

@@ -33,7 +33,7 @@ test(
       await new Ballast(`/from-${leader.id}-to-${learner.id}`, 200).write(leader.port)
       await learner.start()
       await learner.awaitServing('follower')
-      assert.match(learner.log(), /Getting a snapshot from leader|SYNCHRONISING.*SNAP/)
+      await learner.awaitLog(/Getting a snapshot from leader|SYNCHRONISING.*SNAP/)
       await assertEqualTrees(ensemble)
       await assertNoDigestDiffers(ensemble)
     }
@@ -50,7 +50,7 @@ test(
       await stored.start()
       await memory.awaitServing('leader')
       await stored.awaitServing('follower')
-      assert.match(stored.log(), /SYNCHRONISING.*SNAP/)
+      await stored.awaitLog(/SYNCHRONISING.*SNAP/)
       await assertEqualTrees(ensemble)
       await assertNoDigestDiffers(ensemble)
     })
