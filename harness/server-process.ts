@@ -214,11 +214,6 @@ export class ServerProcess implements AsyncDisposable {
     return this.#program?.output ?? ''
   }
 
-  /** Waits for a line of the latest process. The log is written asynchronously, so it may lag behind what clients see. */
-  async awaitLog(pattern: RegExp): Promise<void> {
-    await this.#program!.awaitOutput(pattern)
-  }
-
   logTail(lineCount?: number): string {
     return this.#program?.logTail(lineCount) ?? ''
   }

@@ -60,13 +60,13 @@ for (const others of ['quorate', 'apache'] as const) {
         const leader = await ensemble.leader()
         return leader !== undefined && leader.id !== 3 ? leader : undefined
       })
-      await small.awaitLog(/DISK_FULL/)
+      await small.program.awaitOutput(/DISK_FULL/)
       assert.ok(await tryCreate(ensemble.member(1), '/without', data))
     })
 
     test('its clients go on at that server, with their sessions', { timeout }, async () => {
       await small.awaitServing('observer')
-      await small.awaitLog(/SERVING_WITHOUT_DISK/)
+      await small.program.awaitOutput(/SERVING_WITHOUT_DISK/)
       assert.equal(await small.growthOf('serving_without_disk'), 1)
       await resumeSession()
       assert.equal(await dataLength(session, '/ephemeral'), data.length)
@@ -95,7 +95,7 @@ for (const others of ['quorate', 'apache'] as const) {
       disk.free()
       await small.awaitServing('follower')
       assert.ok(small.isRunning)
-      await small.awaitLog(/DISK_HAS_ROOM/)
+      await small.program.awaitOutput(/DISK_HAS_ROOM/)
       await resumeSession()
       for (const path of [...written, '/without', '/through', '/ephemeral'])
         assert.equal(await dataLength(session, path), data.length, path)

@@ -68,7 +68,7 @@ describe('an ensemble of three whose leader and a follower have full disks', () 
       const modes = states.map((state) => state?.mode ?? 'none').toSorted()
       return modes.join() === 'follower,follower,leader' || undefined
     })
-    for (const member of small) await member.awaitLog(/DISK_HAS_ROOM/)
+    for (const member of small) await member.program.awaitOutput(/DISK_HAS_ROOM/)
     for (const [i, zk] of clients.entries()) {
       const wait = { what: 'a connection that takes writes', timeoutMs: 30_000, explain }
       await eventually(wait, () => (zk.state === 'connected' && !zk.isReadOnly) || undefined)

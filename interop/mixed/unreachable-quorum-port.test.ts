@@ -56,7 +56,7 @@ function testCase([failure, ...voters]: (typeof cases)[number]): void {
     await leader.kill()
     if (mustFetch) await survivor.start()
     await survivor.awaitServing('leader')
-    if (mustFetch) await survivor.awaitLog(/HISTORY_FETCHED/)
+    if (mustFetch) await survivor.program.awaitOutput(/HISTORY_FETCHED/)
     else assert.doesNotMatch(survivor.log(), /HISTORY_FETCHED/)
     await third.awaitServing('follower')
     assert.ok(await existsAt(survivor, '/written'))

@@ -76,7 +76,7 @@ describe('DIGEST-MD5 with an ensemble that requires SASL', { timeout: 240_000 },
     }
     await using plain = new ZooKeeper(ensemble.member(1).address)
     await assert.rejects(plain.get('/'), { code: 'SessionClosedRequireSaslAuth' })
-    await ensemble.member(1).awaitLog(/SASL authentication failed/)
+    await ensemble.member(1).program.awaitOutput(/SASL authentication failed/)
     assert.doesNotMatch(ensemble.member(1).log(), /guess|secret/)
   })
 

@@ -41,7 +41,7 @@ test('a standalone server with a damaged store', { timeout }, async (t) => {
   async function recoversFromCheckpoint(): Promise<void> {
     await server.start()
     await server.awaitServing()
-    await server.awaitLog(/STORE_SKIPPED/)
+    await server.program.awaitOutput(/STORE_SKIPPED/)
     await ballast.verify(server.port)
   }
 
@@ -61,7 +61,10 @@ test('a standalone server with a damaged store', { timeout }, async (t) => {
       await server.awaitServing()
       const failure = await ballast.verify(server.port).catch((error: unknown) => error)
       assert.ok(!(failure instanceof assert.AssertionError), String(failure))
-      if (failure === undefined) return server.awaitLog(/STORE_SKIPPED/)
+      if (failure === undefined) {
+        await server.program.awaitOutput(/STORE_SKIPPED/)
+        return
+      }
       await awaitExit(server)
       assert.match(server.log(), /cannot read the store/)
       await recoversFromCheckpoint()
@@ -92,7 +95,7 @@ test(
     damage(member, '*/MANIFEST-*')
     await member.start()
     await member.awaitServing()
-    await member.awaitLog(/STORE_LOST[^]*STORE_REPAIRED/)
+    await member.program.awaitOutput(/STORE_LOST[^]*STORE_REPAIRED/)
     await ballast.verify(member.port)
   },
 )

@@ -33,7 +33,7 @@ test(
       await new Ballast(`/from-${leader.id}-to-${learner.id}`, 200).write(leader.port)
       await learner.start()
       await learner.awaitServing('follower')
-      await learner.awaitLog(/Getting a snapshot from leader|SYNCHRONISING.*SNAP/)
+      await learner.program.awaitOutput(/Getting a snapshot from leader|SYNCHRONISING.*SNAP/)
       await assertEqualTrees(ensemble)
       await assertNoDigestDiffers(ensemble)
     }
@@ -50,7 +50,7 @@ test(
       await stored.start()
       await memory.awaitServing('leader')
       await stored.awaitServing('follower')
-      await stored.awaitLog(/SYNCHRONISING.*SNAP/)
+      await stored.program.awaitOutput(/SYNCHRONISING.*SNAP/)
       await assertEqualTrees(ensemble)
       await assertNoDigestDiffers(ensemble)
     })
