@@ -24,6 +24,11 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   scaling: { script: 'scaling/main.ts', summary: 'from 3 to 7 servers and back', ...published },
   storage: { script: 'storage/main.ts', summary: 'both storage modes', ...published },
   partitions: { script: 'partitions/main.ts', summary: 'partitioned ensembles', ...published },
+  changes: {
+    script: 'changes/main.ts',
+    summary: "the change stream and etcd's watch",
+    ...published,
+  },
   busy: { script: 'busy/main.ts', summary: 'write load on an overloaded machine' },
   builds: { script: 'builds/main.ts', summary: 'this build against another checkout' },
   standalone: { script: 'apache/standalone.ts', summary: 'one server against ZooKeeper' },
@@ -34,7 +39,11 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   consensus: { script: 'in-process/consensus.ts', summary: 'the Zab engine alone', ...exposesGc },
   outcomes: { script: 'in-process/outcomes.ts', summary: 'recording write outcomes', ...exposesGc },
   testkit: { script: 'in-process/testkit.ts', summary: 'starting the test kit', ...exposesGc },
-  fsync: { script: 'in-process/fsync.ts', summary: 'the fsync rate of the transaction log' },
+  fsync: {
+    script: 'fsync/main.ts',
+    summary: 'the limit that disk and sockets set for writes',
+    ...published,
+  },
   snapshot: { script: 'in-process/snapshot.ts', summary: 'writing and reading a snapshot' },
   simulator: {
     script: 'in-process/simulator.ts',

@@ -18,7 +18,8 @@ export function assembleLibraries(): void {
   const entries = Object.values(manifestOf('cli').exports)
   // A Set also iterates over the entries that are added meanwhile.
   const modules = new Set(entries.map((entry) => posix.join('packages/cli', entry['default']!)))
-  // No module imports the entry point of a thread.
+  // No module imports the entry point of a thread or a process.
+  modules.add('packages/server/dist/backup/backup-worker.js')
   modules.add('packages/server/dist/partitions/group-worker.js')
   for (const module of modules) {
     for (const file of [module, module.replace(/\.js$/, '.d.ts')]) {

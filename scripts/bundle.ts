@@ -2,11 +2,12 @@
  * The last step of the build. It bundles the `quorate` command into a few files, because a server starts twice as fast from these as
  * from some two hundred modules. Each command is a separate chunk. It then assembles the libraries of the root package.
  */
-import { cpSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { assembleLibraries } from './assemble-libraries.ts'
 import { buildConsole } from './build-console.ts'
+import { oneCoreChunk, restoreConstants } from './bundle-speed.ts'
 import { rootDirectory } from './repository.ts'
 import { sourceCommit } from './source-commit.ts'
 
@@ -20,11 +21,12 @@ writeFileSync(join(rootDirectory, 'packages/server/dist/monitoring/build-commit.
 // Names carry hashes: without this, bundles of earlier builds would stay.
 rmSync(outdir, { recursive: true, force: true })
 
-await build({
+const { metafile } = await build({
   entryPoints: {
     main: join(source, 'main.ts'),
     // The admin server finds this chunk by its name, to load its imports in slices.
     'create-app': join(rootDirectory, 'packages/admin/src/app/create-app.ts'),
+    'backup-worker': join(rootDirectory, 'packages/server/src/backup/backup-worker.ts'),
     'group-worker': join(rootDirectory, 'packages/server/src/partitions/group-worker.ts'),
     'load-worker': join(source, 'bench/load-worker.ts'),
     'seed-worker': join(rootDirectory, 'packages/simulator/src/node/seed-worker.ts'),
@@ -48,6 +50,7 @@ await build({
     'zod',
   ],
   plugins: [
+    oneCoreChunk,
     {
       name: 'build-commit',
       setup: (bundle) =>
@@ -55,8 +58,18 @@ await build({
     },
   ],
   sourcemap: true,
+  metafile: true,
   logLevel: 'warning',
 })
+restoreConstants(metafile)
+// Commander is bundled, because it loads faster that way. Its licence must accompany it.
+cpSync(join(rootDirectory, 'node_modules/commander/LICENSE'), join(outdir, 'LICENSE-commander'))
+
+// esbuild keeps the error of a `using` block in a `var`, so a loop that catches the error gets it again from every later iteration.
+for (const file of Object.keys(metafile.outputs).filter((name) => name.endsWith('.js'))) {
+  const disposal = /(__callDispose\d*\(\w+, \w+, )(\w+)\)/g
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(disposal, '$1[$2, $2 = false][0])'))
+}
 
 assembleLibraries()
 

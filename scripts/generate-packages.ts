@@ -1,4 +1,4 @@
-/** Renders the layering rules of dependency-cruiser as a table and a diagram for docs/architecture.md. */
+/** Renders the layering rules of dependency-cruiser as a table and a diagram for docs/internals/architecture.md. */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { readText, rootDirectory } from './repository.ts'

@@ -1,12 +1,15 @@
 /** All parts of the documentation that are made from the source. */
 import { renderAdminTable } from '../bench/admin/admin-report.ts'
+import { changeTables } from '../bench/changes/changes-report.ts'
 import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
+import { renderFsyncTable } from '../bench/fsync/fsync-report.ts'
 import { partitionTables } from '../bench/partitions/partition-report.ts'
 import { peerTables, renderHeadlineFigures, renderPeerChart } from '../bench/peers/peer-report.ts'
 import { renderScalingTable } from '../bench/scaling/scaling-report.ts'
 import { storageTables } from '../bench/storage/storage-report.ts'
 import { renderTlsTables } from '../bench/tls/tls-report.ts'
 import { renderDecisionIndex } from './generate-adr-index.ts'
+import { commandLineRegions } from './generate-command-line.ts'
 import { renderConfiguration } from './generate-configuration.ts'
 import { renderErrors } from './generate-errors.ts'
 import { renderFigures } from './generate-figures.ts'
@@ -51,6 +54,12 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     name: `storage ${part}`,
     render: renderFigures(`storage-${part}`, render, ''),
   })),
+  ...Object.entries(changeTables).map(([part, render]) => ({
+    page: 'docs/performance.md',
+    name: `changes ${part}`,
+    render: renderFigures(`changes-${part}`, render, ''),
+  })),
+  { page: 'docs/performance.md', name: 'fsync', render: renderFigures('fsync', renderFsyncTable) },
   { page: 'docs/performance.md', name: 'TLS', render: renderFigures('tls', renderTlsTables) },
   {
     page: 'docs/images/performance.svg',
@@ -58,7 +67,7 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     render: renderFigures('peers-comparison', renderPeerChart),
   },
   {
-    page: 'docs/engine-comparison.md',
+    page: 'docs/reference/engine-comparison.md',
     name: 'comparison',
     render: renderFigures('engines', renderEngineTables),
   },
@@ -67,8 +76,9 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     name: 'chart',
     render: renderFigures('engines', renderEngineChart),
   },
-  { page: 'docs/architecture.md', name: 'packages', render: renderPackages },
+  { page: 'docs/internals/architecture.md', name: 'packages', render: renderPackages },
   { page: 'docs/adr/README.md', name: 'decisions', render: renderDecisionIndex },
+  ...commandLineRegions,
   { page: 'docs/reference/configuration.md', name: 'keys', render: renderConfiguration },
   { page: 'docs/reference/errors.md', name: 'error codes', render: renderErrors },
   { page: 'docs/reference/log-events.md', name: 'log codes', render: renderLogEvents },

@@ -14,7 +14,7 @@ const exclusive =
  * runs, which add network interfaces: Chromium then aborts its pending requests.
  */
 const demanding =
-  /^interop\/(?:console\/|continuity\/|testkit\/|kills\/kills|cuts\/|mixed\/(?:mixes|observer-masters)|scaling\/autoscale)/
+  /^interop\/(?:changes\/|console\/|continuity\/|testkit\/|kills\/kills|cuts\/|mixed\/(?:mixes|observer-masters)|scaling\/autoscale)/
 /** The longest files start first, so that they do not end up running alone. */
 const longest = /^interop\/(?:faults\/faults|install\/install|recipes\/)/
 

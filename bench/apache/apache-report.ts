@@ -9,7 +9,6 @@ const memoryFigures = [
   row('idle', 'serverRssMb', 'memory when idle, MB'),
   row('loaded', 'serverRssMb', 'memory after the loads, MB'),
 ]
-const busyPings = 'large: pings during snapshots'
 
 const standaloneFigures = [
   row('start-up', 'milliseconds', 'start to first reply, ms'),
@@ -19,9 +18,6 @@ const standaloneFigures = [
   row('large: filled', 'diskMb', 'large tree: disk, MB'),
   row('large: restart', 'milliseconds', 'large tree: start after kill -9 to first reply, ms'),
   row('large: restarted', 'serverRssMb', 'large tree: memory after that, MB'),
-  row('large: quiet pings', 'maxUs', 'large tree: longest ping, quiet, µs'),
-  row(busyPings, 'p99Us', 'large tree: p99 ping during writes and snapshots, µs'),
-  row(busyPings, 'maxUs', 'large tree: longest ping during writes and snapshots, µs'),
 ]
 
 /** Memory is the total of the three servers. */
@@ -43,7 +39,7 @@ export function renderStandalone(medians: Medians): string {
   const tree = `The large tree has ${rounded(apacheNodes ?? quorateNodes)} nodes of 100 bytes; values are 1 KiB otherwise.`
   return [
     describe(medians, tree),
-    rateTable(medians, /pings/),
+    rateTable(medians),
     figureTable(medians, standaloneFigures),
     diskTable(medians),
   ].join('\n\n')
@@ -69,7 +65,7 @@ function describe(medians: Medians, workload: string): string {
 }
 
 /** @param excluded matches the cases that another table shows */
-function rateTable(medians: Medians, excluded: RegExp): string {
+function rateTable(medians: Medians, excluded?: RegExp): string {
   const rows = casesWith(medians, 'operationsPerSecond', excluded).map((name) => [
     name,
     ...withRatio(medians, name, 'operationsPerSecond'),
@@ -88,7 +84,7 @@ function figureTable(medians: Medians, figures: readonly Figure[]): string {
 /** The disk's write rate and the number of snapshots, for the cases that wrote anything. */
 function diskTable(medians: Medians): string {
   const rates = (name: string) => pair(medians, name, 'serverDiskMbPerSecond')
-  const rows = casesWith(medians, 'snapshots', /pings/)
+  const rows = casesWith(medians, 'snapshots')
     .filter((name) => rates(name).some((mb) => (mb ?? 0) > 0.1))
     .map((name) => [name, ...[...rates(name), ...pair(medians, name, 'snapshots')].map(rounded)])
   return table([['case', ...columns('disk MB/s'), ...columns('snapshots')], ...rows])
@@ -107,8 +103,9 @@ function pair(medians: Medians, name: string, figure: string): readonly (number 
   return serverNames.map((server) => medians.median(server, { case: name, figure }))
 }
 
-function casesWith(medians: Medians, figure: string, excluded: RegExp): readonly string[] {
+function casesWith(medians: Medians, figure: string, excluded?: RegExp): readonly string[] {
   return medians.cases.filter(
-    (name) => !excluded.test(name) && pair(medians, name, figure).some((it) => it !== undefined),
+    (name) =>
+      excluded?.test(name) !== true && pair(medians, name, figure).some((it) => it !== undefined),
   )
 }

@@ -38,7 +38,7 @@ async function small(cluster: Cluster, report: Report): Promise<void> {
   await measure('loaded', 'probe')
 }
 
-/** A large tree: memory, disk space, loads, pauses during snapshots, and a restart after a crash. */
+/** A large tree: memory, disk space, loads, and a restart after a crash. */
 async function large(cluster: Cluster, report: Report): Promise<void> {
   const tree = { keys, size: largeValueBytes }
   await timedStart(cluster)
@@ -55,14 +55,6 @@ async function large(cluster: Cluster, report: Report): Promise<void> {
     const figures = await withSnapshotCount(cluster, 'load', { ...load, ...tree, seconds })
     report(`large: ${name}`, figures)
   }
-  report('large: quiet pings', await quorateBench(cluster, 'pauses', { seconds }))
-  const duration = { seconds: 4 * seconds }
-  const writes = { ...tree, ...duration, connections: 4, depth: 64, reads: 0, 'warm-up': 0 }
-  const [pings] = await Promise.all([
-    withSnapshotCount(cluster, 'pauses', duration),
-    quorateBench(cluster, 'load', writes),
-  ])
-  report('large: pings during snapshots', pings)
   await cluster.first.kill()
   report('large: restart', await timedStart(cluster, { path: lastPath(keys), timeout: 300 }))
   await elapsed(3_000)

@@ -1,6 +1,5 @@
 /** The tables of the partitioning benchmark. */
 import type { Load } from '../load/standard-loads.ts'
-import { loadRows } from '../peers/peer-report.ts'
 import { type Medians, rounded, table } from '../runner/medians.ts'
 
 export type PartName = 'throughput' | 'slow-disk' | 'move' | 'balancer' | 'simulation'
@@ -8,6 +7,7 @@ export type PartName = 'throughput' | 'slow-disk' | 'move' | 'balancer' | 'simul
 export const accessPatterns = {
   unpartitioned: 'Unpartitioned',
   staying: 'One unit',
+  threaded: 'One unit, threads',
   switching: 'Alternating groups',
 } as const
 
@@ -21,7 +21,7 @@ export const throughputLoads: readonly Load[] = [
 ]
 
 export const partitionTables: Readonly<Record<PartName, (medians: Medians) => string>> = {
-  throughput: throughputTables,
+  throughput: throughputTable,
   'slow-disk': slowDiskTable,
   move: moveTable,
   balancer: (medians) =>
@@ -58,8 +58,11 @@ function figureTable(
   return medians.table(heading, rows)
 }
 
-function throughputTables(medians: Medians): string {
-  const { unpartitioned, staying, switching } = accessPatterns
+function throughputTable(medians: Medians): string {
+  const { unpartitioned } = accessPatterns
+  const others = Object.values(accessPatterns).filter(
+    (server) => server !== unpartitioned && medians.servers.includes(server),
+  )
   const rates = throughputLoads.map(({ name }) => {
     const rate = (server: string): number | undefined =>
       medians.median(server, { case: name, figure: 'perSecond' })
@@ -67,14 +70,10 @@ function throughputTables(medians: Medians): string {
       rounded(rate(server)),
       rounded(rate(server)! / rate(unpartitioned)!),
     ]
-    return [name, rounded(rate(unpartitioned)), ...compared(staying), ...compared(switching)]
+    return [name, rounded(rate(unpartitioned)), ...others.flatMap(compared)]
   })
-  const costs = loadRows(throughputLoads, 'cpuUs')
-  return [
-    medians.conditions,
-    table([['Requests per second', unpartitioned, staying, 'Ratio', switching, 'Ratio'], ...rates]),
-    medians.table('CPU time of all servers per request (µs)', costs),
-  ].join('\n\n')
+  const heading = ['Requests per second', unpartitioned, ...others.flatMap((it) => [it, 'Ratio'])]
+  return `${medians.conditions}\n\n${table([heading, ...rates])}`
 }
 
 function slowDiskTable(medians: Medians): string {

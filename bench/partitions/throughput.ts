@@ -7,22 +7,29 @@ import type { Figures } from '../runner/results.ts'
 import { scratchDirectory } from '../runner/scratch.ts'
 import type { Cluster } from '../servers/cluster.ts'
 import { accessPatterns, throughputLoads } from './partition-report.ts'
-import { type Part, unitPaths, withEnsemble } from './plan.ts'
+import { type Part, type Setup, unitPaths, withEnsemble } from './plan.ts'
 
-const warmUpSeconds = 6
+const warmUpSeconds = 3
 const slowDiskBytesPerSecond = 250_000
 
-/** What the gateway costs a client that stays in one unit, and one that changes group with every request. */
+/** What the gateway costs a client that stays in one unit, in both placements of the groups, and one that changes group with every request. */
 export const throughput: Part = async (plan, reporter) => {
-  const { unpartitioned, staying, switching } = accessPatterns
+  const { unpartitioned, staying, threaded, switching } = accessPatterns
   const units = unitPaths(2)
   const oneUnit = { roots: units[0]! }
   const bothUnits = { roots: units.join(','), alternate: 1 }
+  const partitioned = (hasThreads: boolean): Setup => ({
+    units,
+    groups: 2,
+    settings: [`quorate.partitions.threads=${hasThreads}`],
+  })
   const measure = async (cluster: Cluster, paths: Figures, report: Report): Promise<void> => {
     const run = (load: Figures) =>
       zkbench(cluster, 'load', { size: 1_024, keys: 1_000, ...paths, ...load })
-    // Creates the keys and warms up the servers.
+    // Creates the keys and warms up the servers. Each load has paths of its own to compile, on cores that the three servers share.
     await run({ conns: 50, pipeline: 4, reads: 50, secs: warmUpSeconds })
+    for (const { name: _, ...load } of throughputLoads)
+      if (load.conns > 1) await run({ ...load, secs: plan.seconds, warm: 0, nosetup: 1 })
     for (const { name, ...load } of throughputLoads) {
       const figures = await run({ ...load, secs: plan.seconds, warm: 0.3, nosetup: 1 })
       report(name, { ...rateOf(figures), cpuUs: cpuUsPerOperation(figures) })
@@ -32,10 +39,13 @@ export const throughput: Part = async (plan, reporter) => {
     await withEnsemble(plan, { units }, (cluster) =>
       measure(cluster, oneUnit, reporter(unpartitioned, repetition)),
     )
-    await withEnsemble(plan, { units, groups: 2 }, async (cluster) => {
+    await withEnsemble(plan, partitioned(false), async (cluster) => {
       await measure(cluster, oneUnit, reporter(staying, repetition))
       await measure(cluster, bothUnits, reporter(switching, repetition))
     })
+    await withEnsemble(plan, partitioned(true), (cluster) =>
+      measure(cluster, oneUnit, reporter(threaded, repetition)),
+    )
   }
 }
 

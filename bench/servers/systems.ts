@@ -26,7 +26,7 @@ export interface System {
 }
 
 export interface SystemOptions {
-  /** Further lines of zoo.cfg. */
+  /** Further lines of zoo.cfg, or flags of etcd. */
   readonly settings?: readonly string[]
   /** A command to put in front of that of the server with this index. It must replace itself with the server. */
   readonly wrapper?: (index: number) => readonly string[]
@@ -109,24 +109,32 @@ function zooKeeperCompatible(
 
 const url = (port: number): string => `http://127.0.0.1:${port}`
 
-async function etcdMetric({ port }: ServerProcess, name: string): Promise<number> {
+export async function etcdMetric({ port }: ServerProcess, name: string): Promise<number> {
   return figureIn(await (await fetch(`${url(port)}/metrics`)).text(), name)
 }
 
-async function etcdMaintenance({ port }: ServerProcess, call: string, body = {}): Promise<unknown> {
+/** Calls etcd's JSON gateway. */
+export async function etcdCall({ port }: ServerProcess, call: string, body = {}): Promise<unknown> {
   const request = { method: 'POST', body: JSON.stringify(body) }
-  const response = await fetch(`${url(port)}/v3/maintenance/${call}`, request)
+  const response = await fetch(`${url(port)}/v3/${call}`, request)
   if (!response.ok) throw new Error(`etcd's ${call} has failed: ${await response.text()}`)
   return response.json()
 }
 
-export function etcd(program: string): System {
+export function etcd(
+  program: string,
+  { settings = [], wrapper = () => [] }: SystemOptions = {},
+): System {
   return {
     name: 'etcd',
     async create(size, directory) {
       const voters = Array.from({ length: size }, (_, index) => ({
         name: 'etcd',
-        command: () => ({ command: program, args: etcdArguments(members[index]!, members) }),
+        command() {
+          const own = etcdArguments(members[index]!, members)
+          const [command, ...args] = [...wrapper(index), program, ...own, ...settings]
+          return { command: command!, args }
+        },
       }))
       const { members }: Ensemble = await Ensemble.create({ voters, directory })
       return members
@@ -134,9 +142,9 @@ export function etcd(program: string): System {
     zkbenchOptions: () => ({ proto: 'etcd' }),
     isLeader: async (server) => (await etcdMetric(server, 'etcd_server_is_leader')) === 1,
     async prepareTransfer(leader, successor) {
-      const status = await etcdMaintenance(successor, 'status')
+      const status = await etcdCall(successor, 'maintenance/status')
       const targetID = (status as { header: { member_id: string } }).header.member_id
-      return () => etcdMaintenance(leader, 'transfer-leadership', { targetID })
+      return () => etcdCall(leader, 'maintenance/transfer-leadership', { targetID })
     },
     version: async () =>
       /Version: (\S+)/.exec(await runChecked([program, '--version']))?.[1] ?? 'unknown',

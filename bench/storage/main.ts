@@ -5,9 +5,10 @@ import { javaOptions } from '../servers/systems.ts'
 import { limit } from './limit.ts'
 import { cached, durable } from './rates.ts'
 import { restart } from './restart.ts'
+import { snapshot } from './snapshot.ts'
 import { type PartName, storageTables } from './storage-report.ts'
 
-const parts = { cached, durable, limit, restart }
+const parts = { cached, durable, limit, restart, snapshot }
 const options = parseOptions({
   only: someOf(Object.keys(parts) as PartName[]),
   nodes: counts([1_000_000, 10_000_000]),

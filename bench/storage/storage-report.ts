@@ -1,7 +1,7 @@
 /** The tables of the storage benchmark, one for each part. */
 import { type Medians, ratio, rounded, type Row, table } from '../runner/medians.ts'
 
-export type PartName = 'restart' | 'limit' | 'cached' | 'durable'
+export type PartName = 'restart' | 'limit' | 'cached' | 'durable' | 'snapshot'
 
 export const storageTables: Readonly<Record<PartName, (medians: Medians) => string>> = {
   restart: renderRestart,
@@ -15,7 +15,13 @@ export const storageTables: Readonly<Record<PartName, (medians: Medians) => stri
         ['RocksDB', 'etcd'],
       ],
     ),
-  durable: (medians) => renderRates(medians, 'Durable writes per second', [['Quorate', 'Valkey']]),
+  durable: (medians) =>
+    renderRates(
+      medians,
+      'Durable writes per second',
+      medians.servers.filter((it) => it !== 'Quorate').map((it) => ['Quorate', it]),
+    ),
+  snapshot: renderSnapshot,
 }
 
 function renderRestart(medians: Medians): string {
@@ -30,21 +36,15 @@ function renderRestart(medians: Medians): string {
         ratio(medians.median(server, { case: size, figure }), unit),
       ),
     )
-  const growth = sizes.slice(1).map((size, i) =>
-    row(`Restart time, ${count(Number(size))} ÷ ${count(Number(sizes[i]))} znodes`, (server) => {
-      const [small, large] = [sizes[i]!, size].map((name) =>
-        medians.median(server, { case: name, figure: 'restartMs' }),
-      )
-      return ratio(large, small)
-    }),
-  )
+  const largestMs = (server: string) =>
+    medians.median(server, { case: sizes.at(-1)!, figure: 'restartMs' })
   const cacheMb = medians.median('RocksDB', { case: sizes[0]!, figure: 'cacheMb' })
   return captioned(
     `${medians.conditions} ZooKeeper is restarted once. The cache of RocksDB storage is ${count(cacheMb)} MiB.`,
     [
       ['Restart', ...medians.servers.map((server) => label(medians, server))],
       ...rows('Time to serve, % (s)', 'restartMs', 1_000),
-      ...growth,
+      row('The same ÷ ZooKeeper', (server) => ratio(largestMs(server), largestMs('ZooKeeper'))),
       ...rows('Peak resident memory, % (MiB)', 'memoryMb'),
       ...rows('Random reads per second, %', 'readsPerSecond'),
       ...rows('Migration from a snapshot, % (s)', 'migrationMs', 1_000),
@@ -53,28 +53,60 @@ function renderRestart(medians: Medians): string {
 }
 
 function renderLimit(medians: Medians): string {
-  const value = (name: string, figure: string) => medians.median('RocksDB', { case: name, figure })
+  const { servers } = medians
+  const value = (name: string, figure: string, server = 'RocksDB') =>
+    medians.median(server, { case: name, figure })
+  const failure = (name: string, server: string) =>
+    medians.measurements.find((it) => it.server === server && it.case === name)?.figures['failure']
   const phase = (title: string, name: string, figure: string, unit = 1): Row => [
     title,
-    rounded(ratio(value(name, figure), unit)),
-    rounded(value(name, 'slowestWriteMs')),
+    ...servers.flatMap((server) => [
+      String(failure(name, server) ?? rounded(ratio(value(name, figure, server), unit))),
+      rounded(value(name, 'slowestWriteMs', server)),
+    ]),
   ]
-  const total = (figure: string): string => count(value('limit', figure))
+  const total = (figure: string, server?: string): string => count(value('limit', figure, server))
+  const totals = (title: string, figure: string): Row => [
+    title,
+    ...servers.flatMap((server) => [total(figure, server), '']),
+  ]
+  const ofRocksDb = (title: string, figure: number | undefined): Row => [
+    title,
+    ...servers.flatMap((server) => [rounded(server === 'RocksDB' ? figure : undefined), '']),
+  ]
+  const plainCopyMs = value('limit', 'plainCopyMs')
   const limit =
     value('limit', 'limitMb') === undefined
       ? 'The machine could not enforce a memory limit.'
       : `Each server is limited to ${total('limitMb')} MiB.`
   const tree = `The cache is ${total('cacheMb')} MiB, and the tree holds ${total('treeMb')} MiB in values of ${total('valueBytes')} bytes.`
   return captioned(`${medians.conditions} ${limit} ${tree}`, [
-    ['Larger than memory', 'Result', 'Slowest write (ms)'],
+    ['Larger than memory', ...servers.flatMap((it) => [label(medians, it), 'Slowest write (ms)'])],
     phase('Fill (creates per second)', 'fill', 'perSecond'),
     phase('Random reads per second', 'reads', 'perSecond'),
     phase('Random writes per second', 'writes', 'perSecond'),
     phase('Copy to a new member (s)', 'copy', 'milliseconds', 1_000),
+    ofRocksDb('Plain copy of its files (s)', ratio(plainCopyMs, 1_000)),
+    ofRocksDb('Copy ÷ plain copy', ratio(value('copy', 'milliseconds'), plainCopyMs)),
     phase('Restart of a follower (s)', 'restart', 'milliseconds', 1_000),
-    ['Store on disk (MiB)', total('storeMb'), ''],
-    ['Peak resident memory of a server (MiB)', total('memoryMb'), ''],
-    ['Unplanned elections', total('elections'), ''],
+    totals('Store on disk (MiB)', 'storeMb'),
+    totals('Peak resident memory of a server (MiB)', 'memoryMb'),
+    totals('Unplanned elections', 'elections'),
+  ])
+}
+
+function renderSnapshot(medians: Medians): string {
+  const values = (figure: string) =>
+    medians.servers.map((server) => medians.median(server, { case: 'writes', figure }))
+  const row = (title: string, figure: string): Row => {
+    const [without, during] = values(figure)
+    return [title, ...[without, during, ratio(during, without)].map(rounded)]
+  }
+  return captioned(medians.conditions, [
+    [`Writes, 50 × 1, ${count(values('nodeCount')[0])} znodes`, ...medians.servers, 'Ratio'],
+    row('p99 latency (ms)', 'p99Ms'),
+    row('Writes per second', 'perSecond'),
+    row('Longest snapshot (s)', 'snapshotSeconds'),
   ])
 }
 

@@ -3,7 +3,7 @@ use crate::*;
 
 pub enum BulkOp {
     Create(Vec<u8>, i32),
-    /// A ZooKeeper node whose value cannot be compressed, stamped with the key that `load` expects.
+    /// A node whose value cannot be compressed, stamped with the key that `load` expects.
     CreateRandom(Vec<u8>, u32),
 }
 
@@ -47,7 +47,11 @@ impl<'a> Driver for Bulk<'a> {
                 Some(BulkOp::CreateRandom(p, key)) => {
                     randomize(&mut self.data, key);
                     stamp(&mut self.data, key);
-                    c.zk_create(&p, &self.data, 0, 0, t)
+                    if self.etcd {
+                        c.etcd_put(&p, &self.data, 0, t)
+                    } else {
+                        c.zk_create(&p, &self.data, 0, 0, t)
+                    }
                 }
                 None => {
                     self.stopped[ci] = true;
@@ -135,7 +139,7 @@ pub fn stamp(data: &mut [u8], key: u32) {
     }
 }
 
-fn randomize(data: &mut [u8], seed: u32) {
+pub fn randomize(data: &mut [u8], seed: u32) {
     let mut x = (seed as u64 + 1).wrapping_mul(0x9E3779B97F4A7C15);
     for word in data.chunks_exact_mut(8) {
         x ^= x << 13;
@@ -169,7 +173,7 @@ pub fn fill_run(a: &Args) {
         }
         sleep_ms(300);
     }
-    let is_random = !etcd && a.n("random", 0) == 1;
+    let is_random = a.n("random", 0) == 1;
     let mut i = 0;
     let p0 = pid_cpu(&pids);
     let (b, el) = bulk(

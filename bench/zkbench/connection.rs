@@ -85,6 +85,7 @@ pub const K_CREATE: u8 = 3;
 pub const K_EXISTS: u8 = 5;
 pub const K_CLOSE: u8 = 6;
 pub const K_SYNC: u8 = 7;
+pub const K_WATCH: u8 = 8;
 
 pub struct Connection {
     pub fd: i32,

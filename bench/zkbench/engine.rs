@@ -116,6 +116,18 @@ pub fn new_conn(fd: i32) -> Connection {
 
 impl Engine {
     pub fn open(hosts: &[SocketAddrV4], n: usize, etcd: bool, timeout: i32) -> Engine {
+        Engine::open_with(hosts, n, etcd, timeout, 0)
+    }
+
+    /// Announces Quorate's protocol extensions, unless `capabilities` is 0.
+    pub fn open_with(hosts: &[SocketAddrV4], n: usize, etcd: bool, timeout: i32, capabilities: i32) -> Engine {
+        let mut request = connect_req(0, &[0; 16], timeout);
+        if capabilities != 0 {
+            request.extend_from_slice(b"Quor");
+            put_i32(&mut request, capabilities);
+            let length = request.len() as i32 - 4;
+            request[..4].copy_from_slice(&length.to_be_bytes())
+        }
         let mut e = Engine {
             ep: unsafe { epoll_create1(0) },
             conns: Vec::new(),
@@ -137,7 +149,7 @@ impl Engine {
                 set_timeout(fd, 20000);
                 let mut c = new_conn(fd);
                 if !etcd {
-                    if !write_all(fd, &connect_req(0, &[0; 16], timeout)) {
+                    if !write_all(fd, &request) {
                         die("write connect request")
                     }
                 } else {
@@ -238,7 +250,8 @@ impl Engine {
                         let f = &buf[p + 4..p + 4 + n];
                         p += 4 + n;
                         let xid = get_i32(f, 0);
-                        if xid == -1 {
+                        // A watch event, or a page of a change stream.
+                        if xid == -1 || xid == -17 {
                             d.notify(ci, c, &f[16..], t);
                             continue;
                         }
@@ -282,7 +295,9 @@ impl Engine {
                                     continue;
                                 }
                                 let mut pe = c.pending[idx];
-                                if ty == 0 && n >= 5 {
+                                if ty == 0 && pe.kind == K_WATCH {
+                                    d.notify(ci, c, f, t)
+                                } else if ty == 0 && n >= 5 {
                                     pe.ok = true;
                                     c.pending[idx].ok = true;
                                     d.done(ci, c, &PendingRequest { fin: false, ..pe }, 0, &f[5..], t)

@@ -4,6 +4,7 @@
 //! Build: `rustc --edition 2021 -O bench/zkbench/main.rs -o zkbench`
 mod args;
 mod bulk;
+mod changes;
 mod connection;
 mod engine;
 mod failover;
@@ -27,9 +28,9 @@ use std::time::Duration;
 use system::*;
 use tls::*;
 
-const USAGE: &str = "usage: zkbench load|fill|connect|failover|probe --hosts HOST:PORT,... [--proto zk|etcd] [--pids PID,...] \
+const USAGE: &str = "usage: zkbench load|changes|fill|connect|failover|probe --hosts HOST:PORT,... [--proto zk|etcd] [--pids PID,...] \
 [--conns N] [--pipeline N] [--reads PERCENT] [--size BYTES] [--keys N] [--secs S] [--warm S] [--count N] [--kill-pid PID] \
-[--leader HOST:PORT] [--roots PATH,... [--alternate 1]] [--key-store PEM --trust-store PEM]";
+[--readers N] [--rate WRITES_PER_S] [--random 1] [--leader HOST:PORT] [--roots PATH,... [--alternate 1]] [--key-store PEM --trust-store PEM]";
 
 const RLIMIT_NOFILE: i32 = 7;
 
@@ -54,6 +55,7 @@ fn main() {
             10 * args.n("reads", 100),
             "load",
         ),
+        "changes" => changes::changes_run(&args),
         "fill" => fill_run(&args),
         "connect" => sessions::connect_run(&args),
         "failover" => failover::failover_run(&args),

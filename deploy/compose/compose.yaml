@@ -2,7 +2,7 @@
 name: quorate
 
 x-server: &server
-  image: quorate:0.4.0
+  image: quorate:0.5.0
   pull_policy: never
   restart: unless-stopped
   read_only: true
@@ -20,6 +20,8 @@ x-settings: &settings
   ZOO_SERVERS: server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181
   ZOO_4LW_COMMANDS_WHITELIST: srvr,mntr,ruok,conf
   ZOO_AUTOPURGE_PURGEINTERVAL: 1
+  # The first server generates the password of the user `admin`, on a volume that all three share.
+  ZOO_ADMIN_PASSWORD_FILE: /conf/admin-password
 
 services:
   zoo1:
@@ -27,21 +29,22 @@ services:
     hostname: zoo1
     environment: { <<: *settings, ZOO_MY_ID: 1 }
     ports: ['127.0.0.1:2181:2181', '127.0.0.1:8080:8080']
-    volumes: ['data1:/data', 'datalog1:/datalog']
+    volumes: ['data1:/data', 'datalog1:/datalog', 'conf:/conf']
   zoo2:
     <<: *server
     hostname: zoo2
     environment: { <<: *settings, ZOO_MY_ID: 2 }
     ports: ['127.0.0.1:2182:2181']
-    volumes: ['data2:/data', 'datalog2:/datalog']
+    volumes: ['data2:/data', 'datalog2:/datalog', 'conf:/conf']
   zoo3:
     <<: *server
     hostname: zoo3
     environment: { <<: *settings, ZOO_MY_ID: 3 }
     ports: ['127.0.0.1:2183:2181']
-    volumes: ['data3:/data', 'datalog3:/datalog']
+    volumes: ['data3:/data', 'datalog3:/datalog', 'conf:/conf']
 
 volumes:
+  conf:
   data1:
   data2:
   data3:

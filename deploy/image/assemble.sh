@@ -31,7 +31,7 @@ add_directories() {
   for name in bin lib lib64; do ln -s "usr/$name" "$root/$name"; done
   install -d -m 1777 "$root/tmp"
   # The ID is that of ZooKeeper's image, so that its volumes can be used. Group 0 is for platforms that assign a random user.
-  install -d -o 1000 -g 0 -m 775 "$root"/{conf,data,datalog}
+  install -d -o 1000 -g 0 -m 775 "$root"/{backup,conf,data,datalog}
   printf '%s\n' 'root:x:0:0::/:/bin/sh' 'zookeeper:x:1000:1000::/:/bin/sh' >"$root/etc/passwd"
   printf '%s\n' 'root:x:0:' 'zookeeper:x:1000:' >"$root/etc/group"
   echo 'hosts: files dns' >"$root/etc/nsswitch.conf"

@@ -619,3 +619,52 @@ tests:
       - eval_time: 20m
         alertname: QuorateServerNotReady
         exp_alerts: []
+  - name: QuorateBackupOverdue fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_age_seconds{job="quorate",instance="a"}'
+        values: 7200+60x30
+      - series: 'quorate_backup_interval_seconds{job="quorate",instance="a"}'
+        values: 3600x30
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: QuorateBackupOverdue
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: QuorateBackupOverdue
+        exp_alerts:
+          - exp_labels: { job: 'quorate', severity: 'critical' }
+            exp_annotations:
+              summary: 'quorate has missed two backups. Look for BACKUP_FAILED in the logs of its servers.'
+  - name: QuorateBackupLogsStale fires
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_log_age_seconds{job="quorate",instance="a"}'
+        values: 0+60x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateBackupLogsStale
+        exp_alerts:
+          - exp_labels: { job: 'quorate', severity: 'warning' }
+            exp_annotations:
+              summary: 'A restore of quorate would lose over 10 minutes of writes. Look for BACKUP_FAILED in the logs of its servers.'
+  - name: The backup rules ignore a member that is cut off from the others
+    interval: 1m
+    input_series:
+      - series: 'quorate_backup_age_seconds{job="quorate",instance="a"}'
+        values: 90000x30
+      - series: 'quorate_backup_log_age_seconds{job="quorate",instance="a"}'
+        values: 90000x30
+      - series: 'quorate_backup_age_seconds{job="quorate",instance="b"}'
+        values: 60x30
+      - series: 'quorate_backup_log_age_seconds{job="quorate",instance="b"}'
+        values: 5x30
+      - series: 'quorate_backup_interval_seconds{job="quorate",instance="b"}'
+        values: 3600x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateBackupOverdue
+        exp_alerts: []
+      - eval_time: 20m
+        alertname: QuorateBackupLogsStale
+        exp_alerts: []

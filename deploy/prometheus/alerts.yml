@@ -114,6 +114,20 @@ groups:
           severity: warning
         annotations:
           summary: 'The {{ $labels.port }} certificate of {{ $labels.instance }} expires within 14 days. Renew it.'
+      - alert: QuorateBackupOverdue
+        expr: min by (namespace, job) (quorate_backup_age_seconds) > 2 * max by (namespace, job) (quorate_backup_interval_seconds) + 600
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} has missed two backups. Look for BACKUP_FAILED in the logs of its servers.'
+      - alert: QuorateBackupLogsStale
+        expr: min by (namespace, job) (quorate_backup_log_age_seconds) > 600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A restore of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} would lose over 10 minutes of writes. Look for BACKUP_FAILED in the logs of its servers.'
       # Servers before 0.3.0 export only autopilot's tolerance, which ignores partition groups.
       - alert: QuorateNoFailureTolerance
         expr: max by (namespace, job) (quorate_failure_tolerance or quorate_autopilot_failure_tolerance) <= 0 and on (namespace, job) max by (namespace, job) (quorate_autopilot_target_voters or quorum_size) >= 3

@@ -3,7 +3,7 @@
  * delete it when this process's session ends, even after a crash.
  */
 import { createInterface } from 'node:readline'
-import { ZooKeeper } from '@quorate/client'
+import { ZooKeeper } from 'quorate/client'
 import { configPath, connectString } from './settings.ts'
 
 await using zk = new ZooKeeper(connectString)

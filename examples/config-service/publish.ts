@@ -3,8 +3,8 @@
  * at the end of the input.
  */
 import { createInterface } from 'node:readline'
-import { ZooKeeper, ZooKeeperError } from '@quorate/client'
-import { config } from '@quorate/recipes'
+import { ZooKeeper, ZooKeeperError } from 'quorate/client'
+import { config } from 'quorate/recipes'
 import { configPath, connectString, schema, type Settings } from './settings.ts'
 
 await using zk = new ZooKeeper(connectString)

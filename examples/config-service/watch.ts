@@ -1,6 +1,6 @@
 /** Prints the configuration and each of its changes, until it is deleted. */
-import { ZooKeeper } from '@quorate/client'
-import { config } from '@quorate/recipes'
+import { ZooKeeper } from 'quorate/client'
+import { config } from 'quorate/recipes'
 import { configPath, connectString, defaults, schema } from './settings.ts'
 
 await using zk = new ZooKeeper(connectString)

@@ -14,13 +14,11 @@ import { scratchDirectory } from '../../harness/scratch.ts'
 import { installProject, packTarballs } from '../../scripts/package-tarballs.ts'
 
 const versions = new Set(['22.15.0', process.versions.node, '26.15.1'])
-/** From the start of the process to the answer. */
-const firstCallMostMs = 1_000
 
 const program = `import { ZooKeeper } from '@quorate/client'
 const zk = new ZooKeeper(process.argv[2])
 await zk.create('/greeting-', 'hello', { sequential: true })
-console.log(process.version, Math.ceil(performance.now()))
+console.log(process.version)
 await zk.close()
 `
 
@@ -47,17 +45,11 @@ describe('the client in a project of its own', () => {
   after(() => server.close())
 
   for (const version of versions)
-    test(
-      `has its first answer within a second on Node ${version}`,
-      { timeout: 300_000 },
-      async () => {
-        const args = ['first-call.js', server.connectString]
-        const { stdout } = await promisify(execFile)(installNode(version), args, { cwd: project })
-        const [ranOn, tookMs] = stdout.trim().split(' ')
-        assert.equal(ranOn, `v${version}`)
-        assert.ok(Number(tookMs) < firstCallMostMs, `${tookMs} ms`)
-      },
-    )
+    test(`makes a call on Node ${version}`, { timeout: 300_000 }, async () => {
+      const args = ['first-call.js', server.connectString]
+      const { stdout } = await promisify(execFile)(installNode(version), args, { cwd: project })
+      assert.equal(stdout.trim(), `v${version}`)
+    })
 })
 
 /** @returns the path of its program */

@@ -1,10 +1,13 @@
 /** The console in Chromium. The cases are in one test file, so that they share one browser and one standalone server. */
 import { after, afterEach, before } from 'node:test'
 import { autopilotCases } from './autopilot-cases.ts'
+import { backupCases } from './backup-cases.ts'
 import { editCases } from './edit-cases.ts'
 import { ensembleCases } from './ensemble-cases.ts'
 import { frameCases } from './frame-cases.ts'
 import { ConsoleBrowser, type Shared, startStandalone } from './harness.ts'
+import { historyCases } from './history-cases.ts'
+import { lockCases } from './lock-cases.ts'
 import { partitionCases } from './partition-cases.ts'
 import { sessionCases } from './session-cases.ts'
 import { treeCases } from './tree-cases.ts'
@@ -26,7 +29,10 @@ after(() => Promise.all([shared.ui.stop(), shared.standalone.stop()]))
 frameCases(() => shared)
 treeCases(() => shared)
 editCases(() => shared)
+historyCases(() => shared)
 sessionCases(() => shared)
+backupCases(() => shared)
 ensembleCases(() => shared)
 autopilotCases(() => shared)
 partitionCases(() => shared)
+lockCases(() => shared)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { type LocalEnsemble, startLocalEnsemble } from './console-servers.ts'
+import { type LocalEnsemble, type Member, startLocalEnsemble } from './console-servers.ts'
 import {
   assertAccessible,
   assertFitsNarrowWindow,
@@ -19,8 +19,10 @@ export function ensembleCases(shared: () => Shared): void {
     })
     after(() => ensemble.stop())
 
-    test('the overview shows the roles, the lag and the sessions', () =>
+    test('the overview shows the roles, the lag, and the writes of another server', () =>
       overview(shared(), ensemble))
+    test('an administrator, and nobody with a wrong password, ends a session on another server', () =>
+      endSession(shared(), ensemble))
     test('a leader kill appears on the timeline, and its console reconnects', () =>
       leaderKill(shared(), ensemble))
     test('an administrator transfers the leadership, drains a server and undoes that', () =>
@@ -34,12 +36,52 @@ async function overview({ ui }: Shared, { members, connectString }: LocalEnsembl
   const roles = members.map(({ id, role }) => `Server ${id}: ${role}`).join(', ')
   const diagram = page.getByRole('img', { name: roles })
   await diagram.getByText('in sync').nth(1).waitFor()
-  await using zk = new ZooKeeper(connectString)
-  await zk.create('/greeting', 'hello')
+  const leader = members.find(({ role }) => role === 'leader')!
+  await using zk = new ZooKeeper(addressOf(leader, connectString))
+  for (const name of ['a', 'b', 'c']) await zk.create(`/${name}`, 'hello')
+  await page.getByRole('img', { name: /^Requests per second.*Writes: at most (?!0\.$)/ }).waitFor()
+  await page.getByText('No backups are scheduled.').waitFor()
   await page.getByRole('img', { name: /^Sessions over time\. Sessions: at most [1-9]/ }).waitFor()
   await assertAccessible(page)
   await screenshot(page, 'ensemble-overview')
   await assertFitsNarrowWindow(page, 'ensemble-overview')
+}
+
+async function endSession({ ui }: Shared, ensemble: LocalEnsemble): Promise<void> {
+  const [shown, holder] = ensemble.members.filter(({ role }) => role === 'follower')
+  await using zk = new ZooKeeper(addressOf(holder!, ensemble.connectString))
+  const path = '/a/worker-0000000001.example.com'
+  await zk.create(path, '', { ephemeral: true, createParents: true })
+  await zk.exists('/a', { watch: true })
+  const page = await ui.open(`${shown!.url}#/sessions`)
+  const row = page.getByRole('row', { name: `0x${zk.sessionId!.toString(16)}` })
+  await row.getByText(`Server ${holder!.id}`).waitFor()
+  await row.getByText('Connected', { exact: true }).waitFor()
+  await screenshot(page, 'ensemble-sessions')
+  await assertFitsNarrowWindow(page, 'ensemble-sessions')
+  await row.getByRole('link', { name: /^0x/ }).click()
+  await page.getByRole('link', { name: path }).waitFor()
+
+  await page.getByRole('button', { name: 'Sign in' }).click()
+  await page.getByLabel('User name').fill('admin')
+  await page.getByLabel('Password').fill('wrong')
+  await page.getByLabel('Password').press('Enter')
+  await page.getByRole('alert').getByText('The password of admin is wrong.').waitFor()
+  await screenshot(page, 'sign-in-refused')
+  await page.getByRole('button', { name: 'Cancel' }).click()
+  const end = page.getByRole('button', { name: 'End this session' })
+  assert.equal(await end.count(), 0)
+
+  await signIn(page, 'admin', ensemble.password)
+  await end.click()
+  await screenshot(page, 'ensemble-end-session')
+  await page.getByRole('button', { name: 'End the session' }).click()
+  await page.getByText('Ended by an administrator').waitFor()
+  await screenshot(page, 'ensemble-session-ended')
+}
+
+function addressOf({ id }: Member, connectString: string): string {
+  return connectString.split(',')[id - 1]!
 }
 
 async function leaderKill({ ui }: Shared, { members }: LocalEnsemble): Promise<void> {

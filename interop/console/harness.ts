@@ -123,14 +123,19 @@ export async function screenshot(page: Page, name: string): Promise<void> {
   })
 }
 
-/** Fails if the page needs sideways scrolling on a phone. */
+/** Fails if the page or a table needs sideways scrolling on a phone, or if a path is broken although it would fit on one line. */
 export async function assertFitsNarrowWindow(page: Page, name: string): Promise<void> {
   const before = page.viewportSize()!
   await page.setViewportSize({ width: 390, height: 800 })
   const overflow = await page.evaluate(
     'document.documentElement.scrollWidth - document.documentElement.clientWidth',
   )
+  const cramped = await page.evaluate(`[
+    ...[...document.querySelectorAll('.table')].filter((it) => it.scrollWidth > it.clientWidth),
+    ...[...document.querySelectorAll('td a .user-text')].filter((it) => it.textContent.length <= 32 && it.offsetHeight > 30),
+  ].map((it) => it.textContent)`)
   await screenshot(page, `${name}-narrow`)
+  assert.deepEqual(cramped, [])
   assert.equal(overflow, 0, `${name} is wider than the window`)
   await page.setViewportSize(before)
 }

@@ -2,7 +2,7 @@
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ZooKeeper } from '@quorate/client'
-import { startEnsemble } from '@quorate/testkit'
+import { startEnsemble, startServer } from '@quorate/testkit'
 import { assertAccessible, assertFitsNarrowWindow, screenshot, type Shared } from './harness.ts'
 
 export function partitionCases(shared: () => Shared): void {
@@ -13,6 +13,23 @@ export function partitionCases(shared: () => Shared): void {
   })
   test('the partitions page shows groups, load, decisions and a failed server', () =>
     underLoad(shared()))
+  test('a unit is moved after a confirmation', () => moveUnit(shared()))
+}
+
+/** One server with one data group, so that no election and no other move can interfere. */
+async function moveUnit({ ui }: Shared): Promise<void> {
+  const settings = { 'quorate.partitions': '/tenants/*', 'quorate.partitions.groups': 1 }
+  await using server = await startServer({ admin: true, settings })
+  await using zk = new ZooKeeper(server.connectString)
+  await zk.create('/tenants/acme', '', { createParents: true })
+  const page = await ui.open(`${server.adminUrl}/#/partitions`)
+  const row = page.getByRole('table', { name: 'All units' }).getByRole('row', { name: 'acme' })
+  await row.filter({ hasText: 'Group 1' }).getByRole('button', { name: 'Move' }).click()
+  await page.getByLabel('Move to').selectOption('0')
+  await screenshot(page, 'partitions-move')
+  await page.getByRole('button', { name: 'Move the unit' }).click()
+  await row.getByText(/^Root group stays until/).waitFor()
+  await page.close()
 }
 
 async function underLoad({ ui }: Shared): Promise<void> {

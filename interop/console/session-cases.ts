@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { Mutex } from '@quorate/recipes'
-import { assertAccessible, screenshot, type Shared } from './harness.ts'
+import { assertAccessible, assertFitsNarrowWindow, screenshot, type Shared } from './harness.ts'
 import { withClient } from './tree-steps.ts'
 
 export function sessionCases(shared: () => Shared): void {
@@ -31,6 +31,7 @@ async function lockAndSession({ ui, standalone }: Shared, zk: ZooKeeper): Promis
   await page.getByRole('table', { name: 'Ephemeral nodes' }).getByText('/locks/report/').waitFor()
   await page.getByRole('table', { name: 'Watches' }).getByText('/locks', { exact: true }).waitFor()
   await screenshot(page, 'session')
+  await assertFitsNarrowWindow(page, 'session')
   await holder.close()
   await acquired
   await page.getByText('Closed by the client', { exact: true }).waitFor()

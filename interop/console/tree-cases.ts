@@ -1,7 +1,7 @@
 /** Browsing the tree. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { creatorAcl, type ZooKeeper } from '@quorate/client'
+import { creatorAcl, ZooKeeper } from '@quorate/client'
 import type { Page } from 'playwright-core'
 import {
   assertAccessible,
@@ -147,6 +147,12 @@ async function readOnly({ ui }: Shared): Promise<void> {
     await page.getByText('Editing is off').waitFor()
     await page.getByRole('heading', { name: 'Access control list' }).waitFor()
     assert.equal(await page.getByRole('button', { name: /Edit|Delete|New child/ }).count(), 0)
+    await using zk = new ZooKeeper(standalone.connectString)
+    await zk.create('/gone', 'last value')
+    await zk.delete('/gone')
+    await page.goto(`${standalone.url}#/tree?path=/gone&tab=history`)
+    await shownValue(page).getByText('last value').waitFor()
+    assert.equal(await page.getByRole('button', { name: 'Restore' }).count(), 0)
     await page.close()
   } finally {
     await standalone.stop()

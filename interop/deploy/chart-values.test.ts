@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { parse, parseAllDocuments } from 'yaml'
+import { repositoryRoot } from '../../harness/repository.ts'
 import { type ProgramResult, runProgram } from '../../harness/run-program.ts'
 import { outputOf } from './chart/api-server.ts'
 import { chartDirectory } from './chart/local-release.ts'
@@ -18,7 +19,7 @@ function render(values: Values): Promise<ProgramResult> {
   return runProgram({ command: 'helm', args, input: JSON.stringify(values), timeoutMs: 60_000 })
 }
 
-/** Without the Secret, which is random. Fails on a duplicate key. */
+/** Without the Secrets, which are random. Fails on a duplicate key. */
 async function objectsOf(values: Values): Promise<readonly KubernetesObject[]> {
   const documents = parseAllDocuments(outputOf(await render(values)))
   assert.deepEqual(
@@ -54,11 +55,12 @@ describe('an empty key', { concurrency: 2 }, () => {
     /^(config|resources|(podS|s)ecurityContext|antiAffinity|observers\.resources|serviceMonitor\.interval|podDisruptionBudget\.enabled)$/
   /** These turn on the templates that the defaults leave out. */
   const switches =
-    /^(tls\.\w+\.secretName|observers\.autoscaling\.enabled|serviceMonitor\.enabled|storage\.mode)$/
+    /^(tls\.\w+\.secretName|observers\.autoscaling\.enabled|(serviceMonitor|backup|restore)\.enabled|storage\.mode)$/
   const everything = structuredClone(defaults) as Record<string, Record<string, object>>
   for (const store of Object.values(everything['tls']!)) Object.assign(store, { secretName: 'a' })
   Object.assign(everything['observers']!['autoscaling']!, { enabled: true })
-  Object.assign(everything['serviceMonitor']!, { enabled: true })
+  for (const name of ['serviceMonitor', 'backup', 'restore'])
+    Object.assign(everything[name]!, { enabled: true })
   Object.assign(everything['storage']!, { mode: 'rocksdb' })
 
   const standard = objectsOf({})
@@ -155,6 +157,8 @@ describe('a value that cannot work is refused by name', { concurrency: 2 }, () =
     [{ config: { 'group.1': '1:2:3' } }, /config\.group\.1 cannot be set/],
     [{ config: { dataLogDir: '/datalog' } }, /config\.dataLogDir is "\/datalog"/],
     [{ config: { 'datadir.autocreate': false } }, /config\.datadir\.autocreate keeps/],
+    [{ config: { 'quorate.backup.dir': '/backup' } }, /quorate\.backup\.dir is "\/backup"/],
+    [{ restore: { enabled: true } }, /Set backup\.enabled/],
     [{ extraArgs: ['--bootstrap'] }, /extraArgs contains --bootstrap/],
     [{ extraEnv: [{ name: 'POD_NAME', value: 'a' }] }, /extraEnv sets POD_NAME/],
     [{ extraVolumes: [{ name: 'config', emptyDir: {} }] }, /extraVolumes has the name config/],
@@ -198,6 +202,64 @@ describe('a value that cannot work is refused by name', { concurrency: 2 }, () =
     const names = `replicaCount voters election tickTime repository tag existingSecret size team
       priorityClassName clusterDomain extraEnv maxSkew`
     for (const name of [...names.split(/\s+/), 'a b']) assert.ok(errors.includes(name), name)
+  })
+})
+
+describe('the administrator', { concurrency: 2 }, () => {
+  const digest = {
+    name: 'JVMFLAGS',
+    value: '-Dzookeeper.DigestAuthenticationProvider.superDigest=$(D)',
+  }
+  const cases: readonly [string, Values, string?][] = [
+    ['has a generated password', {}, 'zk-quorate-admin'],
+    ['may have a Secret of its own', { administrator: { existingSecret: 'own' } }, 'own'],
+    ['yields to a configured one', { extraEnv: [digest] }],
+    ['does not change with each rendering for Argo CD', { joinSecret: { existingSecret: 'own' } }],
+  ]
+  for (const [name, values, secretName] of cases)
+    test(name, async () => {
+      const text = outputOf(await render(values))
+      const mounted = /- name: administrator\s+secret:\s+secretName: "(.*)"/.exec(text)?.[1]
+      assert.equal(mounted, secretName)
+      assert.equal(text.includes('- quorate.adminPasswordFile='), secretName !== undefined)
+      assert.equal(/^ {2}password: /m.test(text), secretName === 'zk-quorate-admin')
+    })
+})
+
+function claimsOf(objects: readonly KubernetesObject[]): readonly string[] {
+  const volumes = objects.filter(isStatefulSet).flatMap(({ spec }) => spec.template.spec.volumes)
+  return volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
+}
+
+function rulesOf({ groups }: { groups: { rules: { alert: string }[] }[] }): readonly object[] {
+  return groups
+    .flatMap(({ rules }) => rules)
+    .filter(({ alert }) => alert.startsWith('QuorateBackup'))
+}
+
+describe('backups', { concurrency: 2 }, () => {
+  test('go to a claim that all pods mount, and have the alerts of alerts.yml', async () => {
+    const objects = await objectsOf({
+      backup: { enabled: true, interval: '30m' },
+      observers: { replicas: 1 },
+      serviceMonitor: { enabled: true },
+    })
+    const objectOf = (kind: string) => objects.find((object) => object.kind === kind)!
+    assert.match(objectOf('ConfigMap').data!['zoo.cfg']!, /^quorate\.backup\.interval=30m$/m)
+    assert.match(JSON.stringify(objectOf('PersistentVolumeClaim')), /resource-policy":"keep"/)
+    assert.deepEqual(claimsOf(objects), ['zk-quorate-backup', 'zk-quorate-backup'])
+
+    const selector = JSON.stringify('{namespace="default",job="zk-quorate-headless"}').slice(1, -1)
+    const { spec } = JSON.parse(JSON.stringify(objectOf('PrometheusRule')).replaceAll(selector, ''))
+    const shipped = readFileSync(join(repositoryRoot, 'deploy/prometheus/alerts.yml'), 'utf8')
+    assert.ok(rulesOf(spec).length > 0)
+    assert.deepEqual(rulesOf(spec), rulesOf(parse(shipped)))
+  })
+
+  test('may go to an existing claim', async () => {
+    const objects = await objectsOf({ backup: { enabled: true, existingClaim: 'own' } })
+    assert.deepEqual(claimsOf(objects), ['own'])
+    assert.ok(!objects.some(({ kind }) => /PersistentVolumeClaim|PrometheusRule/.test(kind)))
   })
 })
 

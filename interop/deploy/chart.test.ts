@@ -25,7 +25,7 @@ after(async () => {
 describe('the objects of the chart', () => {
   const namespace = 'objects'
   const always = ['ConfigMap', 'Role', 'RoleBinding', 'Service', 'Service', 'ServiceAccount']
-  const standard = [...always, 'PodDisruptionBudget', 'Secret', 'StatefulSet']
+  const standard = [...always, 'PodDisruptionBudget', 'Secret', 'Secret', 'StatefulSet']
   const cases: Record<string, { values: object; kinds: readonly string[] }> = {
     defaults: { values: {}, kinds: standard },
     smallest: {
@@ -49,6 +49,8 @@ describe('the objects of the chart', () => {
         config: { 'jute.maxbuffer': 4_194_304, 'admin.forceHttps': true },
         tls: { client: { secretName: 'a', allowPlaintext: true }, quorum: { secretName: 'b' } },
         persistence: { size: '20Gi', storageClass: 'fast' },
+        backup: { enabled: true, storageClass: 'shared' },
+        restore: { enabled: true, toTime: '2026-03-02T14:30:00Z' },
         observers: { autoscaling: { enabled: true } },
         service: { type: 'LoadBalancer', annotations: { 'example.com/internal': 'true' } },
         serviceMonitor: { enabled: true, labels: { release: 'prometheus' } },
@@ -63,7 +65,14 @@ describe('the objects of the chart', () => {
         extraVolumes: [{ name: 'jaas', secret: { secretName: 'jaas' } }],
         extraVolumeMounts: [{ name: 'jaas', mountPath: '/jaas' }],
       },
-      kinds: [...standard, 'HorizontalPodAutoscaler', 'ServiceMonitor', 'StatefulSet'],
+      kinds: [
+        ...standard,
+        'HorizontalPodAutoscaler',
+        'PersistentVolumeClaim',
+        'PrometheusRule',
+        'ServiceMonitor',
+        'StatefulSet',
+      ],
     },
     'observers that follow the wanted count': {
       values: {
@@ -85,7 +94,7 @@ describe('the objects of the chart', () => {
 
   before(async () => {
     await api.createNamespace(namespace)
-    await api.create(serviceMonitorDefinition())
+    for (const each of operatorDefinitions()) await api.create(each)
     outputOf(
       await api.kubectl(['wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all']),
     )
@@ -124,6 +133,7 @@ describe('the life of a release', () => {
   const ensemble = new EnsembleView(release)
   after(() => release.dispose())
 
+  const backup = { enabled: true }
   let isIntact = true
   function step(name: string, run: () => Promise<void>): void {
     test(name, async () => {
@@ -143,7 +153,7 @@ describe('the life of a release', () => {
       assert.ok((await pod.passes('startupProbe')) && (await pod.passes('livenessProbe')))
   })
 
-  step('more replicas join, and neither the pod template nor the secret changes', async () => {
+  step('more replicas join, and neither the pod template nor a secret changes', async () => {
     const installed = await templateAndSecret(namespace)
     await release.upgrade({ replicas: 4, observers: { replicas: 1 } })
     await ensemble.settles(3)
@@ -207,10 +217,35 @@ describe('the life of a release', () => {
     await release.scale('quorate', 3)
     await ensemble.settles(3)
     await release.uninstall()
-    await release.install({})
+    await release.install({ backup })
     await ensemble.settles(3)
     assert.deepEqual(await ensemble.membership(), membership)
   })
+
+  step(
+    "the Secret's administrator takes a backup, which restores a destroyed release",
+    async () => {
+      const { pods } = release
+      const password = atob((await secretOf(namespace, 'quorate-admin'))['password']!)
+      const response = await fetch(
+        `http://${pods[2]!.address}:${pods[2]!.port('admin')}/v1/backups`,
+        {
+          method: 'POST',
+          headers: { authorization: `digest admin:${password}` },
+        },
+      )
+      assert.equal(response.status, 200, await response.text())
+      await release.uninstall()
+      for (const pod of pods) pod.loseVolume()
+      await release.install({ backup, restore: { enabled: true } })
+      await ensemble.settles(3)
+
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+      const metadata = { name: 'data-quorate-0', namespace }
+      await api.create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec })
+      await assert.rejects(release.upgrade({}), /the claim data-quorate-0 exists/)
+    },
+  )
 })
 
 test('with TLS on every port and Raft, pods join and leave', async (t) => {
@@ -255,38 +290,55 @@ function submit(manifest: string): Promise<ProgramResult> {
 
 async function templateAndSecret(namespace: string): Promise<unknown> {
   const sets = await api.list<StatefulSet>(namespace, 'statefulsets')
-  const secrets = await api.list<KubernetesObject>(namespace, 'secrets')
   return [
     sets.find(({ metadata }) => metadata.name === 'quorate')!.spec.template,
-    secrets.find(({ metadata }) => metadata.name === 'quorate-join')!.data,
+    await secretOf(namespace, 'quorate-join'),
+    await secretOf(namespace, 'quorate-admin'),
   ]
+}
+
+async function secretOf(namespace: string, name: string): Promise<Record<string, string>> {
+  const secrets = await api.list<KubernetesObject>(namespace, 'secrets')
+  return secrets.find(({ metadata }) => metadata.name === name)!.data!
 }
 
 function record(properties: object): object {
   return { type: 'object', properties }
 }
 
-/** The Prometheus Operator's definition, reduced to the fields that the chart uses. */
-function serviceMonitorDefinition(): object {
+/** The Prometheus Operator's definitions, reduced to the fields that the chart uses. */
+function operatorDefinitions(): readonly object[] {
   const text = { type: 'string' }
   const labels = { type: 'object', additionalProperties: text }
   const ca = record({ secret: record({ name: text, key: text }) })
   const tlsConfig = record({ serverName: text, ca })
   const endpoint = record({ port: text, path: text, interval: text, scheme: text, tlsConfig })
-  const properties = {
-    selector: record({ matchLabels: labels }),
-    targetLabels: { type: 'array', items: text },
-    endpoints: { type: 'array', items: endpoint },
-  }
+  const rule = record({ alert: text, expr: text, for: text, labels, annotations: labels })
+  return [
+    definition('ServiceMonitor', {
+      selector: record({ matchLabels: labels }),
+      targetLabels: listOf(text),
+      endpoints: listOf(endpoint),
+    }),
+    definition('PrometheusRule', { groups: listOf(record({ name: text, rules: listOf(rule) })) }),
+  ]
+}
+
+function listOf(items: object): object {
+  return { type: 'array', items }
+}
+
+function definition(kind: string, properties: object): object {
+  const plural = `${kind.toLowerCase()}s`
   const openAPIV3Schema = record({ spec: record(properties) })
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: 'servicemonitors.monitoring.coreos.com' },
+    metadata: { name: `${plural}.monitoring.coreos.com` },
     spec: {
       group: 'monitoring.coreos.com',
       scope: 'Namespaced',
-      names: { kind: 'ServiceMonitor', plural: 'servicemonitors' },
+      names: { kind, plural },
       versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }],
     },
   }

@@ -116,25 +116,32 @@ test('the libraries that are loaded on demand are in the image', async () => {
   await outputOf(shell, 'cd /data && quorate certificates --help && quorate server --check')
 })
 
-test('the services of the compose file form an ensemble and pass their health check', async () => {
+test('the services of the compose file form a healthy ensemble with one administrator', async () => {
   interface Service {
     readonly hostname: string
     readonly environment: Readonly<Record<string, string | number>>
+    readonly volumes: readonly string[]
     readonly healthcheck: { readonly test: readonly string[] }
   }
   const text = readFileSync(join(repositoryRoot, 'deploy/compose/compose.yaml'), 'utf8')
   const file = parse(text, { merge: true }) as { services: Record<string, Service> }
   const services = Object.values(file.services)
+  assert.ok(services.every(({ volumes }) => volumes.includes('conf:/conf')))
   const servers = await Promise.all(
     services.map(({ hostname, environment }) =>
       start('compose', {
         host: Number(hostname.replace('zoo', '')),
         environment: { ...environment, ...patient },
+        sharedVolumes: { '/conf': join(scratch, 'compose-conf') },
       }),
     ),
   )
   const modes = await modesOf(servers, services[0]!.healthcheck.test.slice(1))
   assert.deepEqual(modes.toSorted(), ['Mode: follower', 'Mode: follower', 'Mode: leader'])
+  assert.match(await outputOf(servers[0]!, 'cat /conf/*'), /^[\da-f]{32}\n$/)
+  const login = '--header "Authorization: digest admin:$(cat /conf/admin-password)"'
+  for (const server of servers)
+    await outputOf(server, `wget -qO- ${login} http://localhost:8080/commands/dump`)
 })
 
 function startWithWildcard(engine: string, host: number): Promise<Container> {

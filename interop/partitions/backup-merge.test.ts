@@ -46,6 +46,17 @@ function read(zk: ZooKeeper): Promise<number[]> {
   return Promise.all(counters.map(async (path) => Number(await zk.get(path))))
 }
 
+/** Checks that the ensemble refuses the cursors of its predecessors, and then adds one of its own. */
+async function passCursors(zk: ZooKeeper, cursors: string[]): Promise<void> {
+  for (const from of cursors)
+    await assert.rejects(zk.changes('/t', { recursive: true, from }).next(), {
+      code: 'CursorForeign',
+    })
+  await using stream = zk.changes('/t', { recursive: true })
+  await stream.opened()
+  cursors.push(stream.cursor!)
+}
+
 async function startAll(ensemble: Ensemble): Promise<void> {
   await ensemble.startInOrder(ensemble.members.map(({ id }) => id))
 }
@@ -54,14 +65,15 @@ async function stopAll(ensemble: Ensemble): Promise<void> {
   await Promise.all(ensemble.members.map((member) => member.kill()))
 }
 
+/** Only the first member has a thread per group, so that both placements are tested on any machine. */
 function setPartitioned({ members }: Ensemble, isPartitioned: boolean): void {
-  for (const { configurationFile } of members) {
+  for (const { id, configurationFile } of members) {
     const text = readFileSync(configurationFile, 'utf8').replaceAll(
       /^quorate\.partitions.*\n/gm,
       '',
     )
-    const lines = isPartitioned ? 'quorate.partitions=/t/*\nquorate.partitions.groups=2\n' : ''
-    writeFileSync(configurationFile, text + lines)
+    const lines = `quorate.partitions=/t/*\nquorate.partitions.groups=2\nquorate.partitions.threads=${id === 1}\n`
+    writeFileSync(configurationFile, isPartitioned ? text + lines : text)
   }
 }
 
@@ -112,10 +124,12 @@ for (const [size, consensus, storage] of [
 
     let acknowledged: number[]
     let token: number
+    const cursors: string[] = []
     {
       await using zk = new ZooKeeper(ensemble.connectString)
       for (const path of ['/t', ...counters]) await zk.create(path, '0')
       await awaitPlacement(ensemble, login)
+      await passCursors(zk, cursors)
       await zk.create('/t/a/lock', '', { ephemeral: true })
       const counting = count(zk)
       await succeeds('backup', file('cut'), ...admin)
@@ -143,15 +157,8 @@ for (const [size, consensus, storage] of [
 
     await t.test('the merged ensemble has every acknowledged write', async () => {
       setPartitioned(ensemble, false)
-      const refused = await quorate.run([
-        'restore',
-        file('cut'),
-        ...configs,
-        '--replace',
-        '--logs',
-        versionFolder,
-      ])
-      assert.match(refused.errors, /partitioned ensemble/)
+      const replay = ['--replace', '--dry-run', '--logs', ensemble.directory]
+      assert.match(await succeeds('restore', file('cut'), ...configs, ...replay), /^Group \d: /m)
       await succeeds('restore', file('merged'), ...configs, '--replace')
       assert.equal(existsSync(join(first.dataDirectory, 'groups')), false)
       await startAll(ensemble)
@@ -161,6 +168,7 @@ for (const [size, consensus, storage] of [
       assert.deepEqual(await zk.children('/t/a'), [])
       assert.ok(!(await zk.children('/zookeeper')).includes('partitions'))
       assert.ok((await zk.createWithStat('/t/b/next', '')).stat.czxid > token)
+      await passCursors(zk, cursors)
     })
     await stopAll(ensemble)
 
@@ -176,5 +184,6 @@ for (const [size, consensus, storage] of [
         values.toSorted((a, b) => b - a),
       )
       assert.ok(values[0]! > 0 && values[0]! - values.at(-1)! <= 1, values.join())
+      await passCursors(zk, cursors)
     })
   })

@@ -11,10 +11,20 @@ export const partitionSettings: ReadonlyMap<string, string> = new Map([
   ['quorate.partitions.balanceIntervalMs', '500'],
 ])
 
-export function startPartitioned(consensus: Consensus = 'zab'): Promise<Ensemble> {
+/** Only the first member has a thread per group, so that both placements are tested on any machine. */
+export async function startPartitioned(consensus: Consensus = 'zab'): Promise<Ensemble> {
   const lines = [...partitionSettings].map(([key, value]) => `${key}=${value}`)
   const configuration = [consensusLine(consensus), ...lines]
-  return Ensemble.start({ ...threeServers, configuration }, [1, 2, 3])
+  const ensemble = await Ensemble.create({ ...threeServers, configuration })
+  for (const member of ensemble.members)
+    member.configure('quorate.partitions.threads', String(member.id === 1))
+  try {
+    await ensemble.startInOrder([1, 2, 3])
+    return ensemble
+  } catch (error) {
+    await ensemble.dispose()
+    throw error
+  }
 }
 
 /** Until all three servers lead a group, the balancer transfers leaderships, which pauses writes. */

@@ -13,15 +13,17 @@ const pipelineDepth = 200
 
 export class Ballast {
   readonly #paths: readonly string[]
+  readonly #dataBytes: number
 
-  constructor(root: string, count: number) {
+  constructor(root: string, count: number, dataBytes = 300) {
+    this.#dataBytes = dataBytes
     this.#paths = [root, ...Array.from({ length: count }, (_, i) => `${root}/${i}`)]
   }
 
   async write(port: number): Promise<void> {
     const session = await RawSession.open(port)
     for (const paths of this.#batches()) {
-      for (const path of paths) session.sendCreate(path, dataOf(path))
+      for (const path of paths) session.sendCreate(path, dataOf(path, this.#dataBytes))
 
       for (const path of paths) assert.equal((await session.reply()).err, 0, path)
     }
@@ -36,7 +38,7 @@ export class Ballast {
       for (const path of paths) {
         const { err, body } = await session.reply()
         assert.equal(err, 0, path)
-        assert.ok(dataOf(path).equals(decode(getDataResponse, body).data!), path)
+        assert.ok(dataOf(path, this.#dataBytes).equals(decode(getDataResponse, body).data!), path)
       }
     }
     await session.close()
@@ -49,6 +51,6 @@ export class Ballast {
 }
 
 /** It cannot be compressed. */
-function dataOf(path: string): Buffer {
-  return createHash('shake128', { outputLength: 300 }).update(path).digest()
+function dataOf(path: string, outputLength: number): Buffer {
+  return createHash('shake128', { outputLength }).update(path).digest()
 }

@@ -18,7 +18,7 @@ export function isInPhase(member: EnsembleMember, phase: Phase): boolean {
   const files = namesIn(join(member.dataDirectory, 'version-2'))
   if (phase === 'checkpoint')
     return store.some((name) => name.endsWith('.tmp')) || hasUnmarkedCheckpoint(member, files)
-  if (phase === 'install') return treeCount > 1 || files.some((name) => name.includes('.received-'))
+  if (phase === 'install') return treeCount > 1 || files.some((name) => name.includes('received'))
   if (treeCount === 0) return false
   if (!isNewestMarker(member, files)) return true
   return phase === 'to-memory' && files.some((name) => isPartialSnapshot(member, name))

@@ -11,7 +11,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { filesBelow, readText, packageNames, rootDirectory } from '../repository.ts'
+import { codeBlocksOf, documentedAddress } from '../code-blocks.ts'
+import { filesBelow, packageNames, rootDirectory } from '../repository.ts'
 
 const timeout = 60_000
 
@@ -24,24 +25,10 @@ const pages = [
   ...filesBelow('docs', '.md'),
   ...['bench', 'examples', 'interop'].flatMap((folder) => filesBelow(folder, '.md')),
 ]
-/** The connection string in examples. All of it is replaced, so that an example reaches only the test's own server. */
-const documentedAddress = /(127\.0\.0\.1|localhost):2181(,\1:\d+)*/g
-/** Blocks that no test runs: commands for a shell (those of the migration guide are run by interop/mixed/guide), files, pictures. */
-const kindsNotRun = ['ini', 'mermaid', 'sh']
+/** Blocks that are not run here. interop/mixed/guide runs the migration guide's commands, and interop/foreign the Java and Python. */
+const kindsNotRun = ['go', 'ini', 'java', 'mermaid', 'python', 'sh', 'text']
 
-interface Block {
-  readonly page: string
-  /** From 1, in its page. */
-  readonly position: number
-  readonly kind: string
-  readonly text: string
-}
-
-const blocks = pages.flatMap((page): readonly Block[] =>
-  [...readText(page).matchAll(/^ *```(.*)\n([\s\S]*?)^ *```$/gm)].map(
-    ([, kind = '', text = ''], i) => ({ page, position: i + 1, kind, text }),
-  ),
-)
+const blocks = pages.flatMap((page) => codeBlocksOf(page))
 const examples = blocks.filter(({ kind }) => kind === 'ts')
 
 test('every code block is one that runs, or of a kind that is no program', () => {

@@ -70,7 +70,10 @@ test('the root package has the version, the supported Node and the dependencies 
     assert.equal(manifest.engines?.node, root.engines?.node, room)
   }
   const sentence = `Node ${root.engines!.node!.replace('>=', '')} or later`
-  for (const file of ['docs/dependencies.md', 'packages/cli/src/exports/node-version-warning.ts'])
+  for (const file of [
+    'docs/internals/dependencies.md',
+    'packages/cli/src/exports/node-version-warning.ts',
+  ])
     assert.ok(readText(file).includes(sentence), file)
 })
 

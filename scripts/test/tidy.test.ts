@@ -106,10 +106,10 @@ test('every code in the log code table is emitted somewhere', () => {
   )
 })
 
-test('every four-letter word is in the monitoring guide', () => {
+test('every four-letter word is in the reference', () => {
   const source = readText('packages/server/src/four-letter-words/word.ts')
   const words = [...source.matchAll(/^ {2}'([a-z]{4})',$/gm)].map(([, word]) => word!)
-  const page = readText('docs/operations/monitor.md')
+  const page = readText('docs/reference/diagnostics.md')
   assert.ok(words.includes('ruok'))
   assert.deepEqual(
     words.filter((word) => !page.includes(`\`${word}\``)),
@@ -117,14 +117,12 @@ test('every four-letter word is in the monitoring guide', () => {
   )
 })
 
-test('every command of quorate is in the reference', () => {
-  const commands = filesBelow('packages/cli/src', '-command.ts')
-    .map((file) => /^packages\/cli\/src\/([a-z]+)\/\1-command\.ts$/.exec(file)?.[1])
-    .filter((command) => command !== undefined)
-  const page = readText('docs/reference/command-line.md')
-  assert.ok(commands.includes('server'))
+test('every alert has a row in the monitoring guide', () => {
+  const alerts = readText('deploy/prometheus/alerts.yml').match(/(?<=- alert: )\w+/g) ?? []
+  const page = readText('docs/operations/monitor.md')
+  assert.ok(alerts.length > 10)
   assert.deepEqual(
-    commands.filter((command) => !page.includes(`## quorate ${command}\n`)),
+    alerts.filter((alert) => !page.includes(`\`${alert}\``)),
     [],
   )
 })
@@ -135,7 +133,7 @@ test('every dependency has its reason on the page', () => {
     ...packageNames().map((name) => `packages/${name}/package.json`),
   ]
   const names = manifests.flatMap((manifest) => externalDependencies(readText(manifest)))
-  const page = readText('docs/dependencies.md')
+  const page = readText('docs/internals/dependencies.md')
   assert.ok(names.includes('oxlint'))
   assert.deepEqual(
     names.filter((name) => !page.includes(`\`${name}\``)),
@@ -178,6 +176,37 @@ test('every page of a recipe says what is guaranteed, and what not under partiti
   assert.deepEqual(incomplete, [])
 })
 
+// In the checkout every workspace can be imported, so running an example does not show this.
+test('examples import only what the installed package exports', () => {
+  const { exports } = JSON.parse(readText('package.json')) as { readonly exports: object }
+  const installed = Object.keys(exports).map((path) => path.replace('.', 'quorate'))
+  const forClones = pages.filter((page) =>
+    readText(page).includes('The `quorate` package does not export this one.'),
+  )
+  const texts = [
+    ...[...pages, ...filesBelow('examples', '.ts')]
+      .filter((file) => !forClones.includes(file))
+      .map((file) => ({ file, text: readText(file) })),
+    ...sourceFiles().map((file) => ({
+      file,
+      text: (readText(file).match(/^ *\*.*/gm) ?? []).join('\n'),
+    })),
+  ]
+  const wrong = texts.flatMap(({ file, text }) =>
+    [...text.matchAll(/(?:from |import\(|require\()'(@?quorate\b[^']*)'/g)]
+      .filter(([, name]) => !installed.includes(name!))
+      .map(([, name]) => `${file}: ${name}`),
+  )
+  assert.deepEqual(wrong, [])
+})
+
+test('the manual has at most 36,000 words outside its reference, internals and decisions', () => {
+  const wordCount = filesBelow('docs', '.md')
+    .filter((page) => !/^docs\/(?:reference|internals|adr)\//.test(page))
+    .reduce((sum, page) => sum + (readText(page).match(/\S+/g)?.length ?? 0), 0)
+  assert.ok(wordCount <= 36_000, `found ${wordCount} words; move rare cases to docs/reference`)
+})
+
 test('links between pages lead to existing files and headings', () => {
   const broken = pages
     .filter((page) => exists(page))
@@ -188,12 +217,12 @@ test('links between pages lead to existing files and headings', () => {
 test('the link check reports missing files and missing headings', () => {
   const text = [
     '# Title',
-    '[a](#title) [b](#absent) [c](glossary.md#glossary) [d](glossary.md#absent)',
+    '[a](#title) [b](#absent) [c](reference/glossary.md#glossary) [d](reference/glossary.md#absent)',
     '[e](absent.md) [f](https://example.org/#absent) [g](../package.json#L1)',
   ].join('\n')
   assert.deepEqual(brokenLinks('docs/page.md', text), [
     'docs/page.md → #absent',
-    'docs/page.md → glossary.md#absent',
+    'docs/page.md → reference/glossary.md#absent',
     'docs/page.md → absent.md',
   ])
 })

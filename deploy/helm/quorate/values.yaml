@@ -30,6 +30,35 @@ joinSecret:
   existingSecret: ''
   key: join-secret
 
+# The user `admin`, who may take backups, drain servers and bypass ACLs. A superDigest in the servers' settings takes precedence.
+administrator:
+  # Name of a Secret that holds the password. Default: the chart generates one. With joinSecret.existingSecret, the servers of a new
+  # ensemble do that instead, and keep it in /data/admin-password.
+  existingSecret: ''
+  key: password
+
+# Scheduled backups and archived logs, on one volume that all pods mount. The chart never deletes it.
+# The pod that takes the backups needs up to 130Mi more memory.
+backup:
+  enabled: false
+  interval: 6h
+  retainCount: 12
+  size: 20Gi
+  # A class that offers ReadWriteMany volumes, such as NFS, EFS or Azure Files. Default: the cluster's default storage class.
+  storageClass: ''
+  # A ReadWriteMany claim to use instead. No other ensemble may write to it.
+  existingClaim: ''
+  # With serviceMonitor.enabled, adds the backup alerts as a PrometheusRule. Turn it off if Prometheus loads deploy/prometheus/alerts.yml.
+  alerts: true
+
+# Creates the ensemble from the backup volume. The servers' claims must not exist. Turn it off again once the pods are ready.
+restore:
+  enabled: false
+  # For example 2026-03-02T14:30:00Z. Default: the last archived transaction.
+  toTime: ''
+  # A folder of the backup volume, such as history-ID. Default: the whole volume.
+  from: ''
+
 # Each Secret holds a key store (the private key and its certificate chain in one file) and a trust store.
 tls:
   # Serves clients on ports.secureClient instead of ports.client.

@@ -100,6 +100,18 @@ write_my_id() {
   echo "$id" >"$data_dir/myid"
 }
 
+# Containers that share the file may start together. Unlike a rename, a link never replaces the password of another one.
+create_password() {
+  [[ ! -e $1 ]] || return 0
+  ensure_writable "$(dirname "$1")"
+  local new
+  new=$(mktemp "$1.XXXXXX")
+  od -An -v -N16 -tx1 /dev/urandom | tr -d ' ' >"$new"
+  sync "$new"
+  ln "$new" "$1" 2>/dev/null || [[ -e $1 ]] || mv "$new" "$1"
+  rm -f "$new"
+}
+
 start() {
   # Process 1 ignores a signal for which it has no handler.
   trap 'exit 0' TERM INT
@@ -111,6 +123,10 @@ start() {
     generate_config "$@"
   fi
   joins "$@" || write_my_id
+  if [[ -n ${ZOO_ADMIN_PASSWORD_FILE:-} ]]; then
+    create_password "$ZOO_ADMIN_PASSWORD_FILE"
+    set -- --set "quorate.adminPasswordFile=$ZOO_ADMIN_PASSWORD_FILE" "$@"
+  fi
   # ZooKeeper's admin server listens on all addresses. Quorate's default, loopback, cannot be reached from outside a container.
   if [[ -z $(value_in "$config" 'admin\.serverAddress') ]]; then
     export SERVER_JVMFLAGS="-Dzookeeper.admin.serverAddress=0.0.0.0 ${SERVER_JVMFLAGS:-}"

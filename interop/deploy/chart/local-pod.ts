@@ -4,7 +4,7 @@
  * The pod's volumes are directories below its own root, and mount paths in its commands and configuration are rewritten to match.
  */
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { ChildProgram } from '../../../harness/child-program.ts'
 import { repositoryRoot } from '../../../harness/repository.ts'
@@ -38,7 +38,10 @@ export class LocalPod {
     this.#container = options.template.spec.containers[0]
     for (const volume of options.template.spec.volumes) {
       const mount = this.#container.volumeMounts.find(({ name }) => name === volume.name)!
-      this.#mount(mount.mountPath, this.#filesOf(volume))
+      const claim = volume.persistentVolumeClaim?.claimName
+      if (claim === undefined || volume.name === 'data')
+        this.#mount(mount.mountPath, this.#filesOf(volume))
+      else this.#share(mount.mountPath, claim)
     }
     if (options.template.spec.automountServiceAccountToken)
       this.#mount(serviceAccountPath, options.serviceAccountFiles)
@@ -169,6 +172,14 @@ export class LocalPod {
     mkdirSync(directory, { recursive: true })
     for (const [name, text] of Object.entries(files))
       writeFileSync(join(directory, name), text, { mode: 0o440 })
+  }
+
+  /** A claim that several pods mount is a directory beside their roots. */
+  #share(path: string, claim: string): void {
+    const { root } = this.#options
+    const directory = join(root, '..', claim)
+    mkdirSync(directory, { recursive: true })
+    if (!existsSync(join(root, path))) symlinkSync(directory, join(root, path))
   }
 
   #relocate(text: string): string {

@@ -56,6 +56,7 @@ interface Probe {
 export interface Volume {
   readonly name: string
   readonly emptyDir?: object
+  readonly persistentVolumeClaim?: { readonly claimName: string }
   readonly configMap?: { readonly name: string }
   readonly secret?: {
     readonly secretName: string

@@ -17,6 +17,8 @@ export interface ContainerOptions {
   readonly environment?: Readonly<Record<string, string | number>>
   /** Replaces the image's command. */
   readonly command?: readonly string[]
+  /** Volumes that several containers share: directories of this machine by their path in the container. */
+  readonly sharedVolumes?: Readonly<Record<string, string>>
   /** Read-only mounts: directories of this machine by their path in the container. */
   readonly mounts?: Readonly<Record<string, string>>
 }
@@ -36,8 +38,7 @@ export class Container {
     const { image, network, host, directory, command = image.command } = options
     mkdirSync(directory, { recursive: true })
     rmSync(join(directory, 'log'), { force: true })
-    for (const volume of image.volumes)
-      createVolume(join(image.root, volume), join(directory, volume))
+    for (const [path, volume] of volumesOf(options)) createVolume(join(image.root, path), volume)
     const chroot = ['/usr/sbin/chroot', `--userspec=${image.user}`, image.root]
     const isolate = ['--mount', '--uts', '--pid', '--fork', 'sh', '-ec', setupScript(options), 'sh']
     const run = ['env', '-i', ...variablesOf(options), ...chroot, ...image.entryPoint, ...command]
@@ -113,6 +114,11 @@ export class Container {
   }
 }
 
+function volumesOf({ image, directory, sharedVolumes = {} }: ContainerOptions) {
+  const own = image.volumes.map((path) => [path, join(directory, path)] as const)
+  return [...own, ...Object.entries(sharedVolumes)]
+}
+
 function createVolume(inImage: string, volume: string): void {
   if (existsSync(volume)) return
   const { uid, gid } = statSync(inImage)
@@ -124,15 +130,16 @@ function variablesOf({ image, environment }: ContainerOptions): readonly string[
   return Object.entries({ ...image.environment, ...environment }).map((pair) => pair.join('='))
 }
 
-function setupScript({ image, host, directory, mounts = {} }: ContainerOptions): string {
-  const { root, volumes } = image
+function setupScript(options: ContainerOptions): string {
+  const { image, host, mounts = {} } = options
+  const { root } = image
   return [
     `hostname zoo${host}`,
     `mount --bind -o ro '${root}' '${root}'`,
     `mount -t proc proc '${root}/proc'`,
     `mount -t tmpfs -o mode=755 tmpfs '${root}/dev'`,
     `cp -a /dev/null /dev/urandom '${root}/dev'`,
-    ...volumes.map((path) => `mount --bind '${directory}${path}' '${root}${path}'`),
+    ...volumesOf(options).map(([path, from]) => `mount --bind '${from}' '${root}${path}'`),
     ...Object.entries(mounts).map(
       ([path, from]) => `mount --bind -o ro '${from}' '${root}${path}'`,
     ),

@@ -25,11 +25,13 @@ function placesOf(member: EnsembleMember): readonly (readonly [string, string])[
   const { directory } = member
   return [
     ['quorate server', `${quorate.prefix.join(' ')} server`],
+    // The default limits would make the verdict depend on the speed of the machine.
+    ['quorate status', `${quorate.prefix.join(' ')} status --timeout 20000 --max-lag 1000000`],
     ['/etc/zookeeper/conf/zoo.cfg', member.configurationFile],
     ['/var/lib/zookeeper', member.dataDirectory],
     ['/var/backups/zookeeper', join(directory, 'backup')],
     ['/var/log/quorate.log', join(directory, 'server.log')],
-    ['localhost 2181', `127.0.0.1 ${member.port}`],
+    ['localhost:2181', member.address],
   ]
 }
 

@@ -17,7 +17,6 @@ import type {
   RawServerDefault,
 } from 'fastify'
 import type { ZodTypeProvider } from 'fastify-type-provider-zod'
-import type { SeriesRecorder } from './metrics/series-recorder.ts'
 
 export interface AdminContext {
   readonly config: ServerConfig
@@ -29,14 +28,14 @@ export interface AdminContext {
   /** Aborted when the admin server stops. */
   readonly closing: AbortSignal
   readonly eventLoopDelays: HistogramView
-  /** The history behind the console's charts. */
-  readonly series: SeriesRecorder
   /** Undefined while the server loads its data. */
   server(): RunningServer | undefined
   /** Do not keep the result: a server is rebuilt when its disk fills up. */
   operations(): ServerOperations | undefined
   /** @throws HttpError 503 while the server loads its data */
   requireOperations(): ServerOperations
+  /** The digest identity of the superuser. A server that creates or joins an ensemble has none until it has started. */
+  superDigest(): string | undefined
   /** When the certificate of the admin port expires. Undefined without HTTPS. */
   httpsExpiresAtMs(): number | undefined
 }

@@ -13,11 +13,11 @@ import {
   type ServerConfig,
   ServerError,
 } from '@quorate/server'
+import { Administrator } from '@quorate/server/internal'
 import { Histogram, type HistogramView } from '@quorate/replica'
 import type { AdminContext } from './admin-context.ts'
 import { HttpError } from './http-error.ts'
 import { LazyListener } from './listener/lazy-listener.ts'
-import { SeriesRecorder } from './metrics/series-recorder.ts'
 import type { MetricsContext } from './metrics/reading.ts'
 
 /** Options of {@link startAdmin}. */
@@ -47,11 +47,12 @@ type SharedContext = Omit<AdminContext, 'admin' | 'httpsExpiresAtMs'>
 
 /**
  * Opens the HTTP ports that the configuration asks for.
- * @throws ServerError if a configured port cannot be bound or a key store cannot be used; nothing is left open
+ * @throws ServerError if a configured port cannot be bound or a key store or password file cannot be used; nothing is left open
  */
 export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
   const { config } = options
   let { server } = options
+  const { superDigest } = new Administrator(config)
   const closing = new AbortController()
   setMaxListeners(0, closing.signal)
   const shared: SharedContext = {
@@ -60,10 +61,10 @@ export async function startAdmin(options: AdminOptions): Promise<RunningAdmin> {
     log: new RateLimitedLog(options.log, () => performance.now()),
     closing: closing.signal,
     eventLoopDelays: measureEventLoopDelays(closing.signal),
-    series: SeriesRecorder.start(() => server?.operations, closing.signal),
     server: () => server,
     operations: () => server?.operations,
     requireOperations: () => server?.operations ?? throwStarting(),
+    superDigest: () => server?.operations?.superDigest ?? superDigest,
   }
   const listeners: LazyListener[] = []
   const stop = async (): Promise<void> => {

@@ -2,10 +2,15 @@
 import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
 import { creatorAcl, ZooKeeper } from '@quorate/client'
+import { addWatchRequest, OpCode, pathWatchRequest } from '@quorate/protocol'
+import type { NodeHistory } from '../src/v1/contract/changes.ts'
 import { ensembleSchema } from '../src/v1/contract/ensemble.ts'
 import { partitionsSchema, partitionUnitPageSchema } from '../src/v1/contract/partitions.ts'
 import { sessionDetailSchema, sessionPageSchema } from '../src/v1/contract/sessions.ts'
 import { administrator, type Answer, send, startAdminServer } from './admin-fixture.ts'
+import { endSession } from './diagnosis/diagnosis-api.ts'
+import { alice, TreeClient } from './v1/tree/tree-client.ts'
+import { RawSession } from '../../../harness/raw-session.ts'
 import { until } from '../../../harness/wait.ts'
 
 const server = await startAdminServer({
@@ -86,6 +91,59 @@ it("lists a session's ephemeral nodes in all groups, as far as the user may see 
   assert.deepEqual([listed.state, listed.ephemeralCount], ['connected', null])
 })
 
+it("lists a session's watches in all groups, as far as the user may see them", async (t) => {
+  const watcher = await RawSession.open(Number(server.connectString.split(':').at(-1)))
+  t.after(() => watcher.abandon())
+  for (const path of ['/own', '/t/a/own', '/t/a/absent', '/t/b/private/absent'])
+    await watcher.call(OpCode.exists, pathWatchRequest, { path, watch: true })
+  await watcher.call(OpCode.addWatch, addWatchRequest, { path: '/t/b', mode: 0 })
+  await watcher.call(OpCode.addWatch, addWatchRequest, { path: '/t', mode: 1 })
+  const watchesFor = async (headers: object): Promise<unknown> => {
+    const { json } = await get(`sessions/0x${watcher.sessionId.toString(16)}`, headers)
+    const { watches, watchCount } = sessionDetailSchema.parse(json)
+    return [watchCount, watches.map(({ path, kind }) => `${path} ${kind}`).toSorted()]
+  }
+  const visible = ['/own data', '/t recursive', '/t/a/own data', '/t/b persistent']
+  const hidden = ['/t/a/absent data', '/t/b/private/absent data']
+  assert.deepEqual(await watchesFor(administrator), [6, [...visible, ...hidden].toSorted()])
+  assert.deepEqual(await watchesFor({}), [6, visible])
+})
+
+it('ends a session that has ephemeral nodes in several groups', async () => {
+  const owner = await RawSession.open(server.port)
+  const paths = ['/ended', '/t/a/ended', '/t/b/ended']
+  for (const path of paths) assert.equal((await owner.create(path, '', 1)).err, 0)
+  assert.equal((await endSession(server, owner.sessionId)).status, 204)
+  for (const path of paths) assert.equal(await zk.exists(path, { read: 'linearizable' }), null)
+})
+
+async function resultOf(name: string): Promise<Answer['json']> {
+  return (await send(`${server.adminUrl}/commands/${name}`, { headers: administrator })).json
+}
+
+it('covers all groups in the commands and the metrics', async () => {
+  const dump = await resultOf('dump')
+  const paths = Object.values(
+    dump['session_id_to_ephemeral_paths'] as Record<string, string[]>,
+  ).flat()
+  assert.deepEqual(paths.toSorted(), ['/own', '/t/a/own', '/t/b/private/own'])
+  assert.equal(dump['incomplete'], undefined)
+  assert.deepEqual(Object.keys((await resultOf('hash'))['group_digests'] as object), ['1', '2'])
+  await until(async () => {
+    const metrics = await (await fetch(`${server.adminUrl}/metrics`)).text()
+    const counts = Array.from(
+      metrics.matchAll(/^quorate_(?:group_)?applied_transactions_total\S* (\d+)$/gm),
+      ([, count]) => Number(count),
+    )
+    const [total, ...byGroup] = counts
+    assert.equal(
+      total,
+      byGroup.reduce((sum, count) => sum + count),
+    )
+    return byGroup.filter((count) => count > 0).length === 3
+  })
+})
+
 it('searches and deletes a subtree that spans groups', async () => {
   await zk.create('/t/b/needle', '')
   assert.match((await get('search?text=needle')).text, /\/t\/b\/needle/)
@@ -122,4 +180,28 @@ it('is not ready while a merge has stopped the writes', async () => {
     null,
     'quorate_ready 1,quorate_partition_writes_stopped 0',
   ])
+})
+
+it('streams the changes of a unit and lists its history across a move', async () => {
+  const api = new TreeClient(server, alice)
+  const query = { path: await zk.create('/t/moved', 'one', { createParents: true }) }
+  await place('/t/moved', 1)
+  const stream = api.changes({ path: '/t', recursive: true })
+  await stream.next()
+  await api.ok('PUT node', query, { value: { encoding: 'utf8', data: 'two' }, version: 0 })
+  await place('/t/moved', 2)
+  await zk.set('/t/moved', 'three')
+  const values = []
+  for await (const event of stream)
+    if (event.type === 'changed' && values.push(event.value) === 2) break
+  assert.deepEqual(values, ['two', 'three'])
+  const { entries } = await api.ok<NodeHistory>('GET history', query)
+  assert.deepEqual(
+    entries.map(({ value, identities }) => [value?.data, identities.includes('digest:alice')]),
+    [
+      ['three', false],
+      ['two', true],
+      ['one', false],
+    ],
+  )
 })

@@ -9,7 +9,7 @@ for (const [name, flag] of [
   it(`quorate ${name} ${flag} prints the usage`, async () => {
     const { code, stdout } = await runCommand([name, flag])
     assert.equal(code, 0)
-    assert.ok(stdout.startsWith(`usage: quorate ${name} `))
+    assert.ok(stdout.startsWith(`Usage: quorate ${name} `))
   })
 
 it('takes -h after -- as a file name', async () => {

@@ -5,7 +5,8 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { argumentsOf, type RunRequest } from '@quorate/simulator'
 import { faultVariable } from '../../simulator/test/planted/fault-variable.ts'
-import { parseSimulateArguments } from '../src/simulate/simulate-command.ts'
+import { simulateSyntax } from '../src/simulate/simulate-command.ts'
+import { parse } from './tool-run.ts'
 
 const hook = new URL('../../simulator/test/planted/planting-hook.ts', import.meta.url)
 const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
@@ -64,6 +65,7 @@ test('the arguments that are printed for a run ask for that run', () => {
       recipeClientCount: 1,
       dataClientCount: 2,
       memberClientCount: 4,
+      streamClientCount: 2,
       loadPerSecond: 9,
       faultNames: ['disk.full', 'process.kill'],
       workload: 'queue',
@@ -71,7 +73,7 @@ test('the arguments that are printed for a run ask for that run', () => {
   ]
   for (const request of requests) {
     const args = argumentsOf(request).flatMap((option) => option.split(' '))
-    const { firstSeed, lastSeed, request: parsed } = parseSimulateArguments(args)
+    const { firstSeed, lastSeed, request: parsed } = parse(simulateSyntax, args)
     const asked = { ...parsed, seed: firstSeed }
     assert.equal(lastSeed, firstSeed)
     assert.deepEqual(argumentsOf(asked), argumentsOf(request))

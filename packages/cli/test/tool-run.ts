@@ -1,5 +1,8 @@
 /** Runs the offline commands in this process, and locates the fixtures that Apache ZooKeeper wrote. */
+import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { Help, parseArguments } from '../src/arguments/parser.ts'
+import type { Syntax } from '../src/arguments/syntax.ts'
 import type { TextOutput } from '../src/terminal/text-output.ts'
 
 export function fixturePath(name: string): string {
@@ -27,6 +30,16 @@ export async function runTool(command: Command, args: readonly string[]): Promis
     flush() {},
   })
   return { code, output, notices }
+}
+
+export function parse<A>(
+  syntax: Syntax<A>,
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv = {},
+): A {
+  const result = parseArguments(syntax, args, environment)
+  assert.ok(!(result instanceof Help))
+  return result
 }
 
 export function jsonLines(text: string): readonly Readonly<Record<string, unknown>>[] {

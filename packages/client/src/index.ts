@@ -2,6 +2,8 @@
 export { type CallOptions, callOptionsOf } from './calls/call.ts'
 export type { AbortSignalLike } from './calls/calls-by-signal.ts'
 export type { Change, ChangeListener, ChangeType } from './watches/change.ts'
+export type { ChangeStream, ChangeStreamOptions, StreamedChange } from './changes/change-stream.ts'
+export type { HistoryEntry, HistoryOptions, NodeHistory } from './changes/node-history.ts'
 export type { ClientCodec, CodecOption, CodecsByPath, ValueAt } from './codecs/codecs-by-path.ts'
 export type { Child } from './nodes/children-values.ts'
 export type { ChildrenPage, ChildrenPageOptions } from './nodes/child-pages.ts'

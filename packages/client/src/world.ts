@@ -69,4 +69,6 @@ export interface World {
   readonly tracer?: Tracer
   /** Reports a problem for which the application has no listener. */
   readonly warn?: (error: Error) => void
+  /** The default `id` of locks and elections: `HOST:PID` on Node.js. Without it, they record none. */
+  readonly processName?: string
 }

@@ -7,9 +7,15 @@ export type ClientErrorName =
   | 'Aborted'
   /** The client was closed. */
   | 'Closed'
+  /** The changes after the cursor are no longer retained, or the ensemble was restored. Start again without a cursor, with `initial`. */
+  | 'CursorExpired'
+  /** The cursor is from another ensemble, or names changes that a restore or a recovery has undone. Start again without a cursor, with `initial`. */
+  | 'CursorForeign'
+  /** The text is not a cursor, or the cursor does not cover the requested nodes. */
+  | 'CursorInvalid'
   /** The codec could not encode or decode a value. */
   | 'InvalidValue'
-  /** The pending calls have reached `pendingMax` or `pendingBytesMax`. */
+  /** The pending calls have reached `pendingMax` or `pendingBytesMax`, or the server has too many change streams. */
   | 'Overloaded'
   /** The reply is larger than `replyBytesMax`. */
   | 'ReplyTooLarge'
@@ -114,6 +120,12 @@ const sentences: Readonly<Record<ZooKeeperErrorCode, string>> = {
   BadVersion: 'Version mismatch on %. Read the node again before retrying.',
   Closed: 'The client is closed. Create a new ZooKeeper client to continue.',
   ConnectionLoss: 'The connection was lost before the call on % received a reply.',
+  CursorExpired:
+    'The changes of % after this cursor are no longer retained, or the ensemble was restored. Start again without a cursor, with an initial listing.',
+  CursorForeign:
+    'The cursor for % is from another ensemble, or names changes that were undone. Check the servers, or start again without a cursor, with an initial listing.',
+  CursorInvalid:
+    'The cursor is not valid for %. Use it with the same path and options as the call that returned it.',
   DataInconsistency: 'The server found inconsistent data while processing %.',
   EphemeralOnLocalSession:
     'Cannot create % as an ephemeral node in a local session. Set localSessionsUpgradingEnabled=true on the server.',

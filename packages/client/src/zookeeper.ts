@@ -1,9 +1,10 @@
 /**
  * The client's public API: one object per session, or per view of a session. The calls are declared and documented here, and implemented
- * in `nodes/` and `watches/`. Every returned promise settles. Asynchronous methods do not throw: invalid arguments reject the promise.
+ * in `nodes/`, `watches/` and `changes/`. Every returned promise settles. Asynchronous methods do not throw: invalid arguments reject the promise.
  */
 import {
   type Acl,
+  Capability,
   type ClientInfo,
   type SessionId,
   type Stat,
@@ -15,6 +16,9 @@ import { Caller } from './calls/caller.ts'
 import type { Rebuild, SessionRenewal } from './session/renewal.ts'
 import type { SessionIdentity, SessionState, StateChange } from './session/session-state.ts'
 import type { Change } from './watches/change.ts'
+import type { ChangeStream, ChangeStreamOptions } from './changes/change-stream.ts'
+import { type HistoryOptions, type NodeHistory, readHistory } from './changes/node-history.ts'
+import { OpenStream } from './changes/open-stream.ts'
 import { checkOptions } from './checked-options.ts'
 import {
   type ChildrenPage,
@@ -97,6 +101,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   readonly #reads: ReadCalls
   readonly #writes: WriteCalls
   readonly #changes = new Emitter<Pick<ZooKeeperEvents, 'change'>>()
+  readonly #streams = new Set<OpenStream>()
   readonly #isView: boolean
 
   /**
@@ -154,6 +159,11 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   /** Whether the connected server is in read-only mode. */
   get isReadOnly(): boolean {
     return this.#session.isReadOnly
+  }
+
+  /** False if the connected server lacks {@link changes} and {@link history}, as Apache ZooKeeper does. True while none is connected. */
+  get offersChanges(): boolean {
+    return !this.#session.lacks(Capability.changes)
   }
 
   /**
@@ -231,6 +241,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   async close(options: CallOptions = {}): Promise<void> {
     if (!this.#isView) return this.#caller.shared.close(this.#caller.limited(options))
     this.#caller.close()
+    for (const stream of this.#streams) void stream.return()
     await this.#watchCalls.close()
   }
 
@@ -569,6 +580,34 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
    */
   watch(path: string, options: WatchStreamOptions = {}): WatchStream {
     return this.#watchCalls.watch(path, options)
+  }
+
+  /**
+   * Streams every committed change of a node or a subtree, in order and exactly once, with its value, its Stat and a cursor to resume from.
+   * The node need not exist. The stream starts before any later call of this client, and has no deadline.
+   *
+   *     for await (const change of zk.changes('/app', { recursive: true, from: savedCursor })) apply(change)
+   *
+   * The iteration throws `CursorExpired`, `CursorForeign` or `CursorInvalid` rather than skip a change; `SessionExpired` unless the session
+   * is renewed; and `Unimplemented` on Apache ZooKeeper.
+   */
+  changes<K extends ClientCodec = C>(
+    path: string,
+    options: ChangeStreamOptions & CodecOption<K> = {},
+  ): ChangeStream<ValueAt<K, string>> {
+    const view = { caller: this.#caller, codecs: this.#codecs, streams: this.#streams }
+    return new OpenStream(view, path, options) as ChangeStream<ValueAt<K, string>>
+  }
+
+  /**
+   * Lists a node's retained changes, newest first, with their values and who made them. The node need not exist any more.
+   * @throws ZooKeeperError `Unimplemented` on Apache ZooKeeper; `CursorInvalid`, `CursorExpired` or `CursorForeign` for the option `before`
+   */
+  history<P extends string, K extends ClientCodec = C>(
+    path: P,
+    options: HistoryOptions & CodecOption<K> = {},
+  ): Promise<NodeHistory<ValueAt<K, P>>> {
+    return readHistory(this.#caller, this.#codecs, path, options)
   }
 
   /** Reads the ensemble's membership from `/zookeeper/config`. */

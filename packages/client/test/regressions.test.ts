@@ -54,7 +54,7 @@ it(
     const get = zk.get('/a')
     await world.settle()
     const [length, xid, zxidOutOfRange] = ['7fff0000', '00000001', '7fffffffffffffff']
-    world.lastLink.receive(Buffer.from(`${length}${xid}${zxidOutOfRange}00000000`, 'hex'))
+    world.lastLink.receive(Buffer.from(`${length}${xid}${zxidOutOfRange}${'00'.repeat(12)}`, 'hex'))
     await world.advance(100)
     await world.accept()
     const [again] = world.lastLink.requests()

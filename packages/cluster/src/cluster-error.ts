@@ -7,7 +7,7 @@ export type ClusterErrorCode =
   | 'REGISTRY_MISSING'
   /** A UUID or zone is not acceptable. */
   | 'MEMBER_INVALID'
-  /** The server belongs to another cluster. */
+  /** The server belongs to another ensemble. */
   | 'CLUSTER_MISMATCH'
   /** The member has been removed, or is being removed. */
   | 'MEMBER_RETIRED'

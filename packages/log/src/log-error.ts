@@ -62,7 +62,10 @@ export type LogErrorCode =
   | 'EPOCH_ORDER'
   /** The snapshot that the leader sent is malformed. Nothing was changed on this server. Check the leader's log. */
   | 'STATE_STREAM_BAD'
-  /** The directory keeps its tree in a store. Set `quorate.storage=rocksdb`, or run `quorate convert --storage memory`. */
+  /**
+   * The directory keeps its tree in a store. Set `quorate.storage=rocksdb`, or run `quorate convert --storage memory`. If the server
+   * stopped while it installed a store from its leader, start it once.
+   */
   | 'STORE_REQUIRED'
   /** The store cannot be opened, read or written. No acknowledged write is lost. Free disk space or fix the disk error, and restart. */
   | 'STORE_FAILED'

@@ -1,6 +1,7 @@
 /**
  * Coordination recipes: locks, elections, barriers, counters, queues, caches, groups and service
  * discovery.
+ * @module quorate/recipes
  */
 export { cache, type Cache, type CacheOptions } from './cache/cache.ts'
 export type { CacheChange, CacheChanges, CachedNode } from './cache/cache-change.ts'

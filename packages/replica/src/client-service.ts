@@ -10,6 +10,9 @@ import { takeoverFenceCxid } from '@quorate/consensus/internal'
 import { OpCode, Perms, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
 import { type Identity, isAllowed, type Tree } from '@quorate/tree'
 import { Auditor } from './audit/auditor.ts'
+import { ChangeRequests } from './changes/serving/change-requests.ts'
+import { type ChangePorts, ChangeService } from './changes/serving/change-service.ts'
+import { changeLimitDefaults } from './changes/serving/change-source.ts'
 import { ColdReads, type Load } from './cold/cold-reads.ts'
 import { ColdRequests } from './cold/cold-requests.ts'
 import { ClientInput, type InputHost } from './connection/client-input.ts'
@@ -21,6 +24,7 @@ import { SessionConnections } from './connection/session-connections.ts'
 import { ConnectionHold, type HoldHost } from './hold/connection-hold.ts'
 import type { ReleaseReason } from './hold/release-reason.ts'
 import { type JournalEntry, RequestJournal } from './hold/request-journal.ts'
+import type { ChangeJournal } from './journal/change-journal.ts'
 import type { ClientLink, ReplicaReport } from './driver-port.ts'
 import type { ServerView, SessionsView, WatchesView } from './monitoring/inspection.ts'
 import { OutcomeHandler } from './requests/outcome-handler.ts'
@@ -40,7 +44,9 @@ import { WithheldEvents } from './watches/withheld-events.ts'
 import { isClientTxn, type OrderedRequest } from './requests/write.ts'
 
 /** What a service needs from the replica that hosts it. */
-export interface ServicePorts {
+export interface ServicePorts extends ChangePorts {
+  /** Without one, changes and histories are not offered. */
+  readonly changeJournal?: ChangeJournal | undefined
   /** Requests one call of `turnEnded` after all available input has been handled. */
   requestTurnEnd(): void
   /** Advances the clock and calls `run` after `delayMs`. */
@@ -80,6 +86,7 @@ export class ClientService
 {
   readonly buffers: ReplyBuffers
   readonly tree: Tree
+  readonly changeJournal: ChangeJournal | undefined
   readonly hold: ConnectionHold
   /** That of the current or the last term. {@link serve} sets it before any other call. */
   authority!: Authority
@@ -87,6 +94,9 @@ export class ClientService
   readonly auditor: Auditor | undefined
   /** The loads of the current term. Undefined unless the tree is kept in a store. */
   cold: ColdReads | undefined
+  readonly coldRequests: ColdRequests | undefined
+  /** Undefined without a change journal. */
+  readonly changes: ChangeService | undefined
   nowMs: number
   wallMs: number
   readonly #options: ReplicaOptions
@@ -95,6 +105,7 @@ export class ClientService
   readonly #slowRequestMs: number
   readonly #order: ReplyOrder
   readonly #router: RequestRouter
+  readonly #changeRequests: ChangeRequests | undefined
   readonly #input: ClientInput
   readonly #output: ClientOutput
   readonly #handshakes: Handshakes
@@ -103,7 +114,6 @@ export class ClientService
   readonly #connectionsBySession = new SessionConnections()
   readonly #silent: SilentConnections<ClientConnection>
   readonly #journal: RequestJournal | undefined
-  readonly #coldRequests: ColdRequests | undefined
   #takeoverCount: number
   /** Rises when a term ends, which cancels the timers of its authority. */
   #endedTermCount = 0
@@ -113,6 +123,7 @@ export class ClientService
     const { options, tree } = parts
     this.#options = options
     this.tree = tree
+    this.changeJournal = parts.ports.changeJournal
     this.#ports = parts.ports
     this.#stats = parts.memory.stats
     this.#stats.watches = tree.watches
@@ -135,8 +146,12 @@ export class ClientService
       after: (delayMs, run) => parts.ports.after?.(delayMs, run),
     })
     this.#output = new ClientOutput(this, options)
-    const cold = tree.storage && new ColdRequests(this.#newColdReads()!)
-    this.#coldRequests = cold
+    const cold = tree.storage && new ColdRequests(this.#newColdReads()!, this)
+    this.coldRequests = cold
+    this.changes = this.#newChangeService(this.changeJournal)
+    this.#changeRequests =
+      this.changes &&
+      new ChangeRequests(this.changes, this, options, (it) => this.#input.considerParked(it))
     this.#router = new RequestRouter({
       host: this,
       reads: new ReadHandler(
@@ -150,8 +165,10 @@ export class ClientService
       options,
       cold,
       journal: this.#journal,
+      changes: this.#changeRequests,
     })
-    this.#handshakes = new Handshakes(this, new ConnectHandler(tree, options), this.#stats)
+    const connects = new ConnectHandler(tree, options, this.changes !== undefined)
+    this.#handshakes = new Handshakes(this, connects, this.#stats)
     this.#input = new ClientInput({
       handshakes: this.#handshakes,
       host: this,
@@ -179,7 +196,8 @@ export class ClientService
 
   /** How often connections were paused because too many requests were in flight, and how many requests were refused as overdue. */
   get throttleCounts(): { readonly waits: number; readonly refusals: number } {
-    return { waits: this.#input.throttle.waitCount, refusals: this.#router.throttledCount }
+    const waits = this.#input.throttle.waitCount + (this.coldRequests?.heavyWaitCount ?? 0)
+    return { waits, refusals: this.#router.throttledCount }
   }
 
   /** Begins a term. Connections that are held stay so until `ConnectionHold.resume`. */
@@ -187,7 +205,8 @@ export class ClientService
     this.cold = this.#newColdReads()
     const authority = create(this, this.#order)
     this.authority = authority
-    this.#coldRequests?.termStarted(authority.preparesWrites === true)
+    this.coldRequests?.termStarted(authority.preparesWrites === true)
+    this.changes?.termStarted()
     return authority
   }
 
@@ -211,7 +230,8 @@ export class ClientService
 
   renewReadBudget(): void {
     this.cold?.renewBudget()
-    this.#coldRequests?.renewBudget()
+    this.coldRequests?.renewBudget()
+    this.changes?.renewBudget()
   }
 
   advanceClock(monotonicMs: number, wallMs: number): void {
@@ -249,6 +269,7 @@ export class ClientService
     if (!connection.flow.isBacklogged) return
     connection.flow.endBacklog()
     this.#output.forget(connection)
+    this.#changeRequests?.unblocked(connection)
     this.#input.backlogEnded(connection)
     this.#output.flushAll()
   }
@@ -257,6 +278,9 @@ export class ClientService
   deliveriesEnded(): void {
     this.#input.resume()
     this.#input.throttle.release()
+    // Writers get their replies before any page is built.
+    this.#output.flushAll()
+    this.changes?.deliveriesEnded()
     this.#output.flushAll()
   }
 
@@ -276,6 +300,7 @@ export class ClientService
       if (session !== undefined && !isClosed) this.authority.touch(session)
     this.authority.ticked()
     this.#journal?.trim()
+    this.changes?.ticked()
     // In a partitioned ensemble, client pings reach only the root group, so other groups cannot detect silent connections.
     const pinged = this.#options.group?.isRoot === false ? [] : this.connections()
     for (const connection of this.#silent.find(pinged, this.nowMs))
@@ -290,7 +315,8 @@ export class ClientService
   /** Stops serving: closes all connections and stops the service's timers. */
   stop(): void {
     this.#endTerm()
-    this.#coldRequests?.stop()
+    this.coldRequests?.stop()
+    this.changes?.stop()
     this.#stats.watches = undefined
     for (const connection of this.connections()) {
       this.#disconnecting(connection, { kind: 'term-ended' })
@@ -487,6 +513,7 @@ export class ClientService
 
   resumed(connection: ClientConnection): void {
     this.outputGrew(connection)
+    this.#changeRequests?.unblocked(connection)
     this.#input.waitEnded(connection)
   }
 
@@ -506,6 +533,20 @@ export class ClientService
   #endTerm(): void {
     this.#endedTermCount++
     this.cold?.stop()
+    this.changes?.termEnded()
+  }
+
+  #newChangeService(journal: ChangeJournal | undefined): ChangeService | undefined {
+    if (journal === undefined) return undefined
+    const options = this.#options
+    const limits = { ...changeLimitDefaults, ...options.changeLimits }
+    const source = { tree: this.tree, journal, options, limits }
+    return new ChangeService({
+      source,
+      ports: this.#ports,
+      clock: this,
+      counters: this.#stats.counters,
+    })
   }
 
   #newColdReads(): ColdReads | undefined {
@@ -543,6 +584,7 @@ export class ClientService
     this.#output.forget(connection)
     this.tree.watches.removeAllOf(connection)
     this.#router.forget(connection)
+    this.#changeRequests?.forget(connection)
     this.#order.forget(connection)
     this.hold.forget(connection)
     const { session } = connection

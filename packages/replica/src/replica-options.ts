@@ -6,6 +6,7 @@ import {
   type SaslServer,
 } from '@quorate/protocol'
 import type { AuditSink } from './audit/audit-event.ts'
+import type { ChangeLimits } from './changes/serving/change-source.ts'
 import type { GroupMode } from './group/group-mode.ts'
 import type { ServiceObserver } from './sessions/service-observer.ts'
 import type { SessionPasswords } from './sessions/session-passwords.ts'
@@ -21,6 +22,8 @@ export interface SaslOptions {
   readonly superUsers: readonly string[]
   /** Whether a client stays connected after it fails to authenticate. It never does if the scheme `sasl` is enforced. */
   readonly allowsFailedClients: boolean
+  /** How long the reply to a failed login waits. It needs a driver with timers. Default: no delay. */
+  readonly refusalDelayMs?: number | undefined
 }
 
 export interface ReplicaOptions {
@@ -85,6 +88,8 @@ export interface ReplicaOptions {
   readonly queuedBytesTotalMax: number
   /** Bytes that watched paths may take beyond the first 1,024 of each. Default: 256 MiB. */
   readonly longWatchPathBytesMax?: number | undefined
+  /** For tests: the sizes of pages of changes, and related limits. */
+  readonly changeLimits?: Partial<ChangeLimits> | undefined
   /** Whether a member of an ensemble keeps its client connections through a leader change. Default true. */
   readonly holdsConnections?: boolean | undefined
   /** If false, a server that becomes the leader closes the connections that it has held. Default true. */

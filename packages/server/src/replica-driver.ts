@@ -198,7 +198,9 @@ export class ReplicaDriver implements ServerDriver, ClientPortHandler<ClientConn
     return connection.sessionId !== 0n
   }
 
-  answer(...request: Parameters<ClientPortHandler<ClientConnection>['answer']>): string {
+  answer(
+    ...request: Parameters<ClientPortHandler<ClientConnection>['answer']>
+  ): string | Promise<string> {
     try {
       return this.#options.answerWord?.(...request) ?? ''
     } catch (error) {

@@ -5,12 +5,16 @@
 import type { LogCode, Membership } from '@quorate/consensus'
 import type { ReplicaOptions, ServerReplica, ServerReplicaParts } from '@quorate/replica'
 import { type AgentFactory, agentFactoryOf } from './autopilot/agent-factory.ts'
+import type { BackupSchedule } from './backup/backup-schedule.ts'
 import type { ServerConfig } from './config/server-config.ts'
+import { LoadHistory } from './diagnosis/load-history.ts'
+import { MemberReports } from './diagnosis/member-reports.ts'
 import { ServerDiagnosis } from './diagnosis/server-diagnosis.ts'
 import { type SyncMode, SyncPolicy } from './disk/sync-mode.ts'
 import { Ensemble } from './ensemble/ensemble.ts'
 import { InspectedMember } from './ensemble/inspected-member.ts'
 import { monotonicMs, Ticker } from './event-loop/timers.ts'
+import { admn } from './four-letter-words/admin-word.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
 import { partitionFailure, runningFailure, type ServerError } from './lifecycle/server-error.ts'
@@ -74,6 +78,7 @@ export interface ServerOptions {
 interface OptionalModules {
   readonly newAgent: AgentFactory | undefined
   readonly Partitions: typeof PartitionHost | undefined
+  readonly Backups: typeof BackupSchedule | undefined
 }
 
 export class Server implements RunningServer {
@@ -99,6 +104,8 @@ export class Server implements RunningServer {
   readonly #clientPort: ClientPort<ServedConnection>
   readonly #health: ServerHealth
   readonly #inspection: ServerInspection
+  readonly #snapshots: RequestedSnapshots
+  readonly #backups: BackupSchedule | undefined
   /** Undefined unless the server is partitioned. It is created together with the replica. */
   #partitions: PartitionHost | undefined
   #bound: BoundAddress = { address: '', port: 0 }
@@ -124,10 +131,12 @@ export class Server implements RunningServer {
         const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
         await claimDirectory(disk, { ...config, ensemble: options.ensemble }, machine.directoryTree)
       }
-      server = new Server({ ...options, config }, lock, security, {
+      const { superDigest } = security.administrator ?? config
+      server = new Server({ ...options, config: { ...config, superDigest } }, lock, security, {
         newAgent: await agentFactoryOf(options),
         Partitions:
           config.partitions && (await import('./partitions/partition-host.ts')).PartitionHost,
+        Backups: config.backup && (await import('./backup/backup-schedule.ts')).BackupSchedule,
       })
       await server.#open()
       security.audit?.serverStarted()
@@ -145,7 +154,7 @@ export class Server implements RunningServer {
     options: ServerOptions,
     lock: Releasable | undefined,
     security: ServerSecurity,
-    { newAgent, Partitions }: OptionalModules,
+    { newAgent, Partitions, Backups }: OptionalModules,
   ) {
     const { config, machine = thisMachine, isDiskless = false } = options
     const log = new RateLimitedLog(options.log, monotonicMs)
@@ -160,6 +169,7 @@ export class Server implements RunningServer {
     this.#diagnosis = new ServerDiagnosis({
       config,
       serverId: options.ensemble?.serverId ?? 0,
+      hasObserverMasters: (options.ensemble?.observerMasterPort ?? 0) !== 0,
       log,
       replica: () => this.#driver.replica,
       memberships: () => this.#ensemble?.memberships,
@@ -178,7 +188,10 @@ export class Server implements RunningServer {
         diagnosis: this.#diagnosis,
         partitions: () => this.#partitions?.node,
         membershipChanged: options.membershipChanged,
-        answer: (question) => this.operations.maintenance.answer(question),
+        answer: async (question) =>
+          this.operations.members.answer(question) ??
+          (await this.operations.maintenance.answer(question)) ??
+          this.#backups?.answer(question),
       })
     this.#ensemble = ensemble
     this.#files = new ReplicaFiles({
@@ -200,8 +213,18 @@ export class Server implements RunningServer {
       this.#partitions ?? this.#driver,
     )
     this.#health = this.#newHealth(isDiskless)
+    this.#snapshots = new RequestedSnapshots(this.#driver, this.#files.snapshots, this.failure)
+    this.#backups = Backups && this.#newBackups(Backups)
     this.#inspection = this.#newInspection(isDiskless)
     this.operations = this.#newOperations(newAgent)
+  }
+
+  #newBackups(Backups: typeof BackupSchedule): BackupSchedule {
+    const [ensemble, driver, partitions] = [this.#ensemble, this.#driver, this.#partitions]
+    const [snapshots, health, log] = [this.#snapshots, this.#health, this.#unlimitedLog]
+    const { backup, dataDir, dataLogDir } = this.#config
+    const parts = { ensemble, driver, partitions, snapshots, health, log }
+    return new Backups({ ...parts, settings: backup!, dataDir, dataLogDir })
   }
 
   #newHealth(isDiskless: boolean): ServerHealth {
@@ -223,7 +246,8 @@ export class Server implements RunningServer {
       meters: this.#meters,
       disk: this.#files.disk,
       stores: this.#files.stores?.files,
-      partitions: this.#partitions?.node,
+      partitions: this.#partitions,
+      backups: this.#backups,
       // A standalone server of Apache ZooKeeper reports 0 too.
       serverId: ensemble?.config.serverId ?? 0,
       driver: this.#driver,
@@ -238,7 +262,7 @@ export class Server implements RunningServer {
 
   #newOperations(newAgent: AgentFactory | undefined): ServerOperations {
     const [ensemble, driver, log] = [this.#ensemble, this.#driver, this.#unlimitedLog]
-    const [partitions, health] = [this.#partitions, this.#health]
+    const [partitions, health, backups] = [this.#partitions, this.#health, this.#backups]
     const { tickTimeMs, drainTimeoutMs } = this.#config
     const shedding = new ConnectionShedding(this.#clientPort, {
       timeoutMs: drainTimeoutMs,
@@ -247,21 +271,31 @@ export class Server implements RunningServer {
       ownsEphemerals: (id) =>
         driver.ownsEphemerals(id) || (partitions?.ownsEphemerals(id) ?? false),
     })
-    const parts = { ensemble, driver, partitions, health, shedding, log, tickTimeMs }
+    const parts = { ensemble, driver, partitions, health, shedding, backups, log, tickTimeMs }
     const openConnection: ServerOperations['openConnection'] = (peer, listener) =>
       this.#clientPort.openConnection(peer, listener)
     const latencies = this.#partitions?.node.gateway.traffic.requestLatencies
+    const metrics = new ServerMetrics(driver.replica, this.#inspection, this.#security, latencies)
+    const loadHistory = new LoadHistory(this.#inspection, metrics)
+    const records = { diagnosis: this.#diagnosis, inspection: this.#inspection, loadHistory }
     return {
       ...(ensemble &&
         newAgent?.({ ensemble, driver, log, openConnection, shedding, partitions, health })),
-      diagnosis: this.#diagnosis,
-      inspection: this.#inspection,
+      ...records,
       openConnection,
       maintenance: new Maintenance(parts),
-      metrics: new ServerMetrics(this.#driver.replica, this.#meters, this.#security, latencies),
+      members: new MemberReports({
+        ...records,
+        questions: ensemble?.questions,
+        driver,
+        partitions,
+      }),
+      metrics,
       partitions,
       shedding,
-      snapshots: new RequestedSnapshots(this.#driver, this.#files.snapshots, this.failure),
+      superDigest: this.#config.superDigest,
+      snapshots: this.#snapshots,
+      backups,
     }
   }
 
@@ -318,7 +352,6 @@ export class Server implements RunningServer {
     this.#syncPolicy.recordSync(durationMs)
     this.#diagnosis.synced(durationMs)
     this.#reports.synced(durationMs)
-    this.#inspection.synced(durationMs)
   }
 
   #chooseSyncMode(): SyncMode {
@@ -380,7 +413,9 @@ export class Server implements RunningServer {
         ensemble?.eventEnded()
       },
       answerWord: (word, argument) =>
-        answerWord(word, argument, this.#inspection, config.fourLetterWords, this.operations),
+        word === 'admn'
+          ? admn(config.admin, [this.port, this.securePort])
+          : answerWord(word, argument, this.#inspection, config.fourLetterWords, this.operations),
       failed: (error) => this.#fail(error),
     })
   }
@@ -409,7 +444,9 @@ export class Server implements RunningServer {
     if (this.#stopping !== undefined) return this.#closePorts()
     // Also on a full disk: purging may free the space that the server is waiting for.
     this.#files.snapshots.startPurging()
-    for (const agent of [this.operations.autopilot, this.operations.load]) agent?.start()
+    for (const agent of [this.operations.autopilot, this.operations.load, this.#backups])
+      agent?.start()
+    this.operations.loadHistory.start()
     this.#ticker = new Ticker({
       intervalMs: tickerIntervalMs(this.#config),
       ticked: () => {
@@ -480,8 +517,10 @@ export class Server implements RunningServer {
 
   async #shutDown(): Promise<void> {
     this.#ticker?.stop()
+    this.operations.loadHistory.stop()
     this.operations.maintenance.close()
     this.operations.load?.stop()
+    const backupsStopped = this.#backups?.stop()
     const agentStopped = this.operations.autopilot?.stop()
     this.#closePorts()
     const groupsStopped = this.#partitions?.stop()
@@ -490,6 +529,7 @@ export class Server implements RunningServer {
     this.#files.snapshots.stop()
     await this.#clientPort.closeAll()
     await agentStopped
+    await backupsStopped
     await groupsStopped
     await this.#ensemble?.close()
     await this.#files.close(this.#driver.replica)

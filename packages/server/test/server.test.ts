@@ -235,6 +235,20 @@ describe('Server', () => {
       assert.equal((await again.get(`/n${at}`)).toString().length, 100)
   })
 
+  it('retains changes across a restart, reports their size, and removes them when they are turned off', async (t) => {
+    const first = await start(t, 'changes')
+    assert.equal((await (await RawSession.open(first.port)).create('/a', 'retained')).err, 0)
+    await first.server.stop()
+    const figures = ({ server }: typeof first): Map<string, string> =>
+      new Map(server.operations.inspection.metrics())
+    const second = await start(t, 'changes')
+    assert.ok(Number(figures(second).get('quorate_history_disk_bytes')) > 0)
+    await second.server.stop()
+    const third = await start(t, 'changes', 'quorate.history.maxSizeMb=0\n')
+    assert.equal(figures(third).has('quorate_history_disk_bytes'), false)
+    assert.deepEqual(readdirSync(join(root, 'changes/changes')), [])
+  })
+
   for (const [name, settings, purges] of [
     ['purges early when old files reach the size limit', 'quorate.purgeSizeMb=1', true],
     ['keeps old files below the size limit', 'quorate.purgeSizeMb=1024', false],
@@ -303,7 +317,7 @@ describe('Server', () => {
     await assert.rejects(start(t, 'late', `clientPort=${port}`), {
       code: 'CLIENT_PORT_UNAVAILABLE',
     })
-    assert.deepEqual(readdirSync(join(root, 'late')), ['version-2'])
+    assert.deepEqual(readdirSync(join(root, 'late')).toSorted(), ['changes', 'version-2'])
   })
 
   it('does not start from files it cannot read', async (t) => {

@@ -37,6 +37,7 @@ export interface RunRequest {
   readonly recipeClientCount?: number | undefined
   readonly dataClientCount?: number | undefined
   readonly memberClientCount?: number | undefined
+  readonly streamClientCount?: number | undefined
   readonly loadPerSecond?: number | undefined
   /** The names of the faults to inject. All others are disabled. */
   readonly faultNames?: readonly string[] | undefined
@@ -102,6 +103,7 @@ export function argumentsOf(request: RunRequest): readonly string[] {
     ...option('recipe-clients', request.recipeClientCount),
     ...option('data-clients', request.dataClientCount),
     ...option('member-clients', request.memberClientCount),
+    ...option('stream-clients', request.streamClientCount),
     ...option('load', request.loadPerSecond),
     ...option('workload', request.workload),
     ...(names === undefined ? [] : [`--faults ${names.length === 0 ? 'none' : names.join(',')}`]),

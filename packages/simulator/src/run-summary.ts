@@ -55,6 +55,7 @@ export class RunSummary {
       `handovers because of a slow disk: ${this.#count('LEADER_DISK_SLOW')}; terms served with a full disk: ${this.#count('SERVING_WITHOUT_DISK')}`,
       `outcomes of writes whose replies were lost: ${describe(this.#outcomes)}`,
       ...this.#countsOf('HOLD', 'held connections'),
+      ...this.#countsOf('STREAM', 'change streams'),
       ...this.#countsOf('OPERATOR', 'operator'),
       ...this.#countsOf('AUTOPILOT', 'autopilot'),
       ...this.#countsOf('PARTITIONS', 'partitions'),

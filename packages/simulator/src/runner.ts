@@ -21,6 +21,7 @@ import { usPerMs, type World } from './world.ts'
 export interface RunnerOptions {
   readonly seed: number
   readonly storage?: StorageChoice | undefined
+  readonly isJournalOff?: boolean | undefined
   readonly trace?: LineSink | undefined
 }
 
@@ -53,7 +54,7 @@ export class Runner {
   readonly #counts = { replyCount: 0, recoveryCount: 0, leaderCount: 0 }
   #violation: Violation | undefined
 
-  constructor({ seed, storage, trace }: RunnerOptions) {
+  constructor({ seed, storage, isJournalOff, trace }: RunnerOptions) {
     this.#seed = seed
     this.log = new EventLog(trace)
     this.scheduler = new Scheduler(this.log)
@@ -62,6 +63,7 @@ export class Runner {
       random: new Prng(`seed ${seed}`),
       faults: new FaultCounts(),
       storage,
+      isJournalOff,
       observe: (observation) => this.observe(observation, this.checkers),
       reported: (code, count = 1) => this.#reported(code, count),
     }

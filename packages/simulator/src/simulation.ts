@@ -24,7 +24,7 @@ import { allFaults, Nemesis } from './faults/nemesis.ts'
 import { letClocksDrift } from './faults/process-faults.ts'
 import { Host } from './host.ts'
 import { PeerMessageTap } from './network/peer-message-tap.ts'
-import type { Prng } from './prng.ts'
+import { Prng } from './prng.ts'
 import { Runner, type Steps } from './runner.ts'
 import { Ensemble } from './server/ensemble.ts'
 import { createEnsembleMember, memberTiming } from './server/ensemble-member-factory.ts'
@@ -118,6 +118,11 @@ const burstChances = [0, 0.3, 0.6]
 /** The time allowed for convergence. A wiped server takes the longest to rejoin. */
 const settleBoundMs = 30_000
 
+/** By default, half of the seeds run without change streams. That covers the setting, and keeps the cost of a seed down. */
+function isJournalOff({ seed, streamClientCount }: SimulationOptions): boolean {
+  return streamClientCount === undefined && new Prng(`journal ${seed}`).chance(0.5)
+}
+
 class Simulation extends Runner {
   readonly #options: SimulationOptions
   readonly #topology: Topology
@@ -127,7 +132,7 @@ class Simulation extends Runner {
   readonly #overdue: OverdueClients
 
   constructor(options: SimulationOptions) {
-    super(options)
+    super({ ...options, isJournalOff: isJournalOff(options) })
     const { world, network } = this
     const { faults } = options
     const consensus = options.topology.isStandalone === true ? 'zab' : options.consensus
@@ -243,7 +248,8 @@ class Simulation extends Runner {
       if (at >= clientCount - realCount) return new RealClient(host, { ...parts, turns })
       return new SimulatedClient(host, parts)
     })
-    const surroundings = { world, network, turns, servers: this.#fleet.clientHosts }
+    const { clientHosts: servers, streamPlan } = this.#fleet
+    const surroundings = { world, network, turns, servers, streamPlan }
     return [...clients, ...createApplications(surroundings, this.#options.seed, this.#options)]
   }
 

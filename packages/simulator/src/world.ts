@@ -12,6 +12,8 @@ export interface World {
   readonly faults: FaultCounts
   /** The default is `memory`. */
   readonly storage?: StorageChoice | undefined
+  /** Whether the servers retain no changes, and so offer no streams. */
+  readonly isJournalOff?: boolean | undefined
   /** Passes an observation to the checkers. */
   observe(observation: Observation): void
   /** Counts a server's log entry by its code (and its kind, if it has one). */

@@ -65,6 +65,15 @@ test('connections were resumed and released in those runs, and writes were sent 
   assert.deepEqual(missed, [])
 })
 
+test('streams were resumed, expired, read from disk and served from filled gaps in those runs', () => {
+  const items = ['changes', 'listings', 'progress items', 'withheld values', 'history entries']
+  const events = ['resumptions', 'expirations', 'chunks read from disk', 'gaps filled']
+  const missed = [...items, ...events].filter((name) =>
+    results.every(({ reports }) => (reports.get(`STREAM ${name}`) ?? 0) === 0),
+  )
+  assert.deepEqual(missed, [])
+})
+
 test('leaders hand over from slow disks, and members serve without full ones', async () => {
   for (const [fault, code] of [
     ['disk.slow-sync', 'LEADER_DISK_SLOW'],

@@ -1,4 +1,7 @@
-/** ZooKeeper servers and ensembles that run inside a test process, with fault injection. */
+/**
+ * ZooKeeper servers and ensembles that run inside a test process, with fault injection.
+ * @module quorate/testkit
+ */
 export { startServer, type StartServerOptions, type TestServer } from './server/test-server.ts'
 export {
   startEnsemble,

@@ -42,11 +42,21 @@ import { txnPaths } from './apply/txn-paths.ts'
 import { TreeError } from './tree-error.ts'
 import { TreeState } from './store/tree-state.ts'
 import { OutcomeTable } from './outcomes/outcome-table.ts'
-import type { ControlView } from './partition/control-table.ts'
+import type { ControlChange, ControlView } from './partition/control-table.ts'
 import { SubtreeScan } from './partition/subtree-scan.ts'
-import { type PathObserver, TxnApplier } from './apply/txn-applier.ts'
+import { TreeMerger } from './partition/tree-merger.ts'
+import type { ChangeRecorder } from './apply/change-recorder.ts'
+import { type PathObserver, TxnApplier, type TxnMoment } from './apply/txn-applier.ts'
 import { TxnResult } from './apply/txn-result.ts'
 import { WatchTable } from './watches/watch-table.ts'
+
+/** Follows the transactions that trees apply. See {@link ChangeRecorder}. */
+export interface TxnRecorder {
+  readonly changes: ChangeRecorder
+  txnStarting(tree: Tree, moment: TxnMoment): void
+  /** @param controlChanges undefined unless it is a partition transaction */
+  txnApplied(controlChanges: readonly ControlChange[] | undefined): void
+}
 
 export interface TreeOptions {
   readonly platform: Platform
@@ -56,6 +66,7 @@ export interface TreeOptions {
   readonly storage?: TreeStorageOptions | undefined
   /** Makes the tree throw TREE_PARTITIONED when it meets a partition transaction or partitioning metadata. */
   readonly refusesPartitions?: boolean | undefined
+  readonly recorder?: TxnRecorder | undefined
   /** Called when a transaction's digest differs from the tree's after it is applied. This server or the one that wrote it has diverged. */
   readonly digestMismatched?: (mismatch: {
     readonly zxid: Zxid
@@ -109,6 +120,7 @@ export class Tree extends DeprecatedTreeMembers {
       quotas: this.#quotas,
       platform,
       observer: this.result,
+      recorder: options.recorder?.changes,
     })
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, { platform, lengthMax: 0x7fff_ffff })
     if (this.storage === undefined) return
@@ -130,6 +142,11 @@ export class Tree extends DeprecatedTreeMembers {
     return this.#state.lastZxid + this.#state.control.zxidOffset
   }
 
+  /** False while the tree may have effects of later transactions, which a fuzzy snapshot brings. */
+  get isExact(): boolean {
+    return this.#state.exactZxid <= this.#state.lastZxid
+  }
+
   /** The partitioning metadata of this tree's consensus group. */
   get control(): ControlView {
     return this.#state.control
@@ -147,6 +164,11 @@ export class Tree extends DeprecatedTreeMembers {
   /** Starts a walk of the subtree at `top`, which is not the root. The caller closes it. See {@link SubtreeScan}. */
   scanSubtree(top: string, changed?: (path: string) => void): SubtreeScan {
     return new SubtreeScan(this.#state, this.#options.platform, top, changed)
+  }
+
+  /** For Quorate's point-in-time restore of a partitioned ensemble. It is unsupported, and may change in any release. */
+  merger(): TreeMerger {
+    return new TreeMerger(this.#state, this.#quotas, this.#options.platform)
   }
 
   get digest(): DigestHalves {
@@ -246,6 +268,8 @@ export class Tree extends DeprecatedTreeMembers {
     }
     const moment = { sessionHigh, sessionLow, cxid, zxid, timeMs }
     this.result.begin(type, this.outcomes.hasNotes)
+    const { recorder } = this.#options
+    recorder?.txnStarting(this, moment)
     const { control, trackers } = this.#state
     if (type === OpCode.partition) {
       this.#requirePartitionsAllowed(`transaction 0x${zxid.toString(16)}`)
@@ -265,6 +289,7 @@ export class Tree extends DeprecatedTreeMembers {
     this.#state.lastZxid = zxid
     if (end - reader.position === txnDigestLength && type !== OpCode.error)
       this.#checkDigest(zxid, bytes, end)
+    recorder?.txnApplied(type === OpCode.partition ? control.unannounced : undefined)
     if (type === OpCode.partition) control.announce()
   }
 
@@ -298,6 +323,11 @@ export class Tree extends DeprecatedTreeMembers {
 
   writeStat(node: number, bytes: Uint8Array, at: number): void {
     this.#state.nodes.writeStat(node, bytes, at, this.#state.ownerKind(node) === 'session')
+  }
+
+  /** Like {@link writeStat}, but faster. */
+  setStat(node: number, view: DataView, at: number): void {
+    this.#state.nodes.setStat(node, view, at, this.#state.ownerKind(node) === 'session')
   }
 
   writeAcl(node: number, writer: JuteWriter): void {

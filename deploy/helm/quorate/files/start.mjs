@@ -1,10 +1,11 @@
 /**
  * The container's command. It adds the arguments that differ between pods, and replaces itself with `quorate server`.
  *
- * Only pod 0 may start a new cluster, and the server does so only after every other pod has answered that it has no data either.
+ * Only pod 0 may start a new ensemble, and the server does so only after every other pod has answered that it has no data either.
  * The number of pods comes from the Kubernetes API, because the chart's values do not reflect `kubectl scale`.
  */
-import { existsSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { configFile, isObserver, ordinal, podSettings, readScale, release } from './pod.mjs'
 
@@ -23,9 +24,22 @@ function joinArguments() {
   return ['--join', [...serverAddresses(release.voters), service].join(',')]
 }
 
+/** Until the server has created the ensemble, each start repeats the restore, which also finishes an interrupted one. */
+function restore({ from, toTime }) {
+  // The last line makes the restore prepare the data of a new ensemble, and not that of a standalone server.
+  const target = join(release.dataDir, 'restore.cfg')
+  writeFileSync(target, `${readFileSync(configFile, 'utf8')}quorate.bootstrap=true\n`)
+  const words = ['restore', from, target, '--replace', ...(toTime ? ['--to-time', toTime] : [])]
+  const { status } = spawnSync(command, words, { stdio: 'inherit' })
+  rmSync(target)
+  if (status !== 0)
+    fail('CHART_RESTORE_FAILED', 'The restore has failed. Check restore.from and restore.toTime.')
+}
+
 async function firstPodArguments() {
-  // A member does not need the API server to restart.
   const hasJoined = existsSync(join(release.dataDir, 'myid'))
+  if (release.restore && !hasJoined) restore(release.restore)
+  // A member does not need the API server to restart.
   try {
     const { wanted, existing } = await readScale(hasJoined ? 0 : 2000)
     return ['--bootstrap', '--join', serverAddresses(Math.max(wanted, existing, 1)).join(',')]

@@ -1,7 +1,7 @@
 {{/* Refuses values that cannot work together. values.schema.json checks each value by itself. */}}
 {{- define "quorate.check" -}}
 {{- $settings := include "quorate.settings" . | fromJson -}}
-{{- range $check := list "Admin" "Addresses" "Ports" "Stores" "Directories" "Pod" "Drain" "Resources" -}}
+{{- range $check := list "Admin" "Addresses" "Ports" "Stores" "Directories" "Pod" "Restore" "Drain" "Resources" -}}
   {{- include (print "quorate.check" $check) (dict "root" $ "values" $.Values "settings" $settings) -}}
 {{- end -}}
 {{- end -}}
@@ -85,10 +85,11 @@
   {{- end -}}
 {{- end -}}
 {{- $writable := list "/data/" "/dev/" -}}
+{{- if .values.backup.enabled }}{{ $writable = append $writable "/backup/" }}{{ end -}}
 {{- range .values.extraVolumeMounts -}}
   {{- if not .readOnly }}{{ $writable = append $writable (printf "%s/" (clean .mountPath)) }}{{ end -}}
 {{- end -}}
-{{- $paths := pick .settings "dataDir" "dataLogDir" -}}
+{{- $paths := pick .settings "dataDir" "dataLogDir" "quorate.backup.dir" -}}
 {{- if and (include "quorate.isOn" (list .settings "audit.enable")) (.values.securityContext).readOnlyRootFilesystem -}}
   {{- $_ := merge $paths (pick .settings "quorate.audit.file") -}}
 {{- end -}}
@@ -114,6 +115,14 @@
 {{- end -}}
 {{- $volumes := list "data" "config" "join" -}}
 {{- $paths := list "/data" "/conf" "/run/quorate/join" -}}
+{{- if include "quorate.adminSecretName" .root -}}
+  {{- $volumes = append $volumes "administrator" -}}
+  {{- $paths = append $paths "/run/quorate/administrator" -}}
+{{- end -}}
+{{- if .values.backup.enabled -}}
+  {{- $volumes = append $volumes "backup" -}}
+  {{- $paths = append $paths "/backup" -}}
+{{- end -}}
 {{- range $use, $tls := .values.tls -}}
   {{- if $tls.secretName -}}
     {{- $volumes = append $volumes (print "tls-" $use) -}}
@@ -140,6 +149,20 @@
 {{- end -}}
 {{- if and $security.runAsNonRoot (eq (toString $security.runAsUser) "0") -}}
   {{- include "quorate.refuse" (list "runAsUser is 0, but runAsNonRoot is true. Change one of them in podSecurityContext or securityContext.") -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Servers that have data ignore a restore, and a value that stays on would keep pod 0 from replacing a lost volume. */}}
+{{- define "quorate.checkRestore" -}}
+{{- if .values.restore.enabled -}}
+  {{- if not .values.backup.enabled -}}
+    {{- include "quorate.refuse" (list "restore.enabled needs the backup volume. Set backup.enabled.") -}}
+  {{- end -}}
+  {{- range (lookup "v1" "PersistentVolumeClaim" .root.Release.Namespace "").items -}}
+    {{- if regexMatch (printf "^data-%s-\\d+$" (include "quorate.name" $.root)) .metadata.name -}}
+      {{- include "quorate.refuse" (list "restore.enabled needs new volumes, but the claim %v exists. To restore, set replicas=0 and delete the servers' claims first. If the restore has finished, set restore.enabled=false." .metadata.name) -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- end -}}
 

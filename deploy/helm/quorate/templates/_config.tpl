@@ -20,6 +20,11 @@
   {{- $_ := set $own "quorate.storage" "rocksdb" -}}
   {{- $_ := set $own "quorate.storage.cacheMb" $values.storage.cacheMb -}}
 {{- end -}}
+{{- if $values.backup.enabled -}}
+  {{- $_ := set $own "quorate.backup.dir" "/backup" -}}
+  {{- $_ := set $own "quorate.backup.interval" $values.backup.interval -}}
+  {{- $_ := set $own "quorate.backup.retainCount" $values.backup.retainCount -}}
+{{- end -}}
 {{- if $values.tls.client.secretName -}}
   {{- $_ := set $own "ssl.keyStore.location" "/run/quorate/tls-client/key-store" -}}
   {{- $_ := set $own "ssl.trustStore.location" "/run/quorate/tls-client/trust-store" -}}
@@ -42,7 +47,7 @@
   {{- $name := trimPrefix "zookeeper." $key -}}
   {{- $isManaged := or (hasKey $own $name) (regexMatch "^((server|group|weight)\\..*|dynamicConfigFile|peerType|quorate\\.(join|bootstrap|advertise))$" $name) -}}
   {{- if and $isManaged (not (kindIs "invalid" $value)) -}}
-    {{- include "quorate.refuse" (list "config.%v cannot be set, because the chart manages this key. Remove it; values.yaml lists the values that control ports, voters and TLS." $key) -}}
+    {{- include "quorate.refuse" (list "config.%v cannot be set, because the chart manages this key. Remove it; values.yaml lists the values that control ports, voters, backups and TLS." $key) -}}
   {{- end -}}
   {{- $_ := set $lines $key $value -}}
 {{- end -}}
@@ -62,6 +67,7 @@
 {{/* What the scripts in files/ need to know about the release. */}}
 {{- define "quorate.release" -}}
 {{- $joinPort := include "quorate.clientPorts" . | fromYaml | dig "client" .Values.ports.secureClient -}}
+{{- $restore := dict "from" (printf "/backup/%s" (.Values.restore.from | default "")) "toTime" (.Values.restore.toTime | default "") -}}
 {{- dict
   "statefulSet" (include "quorate.name" .)
   "namespace" .Release.Namespace
@@ -71,6 +77,7 @@
   "tolerance" (include "quorate.tolerance" . | int)
   "ports" (dict "join" $joinPort "quorum" .Values.ports.quorum "election" .Values.ports.election)
   "dataDir" "/data"
+  "restore" (.Values.restore.enabled | default false | ternary $restore nil)
   "serviceAccountDir" "/var/run/secrets/kubernetes.io/serviceaccount"
   | toPrettyJson -}}
 {{- end -}}

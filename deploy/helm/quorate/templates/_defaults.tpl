@@ -22,6 +22,9 @@ storage: { mode: memory, cacheMb: 256 }
 image: { repository: quorate }
 config: {}
 joinSecret: { key: join-secret }
+administrator: { key: password }
+backup: { interval: 6h, retainCount: 12, size: 20Gi, alerts: true }
+restore: {}
 tls:
   client: { keyStoreKey: tls-combined.pem, trustStoreKey: ca.crt, clientAuth: need }
   quorum: { keyStoreKey: tls-combined.pem, trustStoreKey: ca.crt }

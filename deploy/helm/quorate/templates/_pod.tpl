@@ -4,6 +4,7 @@
 {{- $component := last . -}}
 {{- $values := $root.Values -}}
 {{- $isServer := eq $component "server" -}}
+{{- $adminSecret := include "quorate.adminSecretName" $root -}}
 {{- $selector := include "quorate.selector" $root | fromYaml | merge (dict "app.kubernetes.io/component" $component) -}}
 metadata:
   labels:
@@ -31,7 +32,7 @@ spec:
       image: {{ printf "%s:%s" $values.image.repository (default $root.Chart.AppVersion $values.image.tag) | quote }}
       imagePullPolicy: {{ $values.image.pullPolicy | default (eq (toString $values.image.tag) "latest" | ternary "Always" "IfNotPresent") }}
       command: [node, /conf/start.mjs]
-      {{- with $values.extraArgs }}
+      {{- with concat ($adminSecret | empty | ternary list (list "--set" "quorate.adminPasswordFile=/run/quorate/administrator/password")) ($values.extraArgs | default list) }}
       args:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -68,7 +69,8 @@ spec:
         httpGet: { path: /livez, port: admin, scheme: {{ $scheme }} }
         periodSeconds: 2
         timeoutSeconds: 2
-        failureThreshold: 300
+        {{- /* Pod 0 answers no probe until it has restored the backup. */}}
+        failureThreshold: {{ $values.restore.enabled | default false | ternary 43200 300 }}
         terminationGracePeriodSeconds: {{ $killAfterSeconds }}
       livenessProbe:
         httpGet: { path: /livez, port: admin, scheme: {{ $scheme }} }
@@ -94,6 +96,12 @@ spec:
         - { name: data, mountPath: /data }
         - { name: config, mountPath: /conf, readOnly: true }
         - { name: join, mountPath: /run/quorate/join, readOnly: true }
+        {{- if $adminSecret }}
+        - { name: administrator, mountPath: /run/quorate/administrator, readOnly: true }
+        {{- end }}
+        {{- if $values.backup.enabled }}
+        - { name: backup, mountPath: /backup }
+        {{- end }}
         {{- range $use, $tls := $values.tls }}
         {{- if $tls.secretName }}
         - { name: tls-{{ $use }}, mountPath: /run/quorate/tls-{{ $use }}, readOnly: true }
@@ -116,6 +124,19 @@ spec:
         defaultMode: 288 # 0440
         items:
           - { key: {{ quote $values.joinSecret.key }}, path: secret }
+    {{- if $adminSecret }}
+    - name: administrator
+      secret:
+        secretName: {{ quote $adminSecret }}
+        defaultMode: 288 # 0440
+        items:
+          - { key: {{ quote $values.administrator.key }}, path: password }
+    {{- end }}
+    {{- if $values.backup.enabled }}
+    - name: backup
+      persistentVolumeClaim:
+        claimName: {{ $values.backup.existingClaim | default (printf "%s-backup" (include "quorate.name" $root)) | quote }}
+    {{- end }}
     {{- range $use, $tls := $values.tls }}
     {{- if $tls.secretName }}
     - name: tls-{{ $use }}

@@ -101,10 +101,10 @@ function requiresCertificate({ clientTls }: ServerConfig): boolean {
 }
 
 function notAdministrator(request: FastifyRequest, alternative = ''): HttpError {
-  const { superDigest, x509SuperUser } = request.server.authenticator.context.config
+  const { context } = request.server.authenticator
   const advice =
-    (superDigest ?? x509SuperUser) === undefined
-      ? 'This server has none: set DigestAuthenticationProvider.superDigest or X509AuthenticationProvider.superUser.'
+    (context.superDigest() ?? context.config.x509SuperUser) === undefined
+      ? 'This server has none: set quorate.adminPasswordFile to a file with a password for the user admin.'
       : 'Log in as the superuser.'
   const message = `This request needs an administrator. ${advice}${alternative}`
   const { digest, certificateName } = authenticate(request)

@@ -50,7 +50,11 @@ export class Authenticator {
         ? undefined
         : parseAuthorization(headers.authorization, available)
     if (digest !== undefined) this.#countLogin(address, digest)
-    return credentialsOf({ address, digest, certificateName }, config, this.#platform)
+    const superusers = {
+      superDigest: this.context.superDigest(),
+      x509SuperUser: config.x509SuperUser,
+    }
+    return credentialsOf({ address, digest, certificateName }, superusers, this.#platform)
   }
 
   #countLogin(address: string, digest: string): void {

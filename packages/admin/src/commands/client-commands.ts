@@ -5,6 +5,7 @@ import {
   javaSocketAddress,
   lastOperationName,
   type ListedConnection,
+  notServing,
 } from '@quorate/server'
 import { type CommandFields, type CommandValue, Entries, javaLong } from './command-json.ts'
 
@@ -59,7 +60,9 @@ export function resetConnections(server: InspectedServer): CommandFields {
   return {}
 }
 
-export function dump(server: InspectedServer): CommandFields {
+export async function dump(server: InspectedServer): Promise<CommandFields> {
+  const listing = await server.listEphemerals?.()
+  if (!server.isServing) return { error: notServing }
   const sessions = server.sessions()
   const idsByExpiryMs = new Map(sessions.sessionIdsByExpiryMs)
   for (const [time, ids] of sessions.localSessionIdsByExpiryMs ?? [])
@@ -68,7 +71,10 @@ export function dump(server: InspectedServer): CommandFields {
     expiry_time_to_session_ids: new Entries(
       [...idsByExpiryMs].toSorted(([a], [b]) => a - b).map(([time, ids]) => [String(time), ids]),
     ),
-    session_id_to_ephemeral_paths: new Entries(bySession(sessions.ephemeralPathsBySessionId)),
+    session_id_to_ephemeral_paths: new Entries(
+      bySession(listing?.pathsBySessionId ?? sessions.ephemeralPathsBySessionId),
+    ),
+    incomplete: listing?.omissions.length === 0 ? undefined : listing?.omissions,
   }
 }
 

@@ -22,7 +22,10 @@ export interface Command {
   readonly changesState?: boolean
   /** Whether it also runs on a server that does not serve clients. */
   readonly runsWithoutQuorum?: boolean
-  readonly run: (server: InspectedServer, call: CommandCall) => CommandFields
+  readonly run: (
+    server: InspectedServer,
+    call: CommandCall,
+  ) => CommandFields | Promise<CommandFields>
 }
 
 export const commands: readonly Command[] = [

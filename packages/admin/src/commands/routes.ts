@@ -23,7 +23,7 @@ export function registerCommands(app: AdminApp, context: AdminContext): void {
     .toSorted()
     .map((name) => `<a href="${commandUrl}/${name}">${name}</a>\n<br/>\n`)
     .join('')
-  const handler = (request: CommandRequest, reply: FastifyReply): FastifyReply => {
+  const handler = async (request: CommandRequest, reply: FastifyReply): Promise<FastifyReply> => {
     const name = request.params['*'] ?? ''
     if (name !== '') return answer(name, request, reply, context)
     requireUser(request)
@@ -38,12 +38,12 @@ export function registerCommands(app: AdminApp, context: AdminContext): void {
     app.route({ method: ['GET', 'POST'], url, config, handler })
 }
 
-function answer(
+async function answer(
   name: string,
   request: FastifyRequest,
   reply: FastifyReply,
   context: AdminContext,
-): FastifyReply {
+): Promise<FastifyReply> {
   const command = commandsByName.get(name)
   try {
     if (!command?.isPublic) requireUser(request)
@@ -59,7 +59,9 @@ function answer(
     if (command.changesState) requireWritable(request)
     if (command.restrictedLike !== undefined) requireWordAccess(request, command.restrictedLike)
     const query = new URLSearchParams(/\?.*/.exec(request.url)?.[0])
-    return sendCommand(reply, command.names[0], command.run(server, { context, query }))
+    const fields = command.run(server, { context, query })
+    // Lists of watches are produced while they are written, so nothing may run in between.
+    return sendCommand(reply, command.names[0], fields instanceof Promise ? await fields : fields)
   } catch (error) {
     if (!(error instanceof HttpError)) throw error
     const { headers, message, code, status } = error

@@ -2,9 +2,9 @@
 import { statSync } from 'node:fs'
 import { digestVersion, formatZxid } from '@quorate/protocol'
 import { type InspectedServer, javaAverage, monitorValues } from '@quorate/server'
-import { type CommandFields, NumberText } from './command-json.ts'
+import { type CommandFields, Entries, NumberText } from './command-json.ts'
 
-/** A cluster ID is text even if it consists of digits. */
+/** A consensus ID is text even if it consists of digits. */
 const textMetrics: ReadonlySet<string> = new Set(['version', 'quorate_cluster_id'])
 const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i
 
@@ -29,13 +29,17 @@ export function dirs(server: InspectedServer): CommandFields {
 }
 
 export function hash(server: InspectedServer): CommandFields {
+  const groups = (server.groupDigests?.() ?? []).map(
+    ([group, digests]) => [String(group), digestFields(digests)] as const,
+  )
   return {
-    digests: Array.from(server.digests(), ([zxid, digest]) => ({
-      zxid,
-      digest,
-      digest_version: digestVersion,
-    })),
+    digests: digestFields(server.digests()),
+    group_digests: groups.length === 0 ? undefined : new Entries(groups),
   }
+}
+
+function digestFields(digests: ReturnType<InspectedServer['digests']>): CommandFields[] {
+  return Array.from(digests, ([zxid, digest]) => ({ zxid, digest, digest_version: digestVersion }))
 }
 
 /** As in Apache ZooKeeper, −1 stands for an unknown value. */

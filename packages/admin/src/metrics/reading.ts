@@ -26,6 +26,8 @@ export interface Reading {
   readonly serving: (ServingMetrics & ServerView & { readonly connectionCount: number }) | undefined
   /** Undefined unless the server serves as a member of an ensemble. */
   readonly ensemble: Inspection['ensemble']
+  /** The replicas of a partitioned server. Empty on any other. */
+  readonly groups: ReturnType<Inspection['groupFigures']>
   readonly autopilot: AutopilotReport
   readonly eventLoopDelays: HistogramView
   readonly httpsExpiresAtMs: number | undefined
@@ -48,6 +50,7 @@ export function takeReading(context: MetricsContext): Reading {
       ? { ...inspection.view(), ...metrics.serving(), connectionCount: inspection.connectionCount }
       : undefined,
     ensemble: isServing && inspection.mode !== 'read-only' ? inspection.ensemble : undefined,
+    groups: inspection?.groupFigures() ?? [],
     autopilot: autopilotReport(context.operations()),
     eventLoopDelays: context.eventLoopDelays,
     httpsExpiresAtMs: context.httpsExpiresAtMs(),

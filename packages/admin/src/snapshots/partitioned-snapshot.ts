@@ -1,10 +1,7 @@
 /** Writes the whole tree of a partitioned ensemble as one ordinary snapshot, and stops or resumes writes for a merge. */
-import { randomUUID } from 'node:crypto'
-import { setImmediate } from 'node:timers/promises'
-import { SnapshotWriter, versionDirectory } from '@quorate/log'
 import type { BackupParts } from '@quorate/partition'
 import type { Zxid } from '@quorate/protocol'
-import { nativePlatform } from '@quorate/server'
+import { writeMergedSnapshot } from '@quorate/server/internal'
 import type { AdminContext } from '../admin-context.ts'
 import type { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
@@ -26,19 +23,10 @@ export async function writePartitionedSnapshot(
   const image = await openConsistentImage(parts).catch((cause: unknown) => {
     throw failure('Cannot take a consistent snapshot', cause)
   })
-  const writer = new SnapshotWriter(disk, versionDirectory(context.config.dataDir), image, {
-    platform: nativePlatform,
-    fileName: `snapshot.backup-${randomUUID()}.tmp`,
-  })
   try {
-    do {
-      context.closing.throwIfAborted()
-      await image.fill()
-      await setImmediate()
-    } while (!(await step(writer)))
-    return { zxid: image.zxid, path: writer.path, isTemporary: true }
+    const place = { disk, dataDir: context.config.dataDir, signal: context.closing }
+    return { zxid: image.zxid, path: await writeMergedSnapshot(image, place), isTemporary: true }
   } catch (cause) {
-    writer.abort()
     throw failure('Cannot write the snapshot', cause)
   }
 }
@@ -60,13 +48,6 @@ function backupPartsOf(context: AdminContext): BackupParts {
       'This server is not partitioned, so there is nothing to merge.',
     )
   return partitions.node
-}
-
-/** Resolves with whether the file is complete. */
-function step(writer: SnapshotWriter): Promise<boolean> {
-  return new Promise((resolve, reject) =>
-    writer.step((error, isFinished) => (error === undefined ? resolve(isFinished) : reject(error))),
-  )
 }
 
 function failure(action: string, cause: unknown): HttpError {

@@ -1,14 +1,15 @@
 /** The JSON API. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { AdminApp, AdminContext } from '../admin-context.ts'
+import { registerChanges } from './changes/routes.ts'
 import { registerEnsemble } from './ensemble/routes.ts'
 import { registerOpenApi } from './open-api.ts'
+import { registerBackups } from './maintenance/backup-routes.ts'
 import { registerMaintenance } from './maintenance/routes.ts'
 import { registerPartitions } from './partitions/routes.ts'
 import { registerTree } from './tree/routes.ts'
 import { registerSessions } from './sessions/routes.ts'
 import { Users } from './users/users.ts'
-import { seriesQuerySchema, seriesSchema } from './contract/series.ts'
 import { requireUser } from '../access/access.ts'
 import { whoAmISchema } from './contract/identity.ts'
 
@@ -21,36 +22,40 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
   // Fastify runs these hooks in reverse order, so the sessions end before the tree's caches are cleared.
   app.addHook('onClose', () => users.close())
   await nextIteration()
+  registerChanges(app, context, users)
   registerPartitions(app, context, users)
   registerEnsemble(app, context)
   registerMaintenance(app, context)
+  registerBackups(app, context)
   registerSessions(app, context, users)
-  registerSeries(app, context)
-}
-
-/** `GET /v1/series`. */
-function registerSeries(app: AdminApp, { series }: AdminContext): void {
-  const schema = {
-    summary: "This server's load over the last five minutes",
-    querystring: seriesQuerySchema,
-    response: { 200: seriesSchema },
-  }
-  app.get('/v1/series', { schema }, (request) => series.since(request.query.since))
 }
 
 /** Reports who the user is. It opens no session, so logging in works without a quorum. */
-function registerIdentity(app: AdminApp, { admin }: AdminContext): void {
+function registerIdentity(app: AdminApp, context: AdminContext): void {
   const summary = 'Check the credentials, and list their identities'
   app.get('/v1/whoami', { schema: { summary, response: { 200: whoAmISchema } } }, (request) => {
     const { identities, isAdministrator } = requireUser(request)
+    const superDigest = context.superDigest()
+    // Any password yields a digest identity, so only that of the administrator can be known to be wrong.
+    const isPasswordWrong =
+      !isAdministrator &&
+      identities.some(
+        ({ scheme, id }) =>
+          scheme === 'digest' && userOf(id) === (superDigest && userOf(superDigest)),
+      )
     return {
       // As on the client port, the hash of a password is left out.
       identities: identities.map(({ scheme, id }) => ({
         scheme,
-        id: scheme === 'digest' ? id.split(':', 1)[0]! : id,
+        id: scheme === 'digest' ? userOf(id) : id,
       })),
       isAdministrator,
-      isReadOnly: admin.isReadOnly,
+      ...(isPasswordWrong && { isPasswordWrong }),
+      isReadOnly: context.admin.isReadOnly,
     }
   })
+}
+
+function userOf(digestId: string): string {
+  return digestId.split(':', 1)[0]!
 }

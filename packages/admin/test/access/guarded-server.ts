@@ -16,7 +16,12 @@ export function guardedServer(settings: Settings = {}) {
     origin: '--set',
   }))
   const { config } = resolveConfig({ file: undefined, flags })
-  const context = { config, admin: config.admin, log: { write() {} } } as unknown as AdminContext
+  const context = {
+    config,
+    admin: config.admin,
+    superDigest: () => config.superDigest,
+    log: { write() {} },
+  } as unknown as AdminContext
   const app = fastify()
   app.decorate('authenticator', new Authenticator(context))
   app.addHook('onRequest', async (request) => checkRouteAccess(request))

@@ -48,7 +48,7 @@ const deliberate: readonly (readonly ['missing' | 'added' | 'changed', string, s
   [
     'added',
     'monitor',
-    'quorate_.* process_uptime applied_txn_count connections_re(sumed|leased_.*) requests_resubmitted watches_refused long_watch_path_bytes serving_without_disk startup_load_time',
+    'quorate_.* process_uptime applied_txn_count connections_re(sumed|leased_.*) requests_resubmitted watches_refused long_watch_path_bytes change_streams_waiting changes_delivered serving_without_disk startup_load_time',
   ],
 ]
 

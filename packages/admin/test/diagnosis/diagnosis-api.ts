@@ -2,23 +2,24 @@
 import assert from 'node:assert/strict'
 import { formatSessionId, type SessionId } from '@quorate/protocol'
 import { type SessionDetail, sessionDetailSchema } from '../../src/v1/contract/sessions.ts'
-import { send } from '../admin-fixture.ts'
+import { administrator, type Answer, send } from '../admin-fixture.ts'
 import { eventually } from '../../../../harness/wait.ts'
 
 export interface Served {
   readonly adminUrl: string
+  readonly headers?: Record<string, string>
 }
 
 /** Repeats a request until its answer is accepted.  */
 export async function fetchUntil<T>(
-  { adminUrl }: Served,
+  { adminUrl, headers = {} }: Served,
   path: string,
   schema: { parse(json: unknown): T },
   accepts: (answer: T) => boolean = () => true,
 ): Promise<T> {
   let last = ''
   return await eventually({ what: path, timeoutMs: 60_000, explain: () => last }, async () => {
-    const { status, json, text } = await send(adminUrl + path)
+    const { status, json, text } = await send(adminUrl + path, { headers })
     assert.ok(status === 200 || json['code'] === 'NO_SESSION', text)
     const answer = status === 200 ? schema.parse(json) : undefined
     last = text
@@ -29,4 +30,12 @@ export async function fetchUntil<T>(
 export function endedSession(server: Served, id: SessionId): Promise<SessionDetail> {
   const path = `/v1/sessions/${formatSessionId(id)}`
   return fetchUntil(server, path, sessionDetailSchema, ({ end }) => end !== null)
+}
+
+export function endSession(
+  { adminUrl }: Served,
+  id: SessionId,
+  headers: Record<string, string> = administrator,
+): Promise<Answer> {
+  return send(`${adminUrl}/v1/sessions/${formatSessionId(id)}`, { method: 'DELETE', headers })
 }

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { OpCode } from '@quorate/protocol'
-import { startEnsemble } from '@quorate/testkit'
+import { setTimeout as delay } from 'node:timers/promises'
+import { formatSessionId, OpCode } from '@quorate/protocol'
+import { startEnsemble, type TestEnsemble } from '@quorate/testkit'
 import { freePorts } from '../../../../harness/ports.ts'
 import { ensembleSchema } from '../../src/v1/contract/ensemble.ts'
+import { seriesSchema } from '../../src/v1/contract/series.ts'
+import { sessionPageSchema } from '../../src/v1/contract/sessions.ts'
 import { timelineSchema } from '../../src/v1/contract/timeline.ts'
-import { administrator, administratorSettings, send, startAdminServer } from '../admin-fixture.ts'
-import { endedSession, fetchUntil, type Served } from './diagnosis-api.ts'
+import { administrator, administratorSettings, startAdminServer } from '../admin-fixture.ts'
+import { endedSession, endSession, fetchUntil, type Served } from './diagnosis-api.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { noBody, untilClosed } from '../../../server/test/server-fixture.ts'
 
@@ -25,6 +28,26 @@ function inSync(member: Served) {
   )
 }
 
+/** No HTTP request is made before the follower is back, so only the leader's own record can show the outage. */
+async function assertOutageIsRecorded(ensemble: TestEnsemble): Promise<void> {
+  const leader = await ensemble.leader()
+  const [lost, other] = ensemble.members.filter((each) => each !== leader)
+  await lost.kill()
+  const killedAt = Date.now()
+  // The expiry of a session shows that the leader has ticked for this long.
+  await untilClosed(await RawSession.open(leader.port, { timeOut: 1_200 }))
+  // The leader may have noticed the absence only now, and the recorded outage must exceed the error between the members' clocks.
+  await delay(200)
+  await lost.restart()
+  await ensemble.settled()
+  for (const member of [leader, other, lost])
+    await fetchUntil(member, '/v1/timeline', timelineSchema, ({ roles }) => {
+      const seen = roles.filter(({ serverId }) => serverId === lost.id)
+      const wasLost = seen.some(({ role, to }) => role === 'unreachable' && to! > killedAt + 600)
+      return wasLost && seen.at(-1)?.role === 'follower'
+    })
+}
+
 describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
   it('shows a standalone server', async () => {
     await using server = await startAdminServer()
@@ -39,8 +62,9 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
   })
 
   for (const consensus of ['zab', 'raft', 'paxos'] as const) {
-    it(`shows a follower's view of a leader's death with ${consensus}`, async () => {
+    it(`shows an outage that nobody watched, and a follower's view of a leader's death, with ${consensus}`, async () => {
       await using ensemble = await startEnsemble(3, { admin: true, consensus, settings })
+      await assertOutageIsRecorded(ensemble)
       const leader = await ensemble.leader()
       const [follower, other] = ensemble.members.filter((each) => each !== leader)
       const { leaderId, engine, members } = await inSync(follower)
@@ -50,6 +74,11 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
         ensemble.members.map(({ mode }) => mode),
       )
       await inSync(leader)
+
+      const { sessionId } = await RawSession.open(other.port, { timeOut: 60_000 })
+      assert.equal((await endSession(follower, sessionId)).status, 204)
+      for (const member of ensemble.members)
+        assert.equal((await endedSession(member, sessionId)).end?.cause, 'ended-by-administrator')
 
       const session = await RawSession.open(follower.port, { timeOut: 1_000 })
       await leader.kill()
@@ -151,14 +180,57 @@ describe('/v1/ensemble and /v1/timeline', { timeout: 120_000 }, () => {
     )
   })
 
-  it('shows a member as unknown if its line has no client port', async () => {
-    await using ensemble = await startEnsemble(3, { admin: true, tls: true, settings })
+  it('shows the roles, load and sessions of members whose lines have no client port', async () => {
+    await using ensemble = await startEnsemble(3, {
+      admin: true,
+      tls: true,
+      settings: { ...settings, localSessionsEnabled: 'true' },
+    })
     const leader = await ensemble.leader()
     const [follower, other] = ensemble.members.filter((each) => each !== leader)
-    const { json } = await send(`${follower.adminUrl}/v1/ensemble`, { headers: administrator })
-    const { members } = ensembleSchema.parse(json)
-    assert.equal(members[leader.id - 1].role, 'leader')
-    assert.deepEqual([members[other.id - 1].zxid, members[other.id - 1].lag], [null, null])
-    assert.match(members[other.id - 1].problem!, /no client port/)
+    const asker = { adminUrl: follower.adminUrl, headers: administrator }
+    assert.equal((await inSync(asker)).members[other.id - 1].role, 'follower')
+
+    const zk = await other.client()
+    await zk.set('/', 'value')
+    const id = formatSessionId(zk.sessionId!)
+    const series = '/v1/series?scope=ensemble'
+    const { samples } = await fetchUntil(asker, series, seriesSchema, (each) =>
+      each.samples.some(({ writesPerSecond }) => writesPerSecond > 0),
+    )
+    assert.ok(samples.some(({ latencyP99Ms }) => latencyP99Ms !== null))
+    const own = await fetchUntil(asker, '/v1/series', seriesSchema)
+    assert.ok(own.samples.every(({ writesPerSecond }) => writesPerSecond === 0))
+
+    const { sessions, total } = await fetchUntil(
+      asker,
+      '/v1/sessions',
+      sessionPageSchema,
+      (page) => page.unaskedServerIds?.length === 0,
+    )
+    assert.deepEqual(
+      [total, sessions.map((each) => [each.id, each.serverId, each.isLocal, each.watchCount])],
+      [1, [[id, other.id, true, 0]]],
+    )
+    assert.equal((await endSession(follower, zk.sessionId!)).status, 204)
+
+    await other.kill()
+    const { members } = await fetchUntil(
+      asker,
+      series,
+      seriesSchema,
+      (each) => each.members![other.id - 1].problem === 'unreachable',
+    )
+    assert.equal(members![other.id - 1].load, null)
+    await fetchUntil(
+      asker,
+      '/v1/sessions',
+      sessionPageSchema,
+      (page) => String(page.unaskedServerIds) === String(other.id),
+    )
+    await fetchUntil(asker, '/v1/ensemble', ensembleSchema, (each) => {
+      const { role, zxid, problem } = each.members[other.id - 1]
+      return role === 'unknown' && zxid === null && /no client port/.test(problem ?? '')
+    })
   })
 })

@@ -5,7 +5,7 @@ import { startServer, type TestServer } from '@quorate/testkit'
 import { LineLog } from '../../../server/test/line-log.ts'
 import { sessionDetailSchema, sessionPageSchema } from '../../src/v1/contract/sessions.ts'
 import { administrator, administratorSettings, send } from '../admin-fixture.ts'
-import { endedSession, fetchUntil } from './diagnosis-api.ts'
+import { endedSession, endSession, fetchUntil } from './diagnosis-api.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { noBody } from '../../../server/test/server-fixture.ts'
 
@@ -82,6 +82,24 @@ describe('/v1/sessions on a standalone server', { timeout: 60_000 }, () => {
     const { end } = await endedSession(server, id)
     server.slowDisk(0)
     assert.equal(end?.cause, 'contact-too-late')
+  })
+
+  it('lets only an administrator end a session, although its client stays in contact', async () => {
+    const { client, id, text } = await open(60_000)
+    await client.create('/owned', '', 1)
+    const wrong = { authorization: 'digest super:wrong' }
+    assert.equal((await endSession(server, id, {})).status, 401)
+    assert.equal((await endSession(server, id, wrong)).status, 403)
+    const pings = setInterval(() => client.client.sendRequest(Xid.ping, OpCode.ping), 2)
+    const { status } = await endSession(server, id).finally(() => clearInterval(pings))
+    assert.equal(status, 204)
+    const { state, end, ephemeralCount } = await endedSession(server, id)
+    assert.deepEqual([state, end?.cause, ephemeralCount], ['expired', 'ended-by-administrator', 1])
+    assert.match(
+      (await log.until('MAINTENANCE_REQUESTED')).message,
+      new RegExp(`127.0.0.1 .*${text}`),
+    )
+    assert.equal((await endSession(server, id)).json['code'], 'NO_SESSION')
   })
 
   it('pages through live and through ended sessions', async () => {

@@ -1,12 +1,16 @@
 /** A command-line option that names a consensus engine. */
 import { type ConsensusName, consensusNames, suggestChoice } from '@quorate/server'
+import type { TextOption } from './syntax.ts'
 
-/** @throws Error that lists the engines */
-export function parseConsensusOption(option: string, text: string): ConsensusName {
+export function consensusOption(help: string): TextOption & { readonly read: typeof read } {
+  return { value: 'ENGINE', choices: consensusNames, read, help }
+}
+
+function read(text: string, flag: string): ConsensusName {
   const name = consensusNames.find((each) => each === text.toLowerCase())
   if (name !== undefined) return name
   const meant = suggestChoice(text, consensusNames)
   throw new Error(
-    `Invalid ${option} "${text}": expected one of ${consensusNames.join(', ')}.${meant === undefined ? '' : ` Did you mean ${meant}?`}`,
+    `Invalid ${flag} "${text}": expected one of ${consensusNames.join(', ')}.${meant === undefined ? '' : ` Did you mean ${meant}?`}`,
   )
 }

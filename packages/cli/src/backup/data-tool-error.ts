@@ -9,6 +9,10 @@ export type DataToolErrorCode =
   | 'OUTPUT_UNWRITABLE'
   /** The server cannot be reached, stopped answering, or ended the connection early. */
   | 'SERVER_UNREACHABLE'
+  /** The server rejected the login, or requires one. */
+  | 'LOGIN_FAILED'
+  /** The server answers on its client port, but has no admin server that this machine can use. The message has the remedy. */
+  | 'ADMIN_PORT_UNKNOWN'
   /** The admin server refused the snapshot. The message has its status and reason. */
   | 'SNAPSHOT_DENIED'
   /** A zoo.cfg, a myid file or a data directory does not fit the restore. Nothing was changed. */

@@ -16,12 +16,12 @@ import { readSnapshotOrCheckpoint } from '../snapshot/checkpoint-source.ts'
 import { type ProgressState, startProgress } from '../terminal/progress.ts'
 import { toolDisk } from '../offline/tool-disk.ts'
 
-const ports = {
+export const backupPorts: Omit<BackupSource, 'path'> = {
   disk: toolDisk,
   platform: nativePlatform,
   decompressor: nativeDecompressor,
   read: readSnapshotOrCheckpoint,
-} satisfies Omit<BackupSource, 'path'>
+}
 
 /**
  * Needs only bounded memory.
@@ -34,7 +34,7 @@ export function verifyBackup(
   const check = new SnapshotCheck(nativePlatform)
   const progress = startProgress('Verifying the snapshot')
   try {
-    const summary = loadAtOnce(readBackup({ ...ports, path, zxid }, check, check), (now) =>
+    const summary = loadAtOnce(readBackup({ ...backupPorts, path, zxid }, check, check), (now) =>
       progress.update(stateOf(now)),
     )
     return { ...summary, nodeCount: check.nodeCount }
@@ -50,11 +50,14 @@ export function verifyBackup(
 export async function loadBackup(
   path: string,
   scratch: ScratchTree | undefined,
+  read: BackupSource['read'] = backupPorts.read,
 ): Promise<BackupState> {
   const progress = startProgress('Verifying the snapshot')
   try {
-    return await runSettling(BackupState.load({ ...ports, path }, scratch), scratch, (now) =>
-      progress.update(stateOf(now)),
+    return await runSettling(
+      BackupState.load({ ...backupPorts, path, read }, scratch),
+      scratch,
+      (now) => progress.update(stateOf(now)),
     )
   } finally {
     progress.end()

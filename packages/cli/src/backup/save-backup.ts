@@ -1,10 +1,15 @@
 /** Downloads a backup, verifies it and moves it to its final path, for `quorate backup` and `quorate partitions merge`. */
-import { existsSync, statSync } from 'node:fs'
+import { createReadStream, existsSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { checkBackupConsistent } from '@quorate/log'
-import { formatZxid } from '@quorate/protocol'
-import type { AdminRequest } from './admin-request.ts'
-import { counted, type Messages } from './data-tool.ts'
+import { formatZxid, type Zxid } from '@quorate/protocol'
+import type { AdminRequest } from '../connection/admin-request.ts'
+import { counted } from '../terminal/counted.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { startProgress } from '../terminal/progress.ts'
+import { writeOutput } from '../terminal/text-output.ts'
+import { DataToolError, reasonOf } from './data-tool-error.ts'
 import { verifyBackup } from './load-backup.ts'
 import { PrivateFile } from './private-file.ts'
 import { downloadSnapshot } from './snapshot-download.ts'
@@ -23,23 +28,62 @@ export async function saveBackup(
     destination.endsWith('/') || (existsSync(destination) && statSync(destination).isDirectory())
   const file = isDirectory ? new PrivateFile(destination) : PrivateFile.beside(destination)
   try {
-    const { zxid, bytes } = await downloadSnapshot(download, file)
-    const backup = verifyBackup(file.path, zxid)
-    const { zxid: lastZxid, nodeCount } = backup
-    checkBackupConsistent(backup, lastZxid)
+    const { zxid, description } = await downloadVerified(download, file)
     const time = new Date().toISOString().replaceAll(/[-:.]/g, '')
     const path = isDirectory
-      ? join(destination, `snapshot.${formatZxid(lastZxid)}.${time}`)
+      ? join(destination, `snapshot.${formatZxid(zxid)}.${time}`)
       : destination
     file.publish(path)
-    const verified = backup.isDigestVerified
-      ? 'checksums and digest verified'
-      : 'checksums verified, no digest'
-    say(
-      `Saved ${path}: zxid 0x${formatZxid(lastZxid)}, ${counted(nodeCount, 'node')}, ${bytes} bytes, ${verified}.`,
-    )
+    say(`Saved ${path}: ${description}.`)
     return path
   } finally {
     file.close()
   }
+}
+
+/** Writes nothing to standard output until the whole backup is verified. */
+export async function pipeBackup(download: AdminRequest, { warn }: Messages): Promise<void> {
+  const file = new PrivateFile(tmpdir())
+  try {
+    const { description } = await downloadVerified(download, file)
+    await copyToOutput(file.path)
+    warn(`Wrote the backup to standard output: ${description}.`)
+  } finally {
+    file.close()
+  }
+}
+
+async function copyToOutput(path: string): Promise<void> {
+  const progress = startProgress('Writing')
+  const total = statSync(path).size
+  let done = 0
+  try {
+    for await (const chunk of createReadStream(path) as AsyncIterable<Buffer>) {
+      writeOutput(chunk)
+      progress.update({ done: (done += chunk.length), total, unit: 'bytes' })
+    }
+  } catch (error) {
+    // With the cause attached, a closed pipe would count as a success, as it does for a listing.
+    throw new DataToolError(
+      'OUTPUT_UNWRITABLE',
+      `The backup on standard output is incomplete: ${reasonOf(error)}.`,
+    )
+  } finally {
+    progress.end()
+  }
+}
+
+async function downloadVerified(
+  download: AdminRequest,
+  file: PrivateFile,
+): Promise<{ readonly zxid: Zxid; readonly description: string }> {
+  const { zxid: statedZxid, bytes } = await downloadSnapshot(download, file)
+  const backup = verifyBackup(file.path, statedZxid)
+  const { zxid, nodeCount } = backup
+  checkBackupConsistent(backup, zxid)
+  const verified = backup.isDigestVerified
+    ? 'checksums and digest verified'
+    : 'checksums verified, no digest'
+  const description = `zxid 0x${formatZxid(zxid)}, ${counted(nodeCount, 'node')}, ${bytes} bytes, ${verified}`
+  return { zxid, description }
 }

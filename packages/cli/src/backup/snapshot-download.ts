@@ -6,17 +6,18 @@ import {
   type AdminAnswer,
   type AdminRequest,
   ask,
+  denialAdvice,
   errorIn,
   loginAdvice,
   readAnswer,
   send,
-} from './admin-request.ts'
+} from '../connection/admin-request.ts'
 import { DataToolError, reasonOf } from './data-tool-error.ts'
 import type { PrivateFile } from './private-file.ts'
 
 const adviceByStatus: Readonly<Record<number, string>> = {
   401: loginAdvice,
-  403: "A backup needs an administrator's credentials, such as those of the superDigest user.",
+  403: denialAdvice,
   429: 'The server allows one snapshot per admin.rateLimiterIntervalInMS. Wait, or use another server.',
 }
 

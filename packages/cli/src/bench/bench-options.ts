@@ -1,9 +1,11 @@
 /** Parses and validates the options of `quorate bench`. */
-import { parseArgs } from 'node:util'
+import { parseConnectString } from '@quorate/client'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import {
   type ConnectionFlags,
-  connectionFlags,
-  isConnectionFlag,
+  connectionFlagsOf,
+  securityOptions,
+  serverOption,
 } from '../connection/connection-flags.ts'
 import type { Address } from './raw-session.ts'
 
@@ -28,87 +30,147 @@ export interface BenchOptions {
 }
 
 export interface BenchCommandLine {
-  /** Undefined when none was given. */
-  readonly mode: string | undefined
-  readonly wantsHelp: boolean
+  readonly mode: string
   readonly wantsJson: boolean
   readonly connection: ConnectionFlags
   readonly options: BenchOptions
 }
 
-/** @throws Error that says which argument is wrong, and what is allowed */
-export function parseBenchArguments(args: readonly string[]): BenchCommandLine {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      ...connectionFlags,
-      server: { type: 'string', default: '127.0.0.1:2181' },
-      connections: { type: 'string', default: '50' },
-      depth: { type: 'string', default: '1' },
-      reads: { type: 'string', default: '100' },
-      size: { type: 'string', default: '1024' },
-      keys: { type: 'string', default: '1000' },
-      seconds: { type: 'string', default: '4' },
-      'warm-up': { type: 'string', default: '1' },
-      rounds: { type: 'string', default: '10' },
-      interval: { type: 'string', default: '1' },
-      threads: { type: 'string', default: '1' },
-      seed: { type: 'string', default: '1' },
-      path: { type: 'string', default: '/' },
-      timeout: { type: 'string', default: '60' },
-      'server-pid': { type: 'string' },
-      json: { type: 'boolean', default: false },
-      help: { type: 'boolean', short: 'h', default: false },
+export const benchSyntax: Syntax<BenchCommandLine> = defineSyntax({
+  name: 'bench',
+  usage: ['MODE [options]'],
+  description: `Benchmarks a running Quorate or ZooKeeper server. Every mode also checks the order,
+error codes and zxids of the replies.
+
+Modes:
+  load       random reads and writes in a closed loop; Ctrl-C ends it early and
+             prints the results so far
+  create     create nodes, then delete them
+  fill       create nodes and keep them
+  watch      watch every node from every connection, and write each node once per round
+  sessions   open and close sessions
+  pauses     ping on an idle session; the longest round trip is the longest stall
+  outage     measure the longest time without an acknowledged write while you stop a
+             server, then verify that no acknowledged write was lost
+  probe      wait until the server answers a read, and report the time`,
+  operandsMax: 1,
+  operandChoices: ['load', 'create', 'fill', 'watch', 'sessions', 'pauses', 'outage', 'probe'],
+  options: {
+    connections: {
+      value: 'N',
+      read: integer(1, 60_000),
+      default: '50',
+      help: 'number of connections',
     },
-  })
-  return {
-    mode: positionals[0],
-    wantsHelp: values.help,
-    wantsJson: values.json,
-    connection: Object.fromEntries(
-      Object.entries(values).filter(([name]) => isConnectionFlag(name)),
-    ),
-    options: {
-      servers: values.server.split(',').map(parseAddress),
-      connectionCount: integer('connections', values.connections, 1, 60_000),
-      depth: integer('depth', values.depth, 1, 10_000),
-      readPercent: decimal('reads', values.reads, 0, 100),
-      valueSize: integer('size', values.size, 0, 1_000_000),
-      keyCount: integer('keys', values.keys, 1, 10_000_000),
-      seconds: decimal('seconds', values.seconds, 0.1, 86_400),
-      warmUpSeconds: decimal('warm-up', values['warm-up'], 0, 3_600),
-      rounds: integer('rounds', values.rounds, 1, 1_000_000),
-      intervalMs: decimal('interval', values.interval, 0, 60_000),
-      threadCount: integer('threads', values.threads, 1, 64),
-      seed: integer('seed', values.seed, 0, 2 ** 31 - 1),
-      path: values.path,
-      timeoutSeconds: decimal('timeout', values.timeout, 0.1, 86_400),
-      serverPids: (values['server-pid']?.split(',') ?? []).map((pid) =>
-        integer('server-pid', pid, 1, 2 ** 31 - 1),
-      ),
+    depth: {
+      value: 'N',
+      read: integer(1, 10_000),
+      default: '1',
+      help: 'requests in flight per connection',
     },
+    reads: { value: 'N', read: decimal(0, 100), default: '100', help: 'load: percentage of reads' },
+    size: { value: 'N', read: integer(0, 1_000_000), default: '1024', help: 'value size in bytes' },
+    keys: { value: 'N', read: integer(1, 10_000_000), default: '1000', help: 'number of nodes' },
+    seconds: {
+      value: 'N',
+      read: decimal(0.1, 86_400),
+      default: '4',
+      help: 'duration of the measurement',
+    },
+    'warm-up': {
+      value: 'N',
+      read: decimal(0, 3_600),
+      default: '1',
+      help: 'load: seconds before the measurement',
+    },
+    rounds: {
+      value: 'N',
+      read: integer(1, 1_000_000),
+      default: '10',
+      help: 'watch: number of rounds',
+    },
+    interval: {
+      value: 'N',
+      read: decimal(0, 60_000),
+      default: '1',
+      help: 'pauses: milliseconds between pings',
+    },
+    threads: {
+      value: 'N',
+      read: integer(1, 64),
+      default: '1',
+      help: 'load: threads that generate the load',
+    },
+    seed: {
+      value: 'N',
+      read: integer(0, 2 ** 31 - 1),
+      default: '1',
+      help: 'load: seed for choosing keys',
+    },
+    path: { value: 'PATH', default: '/', help: 'probe: node to read' },
+    timeout: {
+      value: 'N',
+      read: decimal(0.1, 86_400),
+      default: '60',
+      help: 'probe: seconds to wait',
+    },
+    'server-pid': {
+      value: 'N,...',
+      help: 'also report the CPU time, memory and disk writes of these server processes (Linux only)',
+    },
+    json: { help: 'print one line of JSON instead of a table' },
+    server: serverOption('client addresses to spread the connections over'),
+    ...securityOptions(),
+  },
+  examples: [
+    'load --connections 50 --reads 90',
+    'fill --keys 1000000 --size 100 --connections 8 --depth 128',
+    'pauses --seconds 30 --json',
+  ],
+  exitCodes: { 0: 'success', 1: 'the run failed' },
+  parse(values, [mode = ''], { given }): BenchCommandLine {
+    const { servers, chroot } = parseConnectString(values.server ?? '127.0.0.1:2181')
+    if (chroot !== '') throw new Error(`A benchmark cannot use the chroot ${chroot}. Remove it.`)
+    const pids = values['server-pid']?.split(',') ?? []
+    return {
+      mode,
+      wantsJson: values.json,
+      connection: connectionFlagsOf(values, given),
+      options: {
+        servers: servers.map(({ host, port }) => ({ host, port })),
+        connectionCount: values.connections,
+        depth: values.depth,
+        readPercent: values.reads,
+        valueSize: values.size,
+        keyCount: values.keys,
+        seconds: values.seconds,
+        warmUpSeconds: values['warm-up'],
+        rounds: values.rounds,
+        intervalMs: values.interval,
+        threadCount: values.threads,
+        seed: values.seed,
+        path: values.path,
+        timeoutSeconds: values.timeout,
+        serverPids: pids.map((pid) => integer(1, 2 ** 31 - 1)(pid, '--server-pid')),
+      },
+    }
+  },
+})
+
+type Read = (text: string, flag: string) => number
+
+function integer(min: number, max: number): Read {
+  return (text, flag) => {
+    const value = decimal(min, max)(text, flag)
+    if (Number.isInteger(value)) return value
+    throw new Error(`Invalid ${flag} "${text}": expected a whole number.`)
   }
 }
 
-function parseAddress(text: string): Address {
-  const colon = text.lastIndexOf(':')
-  const host = text.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
-  if (colon < 1) throw new Error(`Invalid --server "${text}": expected HOST:PORT.`)
-  return { host, port: integer('server', text.slice(colon + 1), 1, 65_535) }
-}
-
-function integer(name: string, text: string, min: number, max: number): number {
-  const value = decimal(name, text, min, max)
-  if (!Number.isInteger(value))
-    throw new Error(`Invalid --${name} "${text}": expected a whole number.`)
-  return value
-}
-
-function decimal(name: string, text: string, min: number, max: number): number {
-  const value = Number(text)
-  if (text.trim() === '' || !(value >= min && value <= max)) {
-    throw new Error(`Invalid --${name} "${text}": expected a number from ${min} to ${max}.`)
+function decimal(min: number, max: number): Read {
+  return (text, flag) => {
+    const value = Number(text)
+    if (text.trim() !== '' && value >= min && value <= max) return value
+    throw new Error(`Invalid ${flag} "${text}": expected a number from ${min} to ${max}.`)
   }
-  return value
 }

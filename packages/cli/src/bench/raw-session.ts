@@ -6,6 +6,7 @@ import { connect, type Socket } from 'node:net'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { connectTls } from '@quorate/client/internal-tls'
 import {
+  authPacket,
   type Codec,
   connectRequest,
   connectResponse,
@@ -102,6 +103,10 @@ export class RawSession {
       if (address.sasl !== undefined) {
         const { logIn } = await import('./session-login.ts')
         await logIn(address.sasl, address, (token) => session.#exchangeToken(token))
+      }
+      if (address.digest !== undefined) {
+        const packet = { type: 0, scheme: 'digest', auth: Buffer.from(address.digest) }
+        await session.call(encodeRequest(OpCode.auth, authPacket, packet))
       }
       return session
     } catch (error) {

@@ -1,8 +1,8 @@
 /** The arguments of `quorate certificates`. */
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
-import { parseArgs } from 'node:util'
-import { wholeNumber } from '../arguments/command-line.ts'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
 
 export interface CertificateArguments {
   /** The host names and addresses of each server. The first one names its files. */
@@ -14,37 +14,63 @@ export interface CertificateArguments {
   readonly port: number
 }
 
-/** @throws Error that names the invalid argument */
-export function parseCertificateArguments(args: readonly string[]): CertificateArguments {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      out: { type: 'string', default: 'quorate-certificates' },
-      client: { type: 'string', multiple: true },
-      'install-dir': { type: 'string' },
-      port: { type: 'string', default: '2281' },
+export const certificatesSyntax: Syntax<CertificateArguments> = defineSyntax({
+  name: 'certificates',
+  usage: ['HOST[,ALIAS...]... [options]'],
+  description: `Creates a private CA, a key store for each server and client, and the zoo.cfg lines
+that turn on TLS. Name each server as the other servers reach it. After commas,
+add the other names, wildcards and addresses by which clients reach it.
+
+Run the command again to add servers or clients. It keeps the CA, and renews the
+named certificates if they expire within 30 days. Certificates last one year.`,
+  operandsMax: Infinity,
+  options: {
+    out: {
+      value: 'DIR',
+      read: checkedDirectory,
+      default: 'quorate-certificates',
+      help: 'directory for the files',
     },
-  })
-  if (positionals.length === 0 && values.client === undefined)
-    throw new Error('No host was given. Name each server as its server.N line does.')
-  const port = wholeNumber('--port', values.port, { max: 65_535 })
-  const servers = positionals.map((names) => names.split(',').map(checkedHost))
-  const repeated = servers.find(([name], i) => servers.findIndex(([other]) => other === name) < i)
-  if (repeated !== undefined) throw new Error(`The host ${repeated[0]} was given twice.`)
-  return {
-    servers,
-    clients: (values.client ?? ['admin']).map(checkedClient),
-    directory: checkedDirectory('--out', values.out),
-    installDirectory: checkedDirectory('--install-dir', values['install-dir'] ?? values.out),
-    port,
-  }
-}
+    client: {
+      value: 'NAME',
+      multiple: true,
+      read: checkedClient,
+      default: 'admin',
+      help: 'issue a client certificate for CN=NAME; can be repeated, and needs no HOST',
+    },
+    'install-dir': {
+      value: 'DIR',
+      read: checkedDirectory,
+      help: 'where the files will be on the servers (default: as --out)',
+    },
+    port: {
+      value: 'PORT',
+      read: whole({ max: 65_535 }),
+      default: '2281',
+      help: 'the secureClientPort',
+    },
+  },
+  examples: ['zk1 zk2 zk3,10.0.0.3 --install-dir /etc/quorate/tls', '--client billing'],
+  exitCodes: { 0: 'success', 1: 'the files could not be written' },
+  parse(
+    { out, client, 'install-dir': installDirectory = out, port },
+    hosts,
+    { given },
+  ): CertificateArguments {
+    if (hosts.length === 0 && !given.has('client'))
+      throw new Error('No host was given. Name each server as the other servers reach it.')
+    const servers = hosts.map((names) => names.split(',').map(checkedHost))
+    const repeated = servers.find(([name], i) => servers.findIndex(([other]) => other === name) < i)
+    if (repeated !== undefined) throw new Error(`The host ${repeated[0]} was given twice.`)
+    return { servers, clients: client, directory: out, installDirectory, port }
+  },
+})
 
 function checkedHost(text: string): string {
   const host = text.replace(/^\[(.*)\]$/, '$1').toLowerCase()
   const isAddress = isIP(host) !== 0 && !host.includes('%')
-  if (isAddress || (host.length <= 200 && /^\w[\w-]*(?:\.\w[\w-]*)*$/.test(host))) return host
+  if (isAddress || (host.length <= 200 && /^(?:\*\.)?\w[\w-]*(?:\.\w[\w-]*)*$/.test(host)))
+    return host
   throw new Error(`Invalid host "${text}": expected a host name or an IP address, without a port.`)
 }
 
@@ -53,7 +79,7 @@ function checkedClient(name: string): string {
   throw new Error(`Invalid --client "${name}": expected up to 64 letters, digits or "_.@-".`)
 }
 
-function checkedDirectory(option: string, path: string): string {
+function checkedDirectory(path: string, option: string): string {
   if (path !== '' && !/\p{Cc}/u.test(path)) return resolve(path)
   throw new Error(`Invalid ${option} "${path}": expected a path without control characters.`)
 }

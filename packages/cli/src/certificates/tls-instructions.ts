@@ -1,6 +1,6 @@
 /** The zoo.cfg lines and the shell command that use the files of a certificate directory. */
 import { join } from 'node:path'
-import { shellWord } from '../arguments/command-line.ts'
+import { shellWord } from '../arguments/values.ts'
 import { keyStoreName, trustStoreName } from './certificate-directory.ts'
 
 /** Turns on TLS between peers, if there are any, and sets the stores. The caller adds `secureClientPort`. */
@@ -24,5 +24,5 @@ export function connectCommand(
   const program = environment['npm_execpath'] === undefined ? ['quorate'] : ['npx', 'quorate']
   const trust = ['--tls-ca', join(directory, trustStoreName)]
   const identity = ['--tls-cert', join(directory, keyStoreName('client', client))]
-  return [...program, 'shell', '-server', servers, ...trust, ...identity].map(shellWord).join(' ')
+  return [...program, 'shell', '--server', servers, ...trust, ...identity].map(shellWord).join(' ')
 }

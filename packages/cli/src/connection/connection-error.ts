@@ -1,6 +1,6 @@
 import { CodedError } from '../terminal/coded-error.ts'
 
-/** Why a command cannot use its TLS or SASL options. */
+/** Why a command cannot use its login or TLS options. */
 export type ConnectionOptionErrorCode =
   /** The connection options contradict each other, lack a value, or ask for something that is not supported. */
   | 'CONNECTION_OPTIONS_INVALID'

@@ -1,7 +1,8 @@
-/** Turns the connection options, the environment and zkCli's settings into the client's `tls` and `sasl` options. */
-import { unusableFile } from './connection-error.ts'
+/** Turns the connection options, the environment and zkCli's settings into credentials. */
+import { invalidOptions, unusableFile } from './connection-error.ts'
 import type { ConnectionFlags } from './connection-flags.ts'
 import type { ConnectionSecurity } from './security-options.ts'
+import type { SecuritySources as Sources } from './security-sources.ts'
 
 /**
  * Options override `--client-configuration`, which overrides the JVM flags.
@@ -22,8 +23,21 @@ export async function loadConnectionSecurity(
   try {
     const sources = new SecuritySources(flags, environment, warn)
     const [tls, sasl] = [await tlsOf(sources), await saslOf(sources)]
-    return { ...(tls && { tls }), ...(sasl && { sasl }) }
+    const digest = digestOf(sources)
+    return { ...(tls && { tls }), ...(sasl && { sasl }), ...(digest && { digest }) }
   } catch (error) {
     throw error instanceof ConfigError ? unusableFile(error.message, error) : error
   }
+}
+
+function digestOf(sources: Sources): string | undefined {
+  const { 'digest-user': user, 'digest-password-file': file } = sources.flags
+  if (user === undefined && file === undefined) return undefined
+  if (user === undefined || user.includes(':'))
+    throw invalidOptions('--digest-user needs a user name, without a colon or a password.')
+  const password = sources.password('digest-password-file')
+  if (password) return `${user}:${password}`
+  throw invalidOptions(
+    '--digest-user needs a password. Pass --digest-password-file, or set QUORATE_DIGEST_PASSWORD.',
+  )
 }

@@ -1,4 +1,4 @@
-/** The client options that a command's connection options result in. */
+/** The credentials that a command's connection options result in. */
 import type { KerberosOptions, SaslCredentials, TlsOptions } from '@quorate/client'
 
 export type SaslLogin = SaslCredentials | { readonly kerberos: KerberosOptions }
@@ -14,4 +14,6 @@ export interface LoadedTls extends Omit<TlsOptions, 'ca' | 'cert' | 'key' | 'pfx
 export interface ConnectionSecurity {
   readonly tls?: LoadedTls
   readonly sasl?: SaslLogin
+  /** `user:password`. It is not a client option: send it with `addAuth`. */
+  readonly digest?: string
 }

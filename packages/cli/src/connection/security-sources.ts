@@ -9,6 +9,7 @@ export const variableByPasswordFlag = {
   'tls-password-file': 'QUORATE_TLS_PASSWORD',
   'tls-ca-password-file': 'QUORATE_TLS_CA_PASSWORD',
   'sasl-password-file': 'QUORATE_SASL_PASSWORD',
+  'digest-password-file': 'QUORATE_DIGEST_PASSWORD',
 } as const
 
 export class SecuritySources {
@@ -53,42 +54,26 @@ export class SecuritySources {
     throw invalidOptions(`Invalid ${name} "${value}": expected true or false.`)
   }
 
+  /**
+   * The first line of the option's file, or else its environment variable. Passwords are never arguments, which `ps` shows.
+   * Stray characters get a warning here, because a server can only answer that the password is wrong.
+   */
   password(flag: keyof typeof variableByPasswordFlag): string | undefined {
-    const source = { flag, file: this.flags[flag], variable: variableByPasswordFlag[flag] }
-    return readPassword(source, this.environment, this.warn)
+    const [file, variable] = [this.flags[flag], variableByPasswordFlag[flag]]
+    const text = file === undefined ? this.environment[variable] : readText(flag, file)
+    if (!text) return file === undefined ? undefined : ''
+    const password = file === undefined ? text : text.split(/[\r\n]/)[0]!
+    const origin = file === undefined ? variable : `the first line of ${file} (--${flag})`
+    const note = describeStrayCharacters(`The password in ${origin}`, password)
+    if (note !== undefined) this.warn(note)
+    return password
   }
-}
-
-interface PasswordSource {
-  readonly flag: string
-  readonly file: string | undefined
-  readonly variable: string
-}
-
-/**
- * The first line of the option's file, or else its environment variable. Passwords are never arguments, which `ps` shows.
- * Stray characters get a warning here, because a server can only answer that the password is wrong.
- */
-export function readPassword(
-  { flag, file, variable }: PasswordSource,
-  environment: NodeJS.ProcessEnv,
-  warn: (text: string) => void,
-): string | undefined {
-  const text = file === undefined ? environment[variable] : readText(flag, file)
-  if (!text) return file === undefined ? undefined : ''
-  const password = file === undefined ? text : text.split(/[\r\n]/)[0]!
-  const origin = file === undefined ? variable : `the first line of ${file} (--${flag})`
-  const note = describeStrayCharacters(`The password in ${origin}`, password)
-  if (note !== undefined) warn(note)
-  return password
 }
 
 export function readText(flag: string, file: string): string {
   try {
     return decodeConfigText(readFileSync(file))
   } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException
-    const reason = code === 'ENOENT' ? 'it does not exist' : message
-    throw unusableFile(`Cannot read --${flag} ${file}: ${reason}.`, cause)
+    throw unusableFile(`Cannot read --${flag} ${file}: ${(cause as Error).message}.`, cause)
   }
 }

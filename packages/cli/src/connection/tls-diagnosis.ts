@@ -17,6 +17,7 @@ interface Attempt {
 
 const attemptMs = 3_000
 const serversMax = 9
+const handshakeFailure = 'failed the TLS handshake'
 
 export function tlsConnectOptions({ host, port }: Address, tls: LoadedTls): ConnectionOptions {
   const { servername = host, verifyHostname = true, ...stores } = tls
@@ -44,6 +45,11 @@ export async function diagnoseTls(
     }),
   )
   return findings.filter((finding) => finding !== undefined)
+}
+
+/** Whether another attempt would fail too. A proxy also breaks off handshakes while its server is starting. */
+export function isLasting(finding: string): boolean {
+  return !finding.includes(handshakeFailure)
 }
 
 async function diagnosePlain(address: Address): Promise<string | undefined> {
@@ -75,7 +81,7 @@ async function diagnoseSecure(address: Address, tls: LoadedTls): Promise<string 
     return "does not use TLS. Connect to the server's secureClientPort, or remove the TLS options."
   if (error === undefined) return undefined
   const { describeTlsError } = await import('@quorate/server')
-  return `failed the TLS handshake: ${describeTlsError(error).replaceAll('this server', 'this client')}.`
+  return `${handshakeFailure}: ${describeTlsError(error).replaceAll('this server', 'this client')}.`
 }
 
 /** Sends `srvr`, which every server answers with text, even one that has no quorum. */

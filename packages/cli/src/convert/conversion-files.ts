@@ -1,5 +1,6 @@
 /**
- * The two stored formats of a conversion. Both are JSON with `"format": 1`, and are replaced atomically.
+ * The two stored formats of a conversion. Both are JSON, and are replaced atomically. They have `"format": 1`, or 2 if they describe
+ * partitioned data.
  *
  *     <dataDir>/version-2/conversion.json   a ConversionRecord: how far the conversion of this server has come
  *     <exchange>/server-<id>.json           a ServerReport: what the other machines must know about a server
@@ -11,6 +12,7 @@ import {
   type ConsensusName,
   consensusNames,
   conversionFileName,
+  membershipInNode,
   readSmallFile,
 } from '@quorate/server'
 import { ConvertError, type ConvertErrorCode } from './convert-error.ts'
@@ -21,34 +23,75 @@ export interface Roster {
   readonly observers: readonly number[]
 }
 
-/** A server's state when the conversion blocked it from starting. The report never changes afterwards. */
-export interface ServerReport extends Roster {
-  readonly format: 1
-  readonly serverId: number
-  /** Random, so that each conversion gives another cluster ID. */
-  readonly token: string
-  /** The consensus engine that wrote the server's data. Null if the server has no data. */
+/** The history of one replica. */
+export interface HistoryReport {
+  /** The consensus engine that wrote it. Null if there is no data. */
   readonly from: ConsensusName | null
   readonly clusterId: string | null
-  readonly to: ConsensusName
-  readonly without: readonly number[]
   /** Histories are ranked by this epoch, then by `lastZxid`. */
   readonly historyEpoch: number
-  /** The highest epoch that the server has stored anywhere. */
+  /** The highest epoch that the replica has stored anywhere. */
   readonly highestEpoch: number
   readonly lastZxid: Zxid
   /** The timestamp of that transaction; null if only a snapshot has it. */
   readonly lastTimeMs: number | null
-  /** False for an empty or rejoining server, which may have lost writes that it acknowledged. */
+  /** False for an empty or rejoining replica, which may have lost writes that it acknowledged. */
   readonly isIntact: boolean
 }
 
-/** The outcome of a conversion. It depends only on the reports, so every machine computes the same one. */
-export interface Decision {
+/** A server's state when the conversion blocked it from starting. The report never changes afterwards. */
+export interface ServerReport extends Roster, HistoryReport {
+  readonly format: 1 | 2
+  readonly serverId: number
+  /** Random, so that each conversion gives another consensus ID. */
+  readonly token: string
+  readonly to: ConsensusName
+  readonly without: readonly number[]
+  /** Present if the server's data is partitioned. The other fields then describe the root group. */
+  readonly partitions?: PartitionReport | undefined
+}
+
+export interface PartitionReport {
+  readonly patterns: readonly string[]
+  /** As in the root group's history; null until its first leader has partitioned the tree. */
+  readonly layoutId: number | null
+  /** The data groups that have had a leader, according to that history. */
+  readonly foundedGroups: readonly number[]
+  readonly replicas: readonly ReplicaReport[]
+}
+
+/** A server's replica of a data group. */
+export interface ReplicaReport extends HistoryReport {
+  readonly group: number
+  readonly layoutId: number
+  /** The text of the last membership in its history, committed or not. */
+  readonly membership: string
+}
+
+/** The history that all replicas of one group get. */
+export interface HistoryDecision {
   readonly sourceId: number
   readonly lastZxid: Zxid
   readonly epoch: number
   readonly clusterId: string
+}
+
+/** The outcome of a conversion. It depends only on the reports, so every machine computes the same one. */
+export interface Decision extends HistoryDecision {
+  readonly partitions?: PartitionDecision | undefined
+}
+
+export interface PartitionDecision {
+  readonly patterns: readonly string[]
+  readonly layoutId: number
+  /** Without the groups that have never had a leader or a transaction. Their founders start them again. */
+  readonly groups: readonly GroupDecision[]
+}
+
+export interface GroupDecision extends HistoryDecision {
+  readonly group: number
+  /** The text of the membership. Only its members keep or get a replica. */
+  readonly membership: string
 }
 
 /**
@@ -60,7 +103,7 @@ export interface Decision {
 export const phases = ['frozen', 'decided', 'cleared', 'installed'] as const
 
 export interface ConversionRecord {
-  readonly format: 1
+  readonly format: 1 | 2
   readonly phase: (typeof phases)[number]
   /** The command that resumes the conversion. The server prints it when it refuses to start. */
   readonly command: string
@@ -116,9 +159,12 @@ function parsed(text: string): unknown {
 type Check = (value: unknown) => boolean
 
 const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
-const isIdList: Check = (value) => Array.isArray(value) && value.every(isCount)
+const isIdList = listOf(isCount)
 const isText: Check = (value) => typeof value === 'string'
 const isId: Check = (value) => typeof value === 'string' && /^[0-9a-f]{16}$/.test(value)
+const isFormat: Check = (value) => value === 1 || value === 2
+const isMembership: Check = (value) =>
+  typeof value === 'string' && membershipInNode(value) !== undefined
 const isEngine: Check = (value) => consensusNames.some((name) => name === value)
 
 function orNull(check: Check): Check {
@@ -131,34 +177,66 @@ function hasShape<T>(value: unknown, shape: Readonly<Record<keyof T, Check>>): v
   return Object.entries<Check>(shape).every(([name, check]) => check(fields[name]))
 }
 
+function listOf(check: Check): Check {
+  return (value) => Array.isArray(value) && value.every(check)
+}
+
+const historyShape: Readonly<Record<keyof HistoryReport, Check>> = {
+  from: orNull(isEngine),
+  clusterId: orNull(isId),
+  historyEpoch: isCount,
+  highestEpoch: isCount,
+  lastZxid: isCount,
+  lastTimeMs: orNull(Number.isFinite),
+  isIntact: (flag) => typeof flag === 'boolean',
+}
+
 function isReport(value: unknown): value is ServerReport {
   return hasShape<ServerReport>(value, {
-    format: (format) => format === 1,
+    ...historyShape,
+    format: isFormat,
     serverId: isCount,
     token: isId,
-    from: orNull(isEngine),
-    clusterId: orNull(isId),
     to: isEngine,
     voters: isIdList,
     observers: isIdList,
     without: isIdList,
-    historyEpoch: isCount,
-    highestEpoch: isCount,
-    lastZxid: isCount,
-    lastTimeMs: orNull(Number.isFinite),
-    isIntact: (flag) => typeof flag === 'boolean',
+    partitions: (partitions) => partitions === undefined || isPartitionReport(partitions),
   })
 }
 
+function isPartitionReport(value: unknown): boolean {
+  const shape = { ...historyShape, group: isCount, layoutId: isCount, membership: isMembership }
+  return hasShape<PartitionReport>(value, {
+    patterns: listOf(isText),
+    layoutId: orNull(isCount),
+    foundedGroups: isIdList,
+    replicas: listOf((replica) => hasShape<ReplicaReport>(replica, shape)),
+  })
+}
+
+const decisionShape = { sourceId: isCount, lastZxid: isCount, epoch: isCount, clusterId: isId }
+
 function isDecision(value: unknown): value is Decision {
-  const shape = { sourceId: isCount, lastZxid: isCount, epoch: isCount, clusterId: isId }
-  return hasShape<Decision>(value, shape)
+  return hasShape<Decision>(value, {
+    ...decisionShape,
+    partitions: (partitions) => partitions === undefined || isPartitionDecision(partitions),
+  })
+}
+
+function isPartitionDecision(value: unknown): boolean {
+  const shape = { ...decisionShape, group: isCount, membership: isMembership }
+  return hasShape<PartitionDecision>(value, {
+    patterns: listOf(isText),
+    layoutId: isCount,
+    groups: listOf((group) => hasShape<GroupDecision>(group, shape)),
+  })
 }
 
 function isRecord(value: unknown): value is ConversionRecord {
   return (
     hasShape<ConversionRecord>(value, {
-      format: (format) => format === 1,
+      format: isFormat,
       phase: (phase) => phases.some((each) => each === phase),
       command: isText,
       report: isReport,

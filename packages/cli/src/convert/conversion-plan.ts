@@ -6,7 +6,7 @@
  */
 import { createHash } from 'node:crypto'
 import { formatZxid } from '@quorate/protocol'
-import type { Decision, Roster, ServerReport } from './conversion-files.ts'
+import type { HistoryDecision, HistoryReport, Roster, ServerReport } from './conversion-files.ts'
 import { ConvertError } from './convert-error.ts'
 
 /** The exclusive upper bound of an epoch. */
@@ -27,9 +27,19 @@ export function participantsOf({ voters, observers, without }: ServerReport): re
 }
 
 /** For sorting: the best history first. */
-export function byHistory(a: ServerReport, b: ServerReport): number {
+export function byHistory(a: HistoryReport, b: HistoryReport): number {
   return b.historyEpoch - a.historyEpoch || b.lastZxid - a.lastZxid
 }
+
+/** Whether a replica of a data group has the chosen history. One without data may lack even the first snapshot. */
+export function holds(
+  replica: HistoryReport | undefined,
+  { lastZxid }: Pick<HistoryDecision, 'lastZxid'>,
+): boolean {
+  return replica !== undefined && replica.from !== null && replica.lastZxid === lastZxid
+}
+
+type ServerHistory = HistoryReport & Pick<ServerReport, 'serverId' | 'token'>
 
 /**
  * Checks the reports that are known so far.
@@ -44,19 +54,7 @@ export function checkReports(reports: readonly ServerReport[]): readonly number[
     (report) => `has the ${rosterText(report)}`,
     'Abort any conversion, and run the ensemble until all servers have the same configuration.',
   )
-  const foreign = 'Check its dataDir, or leave it out with --without.'
-  checkSame(reports, ({ from }) => from && `has data of the ${from} engine`, foreign)
-  checkSame(reports, ({ clusterId }) => clusterId && `belongs to cluster ${clusterId}`, foreign)
-  // Zab has no cluster ID, and servers with equal zxids are assumed to have equal histories.
-  for (const [zxid, group] of Map.groupBy(reports, ({ lastZxid }) => lastZxid))
-    checkSame(
-      group,
-      ({ lastTimeMs }) =>
-        lastTimeMs === null
-          ? null
-          : `has a transaction 0x${formatZxid(zxid)} with the timestamp ${lastTimeMs}`,
-      'One of them has the data of another ensemble. Check their dataDir.',
-    )
+  checkHistories(reports)
   const first = reports[0]!
   const stranger = first.without.find((id) => ![...first.voters, ...first.observers].includes(id))
   if (stranger !== undefined)
@@ -73,6 +71,31 @@ export function checkReports(reports: readonly ServerReport[]): readonly number[
   return participants.filter((id) => !reports.some(({ serverId }) => serverId === id))
 }
 
+/**
+ * Checks that the replicas belong to one group of one ensemble.
+ * @param where names the group in a message
+ * @throws ConvertError CONVERT_CONTRADICTION
+ */
+export function checkHistories(reports: readonly ServerHistory[], where = ''): void {
+  const foreign = 'Check its dataDir, or leave it out with --without.'
+  checkSame(reports, ({ from }) => from && `has data of the ${from} engine${where}`, foreign)
+  checkSame(
+    reports,
+    ({ clusterId }) => clusterId && `has consensus ID ${clusterId}${where}`,
+    foreign,
+  )
+  // Zab has no consensus ID, and servers with equal zxids are assumed to have equal histories.
+  for (const [zxid, group] of Map.groupBy(reports, ({ lastZxid }) => lastZxid))
+    checkSame(
+      group,
+      ({ lastTimeMs }) =>
+        lastTimeMs === null
+          ? null
+          : `has a transaction 0x${formatZxid(zxid)} with the timestamp ${lastTimeMs}${where}`,
+      'One of them has the data of another ensemble. Check their dataDir.',
+    )
+}
+
 const sameOptions = 'Use the same --to and --without for every server.'
 
 function withoutText({ without }: ServerReport): string {
@@ -80,9 +103,9 @@ function withoutText({ without }: ServerReport): string {
 }
 
 /** @param describe returns null for a report that is not to be compared */
-function checkSame(
-  reports: readonly ServerReport[],
-  describe: (report: ServerReport) => string | null,
+function checkSame<Report extends ServerHistory>(
+  reports: readonly Report[],
+  describe: (report: Report) => string | null,
   remedy: string,
 ): void {
   const [first, ...others] = reports.filter((report) => describe(report) !== null)
@@ -107,8 +130,11 @@ function checkQuorum(reports: readonly ServerReport[]): void {
   )
 }
 
-/** @param reports of all participants, accepted by {@link checkReports} */
-export function decide(reports: readonly ServerReport[]): Decision {
+/**
+ * @param reports of all replicas of one group, accepted by {@link checkHistories}
+ * @param salt gives each group its own consensus ID
+ */
+export function decideHistory(reports: readonly ServerHistory[], salt = ''): HistoryDecision {
   const byId = reports.toSorted((a, b) => a.serverId - b.serverId)
   const { serverId: sourceId, lastZxid } = byId.toSorted(byHistory)[0]!
   const epoch = Math.max(...reports.map(({ highestEpoch }) => highestEpoch)) + 1
@@ -119,7 +145,10 @@ export function decide(reports: readonly ServerReport[]): Decision {
       `The ensemble is at epoch ${epoch - 1}, too close to the maximum of ${epochLimit - 1}. Copy its data into a new ensemble instead.`,
     )
   const tokens = byId.map(({ token }) => token).join()
-  const clusterId = createHash('sha256').update(tokens).digest('hex').slice(0, 16)
+  const clusterId = createHash('sha256')
+    .update(tokens + salt)
+    .digest('hex')
+    .slice(0, 16)
   return { sourceId, lastZxid, epoch, clusterId }
 }
 

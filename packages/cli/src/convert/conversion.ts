@@ -7,19 +7,21 @@
  */
 import type { Disk } from '@quorate/log'
 import type { ConsensusName } from '@quorate/server'
-import type { Decision, ServerReport } from './conversion-files.ts'
+import type { Decision, HistoryDecision, ServerReport } from './conversion-files.ts'
 import {
   byHistory,
   checkReports,
   contradiction,
-  decide,
+  decideHistory,
+  holds,
   participantsOf,
   serversText,
 } from './conversion-plan.ts'
 import type { Request } from './convert-arguments.ts'
 import { ConvertError } from './convert-error.ts'
 import { Exchange } from './exchange.ts'
-import { type HistoryFiles, verifiedHistory } from './history-files.ts'
+import { decideGroups, replicasOf } from './group-plan.ts'
+import { type HistoryFiles, placesOfGroup, verifiedHistory } from './history-files.ts'
 import { type ConfiguredServer, LocalServer, storedClusterId } from './local-server.ts'
 
 /** What the servers' configuration files must say after the conversion. */
@@ -45,7 +47,7 @@ export class Conversion {
   readonly #exchange: Exchange | undefined
   /** The reports of the local servers that the conversion has not blocked from starting yet. */
   readonly #newReports = new Map<LocalServer, ServerReport>()
-  #source: HistoryFiles | undefined
+  readonly #sourceByGroup = new Map<number, HistoryFiles>()
 
   /**
    * Reads and checks everything, and changes nothing.
@@ -81,7 +83,8 @@ export class Conversion {
       configure({ consensus, clusterId })
     } else {
       for (const server of this.#held) server.accept(decision)
-      for (const server of this.#held) server.install(() => this.#chosenHistory(decision))
+      for (const server of this.#held)
+        server.install((group, chosen) => this.#chosenHistory(group, chosen))
       configure({ consensus, clusterId: storedClusterId(consensus, decision) })
       for (const server of this.#held) server.release()
     }
@@ -168,15 +171,21 @@ export class Conversion {
     if (absent.length === 0) return
     throw new ConvertError(
       'CONVERT_MEMBERS_MISSING',
-      `The conversion also needs ${serversText(absent)}. List the zoo.cfg of every member, or use --exchange DIR if the members are on different machines. A member that is lost can be left out with --without ID.`,
+      `The conversion also needs ${serversText(absent)}. List the zoo.cfg or the data directory of every member, or use --exchange DIR if the members are on different machines. A member that is lost can be left out with --without ID.`,
     )
   }
 
-  #chosenHistory({ lastZxid, sourceId }: Decision): HistoryFiles {
-    if (this.#source !== undefined) return this.#source
+  #chosenHistory(group: number, chosen: HistoryDecision): HistoryFiles {
+    const known = this.#sourceByGroup.get(group)
+    if (known !== undefined) return known
+    const { lastZxid, sourceId } = chosen
+    const { reports } = this.plan
     const exchange = this.#exchange
-    const holders = this.plan.reports.filter((report) => report.lastZxid === lastZxid)
-    const local = this.#held.filter(({ record }) => record!.report.lastZxid === lastZxid)
+    const holders =
+      group === 0
+        ? reports.filter((report) => report.lastZxid === lastZxid)
+        : replicasOf(reports, group).filter((replica) => holds(replica, chosen))
+    const local = this.#held.filter(({ id }) => holders.some(({ serverId }) => serverId === id))
     const problems: string[] = []
     for (const places of [
       ...local.map(({ configured }) => configured),
@@ -184,16 +193,27 @@ export class Conversion {
         ? []
         : holders.map(({ serverId }) => exchange.historyOf(serverId))),
     ]) {
-      const files = verifiedHistory(this.#disk, places, lastZxid)
-      if (typeof files !== 'string') return (this.#source = files)
-      problems.push(files)
+      const files = verifiedHistory(this.#disk, placesOfGroup(places, group), lastZxid)
+      if (typeof files === 'string') problems.push(files)
+      // The empty history of a group is a snapshot, and a directory without one is not a copy of it.
+      else if (group === 0 || files.snapshots.length > 0) {
+        this.#sourceByGroup.set(group, files)
+        return files
+      }
     }
     const reason = problems.length === 0 ? '' : ` (${problems.join('; ')})`
     throw new ConvertError(
       exchange === undefined ? 'CONVERT_SERVER_UNUSABLE' : 'CONVERT_EXCHANGE_UNUSABLE',
-      `No complete copy of the history of server ${sourceId} was found${reason}. ${exchange === undefined ? 'Restore its files' : `Copy all of ${exchange.path} to this machine again`}, and run the same command again.`,
+      `No complete copy of the history of server ${sourceId}${group === 0 ? '' : ` in group ${group}`} was found${reason}. ${exchange === undefined ? 'Restore its files' : `Copy all of ${exchange.path} to this machine again`}, and run the same command again.`,
     )
   }
+}
+
+/** @param reports of all participants, accepted by `checkReports` */
+function decide(reports: readonly ServerReport[]): Decision {
+  const root = decideHistory(reports)
+  const source = reports.find(({ serverId }) => serverId === root.sourceId)!
+  return { ...root, partitions: decideGroups(reports, source) }
 }
 
 /**

@@ -1,9 +1,10 @@
 /** The arguments of `quorate convert`. */
 import { resolve } from 'node:path'
-import { parseArgs } from 'node:util'
 import type { ConsensusName } from '@quorate/server'
-import { shellWord } from '../arguments/command-line.ts'
-import { parseConsensusOption } from '../arguments/consensus-option.ts'
+import { consensusOption } from '../arguments/consensus-option.ts'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { shellWord } from '../arguments/values.ts'
+import { absoluteName } from '../offline/data-directory.ts'
 
 export type ConvertArguments =
   | { readonly action: 'abort'; readonly paths: readonly string[] }
@@ -28,57 +29,91 @@ export interface Request {
   readonly command: string
 }
 
-/** @throws Error that says which argument is wrong, and what is allowed */
-export function parseConvertArguments(args: readonly string[]): ConvertArguments {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      to: { type: 'string' },
-      storage: { type: 'string' },
-      yes: { type: 'boolean', default: false },
-      'dry-run': { type: 'boolean', default: false },
-      exchange: { type: 'string' },
-      without: { type: 'string', multiple: true, default: [] },
-      abort: { type: 'boolean', default: false },
+export const convertSyntax: Syntax<ConvertArguments> = defineSyntax({
+  name: 'convert',
+  usage: [
+    '--to ENGINE --yes SERVER... [options]',
+    '--abort SERVER...',
+    '--storage MODE --yes SERVER...',
+  ],
+  description: `Changes the consensus engine of a stopped ensemble. Every member, including
+observers, gets the most recent history and a later epoch. If the command is
+interrupted, run it again; a server refuses to start until it is converted.
+
+A SERVER is its zoo.cfg, which is updated. A server without server lines can be
+named as DATADIR[:LOGDIR] instead; then add the new setting to its command
+yourself. The --data-dir of "quorate ensemble" names all its servers.
+
+If the members are on different machines, run the command on each machine with
+that machine's SERVER and --exchange. Pass the exchange directory from machine
+to machine, or share it, and repeat until the command has exited with 0 on each.
+
+With --storage, it converts the data of each listed server to another storage
+mode. The other members may keep running. The memory mode uses the files of
+Apache ZooKeeper. The tree need not fit in memory.
+
+Both conversions include all groups of a partitioned server.`,
+  operandsMax: Infinity,
+  options: {
+    to: consensusOption('zab, raft or paxos'),
+    storage: { value: 'MODE', choices: ['memory', 'rocksdb'], help: 'memory or rocksdb' },
+    yes: { help: 'confirm the conversion (required)' },
+    'dry-run': { help: 'check the servers and print the plan; change nothing' },
+    exchange: {
+      value: 'DIR',
+      help: "a new directory for the members' reports and the chosen history",
     },
-  })
-  if (positionals.length === 0)
-    throw new Error('No server was given. List the zoo.cfg of each one, or an ensemble directory')
-  if (positionals.includes('') || values.exchange === '') throw new Error('A path is empty')
-  const paths = positionals.map((path) => resolve(path))
-  const { storage, 'dry-run': isDryRun } = values
-  if (storage !== undefined) {
-    if (storage !== 'memory' && storage !== 'rocksdb')
-      throw new Error(`Invalid --storage "${storage}": expected memory or rocksdb`)
-    if (values.abort || values.without.length > 0 || (values.to ?? values.exchange) !== undefined)
-      throw new Error('--storage cannot be combined with --to, --exchange, --without or --abort')
+    without: {
+      value: 'IDS',
+      multiple: true,
+      help: 'leave out unavailable members, such as 3 or 4,5; a majority of the voters must take part',
+    },
+    abort: { help: 'cancel a conversion that is still waiting for other members' },
+  },
+  examples: ['--to raft --yes quorate-data', '--storage rocksdb --dry-run /var/lib/quorate'],
+  exitCodes: {
+    0: 'the listed servers are converted, or the dry run or abort succeeded',
+    1: 'a file could not be written; fix the error and run the command again',
+    2: 'invalid arguments, missing or inconsistent members, or an unsupported setting',
+    3: 'a server is running, or its files or the exchange directory are unusable',
+    4: 'the listed servers are frozen, and wait for the reports of other members',
+  },
+  parse(values, operands): ConvertArguments {
+    if (operands.length === 0)
+      throw new Error('No server was given. List the zoo.cfg or the data directory of each one')
+    if (operands.includes('') || values.exchange === '') throw new Error('A path is empty')
+    const paths = operands.map(absoluteName)
+    const { storage, 'dry-run': isDryRun } = values
+    if (storage !== undefined) {
+      if (values.abort || values.without.length > 0 || (values.to ?? values.exchange) !== undefined)
+        throw new Error('--storage cannot be combined with --to, --exchange, --without or --abort')
+      requireConfirmation(values.yes || isDryRun)
+      return { action: 'storage', storage, paths, isDryRun }
+    }
+    if (values.abort) {
+      if (values['dry-run']) throw new Error('--abort cannot be combined with --dry-run')
+      return { action: 'abort', paths }
+    }
+    const { to } = values
+    if (to === undefined)
+      throw new Error('Name the new engine with --to, or the storage mode with --storage')
     requireConfirmation(values.yes || isDryRun)
-    return { action: 'storage', storage, paths, isDryRun }
-  }
-  if (values.abort) {
-    if (values['dry-run']) throw new Error('--abort cannot be combined with --dry-run')
-    return { action: 'abort', paths }
-  }
-  if (values.to === undefined)
-    throw new Error('Name the new engine with --to, or the storage mode with --storage')
-  const to = parseConsensusOption('--to', values.to)
-  requireConfirmation(values.yes || isDryRun)
-  const without = serverIdsOf(values.without)
-  const exchange = values.exchange === undefined ? undefined : resolve(values.exchange)
-  const command = [
-    'quorate',
-    'convert',
-    '--to',
-    to,
-    '--yes',
-    ...(exchange === undefined ? [] : ['--exchange', exchange]),
-    ...(without.length === 0 ? [] : ['--without', without.join(',')]),
-    ...paths,
-  ]
-  const action = values['dry-run'] ? 'dry-run' : 'convert'
-  return { action, paths, to, without, exchange, command: command.map(shellWord).join(' ') }
-}
+    const without = serverIdsOf(values.without)
+    const exchange = values.exchange === undefined ? undefined : resolve(values.exchange)
+    const command = [
+      'quorate',
+      'convert',
+      '--to',
+      to,
+      '--yes',
+      ...(exchange === undefined ? [] : ['--exchange', exchange]),
+      ...(without.length === 0 ? [] : ['--without', without.join(',')]),
+      ...paths,
+    ]
+    const action = values['dry-run'] ? 'dry-run' : 'convert'
+    return { action, paths, to, without, exchange, command: command.map(shellWord).join(' ') }
+  },
+})
 
 function requireConfirmation(isConfirmed: boolean): void {
   if (!isConfirmed)

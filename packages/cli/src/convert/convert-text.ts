@@ -1,9 +1,12 @@
 /** What `quorate convert` prints: the plan, and then what has happened and what to do next. */
 import { formatZxid } from '@quorate/protocol'
+import { parseMembership } from '@quorate/server'
 import type { Conversion } from './conversion.ts'
-import { rosterText, serversText } from './conversion-plan.ts'
+import type { GroupDecision, ServerReport } from './conversion-files.ts'
+import { holds, rosterText, serversText } from './conversion-plan.ts'
 import type { Request } from './convert-arguments.ts'
-import { replacedFolderName, storedClusterId } from './local-server.ts'
+import { replicasOf } from './group-plan.ts'
+import { isMember, replacedFolderName, rosterOf, storedClusterId } from './local-server.ts'
 
 export function planLines({ plan, servers }: Conversion, { to }: Request): readonly string[] {
   const { reports, decision } = plan
@@ -27,10 +30,29 @@ export function planLines({ plan, servers }: Conversion, { to }: Request): reado
     lines.push(
       `The chosen history is that of server ${decision.sourceId}, up to zxid 0x${formatZxid(decision.lastZxid)}. The ensemble continues after epoch ${decision.epoch}.`,
     )
+  for (const group of decision?.partitions?.groups ?? []) lines.push(...groupLines(group, reports))
+  const folders = best.partitions === undefined ? 'version-2' : 'version-2 and groups'
   if (best.without.length > 0)
     lines.push(
-      `Left out: ${serversText(best.without)}. Before such a server starts again, move version-2 out of its dataDir and dataLogDir, and set quorate.consensus=${to}.`,
+      `Left out: ${serversText(best.without)}. Before such a server starts again, move ${folders} out of its dataDir and dataLogDir, and set quorate.consensus=${to}.`,
     )
+  return lines
+}
+
+function groupLines(chosen: GroupDecision, reports: readonly ServerReport[]): readonly string[] {
+  const { group, sourceId, lastZxid, membership } = chosen
+  const replicas = replicasOf(reports, group)
+  const lines = [
+    `Group ${group}, with the ${rosterText(rosterOf(parseMembership(membership)))}: the history of server ${sourceId}, up to zxid 0x${formatZxid(lastZxid)}.`,
+  ]
+  for (const { serverId } of reports.toSorted((a, b) => a.serverId - b.serverId)) {
+    const replica = replicas.find((each) => each.serverId === serverId)
+    const kept = `, and keeps its own in groups/${group}/version-2/${replacedFolderName(chosen)}`
+    if (isMember(serverId, chosen) && !holds(replica, chosen))
+      lines.push(`  server ${serverId} gets that history${replica === undefined ? '' : kept}`)
+    else if (!isMember(serverId, chosen) && replica !== undefined)
+      lines.push(`  server ${serverId} is not a member, and deletes its replica when it starts`)
+  }
   return lines
 }
 
@@ -47,7 +69,7 @@ export function outcomeLines({ plan, servers }: Conversion, request: Request): r
   if (plan.missing.length > 0)
     return [
       `Not finished: ${local} cannot start until the conversion has the reports of ${serversText(plan.missing)}.`,
-      `Share or copy ${exchange} to their machines, and run this command there with their zoo.cfg.`,
+      `Share or copy ${exchange} to their machines, and run this command there with their zoo.cfg or data directory.`,
       'Then bring the directory back here, and run this command again.',
     ]
   const clusterId = plan.decision && storedClusterId(to, plan.decision)
@@ -55,7 +77,10 @@ export function outcomeLines({ plan, servers }: Conversion, request: Request): r
     .map(({ serverId }) => serverId)
     .filter((id) => servers.every((server) => server.id !== id))
   return [
-    `Done: ${local} can now start with ${to}${clusterId === undefined ? '' : `, as cluster ${clusterId}`}.`,
+    `Done: ${local} can now start with ${to}${clusterId === undefined ? '' : `, with consensus ID ${clusterId}`}.`,
+    ...(servers.some(({ configured }) => configured.configFile === undefined)
+      ? [`Start each server with --set quorate.consensus=${to}.`]
+      : []),
     ...(remote.length === 0
       ? []
       : [

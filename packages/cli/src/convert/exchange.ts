@@ -3,15 +3,17 @@
  *
  *     server-<id>.json          the report of a frozen server
  *     server-<id>/version-2/    its history, unless an equal or better one was there first
+ *     server-<id>/groups/<n>/   likewise, its history of a data group
  *
  * Each server writes only its own files, and its history before its report. Copies from different machines can therefore be merged.
  */
 import type { Disk } from '@quorate/log'
 import type { HistoryPlaces } from '../recover/history-survey.ts'
-import { readReport, type ServerReport, writeJson } from './conversion-files.ts'
+import { type HistoryReport, readReport, type ServerReport, writeJson } from './conversion-files.ts'
 import { byHistory } from './conversion-plan.ts'
 import { ConvertError } from './convert-error.ts'
-import { copyHistory, verifiedHistory } from './history-files.ts'
+import { replicasOf } from './group-plan.ts'
+import { copyHistory, placesOfGroup, verifiedHistory } from './history-files.ts'
 
 export class Exchange {
   readonly path: string
@@ -49,11 +51,15 @@ export class Exchange {
     const known = this.reports()
     if (known.some((other) => other.serverId === serverId)) return
     this.#disk.makeDirectory(this.path)
-    if (lastZxid > 0 && known.every((other) => byHistory(report, other) < 0)) {
-      const files = verifiedHistory(this.#disk, places, lastZxid)
+    const offer = (own: HistoryReport, others: readonly HistoryReport[], group: number): void => {
+      if (!others.every((other) => byHistory(own, other) < 0)) return
+      const files = verifiedHistory(this.#disk, placesOfGroup(places, group), own.lastZxid)
       if (typeof files === 'string') throw new Error(files)
-      copyHistory(this.#disk, files, this.historyOf(serverId))
+      copyHistory(this.#disk, files, placesOfGroup(this.historyOf(serverId), group))
     }
+    if (lastZxid > 0) offer(report, known, 0)
+    for (const replica of report.partitions?.replicas ?? [])
+      if (replica.from !== null) offer(replica, replicasOf(known, replica.group), replica.group)
     writeJson(this.#disk, `${this.path}/server-${serverId}.json`, report)
   }
 }

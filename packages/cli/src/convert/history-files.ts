@@ -4,6 +4,7 @@ import {
   type Disk,
   type DiskFile,
   finishReceivedState,
+  groupDirectory,
   listLogs,
   listSnapshots,
   removeFiles,
@@ -31,6 +32,13 @@ export interface HistoryFiles {
   readonly lastZxid: Zxid
   readonly snapshots: readonly SnapshotFile[]
   readonly logs: readonly DataFile[]
+}
+
+/** The directories of one of a server's groups. Group 0 is the root group, or the only one. */
+export function placesOfGroup(server: HistoryPlaces, group: number): HistoryPlaces {
+  const of = (directory: string): string =>
+    group === 0 ? directory : groupDirectory(directory, group)
+  return { dataDir: of(server.dataDir), dataLogDir: of(server.dataLogDir) }
 }
 
 function foldersOf(disk: Disk, { dataDir, dataLogDir }: HistoryPlaces): readonly [Folder, Folder] {

@@ -4,53 +4,64 @@
  * 1. The record exists before the marker `converting` is written, and until after it is replaced. Quorate refuses to start with
  *    either; Apache ZooKeeper and Quorate 0.1.0 notice only the marker.
  * 2. The conversion is in progress only while both exist. With a record alone, the server may have run since, so its data is left as it is.
+ * 3. The data groups of a partitioned server have no record or marker of their own, because they start only after the root group's check.
  */
 import { randomBytes } from 'node:crypto'
 import {
   type Disk,
-  isPartitioned,
+  groupsDirectory,
+  readPartitionMarker,
   rethrow,
-  versionDirectory,
-  writeEpoch,
   writeFileAtomically,
+  writePartitionMarker,
 } from '@quorate/log'
-import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import {
   type ConsensusName,
   conversionFileName,
-  formatHardState,
-  hardStateFileName,
-  memberHardState,
+  type DirectoryTree,
   type Membership,
-  membershipInNode,
+  parseMembership,
   readEngineMarker,
   readSmallFile,
   readStoredEngine,
   writeEngineMarker,
 } from '@quorate/server'
-import { epochsOf, type HistoryPlaces, surveyTransactions } from '../recover/history-survey.ts'
+import { checkRecoveryFinished, GroupDirectories } from '@quorate/server/internal'
+import type { HistoryPlaces } from '../recover/history-survey.ts'
 import {
   type ConversionRecord,
   type Decision,
+  type GroupDecision,
+  type HistoryDecision,
+  type PartitionDecision,
+  type PartitionReport,
   readRecord,
   recordPath,
+  type ReplicaReport,
   type Roster,
   type ServerReport,
   writeJson,
 } from './conversion-files.ts'
-import { contradiction, rosterText } from './conversion-plan.ts'
+import { contradiction, holds, rosterText } from './conversion-plan.ts'
 import type { Request } from './convert-arguments.ts'
 import { ConvertError } from './convert-error.ts'
-import { copyHistory, type HistoryFiles, moveHistoryAside, settleHistory } from './history-files.ts'
+import {
+  type HistoryFiles,
+  moveHistoryAside,
+  placesOfGroup,
+  settleHistory,
+} from './history-files.ts'
+import { LayoutTrace } from './layout-trace.ts'
+import { isPending, LocalReplica, type Memberships, removeFile } from './local-replica.ts'
 
 /** A server as its configuration describes it. */
-export interface ConfiguredServer extends HistoryPlaces {
+export interface ConfiguredServer extends HistoryPlaces, Memberships {
   readonly serverId: number
-  readonly configFile: string
-  /** The active configuration, and the one that was proposed last. */
-  readonly committed: Membership
-  readonly lastSeen: Membership
+  /** Undefined if the data directory was named. */
+  readonly configFile: string | undefined
   readonly isReconfigEnabled: boolean
+  /** Lists its data groups. Default: on the real file system. */
+  readonly directoryTree?: DirectoryTree
 }
 
 export class LocalServer {
@@ -58,6 +69,8 @@ export class LocalServer {
   /** Findings about its files that the operator should see. */
   notices: readonly string[] = []
   readonly #disk: Disk
+  readonly #root: LocalReplica
+  readonly #groups: GroupDirectories
   readonly #directory: string
   #record: ConversionRecord | undefined
 
@@ -65,12 +78,10 @@ export class LocalServer {
   constructor(disk: Disk, configured: ConfiguredServer) {
     this.configured = configured
     this.#disk = disk
-    this.#directory = versionDirectory(configured.dataDir)
-    if (this.#reading(() => isPartitioned(disk, configured.dataDir)))
-      throw new ConvertError(
-        'CONVERT_SERVER_UNUSABLE',
-        `The data in ${configured.dataDir} is partitioned, and only its root group would be converted. Take a backup with "quorate backup", and restore it into an ensemble with the other engine.`,
-      )
+    this.#root = new LocalReplica(disk, configured)
+    this.#directory = this.#root.directory
+    this.#groups = new GroupDirectories(disk, configured, configured.directoryTree)
+    this.#reading(() => checkRecoveryFinished(disk, configured.dataDir))
     const record = readRecord(disk, configured.dataDir)
     if (this.#reading(() => readEngineMarker(disk, configured.dataDir)) !== 'converting') return
     if (record === undefined)
@@ -94,7 +105,7 @@ export class LocalServer {
     return this.#reading(() => readStoredEngine(this.#disk, this.configured).engine)
   }
 
-  /** The server's cluster ID. Valid only while no conversion is in progress. */
+  /** The server's consensus ID. Valid only while no conversion is in progress. */
   get clusterId(): string | undefined {
     const { hardState } = this.#reading(() => readStoredEngine(this.#disk, this.configured))
     return hardState?.standing === 'member' ? hardState.clusterId : undefined
@@ -103,35 +114,51 @@ export class LocalServer {
   /** Reads the server's whole history. Valid only while no conversion is in progress. */
   survey({ to, without }: Request): ServerReport {
     const { configured } = this
-    const history = surveyTransactions(this.#disk, configured)
-    if (history.problem !== undefined) throw this.#unusable(history.problem)
-    const { lastZxid } = history
-    const found = this.#reading(() => readStoredEngine(this.#disk, configured))
-    const epochs = this.#reading(() => epochsOf(this.#disk, configured, found, lastZxid))
-    this.#checkNoReconfiguration(membershipInNode(history.membershipText))
-    this.notices = lastZxid === 0 ? [] : history.notices
+    const marker = this.#reading(() => readPartitionMarker(this.#disk, configured.dataDir))
+    const trace = marker && new LayoutTrace()
+    const root = this.#reading(() => this.#root.survey(configured, trace))
+    this.#checkNoReconfiguration(root.logged)
+    this.notices = root.notices
+    const replicas = this.#reading(() => this.#groups.stored()).map((it) => this.#surveyGroup(it))
+    if (marker === undefined && replicas.length > 0)
+      throw this.#unusable(
+        `${groupsDirectory(configured.dataDir)} holds data groups, but version-2 is not partitioned`,
+      )
+    const partitions: PartitionReport | undefined = trace && {
+      patterns: marker.patterns,
+      layoutId: trace.layoutId,
+      foundedGroups: trace.foundedGroups,
+      replicas,
+    }
     return {
-      format: 1,
+      format: partitions === undefined ? 1 : 2,
       serverId: this.id,
       token: randomBytes(8).toString('hex'),
-      from: found.engine ?? null,
-      clusterId: this.clusterId ?? null,
       to,
       ...rosterOf(configured.committed),
       without,
-      // A server that was catching up has transactions of a later epoch than it has stored, and all committed ones before them.
-      historyEpoch: Math.max(epochs.currentEpoch, epochOf(lastZxid)),
-      highestEpoch: Math.max(epochs.acceptedEpoch, epochOf(configured.lastSeen.version)),
-      lastZxid,
-      lastTimeMs: history.lastTimeMs ?? null,
-      isIntact: found.engine !== undefined && found.hardState?.standing !== 'joining',
+      ...root.report,
+      partitions,
     }
+  }
+
+  #surveyGroup(group: number): ReplicaReport {
+    return this.#reading(() => {
+      const committed = this.#groups.membershipOf(group)
+      const memberships = { committed, lastSeen: committed }
+      const { report, logged, notices } = this.#replica(group).survey(memberships)
+      this.notices = [...this.notices, ...notices.map((notice) => `group ${group}: ${notice}`)]
+      const membership = (logged ?? committed).text
+      return { group, layoutId: this.#groups.layoutIdOf(group), membership, ...report }
+    })
   }
 
   freeze(report: ServerReport, command: string): void {
     settleHistory(this.#disk, this.configured)
+    for (const { group } of report.partitions?.replicas ?? [])
+      settleHistory(this.#disk, this.#replica(group).places)
     const currentEpochBefore = readSmallFile(this.#disk, this.#directory, 'currentEpoch') ?? null
-    this.#write({ format: 1, phase: 'frozen', command, report, currentEpochBefore, decision: null })
+    this.#write({ phase: 'frozen', command, report, currentEpochBefore, decision: null })
     writeEngineMarker(this.#disk, this.configured.dataDir, 'converting', rethrow)
   }
 
@@ -145,37 +172,70 @@ export class LocalServer {
       this.#write({ ...this.#record!, phase: 'decided', decision })
   }
 
-  /** @param source is called only if this server lacks the chosen history */
-  install(source: () => HistoryFiles): void {
+  /** @param source is called only for the groups whose chosen history this server lacks */
+  install(source: (group: number, chosen: HistoryDecision) => HistoryFiles): void {
     const record = this.#record!
     if (record.phase === 'installed') return
+    const { report } = record
     const decision = record.decision!
-    if (record.report.lastZxid !== decision.lastZxid) {
-      const files = source()
-      if (record.phase === 'decided') {
-        moveHistoryAside(this.#disk, this.configured, replacedFolderName(decision))
-        this.#write({ ...record, phase: 'cleared' })
-      }
-      copyHistory(this.#disk, files, this.configured)
-      this.#remove(this.configured.dataDir, 'quorate.lastlog')
+    const hosted = (decision.partitions?.groups ?? []).filter((it) => isMember(this.id, it))
+    const replicaOf = (group: number): ReplicaReport | undefined =>
+      report.partitions?.replicas.find((replica) => replica.group === group)
+    const copies = [
+      ...(report.lastZxid === decision.lastZxid ? [] : [{ ...decision, group: 0 }]),
+      ...hosted.filter((chosen) => !holds(replicaOf(chosen.group), chosen)),
+    ].map((chosen) => ({
+      chosen,
+      replica: this.#replica(chosen.group),
+      files: source(chosen.group, chosen),
+    }))
+    if (record.phase === 'decided' && copies.length > 0) {
+      for (const { chosen, replica } of copies)
+        if (chosen.group === 0 || replicaOf(chosen.group) !== undefined)
+          moveHistoryAside(this.#disk, replica.places, replacedFolderName(chosen))
+      this.#write({ ...record, phase: 'cleared' })
     }
-    this.#writeEngineState(record.report.to, decision)
+    for (const { replica, files } of copies) replica.replaceHistory(files)
+    if (decision.partitions !== undefined) this.#installGroups(decision.partitions, hosted)
+    this.#root.writeEngineState(report.to, decision.epoch, storedClusterId(report.to, decision))
     this.#write({ ...record, phase: 'installed' })
+  }
+
+  #installGroups(
+    { patterns, layoutId }: PartitionDecision,
+    hosted: readonly GroupDecision[],
+  ): void {
+    const { to, partitions } = this.#record!.report
+    if (partitions === undefined)
+      writePartitionMarker(this.#disk, this.configured, { patterns, serverId: this.id }, rethrow)
+    for (const { group, epoch, clusterId, membership } of hosted) {
+      this.#replica(group).writeEngineState(to, epoch, clusterId)
+      this.#replica(group).writeCurrentEpoch(to, epoch)
+      this.#groups.describe(group, { layoutId, membership: parseMembership(membership) }, rethrow)
+    }
+    // The server starts an empty replica instead, if the root group assigns one to it.
+    for (const { group } of partitions?.replicas ?? [])
+      if (hosted.every((each) => each.group !== group)) this.#groups.markDeleting(group, rethrow)
   }
 
   /** Lets the server start with the new engine. */
   release(): void {
     const { report, decision } = this.#record!
-    if (report.to === 'zab') this.#writeEpoch('currentEpoch', decision!.epoch)
-    else writeEngineMarker(this.#disk, this.configured.dataDir, report.to, rethrow)
+    this.#root.writeCurrentEpoch(report.to, decision!.epoch)
     this.removeRecord()
   }
 
   /** Aborts the conversion of this server, so that it can start with its old engine. */
   thaw(): void {
     const before = this.#record!.currentEpochBefore
-    if (before === null) this.#remove(this.#directory, 'currentEpoch')
-    else this.#writeText('currentEpoch', before)
+    if (before === null) removeFile(this.#disk, this.#directory, 'currentEpoch')
+    else
+      writeFileAtomically(
+        this.#disk,
+        `${this.#directory}/currentEpoch`,
+        Buffer.from(before),
+        rethrow,
+      )
     this.removeRecord()
   }
 
@@ -183,50 +243,29 @@ export class LocalServer {
   removeRecord(): void {
     this.#record = undefined
     if (!this.#disk.list(this.#directory).includes(conversionFileName)) return
-    this.#remove(this.#directory, 'currentEpoch.tmp')
-    this.#remove(this.#directory, conversionFileName)
+    removeFile(this.#disk, this.#directory, 'currentEpoch.tmp')
+    removeFile(this.#disk, this.#directory, conversionFileName)
   }
 
-  #writeEngineState(engine: ConsensusName, decision: Decision): void {
-    if (engine === 'zab') this.#writeEpoch('acceptedEpoch', decision.epoch)
-    else this.#remove(this.#directory, 'acceptedEpoch')
-    const clusterId = storedClusterId(engine, decision)
-    if (engine === 'zab' || clusterId === undefined)
-      this.#remove(this.#directory, hardStateFileName)
-    else {
-      const state = memberHardState({ engine, clusterId, epoch: decision.epoch })
-      this.#writeText(hardStateFileName, formatHardState(state))
-    }
+  #replica(group: number): LocalReplica {
+    return new LocalReplica(this.#disk, placesOfGroup(this.configured, group))
   }
 
   /** The new engines use other rules for a change that is in progress, so it must be resolved by the engine that began it. */
-  #checkNoReconfiguration(inHistory: Membership | undefined): void {
+  #checkNoReconfiguration(logged: Membership | undefined): void {
     const { committed, lastSeen, isReconfigEnabled } = this.configured
-    const isPending = ({ version }: { readonly version: Zxid }): boolean =>
-      version > committed.version && counterOf(version) !== 0
-    const pending = [lastSeen, inHistory].find((one) => one !== undefined && isPending(one))
+    const pending = isPending(lastSeen, committed) ? lastSeen : logged
     if (!isReconfigEnabled || pending === undefined) return
     throw contradiction(
       `Server ${this.id} has an unfinished reconfiguration to the ${rosterText(rosterOf(pending))}. Run the ensemble until the change has completed, then stop it and try again.`,
     )
   }
 
-  #write(record: ConversionRecord): void {
+  #write(fields: Omit<ConversionRecord, 'format'>): void {
+    const format = fields.decision?.partitions === undefined ? fields.report.format : 2
+    const record = { ...fields, format }
     writeJson(this.#disk, recordPath(this.configured.dataDir), record)
     this.#record = record
-  }
-
-  #writeEpoch(name: 'currentEpoch' | 'acceptedEpoch', value: number): void {
-    writeEpoch(this.#disk, this.#directory, { name, value }, rethrow)
-  }
-
-  #writeText(name: string, text: string): void {
-    writeFileAtomically(this.#disk, `${this.#directory}/${name}`, Buffer.from(text), rethrow)
-  }
-
-  #remove(directory: string, name: string): void {
-    if (this.#disk.list(directory).includes(name)) this.#disk.remove(`${directory}/${name}`)
-    this.#disk.syncNames(directory, rethrow)
   }
 
   #reading<T>(read: () => T): T {
@@ -246,17 +285,21 @@ export class LocalServer {
   }
 }
 
-/** The cluster ID to store. Undefined for Zab, and for an ensemble without data, whose first leader creates the ID. */
+/** The consensus ID to store. Undefined for Zab, and for an ensemble without data, whose first leader creates the ID. */
 export function storedClusterId(engine: ConsensusName, decision: Decision): string | undefined {
   return engine === 'zab' || decision.lastZxid === 0 ? undefined : decision.clusterId
 }
 
 /** The folder in `version-2` that keeps a history which was replaced. */
-export function replacedFolderName({ epoch }: Decision): string {
+export function replacedFolderName({ epoch }: HistoryDecision): string {
   return `replaced-${epoch}`
 }
 
-function rosterOf({ memberById }: Membership): Roster {
+export function isMember(serverId: number, { membership }: GroupDecision): boolean {
+  return parseMembership(membership).memberById.has(serverId)
+}
+
+export function rosterOf({ memberById }: Membership): Roster {
   const ids = [...memberById.keys()].toSorted((a, b) => a - b)
   return {
     voters: ids.filter((id) => memberById.get(id)!.isVoter),

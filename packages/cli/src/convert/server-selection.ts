@@ -1,6 +1,7 @@
 /** The servers that the command line names: their configurations, and the checks that they are stopped. */
-import { existsSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { JoinError } from '@quorate/cluster'
 import {
   blockingConfigurationDisk,
   ConfigError,
@@ -8,14 +9,13 @@ import {
   DataLock,
   FileMembershipStore,
   lockDirectories,
-  readConfigFile,
   type Releasable,
-  resolveConfig,
   ServerError,
   setZooCfgKey,
   zooCfgValue,
 } from '@quorate/server'
 import { editConfigFile, withClusterId } from '../offline/config-edit.ts'
+import { configOf, DirectoryError } from '../offline/data-directory.ts'
 import { EnsembleError } from '../ensemble/ensemble-error.ts'
 import { EnsembleFolder, planName } from '../ensemble/ensemble-folder.ts'
 import { editOwnZooCfg, planOf } from '../ensemble/ensemble-plan.ts'
@@ -33,7 +33,8 @@ interface SelectedServer extends ConfiguredServer {
 export class ServerSelection {
   /** Set if the directory of a `quorate ensemble` was named. It is locked until {@link release}. */
   readonly folder: EnsembleFolder | undefined
-  readonly #configFiles: readonly string[]
+  /** The zoo.cfg or the data directory of each server. */
+  readonly #names: readonly string[]
   readonly #to: ConsensusName
   readonly #locks: Releasable[] = []
   #servers: readonly SelectedServer[]
@@ -47,7 +48,7 @@ export class ServerSelection {
     this.#to = to
     this.folder = openFolder(paths)
     try {
-      this.#configFiles = this.folder === undefined ? paths : configFilesIn(this.folder, without)
+      this.#names = this.folder === undefined ? paths : configFilesIn(this.folder, without)
       this.#servers = this.#read()
       for (const { dataDir, dataLogDir, serverId } of this.#servers)
         for (const directory of [dataDir, dataLogDir])
@@ -95,7 +96,7 @@ export class ServerSelection {
       return withClusterId(isSet ? text : setZooCfgKey(text, { name, value }), clusterId)
     }
     const { folder } = this
-    for (const path of this.#configFiles) {
+    for (const path of this.#servers.flatMap(({ configFile }) => configFile ?? [])) {
       try {
         editConfigFile(blockingConfigurationDisk, path, (text) =>
           folder === undefined ? edit(text) : editOwnZooCfg(text, edit),
@@ -109,17 +110,17 @@ export class ServerSelection {
       }
     }
     if (folder === undefined) return
-    const { members, tls, storage } = folder.readPlan()!
-    folder.writePlan(planOf(members, consensus, tls, storage))
+    const { members, tls, storage, partitions } = folder.readPlan()!
+    folder.writePlan(planOf(members, consensus, tls, storage, partitions))
   }
 
   #read(): readonly SelectedServer[] {
-    const servers = this.#configFiles.map((path) => readServer(path, this.#to))
-    for (const [at, { serverId, configFile }] of servers.entries()) {
-      const twin = servers.slice(0, at).find((other) => other.serverId === serverId)
-      if (twin === undefined) continue
+    const servers = this.#names.map((name) => readServer(name, this.#to))
+    for (const [at, { serverId }] of servers.entries()) {
+      const first = servers.findIndex((other) => other.serverId === serverId)
+      if (first === at) continue
       throw contradiction(
-        `${twin.configFile} and ${configFile} are both server ${serverId}. List each member once.`,
+        `${this.#names[first]} and ${this.#names[at]} are both server ${serverId}. List each member once.`,
       )
     }
     return servers
@@ -128,11 +129,11 @@ export class ServerSelection {
 
 /** The directory of a `quorate ensemble`, if one is named. @throws ConvertError */
 export function openFolder(paths: readonly string[]): EnsembleFolder | undefined {
-  const path = paths.find((each) => existsSync(each) && statSync(each).isDirectory())
+  const path = paths.find((each) => existsSync(join(each, planName)))
   if (path === undefined) return undefined
-  if (paths.length > 1 || !existsSync(join(path, planName)))
+  if (paths.length > 1)
     throw contradiction(
-      `${path} is a directory. Name either the zoo.cfg of each server, or one directory that "quorate ensemble" has created.`,
+      `${path} is a directory of "quorate ensemble", and stands for all its servers. Name nothing else.`,
     )
   return translatingFolderErrors(() => EnsembleFolder.open(path))
 }
@@ -163,14 +164,14 @@ function translatingFolderErrors<T>(work: () => T): T {
   }
 }
 
-function readServer(configFile: string, to: ConsensusName): SelectedServer {
+function readServer(name: string, to: ConsensusName): SelectedServer {
   try {
     const flags = [{ name: 'quorate.consensus', value: to, origin: '--to' }]
-    const { config } = resolveConfig({ file: readConfigFile(configFile), flags })
+    const config = configOf(name, flags)
     if (config.ensemble === undefined)
       throw new ConvertError(
         'CONVERT_UNSUPPORTED',
-        `${configFile} describes a standalone server, which has no consensus engine. To make it an ensemble of one, add its server line and standaloneEnabled=false.`,
+        `${name} describes a standalone server, which has no consensus engine. To make it an ensemble of one, add its server line and standaloneEnabled=false.`,
       )
     const { serverId, membershipFiles } = config.ensemble
     const { committed, lastSeen } = FileMembershipStore.open(
@@ -180,7 +181,7 @@ function readServer(configFile: string, to: ConsensusName): SelectedServer {
     )
     return {
       serverId,
-      configFile,
+      configFile: config.configFile,
       dataDir: resolve(config.dataDir),
       dataLogDir: resolve(config.dataLogDir),
       createsDataDir: config.createsDataDir,
@@ -189,7 +190,8 @@ function readServer(configFile: string, to: ConsensusName): SelectedServer {
       isReconfigEnabled: config.ensemble?.zab.reconfigEnabled ?? config.reconfigEnabled,
     }
   } catch (cause) {
-    if (!(cause instanceof ConfigError)) throw cause
+    if (cause instanceof DirectoryError) throw contradiction(cause.message)
+    if (!(cause instanceof ConfigError || cause instanceof JoinError)) throw cause
     const code =
       cause.code === 'CONFIG_UNSUPPORTED' ? 'CONVERT_UNSUPPORTED' : 'CONVERT_SERVER_UNUSABLE'
     throw new ConvertError(code, cause.message, { cause })

@@ -1,10 +1,10 @@
 /**
- * Changes the storage mode of stopped servers, with the same migration as a server's start. Each server is converted on its own, and its
- * data before its configuration. A server that starts after an interruption therefore migrates to the mode that it is configured for.
+ * Changes the storage mode of stopped servers, with the same migration as a server's start. Each server is converted on its own, and the
+ * data of all its groups before its configuration. A server that starts after an interruption therefore migrates to the mode that it is
+ * configured for.
  */
 import { resolve } from 'node:path'
 import {
-  isPartitioned,
   isStoredDirectory,
   listSnapshots,
   migrateToMemory,
@@ -22,14 +22,15 @@ import {
   lockDirectories,
   nativeDecompressor,
   nativePlatform,
-  readConfigFile,
-  resolveConfig,
+  readDataEngine,
   type ServerConfig,
   setZooCfgKey,
   treeStoresOf,
   zooCfgValue,
 } from '@quorate/server'
+import { checkRecoveryFinished, GroupDirectories } from '@quorate/server/internal'
 import { editConfigFile } from '../offline/config-edit.ts'
+import { configOf } from '../offline/data-directory.ts'
 import type { EnsembleFolder } from '../ensemble/ensemble-folder.ts'
 import { editOwnZooCfg, planOf } from '../ensemble/ensemble-plan.ts'
 import { acceptsConnection } from '../recover/lost-servers.ts'
@@ -42,7 +43,8 @@ import { configFilesIn, locking, openFolder } from './server-selection.ts'
 const modeKey = 'quorate.storage'
 
 interface Server {
-  readonly configFile: string
+  /** Undefined if the data directory was named. */
+  readonly configFile: string | undefined
   /** The configuration, resolved as if the storage mode were `rocksdb`, so that it includes RocksDB's memory budget. */
   readonly config: ServerConfig
 }
@@ -54,52 +56,68 @@ export async function convertStorage(
 ): Promise<void> {
   const folder = openFolder(request.paths)
   try {
-    const configFiles = folder === undefined ? request.paths : configFilesIn(folder, [])
-    const servers = configFiles.map((configFile) => readServer(configFile, request))
+    const names = folder === undefined ? request.paths : configFilesIn(folder, [])
+    const servers = names.map((name) => readServer(name, request))
     for (const server of servers) await checkStopped(server)
     for (const server of servers) {
       const { dataDir } = server.config
       if (request.isDryRun) {
+        for (const replica of replicasOf(server.config))
+          say(
+            `${replica.dataDir} would be converted from ${modeOf(replica) ?? 'an empty directory'} to ${request.storage}.`,
+          )
+        continue
+      }
+      if (replicasOf(server.config).some(modeOf)) await migrateLocked(server, request)
+      const setting = `${modeKey}=${request.storage}`
+      if (server.configFile === undefined) {
         say(
-          `${dataDir} would be converted from ${modeOf(server.config) ?? 'an empty directory'} to ${request.storage}.`,
+          `${dataDir} is converted. Start its server with --set ${setting}, or it may convert the data back.`,
         )
         continue
       }
-      if (modeOf(server.config) !== undefined) await migrateLocked(server, request)
-      configure(server, request, folder)
-      say(`${dataDir} and ${server.configFile} now use ${modeKey}=${request.storage}.`)
+      configure(server.configFile, request, folder)
+      say(`${dataDir} and ${server.configFile} now use ${setting}.`)
     }
     if (request.isDryRun) return say('Dry run: nothing was changed.')
     if (folder === undefined) return
-    const { members, consensus = 'zab', tls } = folder.readPlan()!
-    folder.writePlan(planOf(members, consensus, tls, request.storage))
+    const { members, consensus = 'zab', tls, partitions } = folder.readPlan()!
+    folder.writePlan(planOf(members, consensus, tls, request.storage, partitions))
   } finally {
     folder?.close()
   }
 }
 
-function readServer(configFile: string, { storage }: StorageRequest): Server {
+function readServer(name: string, { storage }: StorageRequest): Server {
   try {
     const flags = [{ name: modeKey, value: 'rocksdb', origin: '--storage' }]
-    const found = resolveConfig({ file: readConfigFile(configFile), flags }).config
+    const found = configOf(name, flags)
     const config = {
       ...found,
       dataDir: resolve(found.dataDir),
       dataLogDir: resolve(found.dataLogDir),
     }
-    if (isPartitioned(toolDisk, config.dataDir))
-      throw new Error(
-        `The data in ${config.dataDir} is partitioned. Set ${modeKey}=${storage} and restart the server, which then converts each group.`,
-      )
-    checkDirectoryEngine(toolDisk, config)
-    if (storage === 'rocksdb' || modeOf(config) === 'rocksdb') checkStorage(toolDisk, config)
+    checkRecoveryFinished(toolDisk, config.dataDir)
+    const { configFile } = config
+    // Without a zoo.cfg, there is no configured engine to compare, but an unfinished conversion or restore is still refused.
+    if (configFile === undefined) readDataEngine(toolDisk, config)
+    else checkDirectoryEngine(toolDisk, config)
+    if (storage === 'rocksdb' || replicasOf(config).map(modeOf).includes('rocksdb'))
+      checkStorage(toolDisk, config)
     return { configFile, config }
   } catch (cause) {
     throw new ConvertError('CONVERT_SERVER_UNUSABLE', (cause as Error).message, { cause })
   }
 }
 
-/** Undefined if the server has no data. */
+/** The server's configuration, and one with the directories of each of its data groups. */
+function replicasOf(config: ServerConfig): readonly ServerConfig[] {
+  const groups = new GroupDirectories(toolDisk, config)
+  const withDirectories = (group: number): ServerConfig => ({ ...config, ...groups.of(group) })
+  return [config, ...groups.stored().map(withDirectories)]
+}
+
+/** Undefined if the replica has no data. */
 function modeOf({ dataDir }: ServerConfig): StorageRequest['storage'] | undefined {
   if (isStoredDirectory(toolDisk, dataDir)) return 'rocksdb'
   const directory = versionDirectory(dataDir)
@@ -108,20 +126,28 @@ function modeOf({ dataDir }: ServerConfig): StorageRequest['storage'] | undefine
 }
 
 /** Apache ZooKeeper takes no lock, so a running one shows only by its client port. */
-async function checkStopped({ config }: Server): Promise<void> {
+async function checkStopped({ config, configFile }: Server): Promise<void> {
   for (const directory of [config.dataDir, config.dataLogDir])
     locking(config.ensemble?.serverId, () => DataLock.checkFree(directory))
   const { clientAddress = '0.0.0.0', clientPort: port } = config
   const host = clientAddress === '0.0.0.0' ? '127.0.0.1' : clientAddress
-  if (port === 0 || !(await acceptsConnection(host, port))) return
+  if (configFile === undefined || port === 0 || !(await acceptsConnection(host, port))) return
   throw new ConvertError(
     'CONVERT_SERVER_RUNS',
     `The server in ${config.dataDir} seems to be running: its client port ${host}:${port} accepts connections. Stop it first.`,
   )
 }
 
-async function migrateLocked({ config }: Server, { storage }: StorageRequest): Promise<void> {
+async function migrateLocked({ config }: Server, request: StorageRequest): Promise<void> {
   const lock = locking(config.ensemble?.serverId, () => lockDirectories(config))
+  try {
+    for (const replica of replicasOf(config).filter(modeOf)) await migrate(replica, request)
+  } finally {
+    lock.release()
+  }
+}
+
+async function migrate(config: ServerConfig, { storage }: StorageRequest): Promise<void> {
   const progress = startProgress(`Converting ${config.dataDir}`)
   const pauseLoad = (load: PausedLoad): void => {
     progress.update({
@@ -161,12 +187,11 @@ async function migrateLocked({ config }: Server, { storage }: StorageRequest): P
   } finally {
     progress.end()
     await stores?.files.close()
-    lock.release()
   }
 }
 
 function configure(
-  { configFile }: Server,
+  configFile: string,
   { storage }: StorageRequest,
   folder: EnsembleFolder | undefined,
 ): void {

@@ -16,6 +16,7 @@ import { isSetByUser } from './user-settings.ts'
 
 const conventionalAdminPort = 8_080
 const administratorName = 'admin'
+const administratorKeys = ['DigestAuthenticationProvider.', 'quorate.adminPasswordFile']
 const portKeys = ['enableServer', 'serverPort', 'serverAddress', 'forceHttps'].map(
   (name) => `admin.${name}`,
 )
@@ -105,7 +106,8 @@ export class EnsembleAdmin {
   }
 
   #hasAdministrator(member: MemberPlan): boolean {
-    return !isSetByUser('DigestAuthenticationProvider.', this.#folder.filesOf(member).directory)
+    const { directory } = this.#folder.filesOf(member)
+    return !administratorKeys.some((key) => isSetByUser(key, directory))
   }
 }
 

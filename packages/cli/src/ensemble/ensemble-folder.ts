@@ -14,11 +14,13 @@
  * An unedited zoo.cfg is rewritten when the plan changes. One that the user or a reconfiguration has changed is left alone.
  */
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { rethrow } from '@quorate/log'
+import { listSnapshots, rethrow, versionDirectory } from '@quorate/log'
 import {
+  checkPartitioning,
+  checkStorage,
   ConfigError,
   DataLock,
   FileMembershipStore,
@@ -104,7 +106,8 @@ export class EnsembleFolder {
 
   /**
    * Saves the plan and writes the members' files.
-   * @throws EnsembleError ENSEMBLE_CONTRADICTION when an edited zoo.cfg would have to change
+   * @throws EnsembleError ENSEMBLE_CONTRADICTION when an edited zoo.cfg would have to change, ENSEMBLE_MEMBER_REFUSED when a server
+   *   could not start with its new one
    */
   keep(plan: EnsemblePlan): void {
     const before = this.readPlan()
@@ -112,9 +115,27 @@ export class EnsembleFolder {
     const stale = plan.members.filter((member) => this.#isStale(plan, member, before))
     for (const member of plan.members)
       writeFile(join(this.#dataDirectoryOf(member), 'myid'), `${member.id}\n`)
+    const { members } = this.withoutRemoved(plan)
+    for (const member of stale) if (members.includes(member)) this.#checkCanStart(plan, member)
     for (const member of stale)
       writeFile(this.filesOf(member).configuration, this.#configurationOf(plan, member))
     this.writePlan(plan)
+  }
+
+  /**
+   * Undoes {@link keep} after a failed start, unless the servers have since written data that needs the new plan.
+   * @param before undefined if the folder was new
+   */
+  revert(before: EnsemblePlan | undefined): void {
+    try {
+      if (before !== undefined) return this.keep(before)
+      const { members = [] } = this.readPlan() ?? {}
+      const hasData = (member: MemberPlan): boolean =>
+        listSnapshots(toolDisk, versionDirectory(this.#dataDirectoryOf(member))).length > 0
+      if (!members.some(hasData)) rmSync(join(this.path, planName), { force: true })
+    } catch {
+      // The caller reports why the start failed, which matters more.
+    }
   }
 
   /** Writes only `ensemble.json`. */
@@ -214,6 +235,25 @@ export class EnsembleFolder {
       'ENSEMBLE_CONTRADICTION',
       `The ensemble's ports must change, but ${configuration} was edited and will not be overwritten. Free the ports listed in ${join(this.path, planName)}, or choose another directory with --data-dir.`,
     )
+  }
+
+  /** Comes before any server starts, because the first start changes the data, for example by marking it as partitioned. */
+  #checkCanStart(plan: EnsemblePlan, member: MemberPlan): void {
+    const file = {
+      path: this.filesOf(member).configuration,
+      text: this.#configurationOf(plan, member),
+    }
+    try {
+      const { config } = resolveConfig({ file, environment: process.env })
+      checkStorage(toolDisk, config)
+      checkPartitioning(toolDisk, config)
+    } catch (cause) {
+      // The server reports a configuration error itself, with its warnings.
+      if (cause instanceof ConfigError) return
+      if (!(cause instanceof ServerError)) throw cause
+      const message = `Server ${member.id} cannot start with these options, so they were not saved. ${cause.message}`
+      throw new EnsembleError('ENSEMBLE_MEMBER_REFUSED', message, { cause })
+    }
   }
 
   /** Rejects an edited file with paths from before the folder was moved or copied. The server would use the old data, or start empty. */

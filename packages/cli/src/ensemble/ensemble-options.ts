@@ -1,5 +1,4 @@
 /** The options of `quorate ensemble`. Undefined means the value stored in the folder, or the default for a new folder. */
-import { parseArgs } from 'node:util'
 import { groupCountMax, UnitPatterns } from '@quorate/partition/settings'
 import {
   type ConsensusName,
@@ -8,8 +7,9 @@ import {
   type StorageMode,
   storageModes,
 } from '@quorate/server'
-import { wholeNumber } from '../arguments/command-line.ts'
-import { parseConsensusOption } from '../arguments/consensus-option.ts'
+import { consensusOption } from '../arguments/consensus-option.ts'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
 
 export interface EnsembleOptions {
   readonly folder: string
@@ -30,43 +30,86 @@ export interface EnsembleOptions {
 
 const membersMax = 9
 
-/** @throws Error that says which argument is wrong, and what is allowed */
-export function parseEnsembleArguments(args: readonly string[]): EnsembleOptions {
-  const { values } = parseArgs({
-    args: [...args],
-    allowNegative: true,
-    options: {
-      size: { type: 'string' },
-      observers: { type: 'string' },
-      autoscale: { type: 'string' },
-      consensus: { type: 'string' },
-      storage: { type: 'string' },
-      partitions: { type: 'string' },
-      'partition-groups': { type: 'string' },
-      'data-dir': { type: 'string', default: 'quorate-data' },
-      'client-port': { type: 'string' },
-      tls: { type: 'boolean' },
+export const ensembleSyntax: Syntax<EnsembleOptions> = defineSyntax({
+  name: 'ensemble',
+  usage: ['[options]'],
+  description: `Runs an ensemble on 127.0.0.1 for development and tests, and prints its
+connection string and the address of its web console. Each server is a separate
+process and is restarted if it exits. Ctrl-C or SIGTERM stops all servers. The
+read-only four-letter words are enabled. The superuser is "admin", with the
+password in DIR/admin-password.
+
+Starting again with the same directory restores the same servers, engine, ports,
+TLS setting, storage mode, partitioning and data. To change the engine, run
+"quorate convert --to ENGINE DIR".`,
+  options: {
+    size: {
+      value: 'N',
+      read: whole({ max: membersMax }),
+      help: 'number of voting servers, 1 to 9 (default 3)',
     },
-  })
-  const number = (name: 'size' | 'observers' | 'client-port', min: number, max: number) =>
-    values[name] === undefined ? undefined : wholeNumber(`--${name}`, values[name], { min, max })
-  return {
-    folder: values['data-dir'],
-    size: number('size', 1, membersMax),
-    observers: number('observers', 0, membersMax),
-    clientPort: number('client-port', 0, 65_000),
-    ...(values.autoscale !== undefined && { autoscale: observerRange(values.autoscale) }),
-    ...(values.storage !== undefined && { storage: storageMode(values.storage) }),
-    ...(values.partitions !== undefined && { partitions: patternList(values.partitions) }),
-    ...(values['partition-groups'] !== undefined && {
-      partitionGroups: groupCount(values['partition-groups']),
-    }),
-    ...(values.tls !== undefined && { tls: values.tls }),
-    ...(values.consensus !== undefined && {
-      consensus: parseConsensusOption('--consensus', values.consensus),
-    }),
-  }
-}
+    observers: {
+      value: 'N',
+      read: whole({ min: 0, max: membersMax }),
+      help: 'number of observers, 0 to 9 (default 0)',
+    },
+    autoscale: {
+      value: 'MIN..MAX',
+      read: observerRange,
+      help: 'add and remove observers as the read load changes, keeping their number in this range (at most 9); applies to this start only',
+    },
+    consensus: consensusOption(
+      'zab, raft or paxos (default zab); the last two need at least two voters',
+    ),
+    storage: {
+      value: 'MODE',
+      choices: storageModes,
+      help: 'memory or rocksdb (default memory); existing data is converted',
+    },
+    partitions: {
+      value: 'PATTERNS',
+      read: patternList,
+      help: `partition the tree into the subtrees that match these comma-separated patterns, such as '/tenants/*'; "none" turns it off after "quorate partitions merge"`,
+    },
+    'partition-groups': {
+      value: 'N',
+      read: groupCount,
+      help: `number of data groups, 0 to ${groupCountMax}, or auto (default auto)`,
+    },
+    'data-dir': {
+      value: 'DIR',
+      default: 'quorate-data',
+      help: 'directory for data, configuration and logs',
+    },
+    'client-port': {
+      value: 'PORT',
+      read: whole({ min: 0, max: 65_000 }),
+      help: 'client port of the first server; 0 picks free ports for all (default 2181, 2182 and so on, where they are free)',
+    },
+    tls: {
+      help: 'use mutual TLS for clients and peers, with certificates from a development CA in DIR/tls',
+    },
+    'no-tls': { help: 'turn TLS off again' },
+  },
+  examples: ['--size 3', '--consensus raft --tls --data-dir raft-data'],
+  exitCodes: { 0: 'the ensemble was stopped', 1: 'it could not start' },
+  parse(values): EnsembleOptions {
+    const { size, observers, autoscale, consensus, storage, partitions, tls } = values
+    const partitionGroups = values['partition-groups']
+    return {
+      folder: values['data-dir'],
+      size,
+      observers,
+      clientPort: values['client-port'],
+      ...(autoscale !== undefined && { autoscale }),
+      ...(storage !== undefined && { storage }),
+      ...(partitions !== undefined && { partitions }),
+      ...(partitionGroups !== undefined && { partitionGroups }),
+      ...((tls || values['no-tls']) && { tls }),
+      ...(consensus !== undefined && { consensus }),
+    }
+  },
+})
 
 function patternList(text: string): string {
   if (text === 'none') return ''
@@ -76,12 +119,6 @@ function patternList(text: string): string {
 function groupCount(text: string): string {
   if (text === 'auto' || (/^\d+$/.test(text) && Number(text) <= groupCountMax)) return text
   throw new Error(`Invalid --partition-groups "${text}": expected auto, or 0 to ${groupCountMax}.`)
-}
-
-function storageMode(text: string): StorageMode {
-  const mode = storageModes.find((each) => each === text)
-  if (mode !== undefined) return mode
-  throw new Error(`Invalid --storage "${text}": expected ${storageModes.join(' or ')}.`)
 }
 
 function observerRange(text: string): ObserverRange {

@@ -1,40 +1,22 @@
 /** `quorate export`: writes a subtree as JSON. */
-import { parseArgs } from 'node:util'
-import { counted, type Messages, runDataTool } from '../backup/data-tool.ts'
-import { DataToolError } from '../backup/data-tool-error.ts'
-import { PrivateFile } from '../backup/private-file.ts'
-import { connectionHelp } from '../connection/connection-flags.ts'
-import { checkedPath, headLine, nodeCountMax, nodeToJson } from './export-format.ts'
-import { SubtreeReader } from './subtree-reader.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { defineSyntax } from '../arguments/syntax.ts'
 import {
   type Client,
   isSystemPath,
   type SessionArguments,
   sessionArgumentsOf,
-  sessionFlags,
-  sessionHelp,
+  sessionOptions,
   withSession,
-} from './tool-session.ts'
+} from '../connection/tool-session.ts'
+import { counted } from '../terminal/counted.ts'
+import type { Messages } from '../terminal/messages.ts'
+import type { TextOutput } from '../terminal/text-output.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
+import { PrivateFile } from '../backup/private-file.ts'
+import { checkedPath, headLine, nodeCountMax, nodeToJson } from './export-format.ts'
+import { SubtreeReader } from './subtree-reader.ts'
 import { startProgress } from '../terminal/progress.ts'
-import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
-
-const usage = `usage: quorate export PATH [--output FILE] [options]
-
-Writes a node and its descendants as JSON, with their values, ACLs and types.
-Ephemeral nodes and /zookeeper are left out. The nodes are read one by one, so
-the result is not a consistent view of a subtree that is changing.
-
-options
-  --output FILE                 a new, private file (default: standard output)
-  --without-acls                leave out the ACLs
-  --skip-unreadable             leave out subtrees that cannot be read, and list them
-${sessionHelp}
-  --help                        print this help
-
-${connectionHelp}
-
-exit codes: 0 the export is complete, 1 it failed, 2 invalid arguments
-`
 
 interface ExportArguments extends SessionArguments {
   readonly root: string
@@ -43,35 +25,35 @@ interface ExportArguments extends SessionArguments {
   readonly skipsUnreadable: boolean
 }
 
-/** @returns the exit code */
-export function run(
-  args: readonly string[],
-  output: TextOutput = new StandardOutput(),
-): Promise<number> {
-  return runDataTool({ name: 'export', usage, parse, work }, args, output)
-}
+const syntax = defineSyntax({
+  name: 'export',
+  usage: ['PATH [options]'],
+  description: `Writes a node and its descendants as JSON, with their values, ACLs and types.
+Ephemeral nodes and /zookeeper are left out. The nodes are read one by one, so
+the result is not a consistent view of a subtree that is changing.`,
+  operandsMax: 1,
+  options: {
+    output: { value: 'FILE', help: 'a new, private file (default: standard output)' },
+    'without-acls': { help: 'leave out the ACLs' },
+    'skip-unreadable': { help: 'leave out subtrees that cannot be read, and list them' },
+    ...sessionOptions,
+  },
+  examples: ['/app --output app.json --server zk1:2181'],
+  exitCodes: { 0: 'the export is complete', 1: 'it failed' },
+  parse(values, [path], { given }): ExportArguments {
+    if (path === undefined) throw new Error('Name one path to export')
+    if (values.output === '') throw new Error('The value of --output is empty')
+    return {
+      ...sessionArgumentsOf(values, given),
+      root: checkedPath('path', path),
+      file: values.output === '-' ? undefined : values.output,
+      readsAcls: !values['without-acls'],
+      skipsUnreadable: values['skip-unreadable'],
+    }
+  },
+})
 
-function parse(args: string[]): ExportArguments {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      ...sessionFlags,
-      output: { type: 'string' },
-      'without-acls': { type: 'boolean', default: false },
-      'skip-unreadable': { type: 'boolean', default: false },
-    },
-  })
-  if (positionals.length !== 1) throw new Error('Name one path to export')
-  if (values.output === '') throw new Error('The value of --output is empty')
-  return {
-    ...sessionArgumentsOf(values),
-    root: checkedPath('path', positionals[0]),
-    file: values.output === '-' ? undefined : values.output,
-    readsAcls: !values['without-acls'],
-    skipsUnreadable: values['skip-unreadable'],
-  }
-}
+export const run: Command = defineCommand(syntax, work)
 
 async function work(
   options: ExportArguments,
@@ -105,11 +87,12 @@ async function writeSubtree(
   const reader = new SubtreeReader(zk, {
     readsAcls,
     isExcluded: (path) => isSystemPath(options, path) && !isSystemPath(options, root),
-    unreadable: (path, reason) => {
+    unreadable: (path, reason, cause) => {
       if (!skipsUnreadable)
         throw new DataToolError(
           'EXPORT_UNREADABLE',
           `Cannot export ${path}: ${reason}. To leave out such subtrees, pass --skip-unreadable.`,
+          cause,
         )
       progress?.clear()
       warn(`Left out ${path} and its descendants: ${reason}.`)

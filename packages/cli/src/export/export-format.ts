@@ -6,8 +6,8 @@
  *     {"path":"/app/a","dataBase64":"AP8=","type":"ttl","ttl":60000}
  *     ]}
  */
-import { isUtf8 } from 'node:buffer'
 import type { Acl } from '@quorate/client'
+import { dataFields } from '@quorate/client/internal'
 import { printableJson } from '@quorate/log'
 import { pathProblem, ttlMax } from '@quorate/protocol'
 import { permsText } from '../shell/acl-text.ts'
@@ -36,7 +36,7 @@ export function headLine(root: string): string {
 export function nodeToJson({ path, data, acl, type, ttl }: ExportedNode): string {
   return printableJson({
     path,
-    ...dataFields(data),
+    ...dataFields(data, 'data'),
     ...(type !== 'persistent' && { type, ttl }),
     acl: acl?.map(({ id, perms }) => ({
       scheme: id.scheme,
@@ -44,13 +44,6 @@ export function nodeToJson({ path, data, acl, type, ttl }: ExportedNode): string
       perms: (perms & ~allPerms) === 0 ? permsText(perms) : perms,
     })),
   })
-}
-
-function dataFields(data: Uint8Array | null): object {
-  if (data === null) return { data }
-  const bytes = Buffer.from(data.buffer, data.byteOffset, data.length)
-  const isText = isUtf8(bytes) && !bytes.includes(0)
-  return isText ? { data: bytes.toString() } : { dataBase64: bytes.toString('base64') }
 }
 
 /** @throws Error that says which field is wrong */

@@ -2,19 +2,19 @@
 import { childPath, type NodeType, ZooKeeperError } from '@quorate/client'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
 import type { ExportedNode } from './export-format.ts'
-import type { Client } from './tool-session.ts'
+import type { Client } from '../connection/tool-session.ts'
 
 export interface ReaderOptions {
   readonly readsAcls: boolean
   readonly isExcluded: (path: string) => boolean
   /** Called for a node that is left out with its descendants. It may throw to end the export. */
-  readonly unreadable: (path: string, reason: string) => void
+  readonly unreadable: (path: string, reason: string, cause: unknown) => void
 }
 
 type Reading =
   | { readonly type: 'node'; readonly node: ExportedNode; readonly children: readonly string[] }
   | { readonly type: 'ephemeral' | 'missing' }
-  | { readonly type: 'unreadable'; readonly reason: string }
+  | { readonly type: 'unreadable'; readonly reason: string; readonly cause?: unknown }
   | { readonly type: 'failed'; readonly cause: unknown }
 
 const readAheadCount = 32
@@ -55,8 +55,10 @@ export class SubtreeReader {
         throw new DataToolError(
           'EXPORT_UNREADABLE',
           `Cannot export ${path}: ${reading.type === 'unreadable' ? reading.reason : other}.`,
+          reading.type === 'unreadable' ? reading.cause : undefined,
         )
-      } else if (reading.type === 'unreadable') this.#options.unreadable(path, reading.reason)
+      } else if (reading.type === 'unreadable')
+        this.#options.unreadable(path, reading.reason, reading.cause)
       else if (reading.type === 'ephemeral') this.ephemeralCount++
     }
   }
@@ -89,7 +91,7 @@ export class SubtreeReader {
       const code = cause instanceof ZooKeeperError ? cause.code : undefined
       if (code === 'NoNode') return { type: 'missing' }
       if (code === 'NoAuth')
-        return { type: 'unreadable', reason: 'its ACL does not grant the read permission' }
+        return { type: 'unreadable', reason: 'its ACL does not grant the read permission', cause }
       return { type: 'failed', cause }
     }
   }

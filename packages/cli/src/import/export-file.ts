@@ -1,5 +1,6 @@
-/** Reads an export file twice: once to validate all of it, and once for its nodes. It may be UTF-8 or, with a byte order mark, UTF-16. */
-import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
+/** Reads an export file twice: once to validate all of it, and once for its nodes. It may be gzipped, and UTF-8 or, with a byte order mark, UTF-16. */
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { nativeDecompressor } from '@quorate/server'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
 import {
   checkedPath,
@@ -10,6 +11,7 @@ import {
   nodeCountMax,
   nodeFromJson,
 } from '../export/export-format.ts'
+import { type Progress, startProgress } from '../terminal/progress.ts'
 import { type JsonPiece, JsonSplitter } from './json-splitter.ts'
 
 export interface Outline {
@@ -21,15 +23,17 @@ export interface Outline {
 const chunkBytes = 262_144
 
 export class ExportFile {
-  readonly #path: string
+  readonly #name: string
   readonly #descriptor: number
 
-  /** @throws DataToolError IMPORT_FILE_INVALID */
-  constructor(path: string) {
-    this.#path = path
+  /**
+   * @param name what messages call the file
+   * @throws DataToolError IMPORT_FILE_INVALID
+   */
+  constructor(path: string, name: string) {
+    this.#name = name
     try {
-      // Opening a named pipe must not wait for a writer.
-      this.#descriptor = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK)
+      this.#descriptor = openSync(path, 'r')
     } catch (cause) {
       throw this.#invalid(cause)
     }
@@ -40,12 +44,14 @@ export class ExportFile {
    * @throws DataToolError IMPORT_FILE_INVALID
    */
   validate(check: (node: ExportedNode, root: string) => void): Outline {
+    const progress = startProgress('Validating')
     try {
-      if (!fstatSync(this.#descriptor).isFile())
-        throw new Error('it is not a regular file, which is needed to read it twice')
-      return this.#validate(check)
+      if (!fstatSync(this.#descriptor).isFile()) throw new Error('it is not a file')
+      return this.#validate(check, progress)
     } catch (cause) {
       throw this.#invalid(cause)
+    } finally {
+      progress.end()
     }
   }
 
@@ -57,13 +63,13 @@ export class ExportFile {
     closeSync(this.#descriptor)
   }
 
-  #validate(check: (node: ExportedNode, root: string) => void): Outline {
+  #validate(check: (node: ExportedNode, root: string) => void, progress: Progress): Outline {
     const splitter = new JsonSplitter()
     const hasChildrenByPath = new Map<string, boolean>()
     let first: string | undefined
     // The version may follow the nodes, and an unknown version explains any problem with them.
     let problem: Error | undefined
-    for (const { text, line } of this.#pieces(splitter)) {
+    for (const { text, line } of this.#pieces(splitter, progress)) {
       if (problem !== undefined) continue
       if (hasChildrenByPath.size === nodeCountMax)
         throw new Error(`it has more than ${nodeCountMax} nodes`)
@@ -81,21 +87,45 @@ export class ExportFile {
     return { root, hasChildrenByPath }
   }
 
-  *#pieces(splitter: JsonSplitter): Generator<JsonPiece> {
+  *#pieces(splitter: JsonSplitter, progress?: Progress): Generator<JsonPiece> {
+    let decoder: InstanceType<typeof TextDecoder> | undefined
+    for (const chunk of this.#chunks(progress)) {
+      const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[chunk.toString('hex', 0, 2)]
+      decoder ??= new TextDecoder(encoding ?? 'utf-8', { fatal: true })
+      yield* splitter.push(decoder.decode(chunk, { stream: chunk.length > 0 }))
+    }
+  }
+
+  /** The uncompressed content. The last chunk is empty, and each is valid only until the next. */
+  *#chunks(progress: Progress | undefined): Generator<Buffer> {
+    const total = fstatSync(this.#descriptor).size
+    let position = 0
+    const file = {
+      read: (target: Uint8Array, start: number, end: number): number => {
+        const length = readSync(this.#descriptor, target, start, end - start, position)
+        position += length
+        progress?.update({ done: position, total, unit: 'bytes' })
+        return length
+      },
+    }
     const chunk = Buffer.alloc(chunkBytes)
     readSync(this.#descriptor, chunk, 0, 2, 0)
-    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[chunk.toString('hex', 0, 2)] ?? 'utf-8'
-    const decoder = new TextDecoder(encoding, { fatal: true })
-    for (let position = 0, length = 1; length > 0; position += length) {
-      length = readSync(this.#descriptor, chunk, 0, chunkBytes, position)
-      yield* splitter.push(decoder.decode(chunk.subarray(0, length), { stream: length > 0 }))
+    const isGzip = chunk.toString('hex', 0, 2) === '1f8b'
+    const gunzip = isGzip ? nativeDecompressor.openGunzip!(file) : undefined
+    try {
+      for (let length = 1; length > 0;) {
+        length = (gunzip ?? file).read(chunk, 0, chunkBytes)
+        yield chunk.subarray(0, length)
+      }
+    } finally {
+      gunzip?.close()
     }
   }
 
   #invalid(cause: unknown): DataToolError {
     return new DataToolError(
       'IMPORT_FILE_INVALID',
-      `Cannot import ${this.#path}: ${reasonOf(cause)}. Nothing was written.`,
+      `Cannot import ${this.#name}: ${reasonOf(cause)}. Nothing was written.`,
       cause,
     )
   }

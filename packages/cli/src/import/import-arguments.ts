@@ -1,8 +1,13 @@
 /** The arguments of `quorate import`. */
-import { parseArgs } from 'node:util'
-import { wholeNumber } from '../arguments/command-line.ts'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
+import { checkInputName } from '../backup/piped-input.ts'
+import {
+  type SessionArguments,
+  sessionArgumentsOf,
+  sessionOptions,
+} from '../connection/tool-session.ts'
 import { checkedPath } from '../export/export-format.ts'
-import { type SessionArguments, sessionArgumentsOf, sessionFlags } from '../export/tool-session.ts'
 import { type Existing, existingChoices } from './subtree-writer.ts'
 
 export interface ImportArguments extends SessionArguments {
@@ -15,35 +20,45 @@ export interface ImportArguments extends SessionArguments {
   readonly isDryRun: boolean
 }
 
-/** @throws Error that says which argument is wrong, and what is allowed */
-export function parseImportArguments(args: string[]): ImportArguments {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      ...sessionFlags,
-      to: { type: 'string' },
-      existing: { type: 'string', default: 'fail' },
-      'without-acls': { type: 'boolean', default: false },
-      'jute-maxbuffer': { type: 'string', default: '1048575' },
-      'dry-run': { type: 'boolean', default: false },
+export const importSyntax: Syntax<ImportArguments> = defineSyntax({
+  name: 'import',
+  usage: ['FILE [options]'],
+  description: `Creates the nodes in a file from "quorate export", which may be gzipped. "-"
+reads standard input, through a temporary file in TMPDIR. The whole file is
+validated before anything is written. The import is not atomic, and never
+deletes a node.`,
+  operandsMax: 1,
+  options: {
+    to: { value: 'PATH', help: 'the new path of the root (default: as exported)' },
+    existing: {
+      value: 'CHOICE',
+      choices: existingChoices,
+      default: 'fail',
+      help: 'for nodes that exist: fail, skip or overwrite',
     },
-  })
-  const [file = ''] = positionals
-  if (file === '' || file === '-' || positionals.length > 1)
-    throw new Error('Name one file to import. It is read twice, so it cannot be standard input')
-  const existing = existingChoices.find((choice) => choice === values.existing)
-  if (existing === undefined)
-    throw new Error(
-      `Invalid --existing "${values.existing}": expected one of ${existingChoices.join(', ')}`,
-    )
-  return {
-    ...sessionArgumentsOf(values),
-    file,
-    to: values.to === undefined ? undefined : checkedPath('path', values.to),
-    existing,
-    writesAcls: !values['without-acls'],
-    requestBytesMax: wholeNumber('--jute-maxbuffer', values['jute-maxbuffer']),
-    isDryRun: values['dry-run'],
-  }
-}
+    'without-acls': { help: 'ignore the ACLs in the file; new nodes are open to all' },
+    'jute-maxbuffer': {
+      value: 'BYTES',
+      read: whole(),
+      default: '1048575',
+      help: "the server's request limit",
+    },
+    'dry-run': { help: 'validate the file and look for conflicts; write nothing' },
+    ...sessionOptions,
+  },
+  examples: ['app.json --to /app-copy --server zk1:2181'],
+  exitCodes: { 0: 'the import is complete', 1: 'it failed' },
+  parse(values, [file = ''], { given }): ImportArguments {
+    if (file === '') throw new Error('Name one file to import, or "-" for standard input')
+    checkInputName(file)
+    return {
+      ...sessionArgumentsOf(values, given),
+      file,
+      to: values.to === undefined ? undefined : checkedPath('path', values.to),
+      existing: values.existing,
+      writesAcls: !values['without-acls'],
+      requestBytesMax: values['jute-maxbuffer'],
+      isDryRun: values['dry-run'],
+    }
+  },
+})

@@ -1,45 +1,23 @@
 /** `quorate import`: creates a subtree from the JSON that `quorate export` writes. */
 import { childPath, openAcl, ZooKeeperError } from '@quorate/client'
-import { counted, type Messages, runDataTool } from '../backup/data-tool.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { type Client, isSystemPath, withSession } from '../connection/tool-session.ts'
+import { counted } from '../terminal/counted.ts'
+import type { Messages } from '../terminal/messages.ts'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
-import { connectionHelp } from '../connection/connection-flags.ts'
+import { withInputFile } from '../backup/piped-input.ts'
 import type { ExportedNode } from '../export/export-format.ts'
-import { type Client, isSystemPath, sessionHelp, withSession } from '../export/tool-session.ts'
 import { ExportFile, type Outline, parentOf } from './export-file.ts'
-import { type ImportArguments, parseImportArguments } from './import-arguments.ts'
+import { type ImportArguments, importSyntax } from './import-arguments.ts'
 import { hasCode, nodeExists, SubtreeWriter } from './subtree-writer.ts'
 import { startProgress } from '../terminal/progress.ts'
-import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 
-const usage = `usage: quorate import FILE [--to PATH] [options]
+export const run: Command = defineCommand(importSyntax, (options, messages) =>
+  withInputFile(options.file, (path) => work(path, options, messages)),
+)
 
-Creates the nodes in a file from "quorate export". The whole file is validated
-before anything is written. The import is not atomic, and never deletes a node.
-
-options
-  --to PATH                     the new path of the root (default: as exported)
-  --existing CHOICE             for nodes that exist: fail (default), skip or overwrite
-  --without-acls                ignore the ACLs in the file; new nodes are open to all
-  --jute-maxbuffer BYTES        the server's request limit (default 1048575)
-  --dry-run                     validate the file and look for conflicts; write nothing
-${sessionHelp}
-  --help                        print this help
-
-${connectionHelp}
-
-exit codes: 0 the import is complete, 1 it failed, 2 invalid arguments
-`
-
-/** @returns the exit code */
-export function run(
-  args: readonly string[],
-  output: TextOutput = new StandardOutput(),
-): Promise<number> {
-  return runDataTool({ name: 'import', usage, parse: parseImportArguments, work }, args, output)
-}
-
-async function work(options: ImportArguments, messages: Messages): Promise<void> {
-  const file = new ExportFile(options.file)
+async function work(path: string, options: ImportArguments, messages: Messages): Promise<void> {
+  const file = new ExportFile(path, options.file === '-' ? 'standard input' : options.file)
   try {
     const outline = file.validate((node, root) => checkNode(placed(node, root, options), options))
     const root = options.to ?? outline.root

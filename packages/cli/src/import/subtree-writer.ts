@@ -8,7 +8,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
 import type { ExportedNode } from '../export/export-format.ts'
-import type { Client } from '../export/tool-session.ts'
+import type { Client } from '../connection/tool-session.ts'
 
 export const existingChoices = ['fail', 'skip', 'overwrite'] as const
 export type Existing = (typeof existingChoices)[number]

@@ -1,104 +1,104 @@
 /** The command line of `quorate leave`. */
-import { parseArgs } from 'node:util'
-import { type HostPort, parseHostPort } from '@quorate/protocol'
-import { type ConfigSources, readConfigFile } from '@quorate/server'
-import { assignment, flagFor, UsageError } from '../server/server-arguments.ts'
+import { parseConnectString } from '@quorate/client'
+import type { HostPort } from '@quorate/protocol'
+import { durationOr } from '../arguments/duration.ts'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
+import {
+  type ConnectionFlags,
+  connectionFlagsOf,
+  isGiven,
+  onlyFlags,
+  securityOptions,
+  serverOption,
+} from '../connection/connection-flags.ts'
+import { assignment, type Flag, flagFor } from '../server/server-arguments.ts'
 
-export const usage = `usage: quorate leave ZOO.CFG [--set NAME=VALUE]... [options]
-       quorate leave --secret-file FILE [--server HOST:PORT] [options]
-
-Removes a member from its cluster. The leader checks that the others keep their
-quorum. The member then moves its clients away, is removed, and exits.
-
-With a configuration, the command removes the server that it describes, running
-or not, and uses its join secret or peer certificate.
-
-options
-  --server HOST:PORT  client port of the member (default: localhost:2181)
-  --secret-file FILE  file with the join secret
-  --id N              remove member N instead, for example one that is down
-  --dry-run           print the steps and change nothing
-  --timeout SECONDS   how long to wait for the removal (default: 60)
-  --data-dir DIR      data directory, as for "quorate server"
-  --set NAME=VALUE    configuration key, as for "quorate server"
-  --help              print this help
-
-exit codes
-  0  the server was removed or is not a member, or --dry-run found that safe
-  1  the removal is unsafe, was refused or timed out
-  2  invalid arguments or configuration
-`
-
-export interface LeaveCommand {
-  /** A server's configuration, or else an address and a secret. */
-  readonly target: ConfigSources | { readonly server: HostPort; readonly secretFile: string }
+export interface LeaveArguments {
+  /** A server's configuration, or else addresses and a secret. */
+  readonly target:
+    | { readonly configFile: string | undefined; readonly flags: readonly Flag[] }
+    | {
+        readonly servers: readonly HostPort[]
+        readonly secretFile: string
+        readonly connection: ConnectionFlags
+      }
   readonly serverId: number | undefined
   readonly dryRun: boolean
   readonly timeoutMs: number
 }
 
-const options = {
-  server: { type: 'string' },
-  'secret-file': { type: 'string' },
-  id: { type: 'string' },
-  'dry-run': { type: 'boolean' },
-  timeout: { type: 'string', default: '60' },
-  'data-dir': { type: 'string' },
-  set: { type: 'string', multiple: true },
-  help: { type: 'boolean', short: 'h' },
-} as const
+export const leaveSyntax: Syntax<LeaveArguments> = defineSyntax({
+  name: 'leave',
+  usage: [
+    'ZOO.CFG [--set NAME=VALUE]... [options]',
+    '--secret-file FILE [--server HOSTS] [options]',
+  ],
+  description: `Removes a member from its ensemble. The leader checks that the others keep their
+quorum. The member then moves its clients away, is removed, and exits.
 
-type Arguments = ReturnType<typeof readArguments>
-
-/** @throws UsageError, or ConfigError if the configuration file cannot be read */
-export function parseLeaveArguments(args: readonly string[]): LeaveCommand | 'help' {
-  const parsed = readArguments(args)
-  const { id, timeout, help } = parsed.values
-  if (help === true) return 'help'
-  if (id !== undefined && !/^\d{1,15}$/.test(id)) throw new UsageError('--id expects a server ID.')
-  const seconds = /^\d+(\.\d+)?$/.test(timeout) ? Number(timeout) : 0
-  if (seconds <= 0) throw new UsageError('--timeout expects a positive number of seconds.')
-  return {
-    target: targetOf(parsed),
-    serverId: id === undefined ? undefined : Number(id),
-    dryRun: parsed.values['dry-run'] === true,
-    timeoutMs: Math.ceil(seconds * 1_000),
-  }
-}
-
-function targetOf({ values, positionals }: Arguments): LeaveCommand['target'] {
-  const { server, 'secret-file': secretFile, 'data-dir': dataDir, set = [] } = values
-  const [path, ...others] = positionals
-  if (others.length > 0)
-    throw new UsageError(`Expected at most one configuration file, but got ${positionals.length}.`)
-  if (path === undefined && dataDir === undefined && set.length === 0) {
-    if (secretFile === undefined)
-      throw new UsageError("Give the server's configuration file, or --secret-file.")
-    const text = server ?? 'localhost'
-    const address = parseHostPort(text) ?? parseHostPort(`${text}:2181`)
-    if (address === undefined || address.host === '' || address.port === 0)
-      throw new UsageError('--server expects one HOST:PORT.')
-    return { server: address, secretFile }
-  }
-  if (server !== undefined)
-    throw new UsageError(
-      '--server cannot be combined with a configuration, which names the server.',
-    )
-  return {
-    file: path === undefined ? undefined : readConfigFile(path),
-    environment: process.env,
-    flags: [
-      ...set.map(assignment),
+With a configuration, the command removes the server that it describes, running
+or not, and uses its join secret or peer certificate. It needs no other login.`,
+  operandsMax: 1,
+  options: {
+    'secret-file': { value: 'FILE', help: 'file with the join secret (quorate.joinSecretFile)' },
+    id: {
+      value: 'N',
+      read: whole({ min: 0, max: Number.MAX_SAFE_INTEGER }),
+      help: 'remove member N instead, for example one that is down',
+    },
+    'dry-run': { help: 'print the steps and change nothing' },
+    'data-dir': { value: 'DIR', help: 'data directory, as for "quorate server"' },
+    set: {
+      value: 'NAME=VALUE',
+      multiple: true,
+      read: assignment,
+      help: 'configuration key, as for "quorate server"',
+    },
+    server: serverOption('the client address of the member, or with --id those of any members'),
+    timeout: {
+      value: 'SECONDS',
+      read: durationOr(millisecondsOf),
+      default: '60',
+      help: 'how long to wait for the removal',
+    },
+    ...securityOptions(/^(?:digest|sasl|kerberos)/),
+  },
+  examples: ['zoo.cfg --dry-run', '--secret-file secret --server zk1,zk2 --id 3'],
+  exitCodes: {
+    0: 'the server was removed or is not a member, or --dry-run found that safe',
+    1: 'the removal is unsafe, was refused or timed out',
+    2: 'invalid arguments or configuration',
+  },
+  parse(values, [configFile], { given }): LeaveArguments {
+    const { 'secret-file': secretFile, 'data-dir': dataDir, set, id: serverId } = values
+    const common = { serverId, dryRun: values['dry-run'], timeoutMs: values.timeout }
+    if (configFile === undefined && dataDir === undefined && set.length === 0) {
+      if (secretFile === undefined)
+        throw new Error("Give the server's configuration file, or --secret-file.")
+      const { servers } = parseConnectString(values.server ?? 'localhost')
+      if (servers.length > 1 && serverId === undefined)
+        throw new Error(
+          'Several servers are listed. Name one with --server, or choose one with --id',
+        )
+      const connection = onlyFlags(connectionFlagsOf(values, given), 'tls')
+      return { ...common, target: { servers, secretFile, connection } }
+    }
+    if (given.has('server') || isGiven(given, 'tls'))
+      throw new Error(
+        '--server and the --tls options cannot be combined with a configuration, which has those settings.',
+      )
+    const flags = [
+      ...set,
       ...flagFor('dataDir', dataDir, '--data-dir'),
       ...flagFor('quorate.joinSecretFile', secretFile, '--secret-file'),
-    ],
-  }
-}
+    ]
+    return { ...common, target: { configFile, flags } }
+  },
+})
 
-function readArguments(args: readonly string[]) {
-  try {
-    return parseArgs({ args: [...args], allowPositionals: true, options })
-  } catch (error) {
-    throw UsageError.of(error, 'leave')
-  }
+function millisecondsOf(seconds: string, flag: string): number {
+  if (/^\d+(\.\d+)?$/.test(seconds) && Number(seconds) > 0)
+    return Math.ceil(Number(seconds) * 1_000)
+  throw new Error(`Invalid ${flag} "${seconds}": expected a positive number of seconds.`)
 }

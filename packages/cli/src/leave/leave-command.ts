@@ -1,38 +1,32 @@
-/** `quorate leave`: removes a member from its cluster. */
+/** `quorate leave`: removes a member from its ensemble. */
 import { JoinError, leaveCluster, type LeaveResult } from '@quorate/cluster'
-import { printableText } from '@quorate/log'
 import {
   ConfigError,
   ExitCode,
   type LeaveTarget,
   openJoinEndpoint,
   openLeaveTarget,
+  readConfigFile,
   resolveConfig,
   ServerError,
 } from '@quorate/server'
-import { type LeaveCommand, parseLeaveArguments, usage } from './leave-arguments.ts'
-import { UsageError } from '../server/server-arguments.ts'
-import { ignoreClosedOutput } from '../terminal/closed-output.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { UsageError } from '../arguments/usage-error.ts'
+import { loadConnectionSecurity } from '../connection/connection-security.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { type LeaveArguments, leaveSyntax } from './leave-arguments.ts'
 
-/** @returns the exit code */
-export async function run(args: readonly string[]): Promise<number> {
-  ignoreClosedOutput()
-  try {
-    const command = parseLeaveArguments(args)
-    if (command === 'help') process.stdout.write(usage)
-    else print(...linesOf(await leave(command)))
-    return ExitCode.finished
-  } catch (error) {
-    const isInvalid =
-      error instanceof UsageError || error instanceof ConfigError || error instanceof ServerError
-    if (!isInvalid && !(error instanceof JoinError)) throw error
-    process.stderr.write(`quorate leave: ${printableText(error.message)} (${error.code})\n`)
-    return isInvalid ? ExitCode.invalidInvocation : ExitCode.unexpectedError
-  }
-}
+export const run: Command = defineCommand(
+  leaveSyntax,
+  async (options, messages) => linesOf(await leave(options, messages)).forEach(messages.say),
+  (error) =>
+    error instanceof ConfigError || error instanceof ServerError
+      ? ExitCode.invalidInvocation
+      : undefined,
+)
 
-async function leave(command: LeaveCommand): Promise<LeaveResult> {
-  const { endpoint, isAbsent, servers, ...own } = await targetOf(command)
+async function leave(command: LeaveArguments, { say, warn }: Messages): Promise<LeaveResult> {
+  const { endpoint, isAbsent, servers, ...own } = await targetOf(command, warn)
   const { serverId, dryRun, timeoutMs } = command
   if (serverId === undefined && isAbsent) return { type: 'absent', serverId }
   try {
@@ -43,7 +37,7 @@ async function leave(command: LeaveCommand): Promise<LeaveResult> {
       dryRun,
       timeoutMs,
       progress: (phase, id) =>
-        print(phase === 'draining' ? `Draining server ${id}.` : `Removing server ${id}.`),
+        say(phase === 'draining' ? `Draining server ${id}.` : `Removing server ${id}.`),
     })
   } catch (error) {
     if (error instanceof JoinError && error.code === 'JOIN_UNAUTHORIZED' && endpoint.secretNote)
@@ -54,15 +48,18 @@ async function leave(command: LeaveCommand): Promise<LeaveResult> {
   }
 }
 
-async function targetOf({ target }: LeaveCommand): Promise<LeaveTarget> {
-  if ('server' in target) {
-    const endpoint = await openJoinEndpoint(target.secretFile, target.server.port)
-    return { endpoint, servers: [target.server], isAbsent: false }
+async function targetOf({ target }: LeaveArguments, warn: Messages['warn']): Promise<LeaveTarget> {
+  if ('servers' in target) {
+    const { tls } = await loadConnectionSecurity(target.connection, process.env, warn)
+    const endpoint = await openJoinEndpoint(target.secretFile, target.servers[0]!.port, tls)
+    return { endpoint, servers: target.servers, isAbsent: false }
   }
-  const { config } = resolveConfig(target)
+  const { configFile, flags } = target
+  const file = configFile === undefined ? undefined : readConfigFile(configFile)
+  const { config } = resolveConfig({ file, environment: process.env, flags })
   const { ensemble, join } = config
   if (ensemble === undefined)
-    throw new UsageError('The configuration describes a standalone server, which has no cluster.')
+    throw new UsageError('The configuration describes a standalone server, which has no ensemble.')
   if (join?.secretFile === undefined && ensemble.peerTls?.dialsTls !== true)
     throw new UsageError(
       'The configuration has no join secret or peer certificate. Add --secret-file.',
@@ -73,13 +70,9 @@ async function targetOf({ target }: LeaveCommand): Promise<LeaveTarget> {
 function linesOf(result: LeaveResult): readonly string[] {
   const name = result.serverId === undefined ? 'The server' : `Server ${result.serverId}`
   if (result.type === 'absent') return [`${name} is not a member.`]
-  if (result.type === 'removed') return [`${name} has left the cluster.`]
+  if (result.type === 'removed') return [`${name} has left the ensemble.`]
   const steps = result.steps.map(
     ({ action, serverId, reason }) => `  ${action} server ${serverId}: ${reason}`,
   )
   return [`${name} can leave safely. The leader would take these steps:`, ...steps]
-}
-
-function print(...lines: readonly string[]): void {
-  process.stdout.write(lines.map((line) => `${printableText(line)}\n`).join(''))
 }

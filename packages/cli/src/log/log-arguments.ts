@@ -1,57 +1,126 @@
 /** The arguments of `quorate log`. */
-import { parseArgs } from 'node:util'
-import type { Zxid } from '@quorate/protocol'
+import { pathProblem, type Zxid } from '@quorate/protocol'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { namesDirectory } from '../offline/data-directory.ts'
+import type { LogFilter } from './log-filter.ts'
 
 export interface LogArguments {
   readonly action: 'list' | 'verify' | 'recover' | 'chop'
   readonly files: readonly string[]
   readonly wantsJson: boolean
+  readonly filter: LogFilter | undefined
   /** The path of the copy. If undefined, the copy is written next to the input file. */
   readonly output: string | undefined
   /** The last transaction that a chop keeps. */
   readonly zxid: Zxid
 }
 
-/** @throws Error that says which argument is wrong, and what is allowed */
-export function parseLogArguments(args: readonly string[]): LogArguments {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      json: { type: 'boolean', default: false },
-      verify: { type: 'boolean', default: false },
-      recover: { type: 'boolean', default: false },
-      chop: { type: 'string' },
-      output: { type: 'string' },
+export const logSyntax: Syntax<LogArguments> = defineSyntax({
+  name: 'log',
+  usage: ['DATADIR[:LOGDIR]|FILE... [options]'],
+  description: `Prints the transactions in transaction log files, one per line, and verifies
+every checksum. A data directory stands for all its logs, oldest first, one
+partition group after the other. The input files are never modified, so the
+server may be running.
+
+The format is that of ZooKeeper's TxnLogToolkit, but times are in UTC, as
+"quorate restore --to-time" reads them. That limit is inclusive: to undo a
+transaction, restore to an earlier time than its own. Line breaks and control
+characters are printed as escapes (\\n, \\u001b). Problems are reported on
+standard error, with the file and the offset.`,
+  operandsMax: Infinity,
+  options: {
+    path: {
+      value: 'PATH',
+      read: readPath,
+      help: 'print only transactions on this node or below it',
     },
-  })
-  const { verify, recover, chop, output } = values
-  const parsed = {
-    files: positionals,
-    wantsJson: values.json,
-    output,
-    zxid: chop === undefined ? 0 : parseZxid('--chop', chop),
-  }
-  if (positionals.length === 0) throw new Error('No log file was given')
-  if ([verify, recover, chop !== undefined].filter(Boolean).length > 1) {
-    throw new Error('Use only one of --verify, --recover and --chop')
-  }
-  if (output !== undefined && !recover && chop === undefined) {
-    throw new Error('--output requires --recover or --chop')
-  }
-  if (output !== undefined && positionals.length > 1) {
-    throw new Error(`--output takes one input file, but ${positionals.length} were given`)
-  }
-  if (recover) return { ...parsed, action: 'recover' }
-  if (chop !== undefined) return { ...parsed, action: 'chop' }
-  return { ...parsed, action: verify ? 'verify' : 'list' }
+    'from-time': {
+      value: 'TIME',
+      read: readTime,
+      help: 'print only transactions at or after this time, such as 2026-03-01T14:30:00Z',
+    },
+    'to-time': {
+      value: 'TIME',
+      read: readTime,
+      help: 'print only transactions at or before this time',
+    },
+    json: { help: 'print one JSON object per line, with the exact data in base64' },
+    verify: { help: 'print one summary line per file instead of the transactions' },
+    recover: { help: 'copy the transactions before the first damage to FILE.fixed' },
+    chop: {
+      value: 'ZXID',
+      read: readZxid,
+      help: 'copy the transactions up to and including ZXID (0x1a or 26) to FILE.chopped',
+    },
+    output: { value: 'FILE', help: 'write the copy to this file, which must not exist' },
+  },
+  examples: [
+    '/var/lib/quorate --path /app --from-time 2026-03-01T14:00Z',
+    '--verify /var/lib/quorate',
+    'data/version-2/log.1 --chop 0x1a',
+  ],
+  exitCodes: {
+    0: 'all files are intact, or the copy was written',
+    1: 'a file is damaged or torn, or could not be read or written',
+  },
+  parse(values, files): LogArguments {
+    const { json, verify, recover, chop, output } = values
+    const { path, 'from-time': fromTimeMs, 'to-time': toTimeMs } = values
+    const filter =
+      (path ?? fromTimeMs ?? toTimeMs) === undefined ? undefined : { path, fromTimeMs, toTimeMs }
+    const parsed = { files, wantsJson: json, filter, output, zxid: chop ?? 0 }
+    const isCopy = recover || chop !== undefined
+    if (files.length === 0) throw new Error('No log file or data directory was given')
+    if (filter !== undefined && (verify || isCopy))
+      throw new Error(
+        '--path, --from-time and --to-time cannot be combined with --verify, --recover or --chop',
+      )
+    if ((fromTimeMs ?? -Infinity) > (toTimeMs ?? Infinity))
+      throw new Error('--from-time is after --to-time')
+    if (isCopy && files.some(namesDirectory))
+      throw new Error('--recover and --chop take files, not a directory')
+    if ([verify, recover, chop !== undefined].filter(Boolean).length > 1) {
+      throw new Error('Use only one of --verify, --recover and --chop')
+    }
+    if (output !== undefined && !isCopy) {
+      throw new Error('--output requires --recover or --chop')
+    }
+    if (output !== undefined && files.length > 1) {
+      throw new Error(`--output takes one input file, but ${files.length} were given`)
+    }
+    if (recover) return { ...parsed, action: 'recover' }
+    if (chop !== undefined) return { ...parsed, action: 'chop' }
+    return { ...parsed, action: verify ? 'verify' : 'list' }
+  },
+})
+
+function readPath(text: string, flag: string): string {
+  const path = text.replace(/(.)\/$/, '$1')
+  const problem = pathProblem(path)
+  if (problem === undefined) return path
+  throw new Error(`Invalid ${flag} "${text}": ${problem}`)
 }
 
 /** Hexadecimal with a 0x prefix, otherwise decimal, as in Apache ZooKeeper's tool. */
-export function parseZxid(option: string, text: string): Zxid {
+export function readZxid(text: string, option: string): Zxid {
   const zxid = /^(0x[0-9a-f]+|\d+)$/i.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(zxid)) return zxid
   throw new Error(
     `${option} ${text} is not a valid zxid. Use a form such as 0x1a or 26, with an epoch below 2^21`,
+  )
+}
+
+/** The zone is required, so that the command means the same on every machine. */
+export function readTime(text: string, flag: string): number {
+  const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(?:Z|[+-]\d\d:\d\d)$/.exec(
+    text,
+  )?.[1]
+  const timeMs = Date.parse(text.replace(' ', 'T'))
+  // Date.parse turns 31 February into a day in March.
+  if (day !== undefined && Number.isFinite(timeMs) && new Date(day).toISOString().startsWith(day))
+    return timeMs
+  throw new Error(
+    `Invalid ${flag} "${text}": expected a time with its zone, such as 2026-03-01T14:30:00Z`,
   )
 }

@@ -1,32 +1,63 @@
 /** Prints a log file as text or JSON lines, or only verifies it. */
 import { describeTxn, printableJson, printableText, txnToJson } from '@quorate/log'
 import { decode, txn, type Zxid } from '@quorate/protocol'
-import { cacheBySecond } from '../terminal/cache-by-second.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
+import { isSelected, type LogFilter } from './log-filter.ts'
 import { type LogScan, scanLog } from './log-scan.ts'
 
-/** Java's short date and long time: `11/22/26, 1:09:02 PM UTC`. */
-const timeFormat = new Intl.DateTimeFormat('en-US', { dateStyle: 'short', timeStyle: 'long' })
-const formatTime = cacheBySecond((timeMs) => timeFormat.format(timeMs))
+export interface Listing {
+  /** Undefined lists every transaction. */
+  readonly filter: LogFilter | undefined
+  /** Whether the output names the file, because there are several. */
+  readonly namesFile: boolean
+}
 
-/** Prints every transaction as Apache's TxnLogToolkit does. */
-export function listLog(file: string, output: TextOutput): LogScan {
+/** Prints transactions as Apache's TxnLogToolkit does. With a filter, it prints nothing about a file that has no match. */
+export function listLog(file: string, output: TextOutput, listing: Listing): LogScan {
+  const { filter } = listing
+  let isNamed = !listing.namesFile
+  const print = (text: string): void => {
+    if (!isNamed) output.line(`==> ${printableText(file)} <==`)
+    isNamed = true
+    output.line(text)
+  }
   const scan = scanLog(file, {
     header({ dbId, version }) {
       const format = `txnlog format version ${version}`
-      output.line(`ZooKeeper Transactional Log File with dbid ${dbId} ${format}`)
+      if (filter === undefined)
+        print(`ZooKeeper Transactional Log File with dbid ${dbId} ${format}`)
     },
-    transaction: (bytes) => output.line(describeTxn(bytes, formatTime)),
+    transaction(bytes) {
+      if (filter === undefined || isSelected(bytes, filter)) print(describeTxn(bytes, formatTime))
+    },
   })
-  if (scan.problem === undefined) output.line(`EOF reached after ${scan.transactionCount} txns.`)
+  if (scan.problem === undefined && filter === undefined)
+    print(`EOF reached after ${scan.transactionCount} txns.`)
   return scan
 }
 
 /** Prints one JSON object per transaction. */
-export function listLogAsJson(file: string, output: TextOutput): LogScan {
+export function listLogAsJson(
+  file: string,
+  output: TextOutput,
+  { filter, namesFile }: Listing,
+): LogScan {
   return scanLog(file, {
-    transaction: (bytes) => output.line(printableJson(txnToJson(bytes))),
+    transaction(bytes) {
+      if (filter !== undefined && !isSelected(bytes, filter)) return
+      const json = txnToJson(bytes)
+      const time = formatTime(json['timeMs'] as number)
+      output.line(printableJson({ ...json, time, ...(namesFile && { file }) }))
+    },
   })
+}
+
+/**
+ * Compatibility: `quorate log` prints times in UTC with milliseconds, as `--to-time` reads them. ZooKeeper's TxnLogToolkit prints local
+ * times without milliseconds.
+ */
+function formatTime(timeMs: number): string {
+  return new Date(timeMs).toISOString()
 }
 
 /** Prints one line about the file. */

@@ -1,67 +1,77 @@
 /** `quorate drain`: prepares a server for a stop, or returns it to service. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import type { Drain } from '@quorate/admin/contract'
-import type { AdminRequest } from '../backup/admin-request.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { defineSyntax } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
+import type { AdminRequest } from '../connection/admin-request.ts'
 import {
-  adminFlags,
-  adminHelp,
+  adminOptions,
   type AdminTarget,
   adminTargetOf,
-  requestTo,
-} from '../backup/admin-target.ts'
-import { counted, type Messages, runDataTool } from '../backup/data-tool.ts'
+  requestsTo,
+} from '../connection/admin-target.ts'
+import { counted } from '../terminal/counted.ts'
+import type { Messages } from '../terminal/messages.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
-import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 import { askForMaintenance } from './maintenance-request.ts'
-
-const usage = `usage: quorate drain [--force] [--server URL] [options]
-       quorate drain --undo [--server URL] [options]
-
-Prepares one server for a stop, and waits until it is drained. The server hands
-over its leaderships, fails its readiness probe and moves its clients to other
-servers. It remains a member and keeps voting. The drain lasts until --undo or
-a restart. The command needs an administrator's credentials.
-
-options
-  --force                       drain even if stopping the server would lose a quorum
-  --undo                        end the drain, so that the server accepts clients
-${adminHelp}
-  --help                        print this help
-
-exit codes: 0 success, 1 a failure, 2 invalid arguments,
-            3 stopping the server would lose a quorum, so it was not drained
-`
 
 const pollMs = 100
 
 interface DrainArguments {
   readonly isForced: boolean
   readonly isUndo: boolean
+  readonly serverId: number | undefined
   readonly target: AdminTarget
 }
 
-/** @returns the exit code */
-export function run(
-  args: readonly string[],
-  output: TextOutput = new StandardOutput(),
-): Promise<number> {
-  const refusalCodes = ['DRAIN_UNSAFE']
-  return runDataTool({ name: 'drain', usage, parse, work, refusalCodes }, args, output)
-}
+const syntax = defineSyntax({
+  name: 'drain',
+  usage: ['[--force] [options]', '--undo [options]'],
+  description: `Prepares one server for a stop, and waits until it is drained. The server hands
+over its leaderships, fails its readiness probe and moves its clients to other
+servers. It remains a member and keeps voting. The drain lasts until --undo or
+a restart. The command needs an administrator's credentials.`,
+  options: {
+    force: {
+      help: 'drain even if stopping the server would lose a quorum, or no other server can take over a leadership',
+    },
+    undo: { help: 'end the drain, so that the server accepts clients' },
+    id: {
+      value: 'N',
+      read: whole({ min: 0, max: Number.MAX_SAFE_INTEGER }),
+      help: 'the server to drain, if --server lists several',
+    },
+    ...adminOptions,
+  },
+  examples: [
+    '--server zk2:2181 --digest-user admin',
+    '--undo --id 2 --server zk1,zk2,zk3 --digest-user admin',
+  ],
+  exitCodes: {
+    0: 'success',
+    1: 'a failure',
+    3: 'stopping the server would lose a quorum, so it was not drained',
+  },
+  parse(values, _, { given }): DrainArguments {
+    const { force, undo, id } = values
+    if (force && undo) throw new Error('--force cannot be combined with --undo')
+    const target = adminTargetOf(values, given, '/v1/drain')
+    if (target.addresses.length > 1 && id === undefined)
+      throw new Error('Several servers are listed. Name one with --server, or choose one with --id')
+    return { isForced: force, isUndo: undo, serverId: id, target }
+  },
+})
 
-function parse(args: string[]): DrainArguments {
-  const flag = { type: 'boolean', default: false } as const
-  const { values } = parseArgs({ args, options: { ...adminFlags, force: flag, undo: flag } })
-  if (values.force && values.undo) throw new Error('--force cannot be combined with --undo')
-  return { isForced: values.force, isUndo: values.undo, target: adminTargetOf(values, '/v1/drain') }
-}
+export const run: Command = defineCommand(syntax, work, ({ code }) =>
+  code === 'DRAIN_UNSAFE' ? 3 : undefined,
+)
 
 async function work(
-  { isForced, isUndo, target }: DrainArguments,
+  { isForced, isUndo, serverId, target }: DrainArguments,
   messages: Messages,
 ): Promise<void> {
-  const request = await requestTo(target, messages)
+  const request = await choose(await requestsTo(target, messages), serverId)
   if (isUndo) {
     const drain = await askAboutDrain({ ...request, method: 'DELETE' })
     return messages.say(`${nameOf(drain)} is no longer draining.`)
@@ -91,6 +101,25 @@ async function work(
   }
   if (stillLeads) messages.warn(`No other server has taken over. ${remainderOf(drain)}`)
   messages.say(`${name} is drained. Stop it, or return it to service with "quorate drain --undo".`)
+}
+
+async function choose(
+  requests: readonly AdminRequest[],
+  serverId: number | undefined,
+): Promise<AdminRequest> {
+  if (serverId === undefined) return requests[0]!
+  let failure: unknown
+  for (const request of requests) {
+    const drain = await askAboutDrain(request).catch((error: unknown) => void (failure ??= error))
+    if (drain?.serverId === serverId) return request
+  }
+  throw (
+    failure ??
+    new DataToolError(
+      'SERVER_UNREACHABLE',
+      `Server ${serverId} is not among the listed servers whose admin port was found. Name it alone with --server.`,
+    )
+  )
 }
 
 function askAboutDrain(request: AdminRequest): Promise<Drain> {

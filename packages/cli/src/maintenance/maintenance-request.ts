@@ -4,9 +4,10 @@ import {
   addressAdvice,
   type AdminRequest,
   ask,
+  denialAdvice,
   errorIn,
   loginAdvice,
-} from '../backup/admin-request.ts'
+} from '../connection/admin-request.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 
 const maintenanceCodes: readonly MaintenanceErrorCode[] = [
@@ -22,7 +23,7 @@ const adviceByStatus: Readonly<Record<number, string>> = {
   200: addressAdvice,
   400: addressAdvice,
   401: loginAdvice,
-  403: "The credentials are wrong, or are not an administrator's.",
+  403: denialAdvice,
   404: 'Apache ZooKeeper and Quorate 0.3.0 do not have this command.',
 }
 

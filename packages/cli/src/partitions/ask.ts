@@ -2,7 +2,7 @@
 import { ZooKeeperError } from '@quorate/client'
 import type { AdminCalls, AdminReply } from '@quorate/partition'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
-import type { Client } from '../export/tool-session.ts'
+import type { Client } from '../connection/tool-session.ts'
 
 /** @throws DataToolError */
 export async function ask<Type extends keyof AdminCalls>(
@@ -21,7 +21,7 @@ export async function ask<Type extends keyof AdminCalls>(
 }
 
 /** @throws Error unless the text is a group's number */
-export function groupNumber(name: string, text: string): number {
+export function groupNumber(text: string, name: string): number {
   if (/^\d{1,9}$/.test(text)) return Number(text)
   throw new Error(
     `Invalid ${name} "${text}": expected the number of a group, or 0 for the root group`,

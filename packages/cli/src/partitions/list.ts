@@ -1,39 +1,20 @@
 /** `quorate partitions list`. */
-import { parseArgs } from 'node:util'
 import { printableText } from '@quorate/log'
 import type { GroupSummary, PartitionOverview, UnitSummary } from '@quorate/partition'
-import { type Messages, runDataTool } from '../backup/data-tool.ts'
-import { DataToolError } from '../backup/data-tool-error.ts'
-import { connectionHelp } from '../connection/connection-flags.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { defineSyntax } from '../arguments/syntax.ts'
 import {
   type Client,
   type SessionArguments,
   sessionArgumentsOf,
-  sessionFlags,
-  sessionHelp,
+  sessionOptions,
   withSession,
-} from '../export/tool-session.ts'
-import { alignedLines, type Cell } from '../status/columns.ts'
+} from '../connection/tool-session.ts'
+import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
+import { alignedLines, type Cell } from '../status/columns.ts'
 import { ask, groupNumber } from './ask.ts'
-
-const usage = `usage: quorate partitions list [options]
-
-Shows the groups with their servers, leaders and load, the units, and the last
-decisions of the balancer. Group 0 is the root group. Needs the READ permission on /
-and on the other nodes above the units.
-
-options
-  --group GROUP                 list only the units of this group
-  --no-units                    leave out the units
-  --json                        print one JSON object
-${sessionHelp}
-  --help                        print this help
-
-${connectionHelp}
-
-exit codes: 0 success, 1 it failed, 2 invalid arguments
-`
 
 const decisionsShown = 5
 /** The number of rows whose columns are aligned together. A longer list is printed in several such blocks. */
@@ -45,27 +26,29 @@ interface ListArguments extends SessionArguments {
   readonly isJson: boolean
 }
 
-export function runList(args: readonly string[], output: TextOutput): Promise<number> {
-  return runDataTool({ name: 'partitions list', usage, parse, work }, args, output)
-}
-
-function parse(args: string[]): ListArguments {
-  const { values } = parseArgs({
-    args,
-    options: {
-      ...sessionFlags,
-      group: { type: 'string' },
-      'no-units': { type: 'boolean', default: false },
-      json: { type: 'boolean', default: false },
-    },
-  })
-  return {
-    ...sessionArgumentsOf(values),
-    group: values.group === undefined ? undefined : groupNumber('--group', values.group),
+const syntax = defineSyntax({
+  name: 'partitions list',
+  usage: ['[options]'],
+  description: `Shows the groups with their servers, leaders and load, the units, and the last
+decisions of the balancer. Group 0 is the root group. Needs the READ permission on /
+and on the other nodes above the units.`,
+  options: {
+    group: { value: 'GROUP', read: groupNumber, help: 'list only the units of this group' },
+    'no-units': { help: 'leave out the units' },
+    json: { help: 'print one JSON object' },
+    ...sessionOptions,
+  },
+  examples: ['--no-units --server zk1:2181'],
+  exitCodes: { 0: 'success', 1: 'it failed' },
+  parse: (values, _, { given }): ListArguments => ({
+    ...sessionArgumentsOf(values, given),
+    group: values.group,
     listsUnits: !values['no-units'],
     isJson: values.json,
-  }
-}
+  }),
+})
+
+export const run: Command = defineCommand(syntax, work)
 
 function work(options: ListArguments, messages: Messages, output: TextOutput): Promise<void> {
   return withSession(options, messages, async (zk) => {

@@ -1,33 +1,16 @@
 /** `quorate partitions merge`: stops all writes and saves the last backup, from which `quorate restore` builds unpartitioned directories. */
-import { parseArgs } from 'node:util'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { defineSyntax } from '../arguments/syntax.ts'
 import {
-  adminFlags,
-  adminHelp,
+  adminOptions,
   type AdminTarget,
   adminTargetOf,
   requestTo,
-} from '../backup/admin-target.ts'
-import { type Messages, runDataTool } from '../backup/data-tool.ts'
+} from '../connection/admin-target.ts'
+import type { Messages } from '../terminal/messages.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { saveBackup } from '../backup/save-backup.ts'
 import { postCommand } from '../backup/snapshot-download.ts'
-import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
-
-const usage = `usage: quorate partitions merge FILE|DIRECTORY [--server URL] [options]
-       quorate partitions merge --cancel [--server URL] [options]
-
-The first step back to an unpartitioned ensemble. It stops the writes of all
-clients, even across restarts, and saves the whole tree as a verified backup.
-Reads continue. Then stop all servers, remove the quorate.partitions settings,
-and run "quorate restore FILE ZOO.CFG --replace", which ends all sessions.
-
-options
-  --cancel                      accept writes again
-${adminHelp}
-  --help                        print this help
-
-exit codes: 0 success, 1 a failure, 2 invalid arguments
-`
 
 interface MergeArguments {
   /** Undefined when the merge is to be cancelled. */
@@ -35,22 +18,26 @@ interface MergeArguments {
   readonly target: AdminTarget
 }
 
-/** @returns the exit code */
-export function runMerge(
-  args: readonly string[],
-  output: TextOutput = new StandardOutput(),
-): Promise<number> {
-  return runDataTool({ name: 'partitions merge', usage, parse, work }, args, output)
-}
+const syntax = defineSyntax({
+  name: 'partitions merge',
+  usage: ['FILE|DIRECTORY [options]', '--cancel [options]'],
+  description: `The first step back to an unpartitioned ensemble. It stops the writes of all
+clients, even across restarts, and saves the whole tree as a verified backup.
+Reads continue. Then stop all servers, remove the quorate.partitions settings,
+and run "quorate restore FILE ZOO.CFG --replace", which ends all sessions.`,
+  operandsMax: 1,
+  options: { cancel: { help: 'accept writes again' }, ...adminOptions },
+  examples: ['merged.snap --server zk1,zk2,zk3 --digest-user admin'],
+  exitCodes: { 0: 'success', 1: 'a failure' },
+  parse(values, [destination], { given }): MergeArguments {
+    if (values.cancel ? destination !== undefined : !destination)
+      throw new Error('Name one file or directory for the last backup, or pass only --cancel')
+    const target = adminTargetOf(values, given, values.cancel ? 'cancel_merge' : 'merge')
+    return { destination, target }
+  },
+})
 
-function parse(args: string[]): MergeArguments {
-  const options = { ...adminFlags, cancel: { type: 'boolean', default: false } } as const
-  const { values, positionals } = parseArgs({ args, allowPositionals: true, options })
-  if (positionals.length !== (values.cancel ? 0 : 1) || positionals[0] === '')
-    throw new Error('Name one file or directory for the last backup, or pass only --cancel')
-  const target = adminTargetOf(values, values.cancel ? 'cancel_merge' : 'merge')
-  return { destination: positionals[0], target }
-}
+export const run: Command = defineCommand(syntax, work)
 
 async function work({ destination, target }: MergeArguments, messages: Messages): Promise<void> {
   const request = await requestTo(target, messages)

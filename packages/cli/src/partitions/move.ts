@@ -1,42 +1,20 @@
 /** `quorate partitions move`. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import type { UnitPlace } from '@quorate/partition'
-import { wholeNumber } from '../arguments/command-line.ts'
-import { type Messages, runDataTool } from '../backup/data-tool.ts'
-import { DataToolError } from '../backup/data-tool-error.ts'
-import { connectionHelp } from '../connection/connection-flags.ts'
-import { checkedPath } from '../export/export-format.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { defineSyntax } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
 import {
   type SessionArguments,
   sessionArgumentsOf,
-  sessionFlags,
-  sessionHelp,
+  sessionOptions,
   withSession,
-} from '../export/tool-session.ts'
+} from '../connection/tool-session.ts'
+import type { Messages } from '../terminal/messages.ts'
 import type { TextOutput } from '../terminal/text-output.ts'
+import { DataToolError } from '../backup/data-tool-error.ts'
+import { checkedPath } from '../export/export-format.ts'
 import { ask, groupNumber } from './ask.ts'
-
-const usage = `usage: quorate partitions move UNIT GROUP [options]
-
-Moves a unit to another group, and waits until the move has finished. Clients stay
-connected; their writes to the unit pause briefly. UNIT is the path of the unit's top
-node, without a chroot. Group 0 is the root group. Needs the ADMIN permission on /
-and on the other nodes above the unit.
-
-The move waits while the new group has fewer working replicas than the old one.
-The balancer leaves the unit in that group for an hour, and may move it after that.
-
-options
-  --wait MS                     the longest wait for the move (default 600000)
-  --json                        print one JSON object
-${sessionHelp}
-  --help                        print this help
-
-${connectionHelp}
-
-exit codes: 0 the unit is in the group, 1 it failed, 2 invalid arguments
-`
 
 const pollMs = 50
 /** After this time, the command says once what it is waiting for. */
@@ -49,29 +27,42 @@ interface MoveArguments extends SessionArguments {
   readonly isJson: boolean
 }
 
-export function runMove(args: readonly string[], output: TextOutput): Promise<number> {
-  return runDataTool({ name: 'partitions move', usage, parse, work }, args, output)
-}
+const syntax = defineSyntax({
+  name: 'partitions move',
+  usage: ['UNIT GROUP [options]'],
+  description: `Moves a unit to another group, and waits until the move has finished. Clients stay
+connected; their writes to the unit pause briefly. UNIT is the path of the unit's top
+node, without a chroot. Group 0 is the root group. Needs the ADMIN permission on /
+and on the other nodes above the unit.
 
-function parse(args: string[]): MoveArguments {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      ...sessionFlags,
-      wait: { type: 'string', default: '600000' },
-      json: { type: 'boolean', default: false },
+The move waits while the new group has fewer working replicas than the old one.
+The balancer leaves the unit in that group for an hour, and may move it after that.`,
+  operandsMax: 2,
+  options: {
+    wait: {
+      value: 'MS',
+      read: whole(),
+      default: '600000',
+      help: 'the longest wait for the move, which continues after it',
     },
-  })
-  if (positionals.length !== 2) throw new Error('Name one unit and one group')
-  return {
-    ...sessionArgumentsOf(values),
-    unit: checkedPath('unit', positionals[0]),
-    to: groupNumber('group', positionals[1]!),
-    waitMs: wholeNumber('--wait', values.wait),
-    isJson: values.json,
-  }
-}
+    json: { help: 'print one JSON object' },
+    ...sessionOptions,
+  },
+  examples: ['/tenants/acme 2'],
+  exitCodes: { 0: 'the unit is in the group', 1: 'it failed' },
+  parse(values, [unit, group], { given }): MoveArguments {
+    if (group === undefined) throw new Error('Name one unit and one group')
+    return {
+      ...sessionArgumentsOf(values, given),
+      unit: checkedPath('unit', unit),
+      to: groupNumber(group, 'group'),
+      waitMs: values.wait,
+      isJson: values.json,
+    }
+  },
+})
+
+export const run: Command = defineCommand(syntax, work)
 
 function work(options: MoveArguments, messages: Messages, output: TextOutput): Promise<void> {
   const { unit, to, isJson } = options

@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { formatZxid } from '@quorate/protocol'
 import { dynamicFilePath } from '@quorate/server'
+import { membershipFileName } from '@quorate/server/internal'
 import { recordFolder } from './commit-record.ts'
 import { fencingLines } from './fencing-text.ts'
 import type { RecoveryPlan } from './recovery-plan.ts'
@@ -9,21 +10,29 @@ import type { Survivor } from './survivor.ts'
 
 export function commitLines(plan: RecoveryPlan): readonly string[] {
   const { survivors, start, epoch, newMembership } = plan
-  const configured = survivors.flatMap(({ configuration }) => configuration?.path ?? [])
   return [
     `Done. The survivors continue from zxid 0x${formatZxid(start.history.lastZxid)}, the history of server ${start.serverId}, in an epoch after ${epoch}, with voters ${newMembership.quorums.voterIds.join(', ')}.`,
     'The original versions of the changed files are in:',
     ...survivors.map(({ dataDir }) => `  ${join(recordFolder(dataDir, epoch), 'before')}`),
-    ...survivors.flatMap((survivor) => byHandLines(survivor, plan)),
-    ...survivors.flatMap(copyLines),
-    ...(configured.length === 0
-      ? []
-      : [
-          'Start the survivors, in any order:',
-          ...configured.map((path) => `  quorate server ${path}`),
-        ]),
+    ...startLines(plan),
     '',
     ...fencingLines(plan),
+  ]
+}
+
+/** How to start the survivors. Their configurations have changed unless they have a quorum. */
+export function startLines(plan: RecoveryPlan): readonly string[] {
+  const configured = plan.survivors.flatMap(({ configuration, dataDir }) => {
+    if (configuration === undefined) return []
+    return configuration.path === join(dataDir, membershipFileName)
+      ? `  the server in ${dataDir}, with its usual command`
+      : `  quorate server ${configuration.path}`
+  })
+  const changed = plan.hasQuorum ? [] : plan.survivors
+  return [
+    ...changed.flatMap((survivor) => byHandLines(survivor, plan)),
+    ...changed.flatMap(copyLines),
+    ...(configured.length === 0 ? [] : ['Start the survivors, in any order:', ...configured]),
   ]
 }
 
@@ -42,6 +51,7 @@ function byHandLines(
 /** A reminder for a survivor whose zoo.cfg may be a copy from another machine. */
 function copyLines({ serverId, name, configuration }: Survivor): readonly string[] {
   if (configuration === undefined || name.dataDir === undefined) return []
+  if (configuration.files.isSingleFile === true) return []
   return [
     `If ${configuration.path} is a copy from another machine, set its dynamicConfigFile to the path that the new file has on the machine of server ${serverId}.`,
   ]

@@ -6,7 +6,7 @@
  * 3. Epochs are written before memberships, so no server can lead in the new membership until all have accepted the new epoch. As always,
  *    acceptedEpoch is written before currentEpoch.
  * 4. Only servers with the chosen history get the new currentEpoch, because servers with the same currentEpoch must share one history. Raft
- *    and Paxos store both epochs in one file, together with a new cluster ID that keeps the lost servers out.
+ *    and Paxos store both epochs in one file, together with a new consensus ID that keeps the lost servers out.
  * 5. After a failure at any point, repeating the command finishes the work, with a still later epoch.
  */
 import { Buffer } from 'node:buffer'
@@ -20,6 +20,7 @@ import {
   FileMembershipStore,
   formatDynamicFile,
   formatHardState,
+  type HardState,
   hardStateFileName,
   lockDirectories,
   makeDurableDirectory,
@@ -54,9 +55,20 @@ export function lockSurvivors(survivors: readonly LocatedSurvivor[]): Releasable
  * The survivors must be locked.
  * @throws RecoverError RECOVER_WRITE_FAILED
  */
-export async function commitRecovery(plan: RecoveryPlan): Promise<void> {
+export function commitRecovery(plan: RecoveryPlan): Promise<void> {
+  return writing(async () => {
+    const commit = new Commit(plan)
+    commit.begin()
+    await commit.raiseEpochs()
+    commit.writeMemberships()
+    commit.finish()
+  })
+}
+
+/** @throws RecoverError RECOVER_WRITE_FAILED */
+export async function writing(work: () => Promise<void>): Promise<void> {
   try {
-    await new Commit(plan).run()
+    await work()
   } catch (error) {
     throw new RecoverError(
       'RECOVER_WRITE_FAILED',
@@ -66,7 +78,8 @@ export async function commitRecovery(plan: RecoveryPlan): Promise<void> {
   }
 }
 
-class Commit {
+/** The steps of a commit, in the order in which they must be called. */
+export class Commit {
   readonly #plan: RecoveryPlan
   readonly #unfinished: ReadonlySet<number>
 
@@ -75,23 +88,27 @@ class Commit {
     this.#unfinished = unfinishedEpochs(plan.survivors)
   }
 
-  async run(): Promise<void> {
-    const { consensus, survivors } = this.#plan
-    for (const survivor of survivors) {
+  begin(): void {
+    for (const survivor of this.#plan.survivors) {
       this.#backUp(survivor)
       this.#writeRecord(survivor, 'begun')
     }
-    if (consensus === 'zab') await this.#raiseEpochs()
-    else this.#writeHardStates(consensus)
-    for (const survivor of survivors) this.#writeMembership(survivor)
-    for (const survivor of survivors) this.#writeRecord(survivor, 'finished')
   }
 
-  async #raiseEpochs(): Promise<void> {
-    const { survivors, start, epoch } = this.#plan
+  async raiseEpochs(): Promise<void> {
+    const { consensus, survivors, start, epoch } = this.#plan
+    if (consensus !== 'zab') return this.#writeHardStates(consensus)
     for (const survivor of survivors) await raiseEpoch(survivor, 'acceptedEpoch', epoch)
     for (const survivor of survivors)
       if (hasSameHistory(survivor, start)) await raiseEpoch(survivor, 'currentEpoch', epoch)
+  }
+
+  writeMemberships(): void {
+    for (const survivor of this.#plan.survivors) this.#writeMembership(survivor)
+  }
+
+  finish(): void {
+    for (const survivor of this.#plan.survivors) this.#writeRecord(survivor, 'finished')
   }
 
   #writeHardStates(engine: 'raft' | 'paxos'): void {
@@ -99,7 +116,7 @@ class Commit {
     const clusterId = randomBytes(8).toString('hex')
     const raised = memberHardState({ engine, clusterId, epoch })
     for (const survivor of survivors) {
-      const { dataDir, history, configuration } = survivor
+      const { history, configuration } = survivor
       if (configuration !== undefined)
         editConfigFile(blockingConfigurationDisk, configuration.path, (text) =>
           withClusterId(text, clusterId),
@@ -107,9 +124,7 @@ class Commit {
       // A server without data gets its term or ballot from the leader.
       if (history.hardState === undefined) continue
       const { acceptedEpoch } = hasSameHistory(survivor, start) ? raised : history.hardState
-      const path = join(versionDirectory(dataDir), hardStateFileName)
-      const text = formatHardState({ ...raised, acceptedEpoch })
-      blockingConfigurationDisk.replace(path, Buffer.from(text), rethrow)
+      writeHardState(survivor, { ...raised, acceptedEpoch })
     }
   }
 
@@ -135,7 +150,12 @@ class Commit {
     if (configuration === undefined || kept.some((file) => isCopyOf(file, configuration.path)))
       return files
     const { path, committed } = configuration
-    return [...files, path, `${path}.dynamic.next`, dynamicFilePath(path, committed.version)]
+    // A server that has joined, and a data group, keep their membership in a file of its own.
+    const { configFile = path } = configuration.files
+    const next = `${configFile}.dynamic.next`
+    return [
+      ...new Set([...files, path, configFile, next, dynamicFilePath(path, committed.version)]),
+    ]
   }
 
   #keptFiles({ dataDir, commits: [last] }: Survivor): readonly string[] {
@@ -171,7 +191,8 @@ class Commit {
       throw new Error(typeof fields?.['reason'] === 'string' ? fields['reason'] : message)
     })
     // Disable standalone mode first. With only the new membership written, even a repeated recovery would see a standalone server.
-    if (newMembership.quorums.voterIds.length === 1) keepPeerPorts(path)
+    if (newMembership.quorums.voterIds.length === 1 && files.isSingleFile !== true)
+      keepPeerPorts(path)
     store.setCommitted(newMembership)
   }
 }
@@ -180,7 +201,12 @@ function isCopyOf(file: string, original: string): boolean {
   return basename(file) === basename(original)
 }
 
-function raiseEpoch(survivor: Survivor, name: EpochName, value: number): Promise<void> {
+export function writeHardState({ dataDir }: Survivor, state: HardState): void {
+  const path = join(versionDirectory(dataDir), hardStateFileName)
+  blockingConfigurationDisk.replace(path, Buffer.from(formatHardState(state)), rethrow)
+}
+
+export function raiseEpoch(survivor: Survivor, name: EpochName, value: number): Promise<void> {
   return new Promise((resolve, reject) => {
     writeEpoch(toolDisk, versionDirectory(survivor.dataDir), { name, value }, (error) =>
       error === undefined ? resolve() : reject(error),

@@ -4,26 +4,46 @@
  * A returning server asks every server of its old membership for a leader. A survivor answers with the new membership, whose version is
  * later. With `reconfigEnabled`, the server adopts it, has no vote in it, and is synchronised to the new history. Nothing stops a quorum of
  * the old membership whose servers never reach a survivor or do not adopt memberships. With Raft and Paxos, the survivors have a new
- * cluster ID, so they refuse a returning server instead.
+ * consensus ID, so they refuse a returning server instead.
  */
-import { isReconfigEnabled } from './plan-report.ts'
+import { hasJoined, isReconfigEnabled } from './plan-report.ts'
 import type { RecoveryPlan } from './recovery-plan.ts'
 
-export function fencingLines(plan: RecoveryPlan): readonly string[] {
+export function fencingLines(
+  plan: RecoveryPlan,
+  { isPartitioned = false }: { readonly isPartitioned?: boolean } = {},
+): readonly string[] {
   const voters = plan.lost.filter(({ isVoter }) => isVoter).map(({ id }) => id)
   if (voters.length === 0) return []
   const names = voters.join(', ')
   const isZab = plan.consensus === 'zab'
+  const joined = plan.survivors.filter(hasJoined).length
+  const hasLines = joined < plan.survivors.length
+  const setting = hasLines ? ', or without reconfigEnabled=true' : ''
   const condition = isZab
-    ? 'while they cannot reach the survivors, or without reconfigEnabled=true'
+    ? `while they cannot reach the survivors${setting}`
     : 'with their old data'
   return [
     'If lost servers return with their old data:',
     ...(isZab
       ? adoptionLines(isReconfigEnabled(plan))
-      : ['  The survivors refuse them, because they have the old cluster ID.']),
-    `  WARNING: The survivors cannot prevent the old voters from forming a quorum. If enough of servers ${names} start ${condition}, they run as the OLD ENSEMBLE with the OLD HISTORY, in parallel with the new one. Disable their automatic start. Before you start one of them again, do this on it:`,
+      : ['  The survivors refuse them, because they have the old consensus ID.']),
+    `  WARNING: The survivors cannot prevent the old voters from forming a quorum. If enough of servers ${names} start ${condition}, they run as the OLD ENSEMBLE with the OLD HISTORY, in parallel with the new one. Disable their automatic start.`,
+    ...(joined > 0 ? [rejoinLine] : []),
+    ...(hasLines ? resetLines(isPartitioned) : []),
+  ]
+}
+
+const rejoinLine =
+  '  Before you start a lost server that used --bootstrap or --join, move everything out of its dataDir and dataLogDir. Then start it with --join and the address of a survivor, and without --bootstrap. It joins as a new member, which autopilot can promote.'
+
+function resetLines(isPartitioned: boolean): readonly string[] {
+  return [
+    '  Before you start a lost server that has server lines, do this on it:',
     '    mv <dataDir>/version-2 <dataDir>/version-2.lost     # and <dataLogDir>/version-2, if it is separate',
+    ...(isPartitioned
+      ? ['    mv <dataDir>/groups <dataDir>/groups.lost           # and <dataLogDir>/groups']
+      : []),
     '    # in zoo.cfg, replace the old server lines with the new ones (without "version="), and keep its own line',
     '  Then start it. To make it a voter again, run "reconfig -add server.N=…" as the superuser, or add its server line to every zoo.cfg.',
   ]
@@ -32,7 +52,7 @@ export function fencingLines(plan: RecoveryPlan): readonly string[] {
 function adoptionLines(isEnabled: boolean | undefined): readonly string[] {
   if (isEnabled === true)
     return [
-      '  A server that reaches a survivor adopts the new configuration (reconfigEnabled=true). It cannot vote or lead, and its log is truncated or replaced by a snapshot.',
+      '  A server that reaches a survivor adopts the new configuration. It cannot vote or lead, and its log is truncated or replaced by a snapshot.',
     ]
   const reason =
     isEnabled === false

@@ -12,6 +12,7 @@ import {
   TxnLogReader,
   versionDirectory,
 } from '@quorate/log'
+import { refuseReceivedStore } from '@quorate/log/internal'
 import { epochOf, formatZxid, readLong, type Zxid } from '@quorate/protocol'
 import {
   type DataEngine,
@@ -19,6 +20,7 @@ import {
   nativePlatform,
   readDataEngine,
 } from '@quorate/server'
+import type { TreeLoader } from '@quorate/tree'
 import { readSnapshotOrCheckpoint } from '../snapshot/checkpoint-source.ts'
 import { toolDisk } from '../offline/tool-disk.ts'
 import { MembershipTrace } from './membership-trace.ts'
@@ -55,6 +57,15 @@ export interface HistoryPlaces {
   readonly dataLogDir: string
 }
 
+/** Receives the snapshot from which a server would start, and then the transactions after it. */
+export interface HistoryTrace extends TreeLoader {
+  /** The last membership seen, if the trace looks for it. */
+  readonly text?: string | undefined
+  /** Called before each snapshot that is tried. */
+  forget(): void
+  transaction(bytes: Uint8Array): void
+}
+
 const timeAt = 20
 
 export function surveyHistory(places: HistoryPlaces): HistorySurvey {
@@ -70,9 +81,16 @@ export function surveyHistory(places: HistoryPlaces): HistorySurvey {
   }
 }
 
-/** Reads only snapshots and logs, which are the same for every engine. */
-export function surveyTransactions(disk: Disk, places: HistoryPlaces): TransactionSurvey {
-  return new Survey(disk, places).run()
+/**
+ * Reads only snapshots and logs, which are the same for every engine.
+ * @param trace is given the snapshot and the transactions after it
+ */
+export function surveyTransactions(
+  disk: Disk,
+  places: HistoryPlaces,
+  trace: HistoryTrace = new MembershipTrace(),
+): TransactionSurvey {
+  return new Survey(disk, places, trace).run()
 }
 
 export function epochsOf(
@@ -98,15 +116,16 @@ class Survey {
   readonly #disk: Disk
   readonly #data: string
   readonly #log: string
-  readonly #trace = new MembershipTrace()
+  readonly #trace: HistoryTrace
   readonly #notices: string[] = []
   #held = new ZxidRanges()
   #snapshotZxid: Zxid | undefined
   #lastZxid: Zxid = 0
   #lastTimeMs: number | undefined
 
-  constructor(disk: Disk, { dataDir, dataLogDir }: HistoryPlaces) {
+  constructor(disk: Disk, { dataDir, dataLogDir }: HistoryPlaces, trace: HistoryTrace) {
     this.#disk = disk
+    this.#trace = trace
     this.#data = versionDirectory(dataDir)
     this.#log = versionDirectory(dataLogDir)
   }
@@ -151,6 +170,7 @@ class Survey {
 
   /** Uses a snapshot that was received from the leader but not yet installed. The next start replaces all other files with it. */
   #takeReceived(file: SnapshotFile): void {
+    refuseReceivedStore(this.#disk, file)
     this.#loadSnapshot(file)
     this.#held.add(file.zxid, 0)
     this.#notices.push(

@@ -1,10 +1,9 @@
 /** Finds the membership in a history: the data of `/zookeeper/config` in a snapshot, and what later reconfigurations wrote there. */
-import { decode, OpCode, readInt32, txn as txnCodec } from '@quorate/protocol'
+import { decode, OpCode, txn as txnCodec, txnType } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import type { TreeLoader } from '@quorate/tree'
 
 const configPath = Buffer.from('/zookeeper/config')
-const typeAt = 28
 
 export class MembershipTrace implements TreeLoader {
   #text: string | undefined
@@ -44,7 +43,7 @@ export class MembershipTrace implements TreeLoader {
   }
 
   transaction(bytes: Uint8Array): void {
-    if (readInt32(bytes, typeAt) !== OpCode.reconfig) return
+    if (txnType(bytes) !== OpCode.reconfig) return
     const { body } = decode(txnCodec, bytes)
     if ('data' in body && body.data !== null)
       this.#text = nativePlatform.utf8Decode(body.data, 0, body.data.length)

@@ -1,6 +1,7 @@
 /** A recovery plan with the additional details that its report shows. */
 import { type UniqueTransactions, transactionsAfter } from './unique-transactions.ts'
 import type { RecoveryPlan } from './recovery-plan.ts'
+import type { Survivor } from './survivor.ts'
 
 export interface PlanReport extends RecoveryPlan {
   /** The transactions that some survivors lack, starting with those of the chosen history. */
@@ -19,6 +20,11 @@ export function reportOf(plan: RecoveryPlan, listedMax: number): PlanReport {
 export function isReconfigEnabled({ survivors }: RecoveryPlan): boolean | undefined {
   const settings = survivors.flatMap(({ configuration }) => configuration?.isReconfigEnabled ?? [])
   return settings.length === 0 ? undefined : settings.every(Boolean)
+}
+
+/** Whether the server was started with `--bootstrap` or `--join`, and so has no server lines. */
+export function hasJoined({ configuration }: Survivor): boolean {
+  return configuration?.files.isSingleFile === true
 }
 
 /** The command-line arguments that name the usable survivors. */

@@ -5,19 +5,17 @@ import type { Member, Membership } from '@quorate/server'
 import { fencingLines } from './fencing-text.ts'
 import type { UniqueTransactions } from './unique-transactions.ts'
 import { hasSameHistory } from './new-membership.ts'
-import { type PlanReport, survivorArguments } from './plan-report.ts'
+import { hasJoined, type PlanReport, survivorArguments } from './plan-report.ts'
 import { epochGap } from './recovery-plan.ts'
 import type { Survivor } from './survivor.ts'
 
 export function planLines(plan: PlanReport): readonly string[] {
-  const lines = [...membershipLines(plan), '', ...survivorLines(plan), '']
+  const lines = findingLines(plan, 'The ensemble')
   if (plan.hasQuorum) return [...lines, ...quorumLines(plan)]
   return [
     ...lines,
-    ...lossLines(plan),
-    '',
-    ...uniqueLines(plan),
-    ...commitLines(plan),
+    'A commit backs up the files that it changes, and then has these effects:',
+    ...effectLines(plan),
     '',
     ...fencingLines(plan),
     '',
@@ -26,10 +24,19 @@ export function planLines(plan: PlanReport): readonly string[] {
   ]
 }
 
-function membershipLines({ membership, proposed, lost }: PlanReport): readonly string[] {
+/** What has survived and, if the quorum is lost, what may be lost. The last line is empty. */
+export function findingLines(plan: PlanReport, subject: string): readonly string[] {
+  const lines = [...membershipLines(plan, subject), '', ...survivorLines(plan), '']
+  return plan.hasQuorum ? lines : [...lines, ...lossLines(plan), '', ...uniqueLines(plan)]
+}
+
+function membershipLines(
+  { membership, proposed, lost }: PlanReport,
+  subject: string,
+): readonly string[] {
   const { voterIds } = membership.quorums
   const lines = [
-    `The ensemble has ${voterIds.length} voters (${voterIds.join(', ')})${observersText(membership)}. Its configuration version is 0x${formatZxid(membership.version)}.`,
+    `${subject} has ${voterIds.length} voters (${voterIds.join(', ')})${observersText(membership)}. Its configuration version is 0x${formatZxid(membership.version)}.`,
   ]
   if (proposed !== undefined)
     lines.push(
@@ -74,8 +81,11 @@ function epochsText({ engine, currentEpoch, acceptedEpoch }: Survivor['history']
 function quorumLines({ membership, survivors, start }: PlanReport): readonly string[] {
   const isEmpty = ({ history }: Survivor): boolean =>
     history.lastZxid === 0 && start.history.lastZxid > 0
+  const disk = survivors.every(hasJoined)
+    ? 'an empty data directory and --join'
+    : 'a data directory that contains only its myid'
   return [
-    `No recovery is needed: the survivors are a quorum of voters ${membership.quorums.voterIds.join(', ')}. Start them unchanged. They will elect a leader, and no acknowledged write is lost. Then start the servers that lost their disks one at a time, each with a data directory that contains only its myid.`,
+    `No recovery is needed: the survivors are a quorum of voters ${membership.quorums.voterIds.join(', ')}. Start them unchanged. They will elect a leader, and no acknowledged write is lost. Then start the servers that lost their disks one at a time, each with ${disk}.`,
     ...survivors
       .filter(isEmpty)
       .map(
@@ -85,13 +95,18 @@ function quorumLines({ membership, survivors, start }: PlanReport): readonly str
   ]
 }
 
-function lossLines({ start, commonZxid, isRepeated, lost }: PlanReport): readonly string[] {
+function lossLines(plan: PlanReport): readonly string[] {
+  const { start, commonZxid, isRepeated, lost, survivors } = plan
   const { lastZxid, lastTimeMs } = start.history
   const common =
     commonZxid === undefined
       ? 'No transaction is known to be on all survivors.'
       : `The last transaction that all survivors have is ${hex(commonZxid)}.`
-  const lostVoters = lost.filter(({ isVoter }) => isVoter).map(({ id }) => id)
+  const emptied = survivors.filter((one) => one !== start && one.history.lastZxid === 0)
+  const lostVoters = [
+    ...lost.filter(({ isVoter }) => isVoter).map(({ id }) => id),
+    ...emptied.map(({ serverId }) => serverId),
+  ].toSorted((a, b) => a - b)
   const since = lastTimeMs === undefined ? '' : `, written at ${isoTime(lastTimeMs)}`
   return [
     ...(isRepeated ? ['An earlier commit did not finish. This one replaces it.', ''] : []),
@@ -131,7 +146,7 @@ function uniqueText(
   ]
 }
 
-function commitLines(plan: PlanReport): readonly string[] {
+export function effectLines(plan: PlanReport): readonly string[] {
   const { consensus, start, epoch, newMembership, survivors } = plan
   const { voterIds } = newMembership.quorums
   const observers = [...newMembership.memberById.values()].filter(({ isVoter }) => !isVoter)
@@ -139,10 +154,9 @@ function commitLines(plan: PlanReport): readonly string[] {
     .filter((one) => !hasSameHistory(one, start))
     .map(({ serverId }) => serverId)
   return [
-    'A commit backs up the files that it changes, and then has these effects:',
     `  The ensemble uses the history of server ${start.serverId}${others.length === 0 ? '' : `; ${others.map((id) => `server ${id}`).join(', ')} will synchronise with it on joining`}.`,
     `  Every survivor accepts epoch ${epoch}: the highest known epoch, plus ${epochGap} for elections that only the lost servers may have seen.`,
-    ...(consensus === 'zab' ? [] : ['  The survivors get a new cluster ID.']),
+    ...(consensus === 'zab' ? [] : ['  The survivors get a new consensus ID.']),
     `  The new configuration 0x${formatZxid(newMembership.version)} has voters ${voterIds.join(', ')}${observers.length === 0 ? '' : ` and observers ${observers.map(({ id }) => id).join(', ')}`}:`,
     ...newMembership.text.split('\n').map((line) => `    ${line}`),
     ...(voterIds.length < 3

@@ -1,5 +1,5 @@
 /** The arguments of `quorate recover`. */
-import { parseArgs } from 'node:util'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 
 /** A survivor as it was named on the command line: `ZOO.CFG`, `ZOO.CFG:DATADIR[:LOGDIR]` or `DATADIR[:LOGDIR]`. */
 export interface SurvivorName {
@@ -15,39 +15,82 @@ export interface RecoverArguments {
   readonly action: 'plan' | 'commit'
   readonly survivors: readonly SurvivorName[]
   readonly wantsJson: boolean
-  /** How many transactions of a survivor are listed. */
+  /** Whether a commit may leave a unit empty or incomplete. */
+  readonly acceptsLostUnits: boolean
+  /** How many transactions of a survivor, and units of a group, are listed. */
   readonly listedMax: number
 }
 
-/** @throws Error that says which argument is wrong, and what is allowed */
-export function parseRecoverArguments(args: readonly string[]): RecoverArguments {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      plan: { type: 'boolean', default: false },
-      commit: { type: 'boolean', default: false },
-      yes: { type: 'boolean', default: false },
-      'dry-run': { type: 'boolean', default: false },
-      'data-dir': { type: 'string', multiple: true, default: [] },
-      list: { type: 'string', default: '20' },
-      json: { type: 'boolean', default: false },
+export const recoverSyntax: Syntax<RecoverArguments> = defineSyntax({
+  name: 'recover',
+  usage: [
+    '--plan SURVIVOR... [--list N] [--json]',
+    '--commit --yes SURVIVOR... [--accept-lost-units] [--json]',
+  ],
+  description: `Rebuilds an ensemble that has permanently lost a majority of its voters. Stop
+every server whose data survived, and list each one (or a local copy of its
+files) as a SURVIVOR in one of these forms:
+
+  DATADIR[:LOGDIR]             its data, if it used --bootstrap or --join
+  ZOO.CFG                      its configuration file, which locates its data
+  ZOO.CFG:DATADIR[:LOGDIR]     its configuration file, with the data elsewhere
+  --data-dir DATADIR[:LOGDIR]  its data only; you then edit its zoo.cfg yourself
+
+A partitioned ensemble is recovered if any of its groups has lost its majority.
+Stop and list all its remaining servers, also if the other groups are intact.`,
+  operandsMax: Infinity,
+  options: {
+    plan: {
+      help: "change nothing; show each survivor's history, which history is best, which writes may be lost, and what --commit would do",
     },
-  })
-  const { plan, commit, yes } = values
-  const survivors = [
-    ...positionals.map(configName),
-    ...values['data-dir'].map((text) => dataName(text)),
-  ]
-  const parsed = { survivors, wantsJson: values.json, listedMax: countOf(values.list) }
-  if (plan === commit) throw new Error('Use exactly one of --plan and --commit')
-  if (survivors.length === 0)
-    throw new Error('No survivor was given. List the zoo.cfg or the data directory of each one')
-  if (plan || values['dry-run']) return { ...parsed, action: 'plan' }
-  if (!yes)
-    throw new Error('--commit changes files and requires --yes. Use --plan to preview the changes')
-  return { ...parsed, action: 'commit' }
-}
+    commit: {
+      help: 'make the survivors a new ensemble with the best history, in a later epoch; changed files are backed up in DATADIR/recover-EPOCH/before',
+    },
+    yes: { help: 'confirm --commit (required)' },
+    'dry-run': { help: 'with --commit, show only the plan' },
+    'data-dir': {
+      value: 'DATADIR[:LOGDIR]',
+      multiple: true,
+      read: dataName,
+      help: 'a survivor without its zoo.cfg; can be repeated',
+    },
+    list: {
+      value: 'N',
+      read: countOf,
+      default: '20',
+      help: 'list at most N transactions per survivor, and N units per group',
+    },
+    'accept-lost-units': { help: 'commit even if a unit has no complete copy on the survivors' },
+    json: { help: 'print one JSON object' },
+  },
+  examples: ['--plan zoo.cfg', '--commit --yes zoo.cfg'],
+  exitCodes: {
+    0: 'the plan was printed, or the commit finished',
+    1: 'the recovery failed or was refused, or a server that was assumed lost is reachable',
+    2: 'invalid arguments, or survivors that are inconsistent with each other',
+    3: "a survivor's files are unusable, or a running server has locked them",
+    4: 'the survivors still form a quorum, in every group; nothing was changed',
+  },
+  parse(values, operands): RecoverArguments {
+    const { plan, commit, yes } = values
+    const survivors = [...operands.map(configName), ...values['data-dir']]
+    const parsed = {
+      survivors,
+      wantsJson: values.json,
+      acceptsLostUnits: values['accept-lost-units'],
+      listedMax: values.list,
+    }
+    if (plan === commit) throw new Error('Use exactly one of --plan and --commit')
+    if (survivors.length === 0)
+      throw new Error('No survivor was given. List the zoo.cfg or the data directory of each one')
+    if (plan || values['dry-run']) return { ...parsed, action: 'plan' }
+    if (!yes)
+      throw new Error(
+        '--commit changes files and requires --yes. Use --plan to preview the changes',
+      )
+    return { ...parsed, action: 'commit' }
+  },
+})
 
 function configName(text: string): SurvivorName {
   const [configFile, dataDir, dataLogDir] = partsOf(text, 3)

@@ -12,8 +12,12 @@ export type RecoverErrorCode =
   | 'RECOVER_MEMBERSHIP_UNKNOWN'
   /** A survivor's snapshots or logs are damaged. Omit that server, or repair its files. */
   | 'RECOVER_HISTORY_DAMAGED'
-  /** The data is partitioned, which the command does not support. Restore a backup. */
+  /** Some survivors have partitioned data, and others have unpartitioned data. List only the survivors of one ensemble. */
   | 'RECOVER_PARTITIONED'
+  /** Replicas of a group are too far behind, or were stopped while they caught up. Start the servers as the message says, and stop them again. */
+  | 'RECOVER_GROUP_NOT_IN_SYNC'
+  /** A unit has no complete copy on the survivors. List more survivors, restore a backup, or pass `--accept-lost-units`. */
+  | 'RECOVER_UNITS_LOST'
   /** A server that was assumed lost accepts connections. Stop it, and list it as a survivor if its data is intact. */
   | 'RECOVER_LOST_SERVER_ANSWERS'
   /** The epoch is too close to its maximum. Copy the data into a new ensemble. */

@@ -43,38 +43,45 @@ export interface RecoveryPlan {
   readonly isRepeated: boolean
 }
 
+export interface PlanOptions {
+  /** Whether the survivors are one group of a partitioned ensemble. Default: false. */
+  readonly isPartitioned?: boolean
+  /** The lines to use for survivors that are not in the membership. By default, such survivors are refused. */
+  readonly outsiders?: readonly Member[]
+}
+
 /** @throws RecoverError */
-export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
+export function planRecovery(
+  found: readonly Survivor[],
+  { isPartitioned = false, outsiders = [] }: PlanOptions = {},
+): RecoveryPlan {
   checkNamedOnce(found)
   const unfinished = unfinishedEpochs(found)
   const named = found.map((survivor) => asBefore(survivor, unfinished))
   const known = knownMemberships(named, unfinished)
   const membership = known.committed
-  const memberById = newestMembers(known)
+  const memberById = new Map([
+    ...outsiders.map((one) => [one.id, one] as const),
+    ...newestMembers(known),
+  ])
   for (const survivor of named)
-    if (!memberById.has(survivor.serverId)) throw notAMember(survivor, named)
+    if (!memberById.has(survivor.serverId)) throw notAMember(survivor, isPartitioned ? [] : named)
   const survivors = named.toSorted(byHistory(memberById))
   const usable = survivors.filter(({ history }) => history.problem === undefined)
   const [start] = usable
   if (start === undefined) throw damaged(survivors[0]!)
   const consensus = commonEngine(usable, known.isRepeated)
-  // A Raft or Paxos server that lost its disk does not vote until a leader has admitted it.
-  const voting = usable.filter(
-    ({ history: { hardState } }) =>
-      consensus === 'zab' || (hardState !== undefined && hardState.standing !== 'joining'),
-  )
-  const ids = new Set(voting.map(({ serverId }) => serverId))
-  const isIn = (serverId: number): boolean => ids.has(serverId)
+  // A partitioned server recreates a lost replica by itself, so the operator cannot leave an empty one out.
+  const isEmptied = ({ history }: Survivor): boolean =>
+    isPartitioned && history.lastZxid === 0 && start.history.lastZxid > 0
+  const voting = usable.filter((survivor) => mayVote(consensus, survivor) && !isEmptied(survivor))
   const epoch = nextEpoch(survivors, known)
   return {
     consensus,
     survivors,
     membership,
     proposed: known.proposed,
-    hasQuorum:
-      !known.isRepeated &&
-      membership.quorums.isQuorum(isIn) &&
-      (known.proposed?.quorums.isQuorum(isIn) ?? true),
+    hasQuorum: !known.isRepeated && isQuorum({ membership, proposed: known.proposed }, voting),
     lost: [...memberById.values()].filter(
       ({ id }) => !survivors.some(({ serverId }) => serverId === id),
     ),
@@ -85,11 +92,39 @@ export function planRecovery(found: readonly Survivor[]): RecoveryPlan {
       consensus,
       survivors: usable,
       start,
-      memberById,
+      memberById: withoutVotes(memberById, usable.filter(isEmptied)),
       version: makeZxid(epoch, 0),
     }),
     isRepeated: known.isRepeated,
   }
+}
+
+function withoutVotes(
+  memberById: ReadonlyMap<number, Member>,
+  survivors: readonly Survivor[],
+): ReadonlyMap<number, Member> {
+  const changed = new Map(memberById)
+  for (const { serverId } of survivors)
+    changed.set(serverId, { ...memberById.get(serverId)!, isVoter: false })
+  return changed
+}
+
+/** A server that lost its disk does not vote until a leader has admitted it. With Zab, that applies only in a data group. */
+export function mayVote(consensus: ConsensusName, survivor: Survivor): boolean {
+  const { serverId, group, configuration, history } = survivor
+  if (consensus !== 'zab')
+    return history.hardState !== undefined && history.hardState.standing !== 'joining'
+  if (group === undefined) return true
+  const { version, quorums } = configuration!.committed
+  return version > 0 || quorums.isVoter(serverId)
+}
+
+export function isQuorum(
+  { membership, proposed }: Pick<RecoveryPlan, 'membership' | 'proposed'>,
+  survivors: readonly Survivor[],
+): boolean {
+  const isIn = (id: number): boolean => survivors.some(({ serverId }) => serverId === id)
+  return membership.quorums.isQuorum(isIn) && (proposed?.quorums.isQuorum(isIn) ?? true)
 }
 
 /** @throws RecoverError RECOVER_HISTORY_DAMAGED when a survivor could not start from its files */
@@ -98,14 +133,18 @@ export function checkHistories({ survivors }: RecoveryPlan): void {
   if (broken !== undefined) throw damaged(broken)
 }
 
-function damaged({ name, history }: Survivor): RecoverError {
+export function damaged({ name, history, group }: Survivor): RecoverError {
+  const remedy =
+    group === undefined
+      ? 'omit this server'
+      : `move groups/${group} out of its dataDir and dataLogDir`
   return new RecoverError(
     'RECOVER_HISTORY_DAMAGED',
-    `${name.text}: ${history.problem?.replace(/\.$/, '')}. Repair its files, or omit this server so that it counts as lost.`,
+    `${name.text}: ${history.problem?.replace(/\.$/, '')}. Repair its files, or ${remedy} so that it counts as lost.`,
   )
 }
 
-/** @param isRepeated whether an earlier recovery was interrupted, and so may have given only some survivors a new cluster ID */
+/** @param isRepeated whether an earlier recovery was interrupted, and so may have given only some survivors a new consensus ID */
 function commonEngine(survivors: readonly Survivor[], isRepeated: boolean): ConsensusName {
   const checkSame = (what: string, valueOf: (survivor: Survivor) => string | undefined): void => {
     const [first, ...others] = survivors.filter((one) => valueOf(one) !== undefined)
@@ -118,7 +157,7 @@ function commonEngine(survivors: readonly Survivor[], isRepeated: boolean): Cons
   }
   checkSame('the engine', ({ history }) => history.engine)
   if (!isRepeated)
-    checkSame('the cluster', ({ history: { hardState } }) =>
+    checkSame('the ensemble with consensus ID', ({ history: { hardState } }) =>
       hardState?.standing === 'member' ? hardState.clusterId : undefined,
     )
   return survivors.find(({ history }) => history.engine !== undefined)?.history.engine ?? 'zab'
@@ -226,7 +265,13 @@ function nextEpoch(survivors: readonly Survivor[], known: KnownMemberships): num
   for (const membership of [committed, proposed])
     if (membership !== undefined) epochs.push(epochOf(membership.version))
   const epoch = Math.max(...epochs) + epochGap
-  if (epoch < epochMax) return epoch
+  checkEpoch(epoch)
+  return epoch
+}
+
+/** @throws RecoverError RECOVER_EPOCH_LIMIT */
+export function checkEpoch(epoch: number): void {
+  if (epoch < epochMax) return
   throw new RecoverError(
     'RECOVER_EPOCH_LIMIT',
     `The survivors are at epoch ${epoch - epochGap}, within ${epochGap} of the maximum ${epochMax}. Copy their data into a new ensemble instead.`,

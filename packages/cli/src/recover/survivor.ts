@@ -1,7 +1,7 @@
 /** A surviving server, as read from its configuration and data directory. Nothing is written. */
 import { readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { isPartitioned, listLogs, versionDirectory } from '@quorate/log'
+import { listLogs, versionDirectory } from '@quorate/log'
 import {
   ConfigError,
   type ConfigurationDisk,
@@ -15,8 +15,11 @@ import {
   readConfigFile,
   type ResolvedConfig,
   resolveConfig,
+  type ServerConfig,
   ServerError,
 } from '@quorate/server'
+import { type Directories, membershipFileName } from '@quorate/server/internal'
+import { configOf, dataDirectoryOf, identityIn, namesDirectory } from '../offline/data-directory.ts'
 import { toolDisk } from '../offline/tool-disk.ts'
 import { type CommitRecord, commitRecords } from './commit-record.ts'
 import { type HistorySurvey, surveyHistory } from './history-survey.ts'
@@ -26,9 +29,11 @@ import { RecoverError } from './recover-error.ts'
 export interface Survivor {
   readonly name: SurvivorName
   readonly serverId: number
+  /** Set for the server's replica of a data group. The directories and the configuration are then the group's. */
+  readonly group?: number
   readonly dataDir: string
   readonly dataLogDir: string
-  /** Undefined if only the data directory was given. */
+  /** Undefined if only the data directory was given, and it does not hold the membership. */
   readonly configuration: SurvivorConfiguration | undefined
   readonly history: HistorySurvey
   /** The records of earlier recoveries, newest first. Those after which the server followed a leader are obsolete and omitted. */
@@ -36,7 +41,7 @@ export interface Survivor {
 }
 
 export interface SurvivorConfiguration {
-  /** The absolute path of zoo.cfg. */
+  /** The absolute path of zoo.cfg or, without one, of the membership file. */
   readonly path: string
   readonly files: MembershipFiles
   /** The active configuration, and the one that was proposed last. */
@@ -58,9 +63,13 @@ export const readOnlyDisk: ConfigurationDisk = {
 
 /** @throws RecoverError */
 export function locateSurvivor(name: SurvivorName): LocatedSurvivor {
-  return translating(name, () =>
-    name.configFile === undefined ? dataPlaces(name) : configuredPlaces(name),
-  )
+  return translating(name, () => {
+    const { text, configFile } = name
+    if (configFile !== undefined && !namesDirectory(text)) return configuredPlaces(name)
+    if (identityIn(configFile ?? name.dataDir!)?.state === 'member')
+      return placesOf(name, configOf(text, []))
+    return dataPlaces(name)
+  })
 }
 
 /** @throws RecoverError RECOVER_SERVER_RUNS */
@@ -73,11 +82,6 @@ export function checkStopped({ name, dataDir, dataLogDir }: LocatedSurvivor): vo
 /** Reads the survivor's whole history, which takes as long as starting the server. */
 export function surveySurvivor(located: LocatedSurvivor): Survivor {
   return translating(located.name, () => {
-    if (isPartitioned(toolDisk, located.dataDir))
-      throw new RecoverError(
-        'RECOVER_PARTITIONED',
-        `The data in ${located.dataDir} is partitioned, and only its root group would be recovered. Bring back a majority of the servers, or restore a backup with "quorate restore".`,
-      )
     const history = surveyHistory(located)
     const commits = commitRecords(located.dataDir)
     // A recovery raises currentEpoch just as a leader does, so use the epoch from before it. Earlier recoveries may be unfinished too.
@@ -87,7 +91,8 @@ export function surveySurvivor(located: LocatedSurvivor): Survivor {
   })
 }
 
-function translating<T>(name: SurvivorName, work: () => T): T {
+/** Reports unreadable files as a RecoverError. */
+export function translating<T>(name: SurvivorName, work: () => T): T {
   try {
     return work()
   } catch (error) {
@@ -105,15 +110,21 @@ function asRecoverError(error: unknown, { text }: SurvivorName): unknown {
   return new RecoverError('RECOVER_SURVIVOR_UNREADABLE', message, { cause: error })
 }
 
+/** Follows the server's own note of its log directory, unless that may be the directory of another copy. */
+function directoriesOf({ text }: SurvivorName): Directories {
+  const found = dataDirectoryOf(text, 'read')
+  return found.dataLogDir === found.dataDir ? found : dataDirectoryOf(text, 'write')
+}
+
 function dataPlaces(name: SurvivorName): LocatedSurvivor {
-  const { dataDir = '', dataLogDir = dataDir } = name
+  const { dataDir, dataLogDir } = directoriesOf(name)
   const path = join(dataDir, 'myid')
   checkDirectories(dataDir, dataLogDir)
   return {
     name,
     serverId: parseMyId(path, decodeConfigText(readFileSync(path))),
-    dataDir: resolve(dataDir),
-    dataLogDir: resolve(dataLogDir),
+    dataDir,
+    dataLogDir,
     configuration: undefined,
   }
 }
@@ -122,8 +133,12 @@ function configuredPlaces(name: SurvivorName): LocatedSurvivor {
   const path = resolve(name.configFile ?? '')
   checkLogIsNamed(path, name)
   const { dataDir, dataLogDir = dataDir } = name
-  const { config } = resolvedConfig(path, { dataDir, dataLogDir })
+  return placesOf(name, resolvedConfig(path, { dataDir, dataLogDir }).config)
+}
+
+function placesOf(name: SurvivorName, config: ServerConfig): LocatedSurvivor {
   const { ensemble } = config
+  const path = config.configFile ?? resolve(config.dataDir, membershipFileName)
   const { reconfigEnabled } = ensemble?.zab ?? config
   if (ensemble === undefined)
     throw new RecoverError(

@@ -54,9 +54,13 @@ export function chooseEpoch(
   }
   const dependsOnMachine = highest > epochOf(sourceZxid) || servers.some(({ hasData }) => hasData)
   if (!dependsOnMachine || unlistedIds(servers).length === 0) return proposed
+  const alternative =
+    servers[0]!.target.configFile === undefined
+      ? ' Or empty the data directories of all members, restore into one, and let the others join it.'
+      : ''
   throw new DataToolError(
     'RESTORE_EPOCH_NEEDED',
-    `Not all members are listed, and all must be restored into the same epoch. Pass --epoch ${proposed} on this and every other machine.`,
+    `Not all members are listed, and all must be restored into the same epoch. Pass --epoch ${proposed} on this and every other machine.${alternative}`,
   )
 }
 

@@ -1,70 +1,108 @@
 /** The arguments of `quorate restore`. */
-import { parseArgs } from 'node:util'
+import { existsSync } from 'node:fs'
 import type { Zxid } from '@quorate/protocol'
-import { wholeNumber } from '../arguments/command-line.ts'
-import { parseZxid } from '../log/log-arguments.ts'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
+import { checkInputName } from '../backup/piped-input.ts'
+import { readTime, readZxid } from '../log/log-arguments.ts'
 
 export interface RestoreArguments {
   readonly backup: string
-  /** Each is `ZOO.CFG`, `ID=ZOO.CFG` or the directory of a `quorate ensemble`. */
+  /** Each is `DATADIR[:LOGDIR]`, `ZOO.CFG`, `ID=ZOO.CFG` or the directory of a `quorate ensemble`. */
   readonly servers: readonly string[]
   readonly output: string | undefined
-  readonly logs: string | undefined
+  readonly logs: readonly string[]
   readonly toZxid: Zxid | undefined
   readonly toTimeMs: number | undefined
   readonly epoch: number | undefined
+  /** Where the tree is prepared. Default: as the servers store it. */
+  readonly storage: 'memory' | 'rocksdb' | undefined
   readonly replaces: boolean
   readonly isDryRun: boolean
 }
 
-/** @throws Error that says which argument is wrong, and what is allowed */
-export function parseRestoreArguments(args: string[]): RestoreArguments {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      output: { type: 'string' },
-      logs: { type: 'string' },
-      'to-zxid': { type: 'string' },
-      'to-time': { type: 'string' },
-      epoch: { type: 'string' },
-      replace: { type: 'boolean', default: false },
-      'dry-run': { type: 'boolean', default: false },
-    },
-  })
-  const [backup, ...servers] = positionals
-  const { output, logs, epoch, 'to-zxid': zxid, 'to-time': time } = values
-  if (backup === undefined || servers.length === 0)
-    throw new Error('Name the backup, and then the zoo.cfg of each server')
-  if ([...positionals, output, logs].includes('')) throw new Error('A path is empty')
-  if (output !== undefined && servers.length > 1) throw new Error('--output takes one zoo.cfg')
-  if (zxid !== undefined && time !== undefined)
-    throw new Error('Use only one of --to-zxid and --to-time')
-  if ((zxid ?? time) !== undefined && logs === undefined)
-    throw new Error('--to-zxid and --to-time require --logs')
-  return {
-    backup,
-    servers,
-    output,
-    logs,
-    toZxid: zxid === undefined ? undefined : parseZxid('--to-zxid', zxid),
-    toTimeMs: time === undefined ? undefined : parseTime(time),
-    epoch: epoch === undefined ? undefined : wholeNumber('--epoch', epoch),
-    replaces: values.replace,
-    isDryRun: values['dry-run'],
-  }
-}
+export const restoreSyntax: Syntax<RestoreArguments> = defineSyntax({
+  name: 'restore',
+  usage: [
+    'BACKUP DATADIR[:LOGDIR]... [options]',
+    'BACKUP [ID=]ZOO.CFG... [options]',
+    'BACKUP ZOO.CFG --output DIR [options]',
+  ],
+  description: `Builds the data directories of stopped servers from a backup. A backup file may
+be gzipped, and "-" reads it from standard input.
 
-/** The zone is required, so that the command means the same on every machine. */
-function parseTime(text: string): number {
-  const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(?:Z|[+-]\d\d:\d\d)$/.exec(
-    text,
-  )?.[1]
-  const timeMs = Date.parse(text.replace(' ', 'T'))
-  // Date.parse turns 31 February into a day in March.
-  if (day !== undefined && Number.isFinite(timeMs) && new Date(day).toISOString().startsWith(day))
-    return timeMs
-  throw new Error(
-    `Invalid --to-time "${text}": expected a time with its zone, such as 2026-03-01T14:30:00Z`,
-  )
-}
+For an ensemble that uses --bootstrap and --join, name one empty or missing
+DATADIR. Then start every server with its usual command: the restored one
+creates a new ensemble, and the others join it with empty directories. A
+standalone server starts from such a directory too.
+
+To keep the members of an ensemble, restore every one, including observers. Name
+its data directory if it has joined, and otherwise its zoo.cfg, with ID= if it
+has no myid file yet. The --data-dir of "quorate ensemble" names all members.
+
+All sessions end, their ephemeral nodes are deleted, and zxids continue in a
+later epoch. If the command is interrupted, run it again.
+
+BACKUP may also be a quorate.backup.dir, or a server's dataDir. Both have their
+own logs, and restore the latest state unless you name an earlier point.`,
+  operandsMax: Infinity,
+  options: {
+    output: { value: 'DIR', help: 'build DIR/server-ID for every member, to copy to its machine' },
+    logs: {
+      value: 'DIR',
+      multiple: true,
+      help: 'replay the transaction logs in DIR after the backup; for a partitioned ensemble, repeat it until all groups are covered',
+    },
+    'to-zxid': {
+      value: 'ZXID',
+      read: readZxid,
+      help: 'stop after this transaction (not with partitions)',
+    },
+    'to-time': {
+      value: 'TIME',
+      read: readTime,
+      help: 'stop at this time, such as 2026-03-01T14:30:00Z',
+    },
+    replace: { help: 'move existing data into version-2/replaced-EPOCH' },
+    epoch: {
+      value: 'N',
+      read: whole(),
+      help: 'the epoch to continue in (default: the highest known + 1000)',
+    },
+    storage: {
+      value: 'MODE',
+      choices: ['memory', 'rocksdb'],
+      help: "rocksdb prepares the tree on disk, so that it need not fit in memory (default: the servers' mode, or memory for an empty directory)",
+    },
+    'dry-run': { help: 'verify the backup and the logs, and change nothing' },
+  },
+  examples: ['backup.snap /var/lib/quorate', 'backup.snap zoo.cfg --replace'],
+  exitCodes: { 0: 'the listed servers are restored', 1: 'a failure' },
+  parse(values, operands): RestoreArguments {
+    const [backup, ...servers] = operands
+    const { output, logs, epoch, 'to-zxid': zxid, 'to-time': time } = values
+    if (backup === undefined || servers.length === 0)
+      throw new Error('Name the backup, and then a data directory or the zoo.cfg of each server')
+    checkInputName(backup)
+    if ([...operands, output, ...logs].includes('')) throw new Error('A path is empty')
+    if (output !== undefined && servers.length > 1) throw new Error('--output takes one zoo.cfg')
+    if (zxid !== undefined && time !== undefined)
+      throw new Error('Use only one of --to-zxid and --to-time')
+    if ((zxid ?? time) !== undefined && logs.length === 0 && !existsSync(`${backup}/.`))
+      throw new Error(
+        `--to-zxid and --to-time require --logs, because ${backup} is not a directory`,
+      )
+    return {
+      backup,
+      servers,
+      output,
+      logs,
+      toZxid: zxid,
+      toTimeMs: time,
+      epoch,
+      storage: values.storage,
+      replaces: values.replace,
+      isDryRun: values['dry-run'],
+    }
+  },
+})

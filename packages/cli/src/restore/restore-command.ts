@@ -1,18 +1,15 @@
 /** `quorate restore`: builds the data directories of a standalone server or an ensemble from a backup. */
-import { existsSync } from 'node:fs'
-import {
-  BackupError,
-  type BackupState,
-  replayLogsInSteps,
-  runSettling,
-  type ScratchTree,
-  versionDirectory,
-} from '@quorate/log'
+import { BackupError, type BackupState, runSettling } from '@quorate/log'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
-import { nativePlatform, removeScratchStores, ScratchStore } from '@quorate/server'
-import { counted, type Messages, runDataTool } from '../backup/data-tool.ts'
+import { removeScratchStores, ScratchStore } from '@quorate/server'
+import { defaultBudgetBytes } from '@quorate/server/internal'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import { counted } from '../terminal/counted.ts'
+import type { Messages } from '../terminal/messages.ts'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
-import { loadBackup } from '../backup/load-backup.ts'
+import { withInputFile } from '../backup/piped-input.ts'
+import { withDiskProgress } from '../offline/tool-disk.ts'
+import { loadSource } from './load-source.ts'
 import {
   checkReplaceable,
   chooseEpoch,
@@ -21,47 +18,14 @@ import {
   unfinishedZxid,
   unlistedIds,
 } from './restoration.ts'
-import { parseRestoreArguments, type RestoreArguments } from './restore-arguments.ts'
-import { replacedFolderName, type RestoredServer } from './restored-server.ts'
+import { type RestoreArguments, restoreSyntax } from './restore-arguments.ts'
+import { replacedFolderName } from './restore-targets.ts'
+import type { RestoredServer } from './restored-server.ts'
 import { StoppedServers } from './stopped-servers.ts'
-import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
-import { toolDisk } from '../offline/tool-disk.ts'
-
-const usage = `usage: quorate restore BACKUP [ID=]ZOO.CFG... [options]
-       quorate restore BACKUP ZOO.CFG --output DIR [options]
-       quorate restore BACKUP DIRECTORY [options]
-
-Builds the data directories of stopped servers from a snapshot file. Each
-zoo.cfg gives the directories, the engine and the membership. ID= supplies the
-id of a server that has no myid file yet. DIRECTORY is the --data-dir of
-"quorate ensemble". Restore every member, including observers.
-
-All sessions end, their ephemeral nodes are deleted, and zxids continue in a
-later epoch. If the command is interrupted, run it again. With quorate.storage=
-rocksdb, the tree is prepared on disk, so it need not fit in memory.
-
-options
-  --output DIR    build DIR/server-ID for every member, to copy to its machine
-  --logs DIR      replay the transaction logs in DIR after the backup
-  --to-zxid ZXID  stop after this transaction
-  --to-time TIME  stop at this time, such as 2026-03-01T14:30:00Z
-  --replace       move existing data into version-2/replaced-EPOCH
-  --epoch N       the epoch to continue in (default: the highest known + 1000)
-  --dry-run       verify the backup and the logs, and change nothing
-  --help          print this help
-
-exit codes: 0 the listed servers are restored, 1 a failure, 2 invalid arguments
-`
 
 type Servers = readonly RestoredServer[]
 
-/** @returns the exit code */
-export function run(
-  args: readonly string[],
-  output: TextOutput = new StandardOutput(),
-): Promise<number> {
-  return runDataTool({ name: 'restore', usage, parse: parseRestoreArguments, work }, args, output)
-}
+export const run: Command = defineCommand(restoreSyntax, work)
 
 async function work(options: RestoreArguments, messages: Messages): Promise<void> {
   const servers = new StoppedServers(options)
@@ -71,7 +35,7 @@ async function work(options: RestoreArguments, messages: Messages): Promise<void
     const zxid = unfinishedZxid(servers.list)
     if (zxid === undefined) {
       checkReplaceable(servers.list, options.replaces)
-      scratch = scratchStoreFor(servers.list)
+      scratch = scratchStoreFor(servers.list, options)
       return await begin(servers, scratch, options, messages)
     }
     messages.warn(
@@ -95,10 +59,15 @@ async function work(options: RestoreArguments, messages: Messages): Promise<void
   }
 }
 
-/** Undefined if all servers hold their trees in memory. */
-function scratchStoreFor(servers: Servers): ScratchStore | undefined {
-  const target = servers.find((server) => server.target.storeBudgetBytes !== undefined)?.target
-  return target && new ScratchStore(target.dataDir, target.storeBudgetBytes!)
+/** Undefined if the tree is prepared in memory. */
+function scratchStoreFor(
+  servers: Servers,
+  { storage }: RestoreArguments,
+): ScratchStore | undefined {
+  const stored = servers.find(({ target }) => target.storeBudgetBytes !== undefined)
+  if (storage === 'memory' || (stored ?? storage) === undefined) return undefined
+  const { dataDir, storeBudgetBytes = defaultBudgetBytes } = (stored ?? servers[0]!).target
+  return new ScratchStore(dataDir, storeBudgetBytes)
 }
 
 async function begin(
@@ -108,12 +77,12 @@ async function begin(
   messages: Messages,
 ): Promise<void> {
   const { say } = messages
-  const state = await loadBackup(options.backup, scratch?.tree)
+  const { state, sourceZxid } = await withInputFile(options.backup, (backup) =>
+    loadSource({ ...options, backup }, scratch?.tree, messages),
+  )
   const { tree } = state
-  say(`Backup: zxid 0x${formatZxid(tree.lastZxid)}, ${counted(tree.znodes.count, 'node')}.`)
-  const sourceZxid = await replay(state, scratch?.tree, options, messages)
   state.checkConsistent()
-  checkTtlNodes(servers.list, state)
+  checkTtlNodes(servers.list, state, messages)
   if (!options.isDryRun) servers.lock()
   // A server may have run while the backup was loading.
   checkReplaceable(servers.list, options.replaces)
@@ -122,9 +91,9 @@ async function begin(
   await runSettling(state.enterEpochInSteps(epoch), scratch?.tree)
   say(ended)
   for (const { target, hasData } of servers.list) {
-    const { member, dataDir } = target
-    const name =
-      member === undefined ? 'Standalone server' : `Server ${member.id} (${member.engine})`
+    const { member, dataDir, isUnbound } = target
+    const alone = isUnbound === true ? 'Data directory' : 'Standalone server'
+    const name = member === undefined ? alone : `Server ${member.id} (${member.engine})`
     say(
       `${name}: ${dataDir}${hasData ? `; its old files go to version-2/${replacedFolderName(tree.lastZxid)}` : ''}`,
     )
@@ -134,41 +103,23 @@ async function begin(
       `Dry run: nothing was changed. The restored state would have zxid 0x${formatZxid(tree.lastZxid)}.`,
     )
   for (const { target } of servers.list) removeScratchStores(target.dataDir, scratch)
-  restore(servers.list, state)
+  await withDiskProgress('Writing and verifying', () => restore(servers.list, state))
   reportDone(servers.list, tree.lastZxid, messages)
 }
 
-/** @returns the highest zxid in the backup and the logs */
-async function replay(
-  state: BackupState,
-  scratch: ScratchTree | undefined,
-  { logs, toZxid, toTimeMs }: RestoreArguments,
-  { say }: Messages,
-): Promise<Zxid> {
-  if (logs === undefined) return state.tree.lastZxid
-  const directory = existsSync(versionDirectory(logs)) ? versionDirectory(logs) : logs
-  const steps = replayLogsInSteps(state, {
-    disk: toolDisk,
-    platform: nativePlatform,
-    directory,
-    toZxid,
-    toTimeMs,
-  })
-  const { count, lastTimeMs, highestZxid } = await runSettling(steps, scratch)
-  const time = lastTimeMs === undefined ? '' : ` of ${new Date(lastTimeMs).toISOString()}`
-  say(
-    `Replayed ${counted(count, 'transaction')}, up to zxid 0x${formatZxid(state.tree.lastZxid)}${time}.`,
-  )
-  return highestZxid
-}
-
-function checkTtlNodes(servers: Servers, { tree }: BackupState): void {
+function checkTtlNodes(servers: Servers, { tree }: BackupState, { warn }: Messages): void {
   const plain = servers.find(({ target }) => !target.hasExtendedTypes)
   const count = tree.znodes.cleanableCount('ttl')
   if (plain === undefined || count === 0) return
+  const { configFile } = plain.target
+  const found = `The backup has ${counted(count, 'TTL node')}`
+  if (configFile === undefined)
+    return warn(
+      `${found}. Start every server with --set extendedTypesEnabled=true, or they are deleted.`,
+    )
   throw new DataToolError(
     'RESTORE_SERVER_UNUSABLE',
-    `The backup has ${counted(count, 'TTL node')}, which the server would delete. Set extendedTypesEnabled=true in ${plain.target.configFile}.`,
+    `${found}, which the server would delete. Set extendedTypesEnabled=true in ${configFile}.`,
   )
 }
 
@@ -176,6 +127,10 @@ function reportDone(servers: Servers, zxid: Zxid, { say }: Messages): void {
   say(
     `Restored ${counted(servers.length, 'server')} at zxid 0x${formatZxid(zxid)} (epoch ${epochOf(zxid)}).`,
   )
+  if (servers[0]!.target.isUnbound === true)
+    say(
+      'Start this server with its usual command. For an ensemble, that must include --bootstrap, and the other servers join it with empty data directories.',
+    )
   const others = unlistedIds(servers)
   if (others.length > 0)
     say(

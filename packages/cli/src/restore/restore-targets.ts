@@ -1,7 +1,8 @@
-/** The servers to restore, as their configuration files describe them. */
+/** The servers to restore, as their configuration files or data directories describe them. */
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { epochOf } from '@quorate/protocol'
+import { isStoredDirectory, versionDirectory } from '@quorate/log'
+import { epochOf, type Zxid } from '@quorate/protocol'
 import {
   type CfgEntry,
   type ConsensusName,
@@ -9,18 +10,34 @@ import {
   FileMembershipStore,
   parseMyId,
   parseZooCfg,
+  hardStateFileName,
   readConfigFile,
+  readRestoreMarker,
+  readSmallFile,
   resolveConfig,
+  type ServerConfig,
 } from '@quorate/server'
+import { defaultBudgetBytes } from '@quorate/server/internal'
+import {
+  checkSelfContained,
+  configOf,
+  dataDirectoryOf,
+  identityIn,
+  namesDirectory,
+} from '../offline/data-directory.ts'
+import { toolDisk } from '../offline/tool-disk.ts'
 import { readOnlyDisk } from '../recover/survivor.ts'
 import type { HistoryPlaces } from '../recover/history-survey.ts'
 
 export interface RestoreTarget extends HistoryPlaces {
-  readonly configFile: string
+  /** Undefined if the data directory was named. The server's settings are then unknown. */
+  readonly configFile: string | undefined
   readonly hasExtendedTypes: boolean
+  /** Whether the directory belongs to no ensemble. A server can then create one from the data, or run standalone. */
+  readonly isUnbound?: boolean
   /** The memory budget of a server in the `rocksdb` mode. */
   readonly storeBudgetBytes?: number | undefined
-  /** Undefined for a standalone server. */
+  /** Undefined for a standalone server, and for a directory that belongs to no ensemble. */
   readonly member: TargetMember | undefined
 }
 
@@ -36,27 +53,72 @@ export interface TargetMember {
   readonly electionAddresses: readonly { readonly host: string; readonly port: number }[]
 }
 
-/** @param names each `ZOO.CFG` or `ID=ZOO.CFG` @throws Error if a file is unusable, or the servers are not of one ensemble */
+/**
+ * @param names each `ZOO.CFG`, `ID=ZOO.CFG` or `DATADIR[:LOGDIR]`
+ * @throws Error if a file is unusable, or the servers are not of one ensemble
+ */
 export function configuredTargets(names: readonly string[]): readonly RestoreTarget[] {
   const targets = names.map((name) => {
     const [, id, path = name] = /^(\d{1,15})=(.+)$/s.exec(name) ?? []
+    if (id === undefined && isDirectoryName(path)) return directoryTarget(path)
     return readTarget(resolve(path), id === undefined ? undefined : Number(id))
   })
   for (const [at, target] of targets.entries())
     for (const other of targets.slice(0, at)) {
       const conflict = conflictOf(other, target)
       if (conflict !== undefined)
-        throw new Error(`${other.configFile} and ${target.configFile} ${conflict}`)
+        throw new Error(
+          `${other.configFile ?? other.dataDir} and ${target.configFile ?? target.dataDir} ${conflict}`,
+        )
     }
   return targets
 }
 
 /** One directory under `output` for each member that the file lists. */
 export function outputTargets(configFile: string, output: string): readonly RestoreTarget[] {
+  if (isDirectoryName(configFile))
+    throw new Error('--output needs a zoo.cfg. To restore into a data directory, omit --output')
   const path = resolve(configFile)
   const read = (id: number): RestoreTarget => readTarget(path, id, resolve(output, `server-${id}`))
   const first = read(anyMemberId(path) ?? 1)
   return first.member?.memberIds.map(read) ?? [first]
+}
+
+/** The restore creates a missing directory, but a mistyped zoo.cfg must not become one. */
+function isDirectoryName(name: string): boolean {
+  return namesDirectory(name) || !(existsSync(name) || /\.(cfg|conf|properties)$/.test(name))
+}
+
+function directoryTarget(name: string): RestoreTarget {
+  const directories = dataDirectoryOf(name, 'write')
+  const { dataDir } = directories
+  checkSelfContained(directories)
+  const engine = identityIn(dataDir)?.state === 'member' ? storedEngineOf(dataDir) : undefined
+  const storeBudgetBytes = isStoredDirectory(toolDisk, dataDir) ? defaultBudgetBytes : undefined
+  const known = { ...directories, configFile: undefined, hasExtendedTypes: false, storeBudgetBytes }
+  if (engine === undefined) return { ...known, isUnbound: true, member: undefined }
+  const flags = [{ name: 'quorate.consensus', value: engine, origin: dataDir }]
+  return { ...known, member: memberOf(configOf(name, flags)) }
+}
+
+/** The folder in `version-2` that keeps the files from before the restore. */
+export function replacedFolderName(zxid: Zxid): string {
+  return `replaced-${epochOf(zxid)}`
+}
+
+/** The files may be damaged, so whatever is readable counts. Undefined if they are gone. */
+function storedEngineOf(dataDir: string): ConsensusName | undefined {
+  const held = readRestoreMarker(toolDisk, dataDir)
+  // An interrupted restore has overwritten the files, and kept copies.
+  const directory = join(
+    versionDirectory(dataDir),
+    held === undefined ? '' : replacedFolderName(held),
+  )
+  const texts = ['currentEpoch', hardStateFileName].flatMap(
+    (name) => readSmallFile(toolDisk, directory, name) ?? [],
+  )
+  if (texts.length === 0) return undefined
+  return (['raft', 'paxos'] as const).find((name) => texts.join().includes(name)) ?? 'zab'
 }
 
 function readTarget(configFile: string, id: number | undefined, directory?: string): RestoreTarget {
@@ -77,21 +139,26 @@ function readTarget(configFile: string, id: number | undefined, directory?: stri
     flags,
     readFile,
   })
-  const { ensemble, extendedTypesEnabled: hasExtendedTypes } = config
   const server = {
     configFile,
-    hasExtendedTypes,
+    hasExtendedTypes: config.extendedTypesEnabled,
     storeBudgetBytes: config.storage?.mode === 'rocksdb' ? config.storage.cacheBytes : undefined,
     dataDir: resolve(config.dataDir),
     dataLogDir: resolve(config.dataLogDir),
   }
-  if (ensemble === undefined) return { ...server, member: undefined }
+  if (config.join?.enrolment !== undefined && identityIn(server.dataDir)?.state !== 'member')
+    return { ...server, isUnbound: true, member: undefined }
+  return { ...server, member: memberOf(config) }
+}
+
+function memberOf({ ensemble }: ServerConfig): TargetMember | undefined {
+  if (ensemble === undefined) return undefined
   const { committed, lastSeen } = FileMembershipStore.open(
     ensemble.membershipFiles,
     () => {},
     readOnlyDisk,
   )
-  const member = {
+  return {
     id: ensemble.serverId,
     engine: ensemble.consensus ?? 'zab',
     clusterId: ensemble.clusterId,
@@ -99,7 +166,6 @@ function readTarget(configFile: string, id: number | undefined, directory?: stri
     membershipEpoch: epochOf(Math.max(committed.version, lastSeen.version)),
     electionAddresses: committed.memberById.get(ensemble.serverId)?.electionAddresses ?? [],
   }
-  return { ...server, member }
 }
 
 /** A member's configuration can be resolved only with the id of one of its servers. */
@@ -124,6 +190,8 @@ function readText(path: string): string | undefined {
 function conflictOf(a: RestoreTarget, b: RestoreTarget): string | undefined {
   if ([a.dataDir, a.dataLogDir].some((each) => each === b.dataDir || each === b.dataLogDir))
     return 'use the same data directory. To build the directories of several machines, use --output'
+  if (a.isUnbound === true || b.isUnbound === true)
+    return 'are not both members of an ensemble. Restore into one empty directory, and let the other servers join it'
   if (a.member === undefined || b.member === undefined) return 'are not members of one ensemble'
   if (a.member.id === b.member.id) return `are both server ${a.member.id}`
   if (a.member.engine !== b.member.engine) return 'have different values of quorate.consensus'

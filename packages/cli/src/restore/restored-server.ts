@@ -26,6 +26,7 @@ import {
   writeFileAtomically,
   writeSnapshot,
 } from '@quorate/log'
+import { backupRecordName } from '@quorate/log/internal'
 import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
 import {
   conversionFileName,
@@ -40,11 +41,31 @@ import {
   writeEngineMarker,
   writeRestoreMarker,
 } from '@quorate/server'
+import {
+  identityFileName,
+  membershipFileName,
+  restoredFileName,
+  restoredFileText,
+} from '@quorate/server/internal'
 import { moveHistoryAside } from '../convert/history-files.ts'
 import { MembershipTrace } from '../recover/membership-trace.ts'
-import type { RestoreTarget } from './restore-targets.ts'
+import { replacedFolderName, type RestoreTarget } from './restore-targets.ts'
 
-const stateFileNames = ['currentEpoch', 'acceptedEpoch', hardStateFileName, conversionFileName]
+const stateFileNames = [
+  backupRecordName,
+  'currentEpoch',
+  'acceptedEpoch',
+  hardStateFileName,
+  conversionFileName,
+  restoredFileName,
+]
+/** The identity is last, because without it a `myid` file suggests an ensemble with server lines. */
+const identityFileNames = [
+  'myid',
+  `${membershipFileName}.dynamic.next`,
+  membershipFileName,
+  identityFileName,
+]
 
 export class RestoredServer {
   readonly target: RestoreTarget
@@ -136,7 +157,8 @@ export class RestoredServer {
     for (const name of stateFileNames) if (name !== 'currentEpoch') this.#remove(name)
     // Without this marker, the first start would warn that the log is missing.
     const { dataDir, dataLogDir, member } = this.target
-    this.#write(logMarkerPath(dataDir), logMarkerText(dataLogDir, null))
+    this.#write(logMarkerPath(dataDir), logMarkerText(dataLogDir, null, dataDir))
+    if (this.target.isUnbound === true) this.#unbind(zxid)
     const epoch = epochOf(zxid)
     if (member === undefined) return
     const { engine, clusterId = clusterIdOf(zxid) } = member
@@ -160,6 +182,19 @@ export class RestoredServer {
         { name: 'currentEpoch', value: epochOf(zxid) },
         rethrow,
       )
+  }
+
+  /** Moves aside what is left of an earlier membership, and marks the data as that of a new ensemble. */
+  #unbind(zxid: Zxid): void {
+    const disk = this.#disk
+    const { dataDir } = this.target
+    const aside = `${this.#directory}/${replacedFolderName(zxid)}`
+    for (const name of identityFileNames.filter((each) => disk.list(dataDir).includes(each))) {
+      disk.makeDirectory(aside)
+      disk.rename(`${dataDir}/${name}`, `${aside}/${name}`)
+      for (const each of [aside, dataDir]) disk.syncNames(each, rethrow)
+    }
+    this.#write(`${this.#directory}/${restoredFileName}`, restoredFileText(zxid))
   }
 
   /** The restored state is unpartitioned. A server with `quorate.partitions` partitions it again, into new groups. */
@@ -204,16 +239,11 @@ export class RestoredServer {
   }
 }
 
-/** The folder in `version-2` that keeps the files from before the restore. */
-export function replacedFolderName(zxid: Zxid): string {
-  return `replaced-${epochOf(zxid)}`
-}
-
 function stagedName(zxid: Zxid): string {
   return `restore.${formatZxid(zxid)}`
 }
 
-/** Derives the cluster ID from the zxid, so that separately restored machines agree. The new ID keeps out servers with the old data. */
+/** Derives the consensus ID from the zxid, so that separately restored machines agree. The new ID keeps out servers with the old data. */
 function clusterIdOf(zxid: Zxid): string {
   return createHash('sha256').update(`restore ${zxid}`).digest('hex').slice(0, 16)
 }

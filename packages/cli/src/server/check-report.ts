@@ -1,7 +1,7 @@
 /** The output of `quorate server --check`. Producing it opens no port, takes no lock and writes no file. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { printableText } from '@quorate/log'
+import { type Disk, printableText } from '@quorate/log'
 import {
   checkDirectoryEngine,
   checkSecurity,
@@ -14,7 +14,9 @@ import {
   type ServerConfig,
   ServerError,
 } from '@quorate/server'
+import { restoredZxidOf } from '@quorate/server/internal'
 import { toolDisk } from '../offline/tool-disk.ts'
+import { explainFileError } from '../terminal/file-error.ts'
 
 interface Finding {
   readonly level: string
@@ -41,13 +43,13 @@ export async function checkReport({
     ...line,
     message: printableText(line.message),
   }))
-  const findings = [...notices, ...dataWarnings, ...security.warnings]
+  const findings = [...notices, ...dataWarnings, ...backupWarnings(config), ...security.warnings]
   const count = findings.filter(({ level }) => level !== 'info').length
   const role =
     config.ensemble === undefined
       ? 'a standalone server'
       : config.ensemble.serverId === 0 && config.join?.enrolment !== undefined
-        ? 'a server that has yet to join its cluster'
+        ? 'a server that has yet to join its ensemble'
         : `ensemble member ${config.ensemble.serverId}`
   const set = settings.filter(({ origin }) => origin !== undefined)
   const errors = [...new Set(Object.values(directories))].flatMap(
@@ -55,11 +57,11 @@ export async function checkReport({
   )
   const setupErrors = [...problemsOf(checkStorage, config), ...security.errors]
   errors.push(...problemsOf(checkPartitioning, config))
-  errors.push(...problemsOf(checkDirectoryEngine, config), ...setupErrors)
+  errors.push(...problemsOf(checkEngine, config), ...setupErrors)
   const verdict =
     errors.length === 0
       ? `The configuration is valid for ${role}, with ${count === 0 ? 'no' : count} warning${count === 1 ? '' : 's'}.\n`
-      : errors.map((error) => `error: ${printableText(error)}\n`).join('')
+      : errors.map((error) => `error: ${printableText(explainFileError(error))}\n`).join('')
   const text = [
     section(
       'Settings',
@@ -101,6 +103,12 @@ async function securityFindings(config: ServerConfig) {
   }
 }
 
+/** A server that creates an ensemble from restored data prepares it for any engine. */
+function checkEngine(disk: Disk, config: ServerConfig): void {
+  const isFounder = config.ensemble?.serverId === 0 && config.join?.enrolment?.mayBootstrap === true
+  if (!isFounder || restoredZxidOf(disk, config) === undefined) checkDirectoryEngine(disk, config)
+}
+
 function problemsOf(check: typeof checkStorage, config: ServerConfig): readonly string[] {
   try {
     check(toolDisk, config)
@@ -116,15 +124,27 @@ function directoryProblem(directory: string, isCreated: boolean): string | undef
   if (!isCreated && !existsSync(files)) {
     return `${files} does not exist, and datadir.autocreate is false. Mount the volume or create the directory.`
   }
-  let existing = files
+  return writeProblem(files, 'dataDir and dataLogDir')
+}
+
+/** An unusable backup directory does not stop a server, so it is only a warning. */
+function backupWarnings({ backup }: ServerConfig): readonly Finding[] {
+  const problem = backup && writeProblem(backup.directory, 'quorate.backup.dir')
+  if (backup === undefined || problem === undefined) return []
+  const message = printableText(`Backups to ${backup.directory} would fail. ${problem}`)
+  return [{ level: 'warn', code: 'BACKUP_FAILED', message }]
+}
+
+/** Why this user can neither write to the directory nor create it. */
+function writeProblem(directory: string, keys: string): string | undefined {
+  let existing = directory
   while (!existsSync(existing) && dirname(existing) !== existing) existing = dirname(existing)
   try {
-    if (!statSync(existing).isDirectory())
-      return `${existing} is not a directory. Check dataDir and dataLogDir.`
+    if (!statSync(existing).isDirectory()) return `${existing} is not a directory. Check ${keys}.`
     accessSync(existing, constants.W_OK | constants.X_OK)
     return undefined
   } catch {
-    return `This user cannot write to ${existing}. Check its permissions, dataDir and dataLogDir.`
+    return `This user cannot write to ${existing}. Check its permissions, and ${keys}.`
   }
 }
 

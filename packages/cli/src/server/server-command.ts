@@ -6,6 +6,7 @@ import {
   ConfigError,
   ExitCode,
   type LogCode,
+  readConfigFile,
   type ResolvedConfig,
   resolveConfig,
   type RunningServer,
@@ -15,8 +16,10 @@ import {
   usesHttp,
 } from '@quorate/server'
 import { buildVersion } from '@quorate/server/internal'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import type { Messages } from '../terminal/messages.ts'
 import { checkReport, warningLines } from './check-report.ts'
-import { parseServerArguments, usage, UsageError } from './server-arguments.ts'
+import { type ServerArguments, serverSyntax } from './server-arguments.ts'
 import { stopSignals } from '../terminal/signals.ts'
 
 /** The delay before the log is opened: long enough to serve a waiting client first, and too short for an operator to notice. */
@@ -24,35 +27,33 @@ const logOpensAfterMs = 50
 /** How long the process may take to flush the log and exit after everything is closed. */
 const endsWithinMs = 5_000
 
+export const run: Command = defineCommand(serverSyntax, work, (error) =>
+  error instanceof ConfigError ? ExitCode.invalidInvocation : undefined,
+)
+
 /** @returns the exit code, after the server has stopped */
-export async function run(args: readonly string[]): Promise<number> {
+async function work(options: ServerArguments, messages: Messages): Promise<number> {
+  const { configFile, flags } = options
   let resolved: ResolvedConfig
-  let stopsWithStdin: boolean
   try {
-    const command = parseServerArguments(args)
-    if (command === 'help') {
-      process.stdout.write(usage)
-      return ExitCode.finished
-    }
-    resolved = resolveConfig(command.sources)
-    if (command.isCheck) {
+    const file = configFile === undefined ? undefined : readConfigFile(configFile)
+    resolved = resolveConfig({ file, environment: process.env, flags })
+    if (options.isCheck) {
       const { text, exitCode } = await checkReport(resolved)
       process.stdout.write(text)
       return exitCode
     }
-    stopsWithStdin = command.stopsWithStdin
   } catch (error) {
-    if (!(error instanceof ConfigError) && !(error instanceof UsageError)) throw error
-    const warnings = error instanceof ConfigError ? warningLines(error.notices) : ''
-    process.stderr.write(`${warnings}quorate server: ${error.message} (${error.code})\n`)
-    return ExitCode.invalidInvocation
+    if (error instanceof ConfigError) process.stderr.write(warningLines(error.notices))
+    throw error
   }
-  return await serve(resolved, stopRequest(stopsWithStdin))
+  return await serve(resolved, stopRequest(options.stopsWithStdin), messages)
 }
 
 async function serve(
   { config, notices, settings }: ResolvedConfig,
   asked: Promise<string>,
+  { warn }: Messages,
 ): Promise<number> {
   const output = new ServerLog(config.logLevel)
   const log: ServerLog<LogCode> = output
@@ -66,7 +67,7 @@ async function serve(
   } catch (error) {
     if (!(error instanceof ServerError)) throw error
     log.write({ level: 'fatal', code: error.code, message: error.message })
-    process.stderr.write(`quorate server: ${error.message} (${error.code})\n`)
+    warn(`${error.message} (${error.code})`)
     await flush(log, error.exitCode)
     return error.exitCode
   }
@@ -114,7 +115,8 @@ async function start(options: AdminOptions): Promise<Running> {
     ? await (await import('@quorate/admin')).startAdmin(options)
     : undefined
   try {
-    const server = await startServer({ config, log })
+    const bound = config.admin && { ...config.admin, boundPort: admin?.port }
+    const server = await startServer({ config: { ...config, admin: bound }, log })
     admin?.attach(server)
     return { server, admin }
   } catch (error) {

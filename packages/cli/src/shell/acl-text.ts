@@ -23,6 +23,13 @@ export function parseAcl(text: string, complain: (text: string) => void): readon
   })
 }
 
+/** Unlike the shell, this refuses the whole ACL if one entry is invalid. */
+export function readAclOption(text: string): readonly Acl[] {
+  return parseAcl(text, (problem) => {
+    throw new Error(`Invalid --acl: ${problem}. Expected entries such as world:anyone:r`)
+  })
+}
+
 export function aclLines(acl: readonly Acl[]): readonly string[] {
   return acl.flatMap(({ perms, id }) => [`'${id.scheme},'${id.id}`, `: ${permsText(perms)}`])
 }

@@ -1,40 +1,23 @@
 /** `quorate shell`: a command-line client with the commands and output of Apache ZooKeeper's zkCli. */
 import { printableText } from '@quorate/log'
-import { ConnectionOptionError } from '../connection/connection-error.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import type { ShellOutput } from './command.ts'
 import { CommandError } from './command-error.ts'
-import { errorText } from './error-text.ts'
-import { launchHelp, type LaunchOptions, parseLaunchOptions } from './launch-options.ts'
+import { type LaunchOptions, shellSyntax } from './launch-options.ts'
 import { runScript, runTerminal } from './line-reading.ts'
 import { Shell } from './shell.ts'
 import { ignoreClosedOutput } from '../terminal/closed-output.ts'
 
-/**
- * Runs the command at the end of the arguments, or else the commands from standard input.
- * @returns the exit code: 0 for success, 1 if a command failed, 2 for invalid arguments
- */
-export async function run(args: readonly string[]): Promise<number> {
-  if (args[0] === '--help' || args[0] === '-h') {
-    process.stdout.write(`${launchHelp}\n`)
-    return 0
-  }
+export const run: Command = defineCommand(shellSyntax, work)
+
+/** Runs the command at the end of the arguments, or else the commands from standard input. */
+async function work(options: LaunchOptions): Promise<number> {
   ignoreClosedOutput()
-  let options: LaunchOptions
-  let shell: Shell
-  try {
-    options = parseLaunchOptions(args)
-    const security = await loadConnectionSecurity(options.connection ?? {}, process.env, (text) =>
-      processOutput.notice(`Warning: ${printableText(text)}`),
-    )
-    shell = new Shell({ ...options, security }, processOutput, isInteractive(options))
-  } catch (error) {
-    const isSecurity = error instanceof ConnectionOptionError
-    processOutput.notice(
-      isSecurity ? `Error: ${printableText(error.message)} (${error.code})` : errorText(error),
-    )
-    return 2
-  }
+  const security = await loadConnectionSecurity(options.connection, process.env, (text) =>
+    processOutput.notice(`Warning: ${printableText(text)}`),
+  )
+  const shell = new Shell({ ...options, security }, processOutput, isInteractive(options))
   try {
     return (await runShell(shell, options)) ? 0 : 1
   } finally {
@@ -66,8 +49,33 @@ async function runShell(shell: Shell, options: LaunchOptions): Promise<boolean> 
       return false
     }
   }
-  if (options.command.length > 0) return shell.execute(options.command)
+  if (options.command.length > 0)
+    return (
+      (await shell.execute(options.command)) &&
+      followWatch(shell, process.stdin.isTTY && process.stdout.isTTY)
+    )
   return isInteractive(options)
     ? runTerminal(shell, { input: process.stdin, output: process.stdout })
     : runScript(shell, process.stdin)
+}
+
+/**
+ * A watch ends with the session of a single command. Compatibility: zkCli exits at once. Scripts rely on that, so the shell waits for
+ * the event only on a terminal.
+ */
+export async function followWatch(shell: Shell, isTerminal: boolean): Promise<boolean> {
+  const { output } = shell
+  if (shell.watch === undefined) return true
+  if (!isTerminal) {
+    output.notice(
+      'The watch ends with this command. To wait for events in a script, use "quorate watch".',
+    )
+    return true
+  }
+  output.notice(
+    `Waiting for ${shell.watch === 'once' ? 'the event' : 'events'}. Press Ctrl-C to stop.`,
+  )
+  const hasFired = await shell.watchEnded()
+  if (!hasFired) output.notice('The session has expired, which has ended the watch.')
+  return hasFired
 }

@@ -1,6 +1,7 @@
 /** The shell: holds one connection at a time and the command history, and runs commands. line-reading.ts reads the input. */
 import { parseConnectString, ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { printableText } from '@quorate/log'
+import { causeWithCode, denialAdvice } from '../connection/login.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import type { Client, Command, CommandContext, ShellControl, ShellOutput } from './command.ts'
 import { CommandError } from './command-error.ts'
@@ -19,7 +20,7 @@ const frameBytesMax = 0x7fff_ffff
 const largeCommandBytes = 1024
 
 export interface ShellOptions extends LaunchOptions {
-  /** The TLS and SASL settings. They also apply to the servers of a later `connect` command. */
+  /** The login and TLS settings. They also apply to the servers of a later `connect` command. */
   readonly security?: ConnectionSecurity
 }
 
@@ -36,6 +37,11 @@ export class Shell implements ShellControl, CommandContext {
   #isAbandoned = false
   #diagnosis: Promise<boolean> | undefined
   #afterEvent: () => void = () => {}
+  /** The credentials that the current client has yet to send. They wait for the first command, which opens the connection. */
+  #unsentDigest: string | undefined
+  #watch: 'once' | 'persistent' | undefined
+  readonly #firstEvent = Promise.withResolvers<true>()
+  readonly #expiry = Promise.withResolvers<false>()
 
   constructor(options: ShellOptions, output: ShellOutput, tellsState: boolean) {
     this.#options = options
@@ -66,7 +72,21 @@ export class Shell implements ShellControl, CommandContext {
   client(): Client {
     const { state } = this.#client
     if (state === 'closed' || state === 'expired') throw new CommandError('Not connected')
+    // The request that follows reports any failure of the connection.
+    if (this.#unsentDigest) this.#client.addAuth('digest', this.#unsentDigest).catch(() => {})
+    this.#unsentDigest = undefined
     return this.#client
+  }
+
+  /** The kind of watch that the last command has set, if any. */
+  get watch(): 'once' | 'persistent' | undefined {
+    return this.#watch
+  }
+
+  /** Waits while the watch lasts. @returns false if the session has expired */
+  watchEnded(): Promise<boolean> {
+    const expiry = this.#expiry.promise
+    return this.#watch === 'once' ? Promise.race([this.#firstEvent.promise, expiry]) : expiry
   }
 
   usage(): string {
@@ -116,7 +136,7 @@ export class Shell implements ShellControl, CommandContext {
   /** Resolves once a session is established. @throws CommandError when that fails or times out */
   async connected(): Promise<void> {
     try {
-      await this.#client.exists('/', { deadlineMs: this.#options.timeoutMs })
+      await this.client().exists('/', { deadlineMs: this.#options.timeoutMs })
     } catch (error) {
       if (loginFailureOf(error) !== undefined)
         throw new CommandError(errorText(error), { cause: error })
@@ -148,6 +168,9 @@ export class Shell implements ShellControl, CommandContext {
         this.#diagnosis !== undefined &&
         !this.#isAbandoned
       this.output.notice(hasGivenUp ? 'Not connected' : errorText(error) + sizeHint(error, words))
+      const { security } = this.#options
+      if (security?.digest !== undefined && causeWithCode(error, 'NoAuth'))
+        this.output.notice(printableText(denialAdvice(security)))
       return false
     }
   }
@@ -163,20 +186,27 @@ export class Shell implements ShellControl, CommandContext {
     if (invocation.arguments.length < command.argumentsMin)
       throw new CommandError(commandUsage(command))
     await command.run(this, invocation)
+    this.#watch = name === 'addWatch' ? 'persistent' : invocation.has('w') ? 'once' : undefined
   }
 
   #newClient(servers: string): Client {
+    const { digest, ...security } = this.#options.security ?? {}
     const client = new ZooKeeper(servers, {
-      ...this.#options.security,
+      ...security,
       codec: 'bytes',
       timeout: this.#options.timeoutMs,
       readOnly: this.#options.acceptsReadOnly,
       requestBytesMax: frameBytesMax,
       replyBytesMax: frameBytesMax,
     })
-    client.on('change', (change) => this.#tell(changeText(change)))
+    this.#unsentDigest = digest
+    client.on('change', (change) => {
+      this.#tell(changeText(change))
+      this.#firstEvent.resolve(true)
+    })
     client.on('unreachable', ({ message }) => void this.#reportUnreachable(message))
     client.on('state', ({ state }) => {
+      if (state === 'expired') this.#expiry.resolve(false)
       const text = this.#printsState ? stateText(state, client.isReadOnly) : undefined
       if (text !== undefined) this.#tell(text)
     })

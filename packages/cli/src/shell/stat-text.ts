@@ -1,5 +1,6 @@
 /** A Stat as zkCli prints it. */
 import type { Stat } from '@quorate/client'
+import { hex } from '@quorate/client/internal'
 
 export function statLines(stat: Stat): readonly string[] {
   return [
@@ -51,8 +52,4 @@ function dateFormat(timeZone: string | undefined): Intl.DateTimeFormat {
   })
   dateFormatByZone.set(timeZone, format)
   return format
-}
-
-function hex(value: number | bigint): string {
-  return `0x${BigInt.asUintN(64, BigInt(value)).toString(16)}`
 }

@@ -1,5 +1,5 @@
 /** The arguments of `quorate snapshot`. */
-import { parseArgs } from 'node:util'
+import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 
 export interface SnapshotArguments {
   readonly action: 'list' | 'verify' | 'summarise'
@@ -18,41 +18,56 @@ export interface SummaryRange {
 
 export const summaryDefaults: SummaryRange = { path: '/', depthMax: 1 }
 
-/** @throws Error that says which argument is wrong, and what is allowed */
-export function parseSnapshotArguments(args: readonly string[]): SnapshotArguments {
-  const { values, positionals } = parseArgs({
-    args: joinSummaryPath(args),
-    allowPositionals: true,
-    options: {
-      json: { type: 'boolean', default: false },
-      data: { type: 'boolean', default: false },
-      verify: { type: 'boolean', default: false },
-      summary: { type: 'string' },
-      depth: { type: 'string' },
-    },
-  })
-  const { verify, summary, depth, data } = values
-  const parsed = {
-    files: positionals,
-    wantsJson: values.json,
-    wantsData: data,
-    summary: { path: parsePath(summary), depthMax: parseDepth(depth) },
-  }
-  if (positionals.length === 0) throw new Error('no snapshot file was given')
-  if (verify && summary !== undefined) {
-    throw new Error('--verify and --summary cannot be combined')
-  }
-  if (data && (verify || summary !== undefined)) {
-    throw new Error('--data cannot be combined with --verify or --summary')
-  }
-  if (depth !== undefined && summary === undefined) {
-    throw new Error('--depth requires --summary')
-  }
-  if (verify) return { ...parsed, action: 'verify' }
-  return { ...parsed, action: summary === undefined ? 'list' : 'summarise' }
-}
+export const snapshotSyntax: Syntax<SnapshotArguments> = defineSyntax({
+  name: 'snapshot',
+  usage: ['DATADIR|FILE... [options]'],
+  description: `Prints the nodes and sessions of snapshot files (plain, gz or snappy), like
+ZooKeeper's SnapshotFormatter, and checks their checksums. Problems are reported
+on standard error. cversion is printed as stored on disk: the number of children
+ever created.
 
-/** `parseArgs` does not support optional values. The word after `--summary` is its path if it starts with a slash. */
+A data directory stands for the newest snapshot of each partition group, or with
+--verify for all its snapshots.
+
+With quorate.storage=rocksdb, a snapshot.ZXID file marks a checkpoint, which is
+read instead. --verify skips the markers of checkpoints that have been replaced.`,
+  operandsMax: Infinity,
+  options: {
+    json: { help: 'print one JSON object per line: nodes, sessions, then the file' },
+    data: { help: 'include the data of each node, in base64' },
+    verify: { help: "check each file's tree and its digest, and print one line per file" },
+    summary: {
+      value: '[PATH]',
+      help: 'print the node count and data size of PATH (default /) and of the subtrees under it',
+    },
+    depth: { value: 'N', help: 'levels under PATH to print; 0 for all (default 1)' },
+  },
+  examples: ['--verify /var/lib/quorate', 'snapshot.2a --summary /app --depth 2'],
+  exitCodes: { 0: 'all files are intact', 1: 'a file is damaged or unreadable' },
+  normalize: joinSummaryPath,
+  parse({ json, verify, summary, depth, data }, files): SnapshotArguments {
+    const parsed = {
+      files,
+      wantsJson: json,
+      wantsData: data,
+      summary: { path: parsePath(summary), depthMax: parseDepth(depth) },
+    }
+    if (files.length === 0) throw new Error('No snapshot file was given')
+    if (verify && summary !== undefined) {
+      throw new Error('--verify and --summary cannot be combined')
+    }
+    if (data && (verify || summary !== undefined)) {
+      throw new Error('--data cannot be combined with --verify or --summary')
+    }
+    if (depth !== undefined && summary === undefined) {
+      throw new Error('--depth requires --summary')
+    }
+    if (verify) return { ...parsed, action: 'verify' }
+    return { ...parsed, action: summary === undefined ? 'list' : 'summarise' }
+  },
+})
+
+/** The word after `--summary` is its path only if it starts with a slash. */
 function joinSummaryPath(args: readonly string[]): string[] {
   const joined: string[] = []
   for (const arg of args) {
@@ -70,11 +85,11 @@ function joinSummaryPath(args: readonly string[]): string[] {
 
 function parsePath(path = summaryDefaults.path): string {
   if (path === '/' || /^(\/[^/]+)+$/.test(path)) return path
-  throw new Error(`invalid --summary=${path}; expected a path such as /a/b`)
+  throw new Error(`Invalid --summary=${path}; expected a path such as /a/b`)
 }
 
 function parseDepth(text: string | undefined): number {
   if (text === undefined) return summaryDefaults.depthMax
   if (/^\d{1,9}$/.test(text)) return Number(text)
-  throw new Error(`invalid --depth ${text}; expected a number, or 0 for all levels`)
+  throw new Error(`Invalid --depth ${text}; expected a number, or 0 for all levels`)
 }

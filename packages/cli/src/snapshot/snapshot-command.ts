@@ -1,49 +1,21 @@
 /** `quorate snapshot`: prints, verifies and summarises snapshot files. */
 import { printableText } from '@quorate/log'
-import { readCommandLine } from '../arguments/command-line.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import type { TextOutput } from '../terminal/text-output.ts'
+import { filesNamed } from '../offline/data-files.ts'
 import { inspectFiles } from '../offline/tool-disk.ts'
 import { SupersededCheckpoint } from './checkpoint-source.ts'
-import { type SnapshotArguments, parseSnapshotArguments } from './snapshot-arguments.ts'
+import { type SnapshotArguments, snapshotSyntax } from './snapshot-arguments.ts'
 import { listSnapshot, listSnapshotAsJson, summariseSnapshot } from './snapshot-listing.ts'
 import { verificationText, verificationToJson, verifySnapshot } from './snapshot-verification.ts'
-import { StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 
-const usage = `usage: quorate snapshot FILE... [options]
-
-Prints the nodes and sessions of snapshot files (plain, gz or snappy), like ZooKeeper's
-SnapshotFormatter, and checks their checksums. Problems are reported on standard error.
-
-options
-  --json              print one JSON object per line: nodes, sessions, then the file
-  --data              include the data of each node, in base64
-  --verify            check each file's tree, compare the tree's digest with the one
-                      in the file, and print one line per file
-  --summary [PATH]    print the node count and data size of PATH and of the subtrees
-                      under it                                         default /
-  --depth N           levels under PATH to print; 0 for all            default 1
-  --help              show this help
-
-cversion is printed as stored on disk: the number of children ever created. With
-quorate.storage=rocksdb, a snapshot.ZXID file marks a checkpoint, which is read instead.
---verify skips the markers of checkpoints that newer ones have replaced.
-Exit codes: 0 all files are intact, 1 a file is damaged or unreadable, 2 invalid arguments.
-`
-
-/** @returns the exit code */
-export async function run(
-  args: readonly string[],
-  output: TextOutput = new StandardOutput(),
-): Promise<number> {
-  const options = readCommandLine(
-    { name: 'snapshot', usage, parse: parseSnapshotArguments },
-    args,
-    output,
+export const run: Command = defineCommand(snapshotSyntax, (options, messages, output) => {
+  const files = filesNamed(
+    options.files,
+    options.action === 'verify' ? 'snapshots' : 'newest snapshot',
   )
-  if (typeof options === 'number') return options
-  return await inspectFiles('snapshot', options.files, output, (file) =>
-    problemOf(file, options, output),
-  )
-}
+  return inspectFiles(files, messages, (file) => problemOf(file, { ...options, files }, output))
+})
 
 /** Runs the requested action on one file. @returns a description of its problem, if any */
 function problemOf(

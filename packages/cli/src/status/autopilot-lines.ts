@@ -41,7 +41,7 @@ function decisionCells({ time, action, serverId, reason }: AutopilotDecision): C
   return [new Date(time).toISOString().replace(/\.\d+/, ''), action, serverId, reason]
 }
 
-function durationText(ms: number): string {
+export function durationText(ms: number): string {
   const seconds = Math.floor(ms / 1_000)
   if (seconds < 120) return `${seconds} s`
   if (seconds < 7_200) return `${Math.floor(seconds / 60)} min`

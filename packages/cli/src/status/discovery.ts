@@ -2,6 +2,7 @@
 import { ZooKeeper, ZooKeeperError } from '@quorate/client'
 import { formatHostPort, type HostPort, isWildcardHost } from '@quorate/protocol'
 import { askWord, type Member, type Membership, parseMembership } from '@quorate/server'
+import { causeWithCode } from '../connection/login.ts'
 import type { ConnectionSecurity } from '../connection/security-options.ts'
 import { tlsConnectOptions } from '../connection/tls-diagnosis.ts'
 
@@ -38,17 +39,22 @@ export async function discover(
 }
 
 async function readInSession(address: HostPort, security: ConnectionSecurity, timeoutMs: number) {
+  const { digest, ...options } = security
   const zk = new ZooKeeper(formatHostPort(address), {
-    ...security,
+    ...options,
     readOnly: true,
     followConfig: false,
   })
   const signal = AbortSignal.timeout(timeoutMs)
   try {
+    if (digest !== undefined) await zk.addAuth('digest', digest, { signal })
     const { config } = await zk.getConfig({ signal })
     return { config, serverId: Number(BigInt.asUintN(64, zk.sessionId!) >> 56n) }
   } catch (cause) {
     if (signal.aborted) throw new Error(`no session within ${timeoutMs} ms`, { cause })
+    if (causeWithCode(cause, 'AuthFailed')) throw new Error('the login was rejected', { cause })
+    if (digest !== undefined && causeWithCode(cause, 'NoAuth'))
+      throw new Error('NoAuth: the password is wrong, or the user lacks the permission', { cause })
     throw cause instanceof ZooKeeperError ? new Error(cause.code, { cause }) : cause
   } finally {
     await zk.close({ signal })

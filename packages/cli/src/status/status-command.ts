@@ -1,13 +1,12 @@
 /** `quorate status`: the state of every member of an ensemble, with an exit code for scripts. */
-import { printableText } from '@quorate/log'
-import { readCommandLine } from '../arguments/command-line.ts'
-import { ConnectionOptionError } from '../connection/connection-error.ts'
+import { type Command, defineCommand } from '../arguments/command.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { printLines, type TextOutput } from '../terminal/text-output.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
 import { diagnoseTls } from '../connection/tls-diagnosis.ts'
-import { printLines, StandardOutput, type TextOutput } from '../terminal/text-output.ts'
 import { assess, type Health } from './assessment.ts'
 import { surveyAutopilot, surveyEnsemble } from './survey.ts'
-import { parseStatusArguments, type StatusArguments, usage } from './status-arguments.ts'
+import { type StatusArguments, statusSyntax } from './status-arguments.ts'
 import { statusJson, statusLines } from './status-report.ts'
 
 const exitCodes: Readonly<Record<Health, number>> = {
@@ -17,31 +16,12 @@ const exitCodes: Readonly<Record<Health, number>> = {
   unreachable: 4,
 }
 
-/** @returns the exit code */
-export async function run(
-  args: readonly string[],
-  output: TextOutput = new StandardOutput(),
-): Promise<number> {
-  const notice = (text: string): void => output.notice(`quorate status: ${printableText(text)}`)
-  const options = readCommandLine(
-    { name: 'status', usage, parse: parseStatusArguments },
-    args,
-    output,
-  )
-  if (typeof options === 'number') return options
-  try {
-    return await report(options, output, notice)
-  } catch (error) {
-    if (!(error instanceof ConnectionOptionError)) throw error
-    notice(`${error.message} (${error.code})`)
-    return 2
-  }
-}
+export const run: Command = defineCommand(statusSyntax, report)
 
 async function report(
   options: StatusArguments,
+  { warn }: Messages,
   output: TextOutput,
-  warn: (text: string) => void,
 ): Promise<number> {
   const security = await loadConnectionSecurity(options.connection, process.env, warn)
   const survey = await surveyEnsemble(options, security)

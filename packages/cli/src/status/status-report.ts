@@ -4,6 +4,7 @@ import { printableJson, printableText } from '@quorate/log'
 import { formatHostPort, formatZxid } from '@quorate/protocol'
 import type { AssessedMember, Assessment } from './assessment.ts'
 import { autopilotLines } from './autopilot-lines.ts'
+import { backupLines, backupsOf } from './backup-lines.ts'
 import { alignedLines, type Cell } from './columns.ts'
 
 const headings = ['ID', 'ADDRESS', 'ROLE', 'ENGINE', 'VERSION', 'ZXID', 'LAG', 'HEALTH']
@@ -25,6 +26,7 @@ export function statusJson({
     members: members.map(fieldsOf),
     notes,
     autopilot: autopilot ?? null,
+    backups: backupsOf(members) ?? null,
   })
 }
 
@@ -33,6 +35,7 @@ export function statusLines(status: Status): readonly string[] {
     ...alignedLines([headings, ...status.members.map(cellsOf)]),
     '',
     ...(status.autopilot === undefined ? [] : autopilotLines(status.autopilot)),
+    ...backupLines(backupsOf(status.members)),
     ...toleranceLines(status),
     verdictOf(status),
     ...status.notes.map((note) => printableText(note)),

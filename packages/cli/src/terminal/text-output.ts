@@ -17,18 +17,6 @@ class OutputClosedError extends Error {
   override readonly name = 'OutputClosedError'
 }
 
-/** Runs a command and flushes its output. @returns its exit code, or 0 if the reader has closed the output */
-export async function printing(output: TextOutput, work: () => Promise<number>): Promise<number> {
-  try {
-    const exitCode = await work()
-    output.flush()
-    return exitCode
-  } catch (error) {
-    if (!isOutputClosed(error)) throw error
-    return 0
-  }
-}
-
 /** Prints and flushes. A closed pipe neither interrupts the command nor hides its exit code. */
 export function printLines(output: TextOutput, lines: Iterable<string>): void {
   unlessClosed(() => {
@@ -71,8 +59,13 @@ export class StandardOutput implements TextOutput {
   flush(): void {
     const bytes = Buffer.from(this.#text)
     this.#text = ''
-    for (let at = 0; at < bytes.length;) at += writeSome(bytes, at)
+    writeOutput(bytes)
   }
+}
+
+/** Writes bytes to standard output, unbuffered. */
+export function writeOutput(bytes: Uint8Array): void {
+  for (let at = 0; at < bytes.length;) at += writeSome(bytes, at)
 }
 
 function writeSome(bytes: Uint8Array, at: number): number {

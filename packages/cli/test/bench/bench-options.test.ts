@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseBenchArguments } from '../../src/bench/bench-options.ts'
+import { benchSyntax } from '../../src/bench/bench-options.ts'
+import { parse } from '../tool-run.ts'
 
 test('options become numbers, and what is left out has its default', () => {
-  const { mode, wantsJson, options } = parseBenchArguments([
+  const { mode, wantsJson, options } = parse(benchSyntax, [
     'load',
     '--server',
     '[::1]:2182,localhost:2183',
@@ -29,10 +30,10 @@ test('a wrong value is refused with what is allowed', () => {
     ['--depth', 'many', /--depth "many": expected a number from 1 to 10000/],
     ['--keys', '1.5', /--keys "1.5": expected a whole number/],
     ['--reads', '101', /--reads "101": expected a number from 0 to 100/],
-    ['--server', 'localhost', /--server "localhost": expected HOST:PORT/],
+    ['--server', 'localhost/app', /cannot use the chroot/],
     ['--seconds', '', /--seconds "": expected a number/],
   ]
   for (const [name, value, message] of wrong) {
-    assert.throws(() => parseBenchArguments(['load', name, value]), { message })
+    assert.throws(() => parse(benchSyntax, ['load', name, value]), { message })
   }
 })

@@ -4,12 +4,13 @@ import { resolveConfig, Server } from '@quorate/server'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { freePort } from '../../../../harness/ports.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
-import { parseBenchArguments } from '../../src/bench/bench-options.ts'
+import { benchSyntax } from '../../src/bench/bench-options.ts'
 import { modes } from '../../src/bench/modes.ts'
 import type { Figures } from '../../src/bench/report.ts'
 import { startScriptedServer } from './scripted-server.ts'
 import { startStoppingServer } from './stopping-server.ts'
 import { scratchDirectory } from '../../../../harness/scratch.ts'
+import { parse } from '../tool-run.ts'
 
 const directory = scratchDirectory('bench-test')
 let server: Server
@@ -24,7 +25,7 @@ after(() => server.stop())
 
 function measure(mode: string, ...args: readonly string[]): Promise<Figures> {
   const address = `127.0.0.1:${server.port}`
-  const { options } = parseBenchArguments([mode, '--server', address, ...args])
+  const { options } = parse(benchSyntax, [mode, '--server', address, ...args])
   return modes.get(mode)!(options)
 }
 

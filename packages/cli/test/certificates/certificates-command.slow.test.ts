@@ -5,10 +5,11 @@ import { join } from 'node:path'
 import { it } from 'node:test'
 import { DevelopmentCa } from '@quorate/server'
 import { startEnsemble } from '@quorate/testkit'
-import { parseCertificateArguments } from '../../src/certificates/certificate-arguments.ts'
+import { certificatesSyntax } from '../../src/certificates/certificate-arguments.ts'
 import { CertificateDirectory } from '../../src/certificates/certificate-directory.ts'
 import { runCommand } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
+import { parse } from '../tool-run.ts'
 
 const scratch = scratchFolder()
 
@@ -16,7 +17,7 @@ it('writes private files and settings with which an ensemble serves TLS', async 
   const out = join(scratch, 'with space')
   const { code, stdout } = await runCommand(['certificates', '127.0.0.1,localhost', '--out', out])
   assert.equal(code, 0)
-  assert.match(stdout, /quorate shell -server 127\.0\.0\.1:2281 --tls-ca '.*with space\/ca\.pem'/)
+  assert.match(stdout, /quorate shell --server 127\.0\.0\.1:2281 --tls-ca '.*with space\/ca\.pem'/)
   for (const name of ['.', 'ca-key.pem', 'server-127.0.0.1.pem', 'client-admin.pem'])
     assert.equal(statSync(join(out, name)).mode & 0o077, 0, name)
   const lines = readFileSync(join(out, 'server-127.0.0.1.cfg'), 'utf8').trim().split('\n')
@@ -60,6 +61,15 @@ it('overwrites neither a foreign key store nor half of a CA', async () => {
   })
 })
 
+it('issues a certificate for a wildcard, and keeps it', async () => {
+  const [hosts] = parse(certificatesSyntax, ['zk.svc,*.pods.svc']).servers
+  const directory = await CertificateDirectory.open(join(scratch, 'wildcard'))
+  assert.equal(await directory.ensureServer('zk', hosts), 'created')
+  assert.equal(await directory.ensureServer('zk', hosts), 'kept')
+  const certificate = new X509Certificate(readFileSync(join(directory.path, 'server-zk.pem')))
+  assert.equal(certificate.checkHost('zk-0.pods.svc'), '*.pods.svc')
+})
+
 it('refuses invalid arguments', () => {
   for (const [args, message] of [
     [[], /No host/],
@@ -70,5 +80,5 @@ it('refuses invalid arguments', () => {
     [['zk1', '--port', '0'], /Invalid --port/],
     [['zk1', '--install-dir', '/a\nskipACL=yes'], /control characters/],
   ] as const)
-    assert.throws(() => parseCertificateArguments(args), message)
+    assert.throws(() => parse(certificatesSyntax, args), message)
 })

@@ -3,17 +3,25 @@ import { createPrivateKey } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, it } from 'node:test'
+import { creatorAcl, ZooKeeper } from '@quorate/client'
 import { startServer } from '@quorate/testkit'
-import { loadCredentials } from '../../src/backup/credentials.ts'
+import { administratorLogin, administratorSettings } from '../../../admin/test/admin-fixture.ts'
+import { quorate } from '../../src/commands.ts'
 import type { ConnectionFlags } from '../../src/connection/connection-flags.ts'
 import { loadConnectionSecurity } from '../../src/connection/connection-security.ts'
 import { diagnoseTls, tlsConnectOptions } from '../../src/connection/tls-diagnosis.ts'
 import { runCommand } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
+import { runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()
-const settings = { sessionRequireClientSASLAuth: 'true' }
-const secure = await startServer({ tls: true, saslUsers: { alice: 'hunter2' }, settings })
+const settings = { ...administratorSettings, sessionRequireClientSASLAuth: 'true' }
+const secure = await startServer({
+  tls: true,
+  admin: true,
+  saslUsers: { alice: 'hunter2' },
+  settings,
+})
 const plain = await startServer()
 after(() => Promise.all([secure.close(), plain.close()]))
 
@@ -76,6 +84,66 @@ it('a data tool reports a missing client certificate, not a missing leader', asy
   assert.doesNotMatch(stderr, /no leader/)
 })
 
+it('a command does not wait for its timeout when the servers refuse its TLS settings', async () => {
+  const target = ['--server', secure.connectString, '--timeout', '1d']
+  const { code, stderr } = await runCommand(['get', '/', ...target])
+  assert.equal(code, 120)
+  assert.match(stderr, /^quorate get: .*accepts only TLS.*\(SERVER_UNREACHABLE\)\n$/)
+})
+
+async function tool(...args: string[]): Promise<string> {
+  const { code, output, notices } = await runTool(quorate, args)
+  return `${code} ${output}${notices.join('\n')}`
+}
+
+function digestFlags(login: string): string[] {
+  const [user, password] = login.split(':')
+  return ['--digest-user', user, '--digest-password-file', file(`digest-${password}`, password)]
+}
+
+it('finds the admin port through a client port that accepts only TLS', async () => {
+  const backup = (...args: string[]) =>
+    tool('backup', scratch, '--server', secure.connectString, ...args)
+  assert.match(await backup(...tlsFlags, ...digestFlags(administratorLogin)), /^0 Saved /)
+  assert.match(
+    await backup(...tlsFlags, ...digestFlags(`${administratorLogin}x`)),
+    /^1 .*credentials are wrong/,
+  )
+  assert.match(await backup(), /^1 .*accepts only TLS.*SERVER_UNREACHABLE/)
+  assert.match(
+    await tool('drain', '--server', plain.connectString),
+    /^1 .*no admin server.*ADMIN_PORT_UNKNOWN/,
+  )
+})
+
+it('says that a login is wrong or missing', async () => {
+  const target = ['export', '/', '--server', secure.connectString, ...tlsFlags]
+  const wrong = ['--sasl-user', 'alice', '--sasl-password-file', file('wrong', 'hunter3')]
+  assert.match(await tool(...target, ...wrong), /^1 .*rejected.*LOGIN_FAILED/)
+  assert.match(await tool(...target), /^1 .*requires a login.*LOGIN_FAILED/)
+})
+
+it('logs in with the digest scheme from variables, and suspects the password after a denial', async () => {
+  await using owner = new ZooKeeper(plain.connectString)
+  await owner.addAuth('digest', 'bob:right')
+  await owner.create('/private', 'value', { acl: creatorAcl })
+  const get = (QUORATE_DIGEST_PASSWORD: string) =>
+    runCommand(['shell', 'get', '-w', '/private'], {
+      QUORATE_SERVERS: plain.connectString,
+      QUORATE_DIGEST_USER: 'bob',
+      QUORATE_DIGEST_PASSWORD,
+    })
+  const [right, wrong] = await Promise.all([get('right'), get('wrong')])
+  assert.deepEqual([right.code, right.stdout, wrong.code], [0, 'value\n', 1])
+  assert.match(right.stderr, /^The watch ends with this command/)
+  const denied = /password of the user "bob" is wrong/
+  assert.match(wrong.stderr, denied)
+  const login = ['--server', plain.connectString, ...digestFlags('bob:wrong')]
+  assert.match(await tool('export', '/private', ...login), denied)
+  const probe = ['probe', '--path', '/private', '--server', plain.connectString, '--timeout', '5']
+  assert.equal((await runCommand(['bench', ...probe, ...digestFlags('bob:right')])).code, 0)
+})
+
 it('sends a name without its final dot in the SNI extension', () => {
   assert.equal(tlsConnectOptions({ host: 'zk1.example.', port: 1 }, {}).servername, 'zk1.example')
 })
@@ -129,7 +197,7 @@ it('warns about stray characters in a password, and uses it as it is written', a
   assert.deepEqual(sasl, { username: 'alice', password: 'hunter2 ' })
   await load({ 'sasl-user': 'alice' }, { QUORATE_SASL_PASSWORD: 'hunter2\n' }, warnings)
   const digest = { 'digest-user': 'super', 'digest-password-file': file('stray', 'hunter2\u00a0') }
-  await loadCredentials(digest, (text) => void warnings.push(text))
+  await load(digest, {}, warnings)
   assert.deepEqual(
     warnings.map((text) => text.replace(path, 'FILE').split(',')[0]),
     [

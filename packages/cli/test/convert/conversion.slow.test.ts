@@ -17,6 +17,7 @@ import type { ConfiguredServer } from '../../src/convert/local-server.ts'
 import { epochsOf } from '../../src/recover/history-survey.ts'
 import { membershipWith } from '../recover/sample-survivor.ts'
 import { fixture } from '../tool-run.ts'
+import * as partitioned from './partitioned-ensemble.ts'
 import {
   Cut,
   cutAfter,
@@ -135,6 +136,26 @@ describe('a conversion that is interrupted', () => {
     }
   }
 
+  it('resumes on partitioned data across machines, after a kill or a power failure at any point', () => {
+    let count = 0
+    for (let wasCut = true; wasCut; count++) {
+      const disk = partitioned.partitionedEnsemble(seeded(count * 7_919))
+      const members = partitioned.serversOn(disk)
+      wasCut = isCut(() => partitioned.convertSeparately(cutAfter(disk, count), members, 'raft'))
+      disk[count % 2 === 0 ? 'crash' : 'kill']()
+      const engines = members.map((server) => startsWith(disk, server))
+      assert.ok(!engines.includes('zab') || !engines.includes('raft'), 'both engines could start')
+      // The second attempt must not rely on what the first left in the page cache.
+      isCut(() =>
+        partitioned.convertSeparately(cutAfter(disk, (count * 31) % 400), members, 'raft'),
+      )
+      disk.crash()
+      partitioned.convertSeparately(disk, members, 'raft')
+      partitioned.assertConverted(disk, 'raft')
+    }
+    assert.ok(count > 300, `only ${count} cut points`)
+  })
+
   it('restores the original files when it is aborted, even if the abort is interrupted', async () => {
     const request = requestFor('paxos', { exchange: '/exchange' })
     for (const from of ['zab', 'raft'] as const) {
@@ -231,7 +252,7 @@ describe('a conversion', () => {
         (disk) => () => convert(disk, servers, requestFor('zab', { without: [9] })),
       ],
       'a member of another cluster': [
-        /belongs to cluster 00000000000000aa, but server 3 belongs to cluster 00000000000000bb/,
+        /has consensus ID 00000000000000aa, but server 3 has consensus ID 00000000000000bb/,
         (disk) => {
           const state = memberHardState({ engine: 'raft', clusterId: '00000000000000bb', epoch: 2 })
           disk.install('/s3/data/version-2/consensusState', Buffer.from(formatHardState(state)))

@@ -8,12 +8,12 @@ import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import { run } from '../../src/convert/convert-command.ts'
 import { EnsembleFolder } from '../../src/ensemble/ensemble-folder.ts'
-import { parseEnsembleArguments } from '../../src/ensemble/ensemble-options.ts'
+import { ensembleSyntax } from '../../src/ensemble/ensemble-options.ts'
 import { isUnchangedZooCfg } from '../../src/ensemble/ensemble-plan.ts'
 import { choosePlan } from '../../src/ensemble/plan-choice.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { type DiskEnsemble, useEnsembles } from '../disk-ensemble.ts'
-import { runTool } from '../tool-run.ts'
+import { parse, runTool } from '../tool-run.ts'
 
 const scratch = scratchFolder()
 const createEnsemble = useEnsembles(scratch)
@@ -169,7 +169,7 @@ describe('quorate convert', () => {
   it('converts the directory of "quorate ensemble", which remembers its engine', async () => {
     const path = join(scratch, 'folder')
     const planFor = async (...args: readonly string[]) => {
-      const options = parseEnsembleArguments(['--data-dir', path, '--client-port', '0', ...args])
+      const options = parse(ensembleSyntax, ['--data-dir', path, '--client-port', '0', ...args])
       const folder = EnsembleFolder.open(path)
       try {
         const plan = await choosePlan(options, folder.readPlan())

@@ -11,7 +11,7 @@ import type { ChildProgram } from '../../../../harness/child-program.ts'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { memberMode } from '../../src/ensemble/member-mode.ts'
-import { exitOf } from '../command-run.ts'
+import { exitOf, runCommand } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 
 const scratch = scratchFolder()
@@ -56,6 +56,23 @@ async function createWithRetries(zk: ZooKeeper, path: string, data: string): Pro
 const single = ['--size', '1', '--client-port', '0']
 
 describe('quorate ensemble', () => {
+  it('forgets the options of a start that fails', async () => {
+    const failing = () =>
+      runCommand(words('failed', [...single, '--storage', 'rocksdb']), {
+        JVMFLAGS: '-Dquorate.logLevel=x',
+      })
+    assert.match((await failing()).stderr, /ENSEMBLE_MEMBER_REFUSED/)
+    await using plain = await launch('failed', single)
+    await serving(plain)
+    await plain.stop()
+    const names = ['ensemble.json', 'server1/zoo.cfg']
+    const saved = () => names.map((name) => readFileSync(join(scratch, 'failed', name), 'utf8'))
+    const before = saved()
+    assert.doesNotMatch(before.join(), /rocksdb/)
+    assert.equal((await failing()).code, 1)
+    assert.deepEqual(saved(), before)
+  })
+
   it('serves, stops for SIGTERM with 0, and comes back with the same port and data', async () => {
     await using first = await launch('again', single)
     const { servers, port } = await serving(first)

@@ -12,9 +12,11 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
+import { rethrow, writePartitionMarker } from '@quorate/log'
 import { blockingConfigurationDisk, resolveConfig } from '@quorate/server'
 import { EnsembleFolder } from '../../src/ensemble/ensemble-folder.ts'
 import { type EnsemblePlan, zooCfg } from '../../src/ensemble/ensemble-plan.ts'
+import { toolDisk } from '../../src/offline/tool-disk.ts'
 import { planOf } from './sample-plan.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 
@@ -52,6 +54,21 @@ function putInForce(
 }
 
 describe('folder of an ensemble', () => {
+  it('saves no plan that its data contradicts, and does not return to one', () => {
+    const folder = EnsembleFolder.open(join(scratch, 'contradicted'))
+    const plain = planOf(3)
+    const plan = { ...plain, partitions: { patterns: '/a/*', groups: 'auto' } }
+    folder.keep(plan)
+    const dataDir = join(folder.path, 'server2', 'data')
+    const marker = { patterns: ['/a/*'], serverId: 2 }
+    writePartitionMarker(toolDisk, { dataDir, dataLogDir: dataDir }, marker, rethrow)
+    assert.throws(() => folder.keep(plain), { message: /not saved.*partitions merge/ })
+    folder.revert(plain)
+    assert.deepEqual(folder.readPlan(), plan)
+    assert.match(readFileSync(folder.filesOf(plan.members[0]).configuration, 'utf8'), /partitions=/)
+    folder.close()
+  })
+
   it('gives a new ensemble a session secret, and adds none to an existing one', () => {
     const folder = EnsembleFolder.open(join(scratch, 'secret'))
     const file = join(folder.path, 'session-secret')

@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { parseEnsembleArguments } from '../../src/ensemble/ensemble-options.ts'
+import { ensembleSyntax } from '../../src/ensemble/ensemble-options.ts'
+import { parse } from '../tool-run.ts'
 
 describe('arguments of quorate ensemble', () => {
   it('leaves open what was not asked for', () => {
     const none = { size: undefined, observers: undefined, clientPort: undefined }
-    assert.deepEqual(parseEnsembleArguments([]), { folder: 'quorate-data', ...none })
+    assert.deepEqual(parse(ensembleSyntax, []), { folder: 'quorate-data', ...none })
   })
 
   it('takes the last of several sizes, so that npm start -- --size wins over the script', () => {
-    assert.equal(parseEnsembleArguments(['--size', '3', '--size', '1']).size, 1)
+    assert.equal(parse(ensembleSyntax, ['--size', '3', '--size', '1']).size, 1)
   })
 
   it('refuses numbers out of bounds and options that it does not know', () => {
@@ -22,6 +23,6 @@ describe('arguments of quorate ensemble', () => {
       [['--autoscale', '0..10'], /Invalid --autoscale "0..10"/],
       [['--port', '1'], /--port/],
     ] as const)
-      assert.throws(() => parseEnsembleArguments(args), message)
+      assert.throws(() => parse(ensembleSyntax, args), message)
   })
 })

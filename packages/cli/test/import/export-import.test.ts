@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
+import { gzipSync } from 'node:zlib'
 import { creatorAcl, openAcl, Perms, ZooKeeper } from '@quorate/client'
 import { startServer } from '@quorate/testkit'
 import { run as exportCommand } from '../../src/export/export-command.ts'
@@ -53,6 +54,14 @@ describe('export and import', () => {
       assert.deepEqual((await imported(Buffer.from(edited, encoding), '--to', to)).notices, [])
       assert.equal((await exported(to)).output, sample.replaceAll('"/app', `"${to}`))
     }
+  })
+
+  it('read gzip, and refuse it if it is cut off', async () => {
+    const gzipped = gzipSync(sample)
+    const cut = await imported(gzipped.subarray(0, -4), '--to', '/gzipped')
+    assert.match(cut.notices.join(), /Nothing was written.*IMPORT_FILE_INVALID/)
+    assert.deepEqual((await imported(gzipped, '--to', '/gzipped')).notices, [])
+    assert.equal((await exported('/gzipped')).output, sample.replaceAll('"/app', '"/gzipped'))
   })
 
   it('validate the whole file before the first write', async () => {

@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { freePorts } from '../../../../harness/ports.ts'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
-import { parseLeaveArguments } from '../../src/leave/leave-arguments.ts'
+import { leaveSyntax } from '../../src/leave/leave-arguments.ts'
 import { runCommand } from '../command-run.ts'
 import { scratchFolder } from '../scratch-folder.ts'
+import { parse } from '../tool-run.ts'
 
 const scratch = scratchFolder()
 
@@ -36,7 +37,7 @@ test('a server that leaves exits with code 0', { timeout: 120_000 }, async (t) =
   const { code, stdout } = await leave(3)
   assert.deepEqual(
     [code, stdout],
-    [0, 'Draining server 2.\nRemoving server 2.\nServer 2 has left the cluster.\n'],
+    [0, 'Draining server 2.\nRemoving server 2.\nServer 2 has left the ensemble.\n'],
   )
   assert.equal((await joiner.exited).code, 0)
   const last = await leave(0)
@@ -50,9 +51,9 @@ test('invalid arguments are refused', () => {
     [[], /configuration file, or --secret-file/],
     [[...secret, '--id', 'two'], /--id/],
     [[...secret, '--timeout', '0'], /--timeout/],
-    [[...secret, '--server', 'a:1,b:2'], /one HOST:PORT/],
+    [[...secret, '--server', 'a:1,b:2'], /choose one with --id/],
     [['--data-dir', 'data', '--server', 'a:1'], /cannot be combined/],
-    [['--force'], /quorate leave --help/],
+    [['--force'], /Unknown option --force/],
   ] as const
-  for (const [args, message] of cases) assert.throws(() => parseLeaveArguments(args), message)
+  for (const [args, message] of cases) assert.throws(() => parse(leaveSyntax, args), message)
 })

@@ -56,7 +56,37 @@ describe('quorate log', () => {
     assert.deepEqual([code, notices], [0, []])
     assert.deepEqual(comparable(output), comparable(printed))
     assert.match(output, /multi create:\/m,1,\[31,s\{'world,'anyone\}\],false,2;setData:\/m,2,1;/)
-    assert.match(output, /^\d+\/\d+\/26, \d+:\d\d:\d\d [AP]M \S+ session 0x/m)
+    assert.match(output, /^2026-11-22T16:48:39\.\d{3}Z session 0x/m)
+  })
+
+  it('selects by path, also within a multi, and by the times that it prints', async () => {
+    const zxids = async (...flags: string[]) =>
+      jsonLines((await log(wholePath, '--json', ...flags)).output).map(({ zxid }) => zxid)
+    assert.deepEqual((await zxids('--path', '/a')).slice(0, 2), ['0x2', '0x3'])
+    assert.ok(!(await zxids('--path', '/a/b/')).includes('0x2'))
+    assert.match((await log(wholePath, '--path', '/m')).output, /^\S+ session .* multi create:\/m,/)
+    assert.equal((await log(wholePath, wholePath, '--path', '/mm')).output, '')
+    const all = jsonLines((await log(wholePath, '--json')).output)
+    const [time] = /^\S+(?= .* zxid 0x5 )/m.exec((await log(wholePath)).output)!
+    assert.deepEqual(
+      await zxids('--from-time', time, '--to-time', time),
+      all.filter((each) => each['time'] === time).map(({ zxid }) => zxid),
+    )
+  })
+
+  it('reads all logs of a data directory, of all its groups', async () => {
+    const directory = fixturePath('partitioned-v1/logs')
+    const { code, output } = await log(directory, '--verify')
+    assert.equal(code, 0)
+    assert.deepEqual(
+      output.replaceAll(directory, '').match(/^[^:\n]+/gm),
+      ['', '/groups/1', '/groups/2'].map((group) => `${group}/version-2/log.1`),
+    )
+    assert.match(
+      (await log(directory, '--path', '/units/a/x')).output,
+      /groups.* <==\n.*;import 3 into/,
+    )
+    assert.match((await log(fixturePath('partitioned-v1'))).notices.join(), /no transaction logs/)
   })
 
   it('prints JSON lines', async () => {
@@ -81,7 +111,7 @@ describe('quorate log', () => {
     assert.match(second, /EOF reached after 35 txns/)
     const place = `quorate log: ${bad} at byte ${fourthStart}: a record's checksum or end marker is wrong`
     assert.ok(notices[0]?.startsWith(place), notices[0])
-    assert.ok(notices[1]?.startsWith(`quorate log: ${missing}: ENOENT`), notices[1])
+    assert.ok(notices[1]?.startsWith(`quorate log: ${missing}: it does not exist`), notices[1])
   })
 
   it('verifies whole, torn and damaged files', async () => {
@@ -218,7 +248,7 @@ describe('quorate log', () => {
   it('refuses wrong arguments with 2', async () => {
     const { code, notices } = await log()
     assert.equal(code, 2)
-    assert.match(notices[0] ?? '', /No log file was given/)
+    assert.match(notices[0] ?? '', /No log file or data directory was given/)
   })
 })
 

@@ -31,8 +31,13 @@ writeFileSync(passwordFile, password, { mode: 0o600 })
 const login = ['--digest-user', user, '--digest-password-file', passwordFile]
 
 /** @returns the exit code and all that the command has printed */
-async function ask(command: typeof drain, { adminUrl }: { adminUrl: string }, ...args: string[]) {
-  const { code, output, notices } = await runTool(command, ['--server', adminUrl, ...args])
+async function ask(
+  command: typeof drain,
+  server: string | { connectString: string },
+  ...args: string[]
+) {
+  const address = typeof server === 'string' ? server : server.connectString
+  const { code, output, notices } = await runTool(command, ['--server', address, ...args])
   return `${code} ${output}${notices.join('\n')}`
 }
 
@@ -60,6 +65,17 @@ it('needs an administrator', async () => {
   assert.match(await ask(drain, server), denied)
   assert.match(await ask(drain, server, '--undo'), denied)
   assert.match(await ask(drain, server, ...login.with(1, 'other')), /^1 .*HTTP 403.*are wrong/)
+})
+
+it('finds the admin port of each member, and still takes an admin address', async () => {
+  await roles()
+  for (const { id, connectString, adminUrl } of ensemble.members) {
+    const undone = `0 Server ${id} is no longer draining.\n`
+    for (const server of [connectString, adminUrl, new URL(adminUrl).host])
+      assert.equal(await ask(drain, server, '--undo', ...login), undone)
+    assert.equal(await ask(drain, ensemble, '--undo', '--id', `${id}`, ...login), undone)
+  }
+  assert.match(await ask(drain, ensemble, ...login), /^2 .*choose one with --id/)
 })
 
 it('transfers the leadership through any member, and refuses an unknown target', async () => {
@@ -91,6 +107,9 @@ it('drains the leader, shows that in the status, and undoes it', async () => {
 it('drains a server that the quorum needs only by force', async () => {
   const { leader, first, second } = await roles()
   await second.kill()
+  const hosts = `${second.connectString},${first.connectString}`
+  assert.match(await ask(transferLeader, hosts, '--to', `${leader.id}`, ...login), /^0 .*already/)
+  assert.match(await ask(drain, second, ...login), /^1 .*connection refused.*SERVER_UNREACHABLE/)
   const metrics = async () => (await send(`${leader.adminUrl}/metrics`)).text
   await until(async () => /^quorate_failure_tolerance 0$/m.test(await metrics()))
   assert.match(await ask(drain, first, ...login), /^3 .*\(DRAIN_UNSAFE\)$/)

@@ -73,7 +73,7 @@ it('refuses invalid arguments with exit code 2', async () => {
   assert.match(await failure('move', '/t/a'), /^2 .*Name one unit and one group/)
   assert.match(await failure('move', '/t/a', 'one'), /^2 .*Invalid group "one"/)
   assert.match(await failure('move', 't/a', '1'), /^2 /)
-  assert.match(await failure('show'), /^2 .*Unknown subcommand "show"/)
+  assert.match(await failure('show'), /^2 .*Unknown command "show"/)
 })
 
 it('says that a server is not partitioned', async () => {

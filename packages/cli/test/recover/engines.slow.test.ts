@@ -80,7 +80,7 @@ for (const consensus of ['raft', 'paxos']) {
       cpSync(other.dataDirectory(2), one.dataDirectory(2), { recursive: true })
       const { code, notices } = await recover('--plan', one.configuration(1), one.configuration(2))
       assert.equal(code, 2)
-      assert.match(notices[0], /belongs to the cluster \w{16}, but /)
+      assert.match(notices[0], /belongs to the ensemble with consensus ID \w{16}, but /)
     })
   })
 }

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, it } from 'node:test'
-import { SnapshotWriter, TxnLog, writeSnapshot } from '@quorate/log'
+import { rethrow, SnapshotWriter, TxnLog, writeSnapshot } from '@quorate/log'
 import { encode, makeZxid, OpCode, type SessionId, txn } from '@quorate/protocol'
 import { nativePlatform } from '@quorate/server'
 import { Tree } from '@quorate/tree'
+import { writeMarker } from '../../../log/src/recovery/checkpoint-marker.ts'
 import { surveyHistory } from '../../src/recover/history-survey.ts'
 import { toolDisk } from '../../src/offline/tool-disk.ts'
 import { scratchFolder } from '../scratch-folder.ts'
@@ -108,5 +109,11 @@ describe('the survey of a history', () => {
     const { lastZxid, notices, problem } = survey(directory)
     assert.deepEqual([lastZxid, problem], [makeZxid(1, 7), undefined])
     assert.match(notices[0] ?? '', /received\.100000007/)
+  })
+
+  it('asks for a start if the server stopped while it installed the files of a store', async () => {
+    const directory = await dataDirectory('received-store')
+    writeMarker(toolDisk, join(directory, 'version-2'), 7, rethrow, 'received.7')
+    assert.match(survey(directory).problem ?? '', /installed a store .* Start it once/)
   })
 })

@@ -3,15 +3,35 @@ import { it } from 'node:test'
 import { makeZxid } from '@quorate/protocol'
 import { planLines } from '../../src/recover/plan-text.ts'
 import { planRecovery } from '../../src/recover/recovery-plan.ts'
+import type { Survivor } from '../../src/recover/survivor.ts'
 import { membershipWith, survivor } from './sample-survivor.ts'
+
+const text = (...survivors: Survivor[]): string =>
+  planLines({ ...planRecovery(survivors), lone: [] }).join('\n')
 
 it('a plan trusts no quorum blindly that an empty disk is needed for', () => {
   const three = membershipWith([1, 2, 3])
   const kept = survivor(1, { lastZxid: makeZxid(5, 10) }, three)
-  const text = (lastZxid: number): string => {
-    const plan = planRecovery([kept, survivor(2, { lastZxid }, three)])
-    return planLines({ ...plan, lone: [] }).join('\n')
+  const withOther = (lastZxid: number): string => text(kept, survivor(2, { lastZxid }, three))
+  assert.doesNotMatch(withOther(makeZxid(5, 9)), /WARNING/)
+  assert.match(
+    withOther(0),
+    /No recovery is needed[^]*WARNING: server 2 has no history.*counts as lost/,
+  )
+})
+
+it('a plan for servers that joined does not mention zoo.cfg or myid', () => {
+  const three = membershipWith([1, 2, 3])
+  const listed = (id: number) => survivor(id, { lastZxid: makeZxid(5, 10) }, three)
+  const joined = (id: number): Survivor => {
+    const configuration = listed(id).configuration!
+    const files = { ...configuration.files, isSingleFile: true }
+    return { ...listed(id), configuration: { ...configuration, files } }
   }
-  assert.doesNotMatch(text(makeZxid(5, 9)), /WARNING/)
-  assert.match(text(0), /No recovery is needed[^]*WARNING: server 2 has no history.*counts as lost/)
+  for (const plan of [text(joined(1)), text(joined(1), joined(2))]) {
+    assert.match(plan, /--join/)
+    assert.doesNotMatch(plan, /zoo\.cfg|myid|reconfig/)
+  }
+  assert.match(text(listed(1)), /in zoo\.cfg, replace the old server lines/)
+  assert.doesNotMatch(text(listed(1)), /--join/)
 })

@@ -448,7 +448,7 @@ describe('quorate recover, without changing anything', () => {
   it('says which file it misses, with 3', async () => {
     const { code, notices } = await recover('--plan', join(scratch, 'nowhere'))
     assert.equal(code, 3)
-    assert.match(notices[0] ?? '', /nowhere cannot be read as a survivor: .*ENOENT/)
+    assert.match(notices[0] ?? '', /nowhere cannot be read as a survivor: .*does not exist/)
   })
 })
 

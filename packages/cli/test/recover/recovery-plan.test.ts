@@ -47,6 +47,15 @@ describe('a recovery plan', () => {
     assert.equal(plan.hasQuorum, true)
   })
 
+  it('does not count a replica of a data group that has not finished its first synchronisation', () => {
+    const history = { lastZxid: zxid(1, 9) }
+    const replicas = [
+      survivor(1, history, membershipWith([2, 3], 0, [1])),
+      survivor(2, history, membershipWith([1, 2, 3], zxid(1, 0))),
+    ].map((each) => ({ ...each, group: 1 }))
+    assert.equal(planRecovery(replicas, { isPartitioned: true }).hasQuorum, false)
+  })
+
   it('needs a quorum of a membership that was proposed as well', () => {
     const membershipText = membershipWith([1, 2, 3, 4, 5, 6, 7], zxid(1, 5)).text
     const three = [1, 2, 3].map((id) => survivor(id, { membershipText }, five))

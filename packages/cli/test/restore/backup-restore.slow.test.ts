@@ -18,12 +18,15 @@ import { childPath, ZooKeeper } from '@quorate/client'
 import { formatZxid } from '@quorate/protocol'
 import { resolveConfig, type RunningServer, startServer } from '@quorate/server'
 import { startEnsemble, startServer as startTestServer } from '@quorate/testkit'
+import { quorateFromSource } from '../../../../harness/quorate-server.ts'
+import { runProgram } from '../../../../harness/run-program.ts'
 import { administratorSettings } from '../../../admin/test/admin-fixture.ts'
 import { run as backupCommand } from '../../src/backup/backup-command.ts'
 import { run as restoreCommand } from '../../src/restore/restore-command.ts'
+import { shellWord } from '../../src/arguments/values.ts'
 import { scratchFolder } from '../scratch-folder.ts'
 import { type DiskEnsemble, participants, useEnsembles } from '../disk-ensemble.ts'
-import { runTool, type ToolRun } from '../tool-run.ts'
+import { fixturePath, runTool, type ToolRun } from '../tool-run.ts'
 
 const scratch = scratchFolder()
 const limits = { timeout: 90_000 }
@@ -246,6 +249,27 @@ describe('a restore with logs', () => {
     }
     await target.start(1, 2, 3)
     assert.equal(await target.through(2, (zk) => zk.get('/app')), 'old')
+  })
+
+  it('passes a backup and an export through pipes and gzip', limits, async () => {
+    const { command, args } = quorateFromSource.commandLine([])
+    const quorate = [command, ...args].map(shellWord).join(' ')
+    const temporary = join(scratch, 'temporary')
+    mkdirSync(temporary)
+    const backup = `${quorate} backup - --server ${admin.url} ${login.join(' ')}`
+    const script = `set -o pipefail; export TMPDIR=${temporary}
+      gzip < ${fixturePath('export-v1.json')} | ${quorate} import - --dry-run --server 127.0.0.1:${server.port} &&
+      ${backup} | gzip | ${quorate} restore - ${join(scratch, 'piped')} --storage rocksdb &&
+      ! ${backup} | true`
+    const { status, output, errors } = await runProgram({
+      command: 'bash',
+      args: ['-c', script],
+      timeoutMs: 80_000,
+    })
+    assert.equal(status, 0, errors)
+    assert.match(output, /file is valid[^]*Restored 1 server/)
+    assert.match(errors, /^quorate backup: Wrote .* verified\.\nquorate backup: .* incomplete/m)
+    assert.deepEqual(readdirSync(temporary), [])
   })
 
   it('leaves no file when a backup fails, and never replaces one', limits, async () => {

@@ -12,7 +12,8 @@ import {
 import { epochOf } from '@quorate/protocol'
 import { type ConsensusName, nativePlatform as platform, readDataEngine } from '@quorate/server'
 import { chooseEpoch, restore, resume, unfinishedZxid } from '../../src/restore/restoration.ts'
-import { replacedFolderName, RestoredServer } from '../../src/restore/restored-server.ts'
+import { replacedFolderName } from '../../src/restore/restore-targets.ts'
+import { RestoredServer } from '../../src/restore/restored-server.ts'
 import { Cut, cutAfter, servers, stoppedEnsemble } from '../convert/stopped-ensemble.ts'
 
 function restoredOn(disk: Disk, engine: ConsensusName): readonly RestoredServer[] {

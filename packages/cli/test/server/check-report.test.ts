@@ -39,3 +39,13 @@ test('--check prints control characters as escapes', async () => {
   assert.doesNotMatch(text.replaceAll('\n', ''), /\p{Cc}/u)
   assert.match(text, /contains a\\u000ab/)
 })
+
+test('--check warns about a backup directory that the server could not create', async () => {
+  writeFileSync(join(root, 'plain'), '')
+  const backupTo = (path: string) =>
+    check(`dataDir=${root}/new\nquorate.backup.dir=${root}/${path}`)
+  const { text, exitCode } = await backupTo('plain/backups')
+  assert.equal(exitCode, 0)
+  assert.match(text, /^warning: Backups to .* would fail.*\(BACKUP_FAILED\)$/m)
+  assert.doesNotMatch((await backupTo('backups')).text, /BACKUP_FAILED/)
+})

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseServerArguments } from '../../src/server/server-arguments.ts'
+import { serverSyntax } from '../../src/server/server-arguments.ts'
+import { parse } from '../tool-run.ts'
 
 test('a usage error of quorate server does not repeat a password', () => {
   for (const args of [
@@ -14,7 +15,7 @@ test('a usage error of quorate server does not repeat a password', () => {
     ['--password walnut'],
     ['--check=walnut'],
   ]) {
-    const expected = { code: 'COMMAND_LINE_INVALID', message: /^(?![^]*walnut)/ }
-    assert.throws(() => parseServerArguments(args), expected, args.join(' '))
+    const expected = { message: /^(?![^]*walnut)/ }
+    assert.throws(() => parse(serverSyntax, args), expected, args.join(' '))
   }
 })

@@ -215,10 +215,10 @@ describe('quorate server', () => {
     for (const [args, message] of [
       [[file], /bad\.cfg line 2: clientPort=maybe is not valid.*\(CONFIG_VALUE_INVALID\)/],
       [[ensemble], /initLimit is not set.*\(CONFIG_KEY_MISSING\)/],
-      [[join(root, 'missing.cfg')], /cannot be read: ENOENT.*\(CONFIG_UNREADABLE\)/],
+      [[join(root, 'missing.cfg')], /cannot be read: it does not exist.*\(CONFIG_UNREADABLE\)/],
       [['--set', 'x'], /--set expects NAME=VALUE.*\(COMMAND_LINE_INVALID\)/],
       [['--port', '1'], /COMMAND_LINE_INVALID/],
-      [['a', 'b'], /at most one configuration file, but got 2/],
+      [['a', 'b'], /expected at most 1, but got 2/],
     ] as const) {
       const { code, errors } = await exitOf(await launch(args))
       assert.equal(code, 2, errors)
@@ -266,6 +266,6 @@ describe('quorate server', () => {
   it('says how it is used', async () => {
     await using server = await launch(['--help'])
     assert.equal((await exitOf(server)).code, 0)
-    assert.match(server.output, /^usage: quorate server /)
+    assert.match(server.output, /^Usage: quorate server /)
   })
 })

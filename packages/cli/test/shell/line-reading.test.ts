@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, describe, it } from 'node:test'
-import { parseLaunchOptions } from '../../src/shell/launch-options.ts'
+import { shellSyntax } from '../../src/shell/launch-options.ts'
 import { runScript, runTerminal } from '../../src/shell/line-reading.ts'
 import { Shell } from '../../src/shell/shell.ts'
+import { parse } from '../tool-run.ts'
 
 const ctrlC = '\u0003'
 const ctrlD = '\u0004'
@@ -25,7 +26,7 @@ beforeEach(() => {
     notice: (text: string) => void events.push(text),
   }
   // Nothing listens on that port, so a command waits for a connection.
-  shell = new Shell(parseLaunchOptions(['-server', '127.0.0.1:1']), told, true)
+  shell = new Shell(parse(shellSyntax, ['-server', '127.0.0.1:1']), told, true)
 })
 afterEach(() => shell.close())
 

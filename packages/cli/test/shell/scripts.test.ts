@@ -3,9 +3,11 @@ import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { after, before, describe, it } from 'node:test'
 import { startServer, type TestServer } from '@quorate/testkit'
-import { parseLaunchOptions } from '../../src/shell/launch-options.ts'
+import { shellSyntax } from '../../src/shell/launch-options.ts'
 import { runScript } from '../../src/shell/line-reading.ts'
+import { followWatch } from '../../src/shell/shell-command.ts'
 import { Shell } from '../../src/shell/shell.ts'
+import { parse } from '../tool-run.ts'
 
 interface Result {
   readonly hasSucceeded: boolean
@@ -21,7 +23,7 @@ async function runOn(server: TestServer, script: string | Buffer): Promise<Resul
     print: (text: string) => void (output += text),
     notice: (text: string) => void (errors += `${text}\n`),
   }
-  const shell = new Shell(parseLaunchOptions(['-server', server.connectString]), sink, false)
+  const shell = new Shell(parse(shellSyntax, ['-server', server.connectString]), sink, false)
   try {
     const input = Readable.from([Buffer.from(script)], { objectMode: false })
     const hasSucceeded = await runScript(shell, input)
@@ -38,6 +40,19 @@ before(async () => {
   server = await startServer({ settings: { 'jute.maxbuffer': 5_000_000 } })
 })
 after(() => server.close())
+
+it('waits on a terminal for the event of a single command', async (t) => {
+  const lines: string[] = []
+  const add = (text: string): void => void lines.push(text)
+  const options = parse(shellSyntax, ['--server', server.connectString])
+  const shell = new Shell(options, { line: add, print: add, notice: add }, false)
+  t.after(() => shell.close())
+  await runOn(server, 'create /watched old')
+  await shell.execute(['get', '-w', '/watched'])
+  const printed = followWatch(shell, true).then((hasFired) => `${hasFired} ${lines.join('')}`)
+  await runOn(server, 'set /watched new')
+  assert.match(await printed, /^true old[^]*Waiting for the event[^]*NodeDataChanged/)
+})
 
 describe('a script', () => {
   const clean = 'create -e /a "café 日本"\nget /a\n'

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import { commandsByName } from '../../src/shell/command-table.ts'
-import { parseLaunchOptions } from '../../src/shell/launch-options.ts'
+import { shellSyntax } from '../../src/shell/launch-options.ts'
 import { Shell } from '../../src/shell/shell.ts'
+import { parse } from '../tool-run.ts'
 
 let lines: string[]
 let notices: string[]
@@ -16,7 +17,7 @@ beforeEach(() => {
     print: (text: string) => void lines.push(text),
     notice: (text: string) => void notices.push(text),
   }
-  shell = new Shell(parseLaunchOptions(['-server', '127.0.0.1:1/app']), output, false)
+  shell = new Shell(parse(shellSyntax, ['-server', '127.0.0.1:1/app']), output, false)
 })
 
 async function execute(line: string): Promise<boolean> {

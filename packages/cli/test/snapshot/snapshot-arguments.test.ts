@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parseSnapshotArguments } from '../../src/snapshot/snapshot-arguments.ts'
+import { snapshotSyntax } from '../../src/snapshot/snapshot-arguments.ts'
+import { parse } from '../tool-run.ts'
 
 test('a summary takes the path behind it, if there is one', () => {
   const cases: readonly [string[], string, string[]][] = [
@@ -11,27 +12,27 @@ test('a summary takes the path behind it, if there is one', () => {
     [['--summary', '--depth', '0', '/data/f'], '/', ['/data/f']],
   ]
   for (const [args, path, files] of cases) {
-    const parsed = parseSnapshotArguments(args)
+    const parsed = parse(snapshotSyntax, args)
     assert.deepEqual([parsed.action, parsed.summary.path], ['summarise', path], args.join(' '))
     assert.deepEqual(parsed.files, files, args.join(' '))
   }
-  assert.equal(parseSnapshotArguments(['f', '--summary']).summary.depthMax, 1)
+  assert.equal(parse(snapshotSyntax, ['f', '--summary']).summary.depthMax, 1)
 })
 
 test('without an action the nodes are printed', () => {
-  const { action, wantsData, wantsJson } = parseSnapshotArguments(['f', '--data', '--json'])
+  const { action, wantsData, wantsJson } = parse(snapshotSyntax, ['f', '--data', '--json'])
   assert.deepEqual([action, wantsData, wantsJson], ['list', true, true])
-  assert.equal(parseSnapshotArguments(['f', '--verify']).action, 'verify')
+  assert.equal(parse(snapshotSyntax, ['f', '--verify']).action, 'verify')
 })
 
 test('arguments that say nothing clear are refused', () => {
   const wrong: readonly [string[], RegExp][] = [
-    [['--summary', '/data/snapshot.0'], /no snapshot file/],
+    [['--summary', '/data/snapshot.0'], /No snapshot file/],
     [['f', '--summary', '--verify'], /cannot be combined/],
     [['f', '--depth', '1'], /--summary/],
     [['f', '--summary', '--depth', 'all'], /--depth all/],
     [['f', '--summary=/a/'], /--summary=\/a\//],
     [['f', '--verify', '--data'], /--data/],
   ]
-  for (const [args, expected] of wrong) assert.throws(() => parseSnapshotArguments(args), expected)
+  for (const [args, expected] of wrong) assert.throws(() => parse(snapshotSyntax, args), expected)
 })

@@ -133,13 +133,13 @@ describe('quorate snapshot', () => {
     }
     const missing = await snapshot(join(root, 'missing'))
     assert.equal(missing.code, 1)
-    assert.match(missing.notices[0] ?? '', /missing: ENOENT/)
+    assert.match(missing.notices[0] ?? '', /missing: it does not exist/)
   })
 
   it('prints nothing of what is no snapshot', async () => {
     const missing = await snapshot(join(root, 'missing'))
     assert.deepEqual([missing.code, missing.output], [1, ''])
-    assert.match(missing.notices[0], /missing: ENOENT/)
+    assert.match(missing.notices[0], /missing: it does not exist/)
   })
 
   it('sums up a subtree', async () => {

@@ -128,7 +128,8 @@ describe('quorate status', () => {
 
   it('refuses invalid arguments with exit code 2', async () => {
     const cases: readonly (readonly [readonly string[], RegExp])[] = [
-      [['--timeout', '5s'], /Invalid --timeout "5s": expected a whole number from 1 to 600000/],
+      [['--timeout', '0'], /Invalid --timeout "0": expected a whole number from 1 to 600000/],
+      [['--timeout', '1h'], /Invalid --timeout "1h": expected a duration from 1ms to 10m/],
       [['--max-lag', ''], /Invalid --max-lag/],
       [['host;2181'], /Invalid connect string/],
       [[''], /names no server/],

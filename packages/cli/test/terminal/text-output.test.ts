@@ -4,15 +4,14 @@ import { once } from 'node:events'
 import { it } from 'node:test'
 import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { exitOf, runCommand } from '../command-run.ts'
-import { fixture, fixturePath } from '../tool-run.ts'
+import { fixturePath } from '../tool-run.ts'
 
 const logPath = fixturePath('log.1.from-3.8.0')
 
-it('everything arrives, in the time zone of the place', async () => {
-  const { code, stdout: output } = await runCommand(['log', logPath], { TZ: 'UTC' })
+it('everything arrives, with times in UTC', async () => {
+  const { code, stdout: output } = await runCommand(['log', logPath], { TZ: 'Asia/Tokyo' })
   assert.equal(code, 0)
-  const [header, first] = fixture('log.1.from-3.8.0.txt').toString().split('\n')
-  assert.deepEqual(output.split('\n').slice(0, 2), [header, first])
+  assert.match(output, /^ZooKeeper Transactional Log File .*\n2026-11-22T16:48:39\.955Z session /)
   assert.match(output, /EOF reached after 35 txns\.\n$/)
 })
 

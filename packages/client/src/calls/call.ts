@@ -1,6 +1,7 @@
 /** A pending request: what to send, how to read the reply, and the promise that is settled exactly once. */
 import { type JuteReader, JuteWriter, type OutcomeQuestion, type Platform } from '@quorate/protocol'
 import { type Abortable, type AbortSignalLike, abortWith } from './calls-by-signal.ts'
+import type { PushedPages } from '../connection/pushed-pages.ts'
 import type { Bounded, DeadlineQueue, Deadlines } from './deadlines.ts'
 import { withoutStack } from './error-stack.ts'
 import { missingNode } from '../nodes/missing-node.ts'
@@ -27,6 +28,10 @@ export interface Operation<T> {
   readonly isOwn?: boolean
   /** Whether the request applies only to the current connection. It fails with that connection and is not resent. */
   readonly endsWithConnection?: boolean
+  /** Whether later writes wait for the reply, so that none is applied before this request even if it has to be resent. */
+  readonly holdsWrites?: boolean
+  /** Called each time the request is sent, if the server may follow its reply with a pushed page. */
+  readonly sent?: (pushes: PushedPages, xid: number) => void
   /** Set if the request registers or removes a watch. */
   readonly watch?: WatchIntent | undefined
   write(writer: JuteWriter): void

@@ -109,8 +109,11 @@ export class Caller {
     this.#isClosed = true
   }
 
+  get isClosing(): boolean {
+    return this.#isClosed || this.shared.isFinishing
+  }
+
   #requireOpen(): void {
-    const isClosing = this.#isClosed || this.shared.isFinishing
-    if (isClosing && !this.#isWithinCall) throw new ZooKeeperError('Closed')
+    if (this.isClosing && !this.#isWithinCall) throw new ZooKeeperError('Closed')
   }
 }

@@ -1,7 +1,13 @@
 /** Counts the unsettled calls of a client, so that closing can wait for them. */
 export class OpenCalls {
   #count = 0
+  #begunCount = 0
   #waiters: (() => void)[] = []
+
+  /** The number of calls so far, settled or not. */
+  get begunCount(): number {
+    return this.#begunCount
+  }
 
   get isEmpty(): boolean {
     return this.#count === 0
@@ -9,6 +15,7 @@ export class OpenCalls {
 
   begin(): void {
     this.#count++
+    this.#begunCount++
   }
 
   end(): void {

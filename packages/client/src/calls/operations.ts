@@ -27,6 +27,9 @@ import {
   type GetNodeTypeResponse,
   getNodeTypeResponse,
   hasTtl,
+  type HistoryPage,
+  historyPage,
+  historyRequest,
   type JuteReader,
   type MultiOp,
   multiRequest,
@@ -191,6 +194,15 @@ export function getChildrenPage(
   const request = [childrenPageRequest, { path: path.server, after, limit }] as const
   const base = read(OpCode.getChildrenPage, path, request, childrenPageResponse)
   return { ...base, capability: Capability.childPages }
+}
+
+export function getHistory(
+  path: NodePath,
+  before: Uint8Array | null,
+  limit: number,
+): Operation<HistoryPage> {
+  const request = [historyRequest, { path: path.server, before, limit }] as const
+  return { ...read(OpCode.getHistory, path, request, historyPage), capability: Capability.changes }
 }
 
 /** Errors name the operation `multi`, as they do when the client deletes the subtree itself. The server also runs it as a multi. */

@@ -129,6 +129,11 @@ export class PathCodecs {
     }
   }
 
+  /** @throws ZooKeeperError BadArguments for an invalid codec */
+  check(choice: CodecChoice | undefined): void {
+    if (choice !== undefined) this.#codecOf(choice)
+  }
+
   #at(path: string, choice: CodecChoice | undefined): ValueCodec<unknown> {
     if (choice !== undefined) return this.#codecOf(choice)
     if (this.#root === undefined) return this.#defaultCodec

@@ -24,7 +24,9 @@ const ownCapabilities =
   Capability.childPages |
   Capability.subtreeDeletes |
   Capability.outcomeProofs |
-  Capability.moves
+  Capability.moves |
+  Capability.partitioned |
+  Capability.changes
 
 /** Servers without Quorate's extensions ignore the bytes that hold the capabilities. */
 export function connectFrame(

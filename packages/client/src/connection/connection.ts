@@ -10,6 +10,7 @@
  * 5. After {@link abandon}, nothing is sent, settled or reported.
  */
 import {
+  Capability,
   JuteReader,
   JuteWriter,
   type MoveNotice,
@@ -27,6 +28,7 @@ import {
 } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { FrameSink } from './frame-decoder.ts'
+import { PushedPages } from './pushed-pages.ts'
 import { sync as syncOperation } from '../calls/operations.ts'
 import type { WantedWatches } from '../watches/watch-intent.ts'
 import { type WatchExchange, WatchMultiplexer } from '../watches/watch-multiplexer.ts'
@@ -48,7 +50,7 @@ export interface ConnectionListener {
   answered(zxid: Zxid): void
   /** The server has answered a request that was sent at this time. */
   confirmed(sentAtMs: number): void
-  /** The number of writes in flight has dropped below the limit again. */
+  /** A write that had to wait may be sent now. */
   capacityFreed(): void
   /** The server has rejected this credential, and will close the connection. */
   refused(credential: Credential): void
@@ -90,6 +92,7 @@ export class XidSequence {
 }
 
 export class Connection implements FrameSink {
+  readonly pushes: PushedPages = new PushedPages()
   readonly #link: Link
   readonly #world: World
   readonly #listener: ConnectionListener
@@ -111,7 +114,9 @@ export class Connection implements FrameSink {
   readonly #terms: OutcomeTerms | undefined
   #lastSentAtMs: number
   #writesInFlight = 0
-  #wasAtWriteLimit = false
+  /** The number of unanswered requests that hold later writes back. */
+  #holdsInFlight = 0
+  #isWriteWaiting = false
   /** The latest zxid seen. Every request sent from now on is ordered after it. */
   #zxid: Zxid
   #askedAtMs = Infinity
@@ -182,10 +187,10 @@ export class Connection implements FrameSink {
 
   /**
    * Whether each event has the zxid of its change and precedes every reply with that zxid. That holds for the servers that support outcome
-   * queries, which need one order of all transactions too.
+   * queries, unless they are partitioned.
    */
   get ordersEvents(): boolean {
-    return this.reportsOutcomes
+    return this.reportsOutcomes && this.lacks(Capability.partitioned)
   }
 
   /** Whether the server supports outcome queries. */
@@ -195,9 +200,10 @@ export class Connection implements FrameSink {
 
   /** Whether the call may be sent now. */
   canSend(call: Call): boolean {
-    if (!call.operation.isWrite || this.#terms === undefined) return true
-    this.#wasAtWriteLimit = this.#writesInFlight >= this.#terms.writesMax
-    return !this.#wasAtWriteLimit
+    if (!call.operation.isWrite) return true
+    const isAtLimit = this.#terms !== undefined && this.#writesInFlight >= this.#terms.writesMax
+    this.#isWriteWaiting = isAtLimit || this.#holdsInFlight > 0
+    return !this.#isWriteWaiting
   }
 
   get lastSentAtMs(): number {
@@ -258,6 +264,8 @@ export class Connection implements FrameSink {
     }
     call.sent(this.#writer.position - start)
     this.#inFlightByXid.set(xid, call)
+    if (call.operation.holdsWrites) this.#holdsInFlight++
+    call.operation.sent?.(this.pushes, xid)
     if (this.#unflushedXid === noXid) this.#unflushedXid = xid
     if (this.#probeXid === noXid) this.#probeXid = xid
     if (call.operation.isWrite && this.#terms !== undefined) this.#prepareForLoss(call, xid, start)
@@ -334,6 +342,7 @@ export class Connection implements FrameSink {
       call.left(wasFlushed)
     }
     this.#inFlightByXid.clear()
+    this.pushes.interrupt()
     return calls
   }
 
@@ -355,6 +364,7 @@ export class Connection implements FrameSink {
       reader.readLong()
       const err = reader.readInt()
       if (xid === this.#probeXid) this.#confirm()
+      if (xid === Xid.changes) return this.pushes.take(reader)?.oversized()
       const call = this.#take(xid)
       call.operation.answered?.(err)
       call.fail('ReplyTooLarge')
@@ -386,6 +396,9 @@ export class Connection implements FrameSink {
         return
       case Xid.move:
         this.#listener.askedToMove(moveNotice.decode(reader))
+        return
+      case Xid.changes:
+        this.pushes.take(reader)?.pushed(reader)
         return
       default:
         this.#answer(this.#take(xid), err, reader)
@@ -420,6 +433,7 @@ export class Connection implements FrameSink {
     this.#inFlightByXid.delete(xid)
     call.left()
     if (call.question !== undefined) this.#writesInFlight--
+    if (call.operation.holdsWrites) this.#holdsInFlight--
     return call
   }
 
@@ -432,8 +446,8 @@ export class Connection implements FrameSink {
   }
 
   #makeRoom(call: Call): void {
-    if (!call.operation.isWrite || !this.#wasAtWriteLimit) return
-    this.#wasAtWriteLimit = false
+    if (!this.#isWriteWaiting || !(call.operation.isWrite || call.operation.holdsWrites)) return
+    this.#isWriteWaiting = false
     this.#listener.capacityFreed()
   }
 

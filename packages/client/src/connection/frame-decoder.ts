@@ -3,18 +3,20 @@
  *
  * 1. A frame that lies entirely inside one chunk is delivered without a copy.
  * 2. At most one frame of `frameBytesMax` is buffered.
- * 3. A longer frame does not end the connection: its header is delivered, and the rest is skipped.
+ * 3. A longer frame does not end the connection: its start is delivered, and the rest is skipped.
  */
 import { readInt32, replyHeaderLength } from '@quorate/protocol'
 
 export interface FrameSink {
   /** A whole frame: `bytes[start, end)`, without its length. */
   frame(bytes: Uint8Array, start: number, end: number): void
-  /** The reply header of a frame that is too long. */
+  /** The first {@link oversizedStartBytes} of a frame that is too long. */
   oversized(bytes: Uint8Array, start: number, end: number): void
 }
 
 const lengthBytes = 4
+/** The reply header, and the stream ID and xid with which a pushed page begins. */
+const oversizedStartBytes = replyHeaderLength + 8
 const nothing = new Uint8Array(0)
 
 export class FrameDecoder {
@@ -58,7 +60,7 @@ export class FrameDecoder {
 
     const length = readLength(this.#held, 0)
     const isOversized = length > this.#frameBytesMax
-    const wanted = lengthBytes + (isOversized ? replyHeaderLength : length)
+    const wanted = lengthBytes + (isOversized ? Math.min(length, oversizedStartBytes) : length)
     const next = this.#hold(chunk, at, wanted)
     if (this.#heldLength < wanted) return next
 
@@ -66,7 +68,7 @@ export class FrameDecoder {
     this.#held = nothing
     this.#heldLength = 0
     if (isOversized) {
-      this.#skip = length - replyHeaderLength
+      this.#skip = lengthBytes + length - wanted
       sink.oversized(frame, lengthBytes, wanted)
     } else sink.frame(frame, lengthBytes, wanted)
     return next

@@ -1,4 +1,7 @@
-/** The ZooKeeper client for Node.js, with TCP, TLS and SASL. */
+/**
+ * The ZooKeeper client for Node.js, with TCP, TLS and SASL.
+ * @module quorate/client
+ */
 import { createHash, randomBytes } from 'node:crypto'
 import { digestMd5 } from '../auth/digest-md5.ts'
 import {

@@ -1,5 +1,6 @@
 /** The client's environment on Node.js: TCP, the monotonic clock, timers and native UTF-8 conversion. */
 import { connect } from 'node:net'
+import { hostname } from 'node:os'
 import { purePlatform, type Platform } from '@quorate/protocol'
 import { byAnyAddress } from './any-address.ts'
 import { socketLink } from './socket-link.ts'
@@ -32,10 +33,16 @@ export const nodeClock: Clock = {
   afterTurn: (run) => void setImmediate(run),
 }
 
+/** Buffer's decoder works on any Uint8Array, which saves making a Buffer for each string. */
+const utf8Slice = Buffer.prototype.utf8Slice as (
+  this: Uint8Array,
+  start: number,
+  end: number,
+) => string
+
 export const nodePlatform: Platform = {
   ...purePlatform,
-  utf8Decode: (bytes, start, end) =>
-    Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8', start, end),
+  utf8Decode: (bytes, start, end) => utf8Slice.call(bytes, start, end),
   utf8Encode: (text) => Buffer.from(text, 'utf8'),
 }
 
@@ -47,4 +54,5 @@ export const nodeWorld: World = {
   platform: nodePlatform,
   tracer: diagnosticsTracer,
   warn: (error) => process.emitWarning(error.message, 'ZooKeeperWarning'),
+  processName: `${hostname()}:${process.pid}`,
 }

@@ -92,6 +92,8 @@ export class Move {
       inputHandled: () => this.#advance(),
       closed: () => this.#advance(),
     }
+    // See invariant 1. The streams ask again when the move has ended.
+    this.#oldConnection.pushes.interrupt()
     // This renews the session and its leases, so that they have the whole timeout left when the move begins.
     this.#oldConnection.sendPing()
     this.#dial()

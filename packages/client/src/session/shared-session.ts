@@ -69,6 +69,7 @@ export class SharedSession {
   readonly events: Emitter<SharedEvents> = new Emitter()
   readonly kept: KeptEphemerals = new KeptEphemerals()
   readonly openCalls: OpenCalls = new OpenCalls()
+  readonly streamIds: XidSequence = new XidSequence()
   /** Servers before 3.5 do not support `removeWatches`, and close the connection of a client that sends it. */
   canRemoveWatches = true
   readonly #xids = new XidSequence()

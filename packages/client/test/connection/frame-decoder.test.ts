@@ -37,7 +37,7 @@ it('finds the same frames however the stream is cut', () => {
       const hex = frames.map((body) => Buffer.from(body).toString('hex'))
       assert.deepEqual(decode(chunks, limit), {
         frames: hex.filter((text) => text.length <= limit * 2),
-        oversized: hex.filter((text) => text.length > limit * 2).map((text) => text.slice(0, 32)),
+        oversized: hex.filter((text) => text.length > limit * 2).map((text) => text.slice(0, 48)),
       })
     }),
   )

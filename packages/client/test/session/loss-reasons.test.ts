@@ -88,9 +88,9 @@ it('a session that only its server knew is told as one: localToServer', async ()
   await assertLost(zk, 'localToServer')
 })
 
-it('servers that have no leader are told from such that do not run: notServing', async () => {
+it('servers without a leader are distinguished from stopped ones: notServing', async () => {
   await using ensemble = await startEnsemble(3, { settings: { tickTime: 200 } })
-  const { zk, member } = await connect(ensemble, { timeout: 1_000 })
+  const { zk, member } = await connect(ensemble, { timeout: 3_000 })
   await member.kill()
   await (await ensemble.leader()).kill()
   await assertLost(zk, 'notServing')

@@ -65,7 +65,7 @@ export interface AgentOptions {
   readonly zone?: string | undefined
   /** Autopilot never promotes it. */
   readonly isObserverOnly?: boolean | undefined
-  /** The cluster that this server's data directory belongs to. Default: the registry's, or a new UUID. */
+  /** The ensemble that this server's data directory belongs to. Default: the registry's, or a new UUID. */
   readonly clusterId?: string | undefined
   readonly policy: Policy
   /** The time between two evaluations. Default: 250. */

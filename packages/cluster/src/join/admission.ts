@@ -1,4 +1,4 @@
-/** Adds a server to the cluster as an observer. Any serving member can do this, and the request can be repeated at any point. */
+/** Adds a server to the ensemble as an observer. Any serving member can do this, and the request can be repeated at any point. */
 import { type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
 import {
   formatServerLine,
@@ -26,7 +26,7 @@ export interface AdmissionParts extends AddressChoice {
   readonly registry: Registry
   readonly caller: JoinCaller
   readonly engine: string
-  /** The cluster ID in this member's identity. Default: that of the registry. */
+  /** The registry ID in this member's identity. Default: that of the registry. */
   readonly clusterId: string | undefined
   readonly wallMs: number
   readonly hasSessionsOf: (serverId: number) => boolean
@@ -45,7 +45,7 @@ export async function admit(request: JoinRequest, parts: AdmissionParts): Promis
       error instanceof MembershipError ||
       (error instanceof ZooKeeperError && ['BadArguments', 'ReconfigDisabled'].includes(error.code))
     if (!isFinal) throw error
-    return refused(`The cluster cannot add this server: ${error.message}`)
+    return refused(`The ensemble cannot add this server: ${error.message}`)
   }
 }
 
@@ -84,12 +84,12 @@ class Admission {
   #check(clusterId: string): RefusedReply | undefined {
     const { engine, clusterId: claimed = clusterId } = this.#request
     if (claimed !== clusterId) {
-      const reason = `This server's data directory belongs to cluster ${claimed}, but the join address leads to cluster ${clusterId}. Correct the address, or start with an empty data directory.`
+      const reason = `This server's data directory belongs to ensemble ${claimed}, but the join address leads to ensemble ${clusterId}. Correct the address, or start with an empty data directory.`
       return { type: 'refused', code: 'JOIN_CLUSTER_MISMATCH', reason }
     }
     if (engine !== this.#parts.engine) {
       return refused(
-        `The cluster uses the ${this.#parts.engine} engine, but this server is configured for ${engine}. Set quorate.consensus=${this.#parts.engine}.`,
+        `The ensemble uses the ${this.#parts.engine} engine, but this server is configured for ${engine}. Set quorate.consensus=${this.#parts.engine}.`,
       )
     }
     if (!this.#joiner.quorumAddresses.some(({ host }) => isWildcardHost(host))) return undefined

@@ -142,7 +142,7 @@ function describeOutcome(outcome: Outcome): string {
   if ('reason' in outcome) return outcome.reason.replace(/\.$/, '')
   if (outcome.type === 'waiting')
     return outcome.knowsCluster
-      ? 'it is waiting for a cluster that exists'
+      ? 'it is waiting for an ensemble that exists'
       : 'it is waiting to join'
   if (outcome.type === 'member' && !outcome.isServing) return 'it is a member without a quorum'
   return outcome.type === 'not-leader' ? 'it is not the leader' : 'it is a member'

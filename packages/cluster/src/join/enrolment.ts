@@ -1,12 +1,12 @@
 /**
  * Takes a starting server from what its data directory holds to a membership. A crash between any two steps is harmless:
  *
- * 1. A new UUID is stored before any request is sent, and the cluster gives one UUID the same ID every time.
- * 2. The configuration and the session secret are stored, and only then the identity with its ID.
+ * 1. A new UUID is stored before any request is sent, and the ensemble gives one UUID the same ID every time.
+ * 2. The configuration and the secrets are stored, and only then the identity with its ID.
  * 3. The engine starts afterwards, so a directory whose identity is `joining` has acknowledged nothing.
  */
 import { type Membership, membershipOf, parseServerLine } from '@quorate/consensus'
-import type { HostPort } from '@quorate/protocol'
+import { formatHostPort, type HostPort } from '@quorate/protocol'
 import { type AddressChoice, membershipOfText } from './addresses.ts'
 import { type Answer, describeAnswers, type JoinCaller } from './caller.ts'
 import type { ServerIdentity, JoiningIdentity, MemberIdentity } from './identity.ts'
@@ -46,8 +46,16 @@ export interface SessionSecretStore {
   readonly configuredTerms: SessionTerms
   /** Stores a random secret. */
   create(): void
-  /** @param secret undefined if the cluster has none */
+  /** @param secret undefined if the ensemble has none */
   store(secret: SessionSecret | undefined): void
+}
+
+/** Where a server keeps its administrator's password. Each change is atomic, and durable when the call returns. */
+export interface AdminPasswordStore {
+  /** Stores a random password, unless there is one. */
+  create(): void
+  /** Stores the ensemble's password. See `JoinedReply`. */
+  store(passwordHex: string): void
 }
 
 export interface EnrolmentEvent {
@@ -61,6 +69,9 @@ export interface EnrolmentPorts {
   readonly store: IdentityStore
   /** Default: the server knows only computed session passwords. */
   readonly sessionKeys?: SessionSecretStore | undefined
+  readonly adminPassword?: AdminPasswordStore | undefined
+  /** Set if the directory holds a restored backup. `adopt` durably prepares it for the engine, and can be repeated. */
+  readonly restoredData?: { adopt(): void } | undefined
   newUuid(): string
   /** Called at most once. From then on, the host must answer every request on its client port with `reply()`. */
   startWaiting(reply: () => WaitingReply): Promise<void> | void
@@ -115,8 +126,8 @@ function hasLostData(
 function setAside(old: MemberIdentity, options: EnrolmentOptions, ports: EnrolmentPorts): void {
   const isRetired = old.state === 'retired'
   const found = isRetired
-    ? `This server was member ${old.serverId} of cluster ${old.clusterId}, and has left or was removed.`
-    : `This server is voter ${old.serverId} of cluster ${old.clusterId}, but its snapshots and transaction logs are missing. It cannot keep its ID without them.`
+    ? `This server was member ${old.serverId} of ensemble ${old.clusterId}, and has left or was removed.`
+    : `This server is voter ${old.serverId} of ensemble ${old.clusterId}, but its snapshots and transaction logs are missing. It cannot keep its ID without them.`
   if (!options.mayRejoin || options.seeds.length === 0) {
     throw new JoinError(
       isRetired ? 'JOIN_RETIRED' : 'JOIN_DATA_LOST',
@@ -143,14 +154,17 @@ class Applicant {
   }
 
   async run(): Promise<Enrolled> {
-    const { caller } = this.#ports
+    const { caller, restoredData } = this.#ports
     const { line, mayBootstrap } = this.#options
+    if (restoredData !== undefined && !mayBootstrap)
+      throw restoredRefusal('it was started without --bootstrap. Add that option')
     await this.#ports.startWaiting(() => ({
       type: 'waiting',
       uuid: this.#identity.uuid,
       line,
       mayBootstrap,
       knowsCluster: this.#knowsCluster,
+      ...(restoredData && { knowsCluster: true, isRestored: true }),
     }))
     for (let delayMs = retryMsMin; !caller.isClosed; delayMs = Math.min(2 * delayMs, retryMsMax)) {
       const result = await this.#attempt()
@@ -171,7 +185,12 @@ class Applicant {
     const answers = all.filter(
       ({ outcome }) => outcome.type !== 'waiting' || outcome.uuid !== this.#identity.uuid,
     )
-    this.#knowsCluster ||= answers.some(({ outcome }) => outcome.type === 'member')
+    const known = answers.find(({ outcome }) => outcome.type === 'member')
+    if (known !== undefined && this.#ports.restoredData !== undefined)
+      throw restoredRefusal(
+        `${formatHostPort(known.address)} is a member of one already. Stop the other servers and empty their data directories`,
+      )
+    this.#knowsCluster ||= known !== undefined
     const member = answers.find(isServingMember)
     if (member !== undefined) return await this.#join(member.address)
     checkAuthorized(answers)
@@ -180,24 +199,29 @@ class Applicant {
   }
 
   /**
-   * A server that does not answer may hold the cluster's data, so every one must say that it has none. Of several servers that may
-   * bootstrap, the one with the lowest address does. Unlike a UUID, that order survives the loss of a disk.
+   * A server that does not answer may hold the ensemble's data, so every one must say that it has none. Of several servers that may
+   * bootstrap, the one with the lowest address does. Unlike a UUID, that order survives the loss of a disk. Restored data comes first.
    */
   #isFounder(answers: readonly Answer[]): boolean {
     const { mayBootstrap, line } = this.#options
-    const yields = ({ outcome }: Answer): boolean =>
-      outcome.type === 'waiting' &&
-      !outcome.knowsCluster &&
-      (!outcome.mayBootstrap || line < outcome.line)
+    const yields = ({ outcome }: Answer): boolean => {
+      if (outcome.type !== 'waiting') return false
+      if (this.#ports.restoredData !== undefined)
+        return outcome.isRestored !== true || line < outcome.line
+      return !outcome.knowsCluster && (!outcome.mayBootstrap || line < outcome.line)
+    }
     return mayBootstrap && !this.#knowsCluster && answers.every(yields)
   }
 
   #bootstrap(): Enrolled {
     const founder = { ...parseServerLine(1, this.#options.line), isVoter: true }
     const clusterId = this.#ports.newUuid()
+    this.#ports.restoredData?.adopt()
     this.#ports.sessionKeys?.create()
+    this.#ports.adminPassword?.create()
     const enrolled = this.#store(1, clusterId, membershipOf({ members: [founder], version: 0 }))
-    const message = `Created cluster ${clusterId} with this server as member 1.`
+    const source = this.#ports.restoredData === undefined ? '' : ' from the restored data,'
+    const message = `Created ensemble ${clusterId}${source} with this server as member 1.`
     this.#ports.log({ level: 'info', code: 'JOIN_BOOTSTRAPPED', message })
     return enrolled
   }
@@ -206,16 +230,17 @@ class Applicant {
     const { line, engine, zone, isObserverOnly } = this.#options
     const { uuid, clusterId } = this.#identity
     const request = { type: 'join', uuid, line, engine, zone, isObserverOnly, clusterId } as const
-    const { caller, sessionKeys } = this.#ports
+    const { caller, sessionKeys, adminPassword } = this.#ports
     const outcome = await caller.call(address, {
       ...request,
       sessions: sessionKeys?.configuredTerms,
     })
     if (outcome.type === 'joined') {
-      const { serverId, membership } = outcome
+      const { serverId, membership, adminPasswordHex } = outcome
       sessionKeys?.store(outcome.sessionSecret)
+      if (adminPasswordHex !== undefined) adminPassword?.store(adminPasswordHex)
       const enrolled = this.#store(serverId, outcome.clusterId, membershipOfText(membership))
-      const message = `Joined cluster ${outcome.clusterId} as member ${serverId}.`
+      const message = `Joined ensemble ${outcome.clusterId} as member ${serverId}.`
       this.#ports.log({ level: 'info', code: 'JOIN_COMPLETED', message })
       return enrolled
     }
@@ -244,11 +269,18 @@ class Applicant {
     this.#reported = { reason, atMs }
     const rule =
       this.#options.mayBootstrap && !this.#knowsCluster
-        ? ' A new cluster is created only when every join address answers that it has no data.'
+        ? ' A new ensemble is created only when every join address answers that it has no data.'
         : ''
     const message = `Waiting to join (${reason}).${rule}`
     this.#ports.log({ level: 'info', code: 'JOIN_WAITING', message })
   }
+}
+
+function restoredRefusal(problem: string): JoinError {
+  return new JoinError(
+    'JOIN_FOREIGN_DATA',
+    `This server has restored data, from which it would create a new ensemble, but ${problem}. To join an existing ensemble instead, empty this server's data directory.`,
+  )
 }
 
 function isServingMember({ outcome }: Answer): boolean {
@@ -267,6 +299,6 @@ export function checkAuthorized(answers: readonly Answer[]): void {
   if (refusals.length === 0) return
   throw new JoinError(
     'JOIN_UNAUTHORIZED',
-    `Authentication failed (${describeAnswers(refusals)}). Use the same quorate.joinSecretFile as the cluster, or a peer certificate that it trusts.`,
+    `Authentication failed (${describeAnswers(refusals)}). Use the same quorate.joinSecretFile as the ensemble, or a peer certificate that it trusts.`,
   )
 }

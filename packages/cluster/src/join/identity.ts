@@ -8,7 +8,7 @@ export const identityFormat = 1
 export interface JoiningIdentity {
   readonly state: 'joining'
   readonly uuid: string
-  /** The cluster that this directory belonged to before. The server joins no other, and never bootstraps. */
+  /** The ensemble that this directory belonged to before. The server joins no other, and never bootstraps. */
   readonly clusterId?: string | undefined
 }
 

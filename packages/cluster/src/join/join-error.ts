@@ -3,13 +3,15 @@
 export type JoinErrorCode =
   /** The other server has another join secret, or does not trust the certificate. */
   | 'JOIN_UNAUTHORIZED'
-  /** The member has left the cluster or was removed from it. */
+  /** The member has left the ensemble or was removed from it. */
   | 'JOIN_RETIRED'
   /** A voter has its identity, but no snapshot or transaction log. */
   | 'JOIN_DATA_LOST'
-  /** The data directory belongs to another cluster than the join addresses. */
+  /** The data directory belongs to another ensemble than the join addresses. */
   | 'JOIN_CLUSTER_MISMATCH'
-  /** The cluster cannot add the server as it is configured. The message gives the reason. */
+  /** The server has restored data, but may not create an ensemble from it. */
+  | 'JOIN_FOREIGN_DATA'
+  /** The ensemble cannot add the server as it is configured. The message gives the reason. */
   | 'JOIN_REFUSED'
   /** The configuration has the member's ID at another address. */
   | 'JOIN_ADDRESS_CHANGED'
@@ -17,7 +19,7 @@ export type JoinErrorCode =
   | 'JOIN_IDENTITY_BAD'
   /** The other server did not answer, or not with the join protocol. */
   | 'JOIN_UNREACHABLE'
-  /** The cluster would lose its quorum without the member. */
+  /** The ensemble would lose its quorum without the member. */
   | 'LEAVE_UNSAFE'
   /** The member was not removed in time. */
   | 'LEAVE_TIMEOUT'

@@ -37,6 +37,8 @@ export interface MemberServiceOptions extends AddressChoice {
   readonly seeds: readonly HostPort[]
   /** Handed to the servers that this member admits. */
   readonly sessionSecret?: (SessionSecret & SessionTerms) | undefined
+  /** Handed to them too. See `JoinedReply`. */
+  readonly adminPasswordHex?: string | undefined
 }
 
 export interface MemberServicePorts {
@@ -115,7 +117,7 @@ export class MemberService {
     this.#known = membership
     if (!membership.memberById.has(serverId)) this.#displaced.resolve(true)
     else if (known.memberById.has(serverId) && !hasSameMember(known, membership, serverId)) {
-      const message = `The cluster now has member ${serverId} at another address, so this server stops. If it was removed, start it with an empty data directory to join again.`
+      const message = `The ensemble now has member ${serverId} at another address, so this server stops. If it was removed, start it with an empty data directory to join again.`
       this.#displaced.reject(new JoinError('JOIN_ADDRESS_CHANGED', message))
     }
   }
@@ -179,7 +181,7 @@ export class MemberService {
     const agent = ports.agent()
     if (agent === undefined || !ports.isServing())
       return { type: 'busy', reason: 'it has no quorum' }
-    const { sessionSecret } = this.#options
+    const { sessionSecret, adminPasswordHex } = this.#options
     const reason = sessionConflict(sessionSecret ?? {}, request.sessions)
     if (reason !== undefined) return { type: 'refused', code: 'JOIN_REFUSED', reason }
     const reply = await agent.withClient((client, registry) =>
@@ -193,9 +195,8 @@ export class MemberService {
         hasSessionsOf: (id) => ports.hasSessionsOf(id),
       }),
     )
-    return reply.type === 'joined' && sessionSecret && request.sessions
-      ? { ...reply, sessionSecret }
-      : reply
+    if (reply.type !== 'joined') return reply
+    return { ...reply, sessionSecret: request.sessions && sessionSecret, adminPasswordHex }
   }
 
   async #leave({ serverId, uuid, dryRun }: LeaveRequest): Promise<ClusterReply> {

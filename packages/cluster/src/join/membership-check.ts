@@ -1,4 +1,4 @@
-/** Whether a server still belongs to its cluster. */
+/** Whether a server still belongs to its ensemble. */
 import type { Membership } from '@quorate/consensus'
 import { formatHostPort, type HostPort } from '@quorate/protocol'
 import { recordOf, type RegistryState } from '../registry/registry-state.ts'
@@ -13,7 +13,7 @@ export interface LocalView {
   readonly membership: Membership
   readonly isServing: boolean
   readonly registry: RegistryState | undefined
-  /** The cluster ID in this member's identity, if it has one. */
+  /** The registry ID in this member's identity, if it has one. */
   readonly clusterId?: string | undefined
 }
 
@@ -25,7 +25,7 @@ export function isRemoved(view: LocalView, { serverId, uuid, version }: MemberCl
   // An older configuration may date from before the member joined.
   if (!isServing || membership.version < version) return false
   if (!membership.memberById.has(serverId)) return true
-  // A registry that was restored from another cluster's backup has that cluster's UUIDs.
+  // A registry that was restored from another ensemble's backup has that ensemble's UUIDs.
   if (view.clusterId !== undefined && view.clusterId !== registry?.clusterId) return false
   const holder = registry && recordOf(registry, serverId)?.uuid
   return uuid !== undefined && holder !== undefined && holder !== uuid
@@ -54,7 +54,7 @@ const checkTimeoutMs = 2_000
 /**
  * Asks the other servers. If none can tell, the server counts as a member: after a restart of all servers, each must start before
  * any can answer.
- * @throws JoinError JOIN_CLUSTER_MISMATCH if a seed belongs to another cluster, and none to this one
+ * @throws JoinError JOIN_CLUSTER_MISMATCH if a seed belongs to another ensemble, and none to this one
  */
 export async function checkMembership(
   caller: JoinCaller,
@@ -88,7 +88,7 @@ export async function checkMembership(
   if (foreign !== undefined && !named.some(ownOf)) {
     throw new JoinError(
       'JOIN_CLUSTER_MISMATCH',
-      `This server's data belongs to cluster ${clusterId}, but ${formatHostPort(foreign.address)} is a member of cluster ${peerOf(foreign)!.clusterId}. Correct the join addresses, or start with an empty data directory.`,
+      `This server's data belongs to ensemble ${clusterId}, but ${formatHostPort(foreign.address)} is a member of ensemble ${peerOf(foreign)!.clusterId}. Correct the join addresses, or start with an empty data directory.`,
     )
   }
   const own = answers.flatMap((answer) => ownOf(answer) ?? [])

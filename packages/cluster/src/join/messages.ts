@@ -69,15 +69,17 @@ export interface WaitingReply {
   readonly uuid: string
   readonly line: string
   readonly mayBootstrap: boolean
-  /** It has been a member before, or a member has answered it. */
+  /** It has been a member before, a member has answered it, or it has restored data. */
   readonly knowsCluster: boolean
+  /** It has restored data, and creates an ensemble from it. */
+  readonly isRestored?: boolean | undefined
 }
 
 export interface MemberReply {
   readonly type: 'member'
   readonly serverId: number
   readonly uuid?: string | undefined
-  /** Absent until a cluster that is configured with server lines has a registry. */
+  /** Absent until an ensemble that is configured with server lines has a registry. */
   readonly clusterId?: string | undefined
   readonly isServing: boolean
   /** The text of its committed configuration. */
@@ -92,8 +94,10 @@ export interface JoinedReply {
   readonly clusterId: string
   /** The text of a committed configuration that contains the server. */
   readonly membership: string
-  /** Absent if the cluster has none. Its key is encrypted on the wire. */
+  /** Absent if the ensemble has none. Its key is encrypted on the wire. */
   readonly sessionSecret?: SessionSecret | undefined
+  /** The UTF-8 bytes of the administrator's password in hexadecimal, if the member has one. Encrypted on the wire. */
+  readonly adminPasswordHex?: string | undefined
 }
 
 export interface PlannedStep {
@@ -128,6 +132,8 @@ export type ClusterReply =
   | { readonly type: 'busy'; readonly reason: string }
 
 const maybeName = optional(isName)
+const isPasswordHex: Check = (value) =>
+  typeof value === 'string' && /^(?:[\da-f]{2}){1,1024}$/.test(value)
 
 export const isRequest: Check = variants({
   probe: { claim: optional(shape({ serverId: isCount, uuid: maybeName, version: isCount })) },
@@ -145,7 +151,13 @@ export const isRequest: Check = variants({
 })
 
 export const isReply: Check = variants({
-  waiting: { uuid: isName, line: isText, mayBootstrap: isFlag, knowsCluster: isFlag },
+  waiting: {
+    uuid: isName,
+    line: isText,
+    mayBootstrap: isFlag,
+    knowsCluster: isFlag,
+    isRestored: optional(isFlag),
+  },
   member: {
     serverId: isCount,
     uuid: maybeName,
@@ -159,6 +171,7 @@ export const isReply: Check = variants({
     clusterId: isName,
     membership: isText,
     sessionSecret: optional(isSessionSecret),
+    adminPasswordHex: optional(isPasswordHex),
   },
   refused: { code: oneOf(...refusalCodes), reason: isText },
   planned: { steps: listOf(shape({ action: isText, serverId: isCount, reason: isText })) },

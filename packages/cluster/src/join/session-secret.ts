@@ -1,5 +1,5 @@
 /**
- * The secret from which a cluster derives its session passwords, as the join protocol hands it to a new member. A server is
+ * The secret from which an ensemble derives its session passwords, as the join protocol hands it to a new member. A server is
  * admitted only if clients can move between it and the member that admits it.
  */
 import { type Check, oneOf, optional, shape } from '../json-shapes.ts'
@@ -14,7 +14,7 @@ export interface SessionSecret {
   readonly key: string
 }
 
-/** What a server's own configuration fixes. It takes the rest from the cluster. */
+/** What a server's own configuration fixes. It takes the rest from the ensemble. */
 export interface SessionTerms {
   readonly protection?: SessionProtection | undefined
   /** A MAC of a constant, which identifies the key without revealing it. */
@@ -40,12 +40,12 @@ export function sessionConflict(
 ): string | undefined {
   const wanted = joiner === undefined ? 'off' : (joiner.protection ?? protection)
   if (Math.abs(sessionProtections.indexOf(wanted) - sessionProtections.indexOf(protection)) > 1) {
-    const found = `The cluster has quorate.sessionProtection=${protection}`
+    const found = `The ensemble has quorate.sessionProtection=${protection}`
     return joiner === undefined
       ? `${found}, which this release does not support. Upgrade this server.`
-      : `${found}, and this server has ${wanted}, so clients would lose their sessions. Use the cluster's value.`
+      : `${found}, and this server has ${wanted}, so clients would lose their sessions. Use the ensemble's value.`
   }
   if (protection === 'off' || wanted === 'off' || (joiner?.keyId ?? keyId) === keyId)
     return undefined
-  return "This server's quorate.sessionSecretFile differs from the cluster's, so clients would lose their sessions. Remove the setting to receive the cluster's."
+  return "This server's quorate.sessionSecretFile differs from the ensemble's, so clients would lose their sessions. Remove the setting to receive the ensemble's."
 }

@@ -54,7 +54,7 @@ export function isProven(
 }
 
 /**
- * Encrypts or decrypts the session key in a reply, with a pad that only the two ends of one connection can compute.
+ * Encrypts or decrypts the secrets in a reply, with pads that only the two ends of one connection can compute.
  * @param transcript starts with the two nonces
  */
 export function toggleEncryption(
@@ -62,11 +62,28 @@ export function toggleEncryption(
   credential: JoinCredential,
   transcript: readonly string[],
 ): ClusterReply {
-  if (reply.type !== 'joined' || reply.sessionSecret === undefined) return reply
-  const secret = reply.sessionSecret
-  const pad = credential.sign(JSON.stringify(['quorate-session-secret', ...transcript.slice(0, 2)]))
-  const key = (BigInt(`0x${secret.key}`) ^ BigInt(`0x${pad}`)).toString(16).padStart(64, '0')
-  return { ...reply, sessionSecret: { protection: secret.protection, key } }
+  if (reply.type !== 'joined') return reply
+  const { sessionSecret: secret, adminPasswordHex } = reply
+  const toggle = (hex: string, purpose: string): string => {
+    const pad = credential.sign(JSON.stringify([purpose, ...transcript.slice(0, 2)]))
+    const toggled = BigInt(`0x${hex}`) ^ BigInt(`0x${pad.slice(0, hex.length)}`)
+    return toggled.toString(16).padStart(hex.length, '0')
+  }
+  return {
+    ...reply,
+    ...(secret && {
+      sessionSecret: {
+        protection: secret.protection,
+        key: toggle(secret.key, 'quorate-session-secret'),
+      },
+    }),
+    ...(adminPasswordHex !== undefined && {
+      // A pad covers 64 digits, so each block gets its own.
+      adminPasswordHex: adminPasswordHex.replaceAll(/.{1,64}/g, (block, offset: number) =>
+        toggle(block, `quorate-admin-password-${offset}`),
+      ),
+    }),
+  }
 }
 
 export function frameOf(value: object, prefix = ''): Uint8Array {

@@ -16,7 +16,7 @@ export interface Applicant {
   readonly zone?: string | undefined
   /** Autopilot never promotes it. */
   readonly isObserverOnly?: boolean | undefined
-  /** The cluster that the server's data belongs to, if it has any. */
+  /** The ensemble that the server's data belongs to, if it has any. */
   readonly clusterId?: string | undefined
 }
 
@@ -29,7 +29,7 @@ export interface IdUse {
   hasSessionsOf(id: number): boolean
 }
 
-/** Whether the text can be a zone, a UUID or a cluster ID: 1 to 63 letters, digits, dots, hyphens and underscores. */
+/** Whether the text can be a zone, a UUID or a registry ID: 1 to 63 letters, digits, dots, hyphens and underscores. */
 export function isLabel(text: string): boolean {
   return /^[\w.-]{1,63}$/.test(text)
 }
@@ -46,18 +46,18 @@ export function reserveId(
   const { uuid, zone, isObserverOnly, clusterId } = applicant
   checkLabel('UUID', uuid)
   checkLabel('zone', zone)
-  checkLabel('cluster ID', clusterId)
+  checkLabel('registry ID', clusterId)
   if (clusterId !== undefined && clusterId !== state.clusterId) {
     throw new ClusterError(
       'CLUSTER_MISMATCH',
-      `The server's data belongs to cluster ${clusterId}, but this is cluster ${state.clusterId}. Correct the join address, or start with an empty data directory.`,
+      `The server's data belongs to ensemble ${clusterId}, but this is ensemble ${state.clusterId}. Correct the join address, or start with an empty data directory.`,
     )
   }
   const known = state.members.find((member) => member.uuid === uuid)
   if (known?.state === 'leaving' || state.retired.some((retired) => retired.uuid === uuid)) {
     throw new ClusterError(
       'MEMBER_RETIRED',
-      `Member ${uuid} was removed from the cluster. Start it with an empty data directory to join again.`,
+      `Member ${uuid} was removed from the ensemble. Start it with an empty data directory to join again.`,
     )
   }
   if (known !== undefined) return { state, record: known }

@@ -53,7 +53,7 @@ export function withIdentity(state: RegistryState, identity: Identity): Registry
     : withMember(state, { ...record, uuid, zone, isObserverOnly, hasAgent: true })
 }
 
-/** Takes over a registry that was restored from another cluster's backup. Its members are not this cluster's. */
+/** Takes over a registry that was restored from another ensemble's backup. Its members are not this ensemble's. */
 export function withClusterId(state: RegistryState, clusterId: string | undefined): RegistryState {
   if (clusterId === undefined || clusterId === state.clusterId) return state
   return { ...state, clusterId, members: [] }

@@ -22,7 +22,7 @@ export class Registry {
     }
   }
 
-  /** Creates the registry unless it exists. An existing registry keeps its cluster ID. */
+  /** Creates the registry unless it exists. An existing registry keeps its registry ID. */
   async ensure(clusterId: string): Promise<RegistryState> {
     const existing = await this.read()
     if (existing !== undefined) return existing

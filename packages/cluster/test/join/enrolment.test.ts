@@ -65,7 +65,7 @@ class MemoryStore implements IdentityStore {
 function start(
   network: JoinNetwork,
   host: string,
-  options: Partial<EnrolmentOptions> & { readonly hosts: string },
+  options: Partial<EnrolmentOptions> & { readonly hosts: string; readonly isRestored?: boolean },
   store = new MemoryStore(),
 ): Promise<Enrolled> {
   const caller = network.caller()
@@ -87,6 +87,8 @@ function start(
     {
       caller,
       store,
+      restoredData:
+        options.isRestored === true ? { adopt: () => void (store.hasData = true) } : undefined,
       newUuid: () => randomUUID(),
       startWaiting: (reply) => void network.answerByHost.set(host, reply),
       log: () => {},
@@ -123,6 +125,37 @@ function viewOf(version: number, isServing: boolean) {
 }
 
 const waits = { code: 'JOIN_UNREACHABLE' }
+
+test('of the servers that may bootstrap, only the first with restored data does', async () => {
+  const network = new JoinNetwork()
+  const stores = [new MemoryStore(), new MemoryStore(), new MemoryStore()]
+  const results = await Promise.allSettled(
+    ['a', 'b', 'c'].map((host, at) =>
+      start(network, host, { hosts: 'abc', mayBootstrap: true, isRestored: at > 0 }, stores[at]),
+    ),
+  )
+  assert.deepEqual(
+    results.map(({ status }) => status),
+    ['rejected', 'fulfilled', 'rejected'],
+  )
+  assert.deepEqual(
+    stores.map(({ hasData }) => hasData),
+    [false, true, false],
+  )
+})
+
+test('a server with restored data waits for silent servers, and never joins', async () => {
+  const restored = { hosts: 'a', mayBootstrap: true, isRestored: true }
+  await assert.rejects(start(new JoinNetwork(), 'b', restored), waits)
+  const code = 'JOIN_FOREIGN_DATA'
+  for (const isServing of [true, false])
+    await assert.rejects(start(clusterOf({ isServing }).network, 'b', restored), {
+      code,
+      message: /a:2181 is a member/,
+    })
+  const joining = { ...restored, mayBootstrap: false }
+  await assert.rejects(start(new JoinNetwork(), 'b', joining), { code, message: /--bootstrap/ })
+})
 
 test('a crash before any write of a join leads to one member', async () => {
   for (const changesLeft of [0, 1, 2]) {

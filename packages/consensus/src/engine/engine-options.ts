@@ -47,6 +47,11 @@ export interface EngineOptions {
   readonly electionHandshakeTimeoutMs: number
   /** Zab only: whether this server advertises all of its addresses to peers, or only the first (`multiAddress.enabled`). */
   readonly saysAllAddresses: boolean
+  /**
+   * Zab only: whether an observer of the initial membership waits for a leader's history before it votes, even if a peer's newer
+   * membership makes it a voter. Raft and Paxos always wait. Default: false, as in ZooKeeper.
+   */
+  readonly syncsBeforeVoting?: boolean
 }
 
 export const engineDefaults: Omit<EngineOptions, 'serverId'> = {

@@ -19,6 +19,8 @@ export interface StateImage {
   writeNext(writer: JuteWriter, lengthTarget: number): boolean
   /** Like `writeNext`, for the optional tail that follows the snapshot and that only Quorate servers receive. */
   writeNextOfTail?(writer: JuteWriter, lengthTarget: number): boolean
+  /** Whether the next part is still being read. If so, `ready` is called when it has been, unless the image is closed first. */
+  waitsForDisk?(ready: () => void): boolean
   close(): void
 }
 
@@ -35,9 +37,10 @@ export interface StateReceiver {
   onDrained: (() => void) | undefined
   /**
    * Makes the received state durable, replaces all earlier history with it and loads it; then calls `done`.
+   * @param done receives an error if the state has turned out to be unusable. The history is then unchanged.
    * @param progressed called whenever a long load has advanced
    */
-  install(done: () => void, progressed?: () => void): void
+  install(done: (refusal?: Error) => void, progressed?: () => void): void
   /** Discards an interrupted stream. The state on disk stays unchanged. */
   abort(): void
 }
@@ -88,6 +91,10 @@ export interface SnapshotStore {
   receiveState(zxid: Zxid): StateReceiver
   /** Opens a snapshot of the current state. Only one can be open, so `ready` may be called later. */
   openImage(ready: (image: StateImage) => void): Appointment
+  /** Whether `receiveState` currently accepts the stream of a peer's `openFileImage`. Default false. */
+  readonly acceptsStoreFiles?: boolean
+  /** Like `openImage`, but the image may consist of the files of a key-value store. Returns undefined if there is no such store. */
+  openFileImage?(ready: (image: StateImage) => void): Appointment | undefined
 }
 
 /** Zab's two epoch files. */

@@ -23,9 +23,9 @@ export const hardStateFileName = 'consensusState'
 export const epochLimit = 2_097_152
 
 /**
- * - `founding`: takes part in the first election of a new ensemble. Its cluster ID, if it has one, may still be replaced.
+ * - `founding`: takes part in the first election of a new ensemble. Its consensus ID, if it has one, may still be replaced.
  * - `joining`: started with an empty disk in an existing ensemble. It does not vote until a leader admits it.
- * - `member`: votes, and its cluster ID is final.
+ * - `member`: votes, and its consensus ID is final.
  */
 export type Standing = 'founding' | 'joining' | 'member'
 
@@ -93,7 +93,7 @@ export function parseHardState(text: string): HardState {
   if (state.epoch >= epochLimit || state.acceptedEpoch > state.epoch)
     throw unreadable('its epochs are out of range')
   if (state.standing === 'member' && state.clusterId === '')
-    throw unreadable('it has no cluster ID')
+    throw unreadable('it has no consensus ID')
   return state
 }
 

@@ -88,6 +88,11 @@ export interface LeaderTerm extends ProposalSink {
    * @returns the new membership's text, or the ErrorCode that the request is answered with
    */
   planReconfiguration(request: ReconfigurationRequest): string | number
+  /**
+   * Reports whether this server's store is behind with its writes. Call it at the end of each event-loop iteration.
+   * @returns whether it is, or so many followers' stores are that the others are no quorum. The learners are told the result.
+   */
+  shareBacklog?(isBehind: boolean): boolean
 }
 
 /** The fields of a reconfig request, as text; undefined: not given. */
@@ -121,6 +126,8 @@ export interface LearnerTerm {
   sync(request: ForwardedRequest): void
   /** Asks whether a session that has reconnected to this server is alive ({@link LearnerHost.revalidated}). */
   revalidate(session: SessionId, timeoutMs: number): void
+  /** Like {@link LeaderTerm.shareBacklog}. @returns the latest result that the leader has sent */
+  shareBacklog?(isBehind: boolean): boolean
   /**
    * Whether the leader confirms its leadership before it answers a sync, which makes a sync a barrier for linearizable reads. Apache
    * ZooKeeper leaders do not.

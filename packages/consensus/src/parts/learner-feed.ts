@@ -118,7 +118,7 @@ export class LearnerFeed {
 
   /** Sends at most `sliceCount` slices. The kernel may accept many more at once, which would block all other work of this server. */
   #sendSlices(sliceCount: number): void {
-    if (this.#isWaiting || this.isLive) return
+    if (this.#isWaiting || this.isLive || this.#waitsForDisk()) return
     for (let slice = 0; slice < sliceCount; slice++) {
       // The link reports `drained` only for bytes that it holds, so flush the channel's buffer to it first.
       if (this.#channel.queuedBytes >= inFlightBytesMax) this.#channel.flush()
@@ -126,6 +126,7 @@ export class LearnerFeed {
       if (!this.#sendSlice()) return this.#broken()
       if (this.isLive) return
       this.#channel.flush()
+      if (this.#waitsForDisk()) return
     }
     const queuedBytes = this.#queuedBytes
     this.#isNextDue = true
@@ -133,6 +134,12 @@ export class LearnerFeed {
       this.#isNextDue = false
       this.#sendSlices(slicesAfter(this.#queuedBytes - queuedBytes))
     })
+  }
+
+  /** If the image is reading its next part, sending resumes when it has finished. */
+  #waitsForDisk(): boolean {
+    const bulk = this.#bulk
+    return bulk?.kind === 'image' && bulk.image.waitsForDisk?.(() => this.drained()) === true
   }
 
   /** @returns false: the log has a gap */
@@ -143,7 +150,7 @@ export class LearnerFeed {
         bulk.kind === 'image' ? this.#sendOpenSnapshot(bulk) : this.#sendLog(bulk, until)
       if (outcome === 'broken') return false
       if (outcome === 'done') this.#bulk = undefined
-      if (this.#channel.queuedBytes >= until) return true
+      if (this.#channel.queuedBytes >= until || this.#waitsForDisk()) return true
     }
     this.#sendQueued(until)
     return true

@@ -22,6 +22,7 @@ export class LogSource implements Activity, ChannelHandler {
       channel,
       serverId: channel.peerId,
       mayReadDisk: true,
+      acceptsStoreFiles: parts.acceptsStoreFiles,
       streaming: () => this.#sender.feed.send(Message.ready, 0),
     })
   }

@@ -52,7 +52,7 @@ export class Candidate implements Activity {
     this.#votes.add(voterId)
     if (!configurations.latest.quorums.isQuorum((id) => this.#votes.has(id))) return
     this.#poll?.close()
-    // Without a cluster ID, this is the first leader: the winner would otherwise have an earlier leader's no-op and cluster ID.
+    // Without a consensus ID, this is the first leader: the winner would otherwise have an earlier leader's no-op and consensus ID.
     if (state.current.clusterId === '')
       state.update({ clusterId: newClusterId(() => ports.random()) })
     state.whenDurable(this.#parts.won)

@@ -2,7 +2,7 @@
  * The hard state in memory and its writes to disk.
  *
  * 1. A change takes effect in memory at once. Nothing that depends on it may be sent before {@link DurableState.whenDurable}.
- * 2. The epoch never decreases, and a final cluster ID never changes.
+ * 2. The epoch never decreases, and a final consensus ID never changes.
  */
 import { assertInvariant } from '@quorate/protocol'
 import type { HardStateStore } from '../engine/engine-ports.ts'
@@ -74,7 +74,7 @@ export class DurableState {
     )
     assertInvariant(
       !this.identity.isClusterFinal || next.clusterId === before.clusterId,
-      'a final cluster ID never changes',
+      'a final consensus ID never changes',
       before.clusterId,
       next.clusterId,
     )

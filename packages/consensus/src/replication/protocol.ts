@@ -47,7 +47,7 @@ export interface CampaignParts {
   readonly life: RoleLife
   /** Higher than every epoch that this server has heard of. */
   readonly epoch: number
-  /** The server may lead: its log holds every committed entry, and it has a cluster ID on disk. */
+  /** The server may lead: its log holds every committed entry, and it has a consensus ID on disk. */
   readonly won: () => void
   readonly lost: () => void
 }
@@ -55,6 +55,7 @@ export interface CampaignParts {
 export interface LogSourceParts {
   readonly life: RoleLife
   readonly channel: PeerChannel
+  readonly acceptsStoreFiles: boolean
   readonly ended: () => void
 }
 

@@ -36,6 +36,7 @@ import {
   QuestionKind,
   type ServerState,
 } from './network/messages.ts'
+import { includesStoreFiles } from './network/features.ts'
 import type { PeerChannel } from './network/peer-channel.ts'
 import { PeerChannels } from './network/peer-channels.ts'
 import type { Activity, Protocol, Server } from './protocol.ts'
@@ -275,9 +276,16 @@ export class ReplicatedEngine implements Engine {
         ? this.#protocol.logSourceFor?.(channel.peerId, join)
         : undefined
     if (createSource === undefined) return channel.close()
+    const acceptsStoreFiles = includesStoreFiles(packet.zxid)
     // A search for a leader has no disk operations to wait for, so the transfer starts at once.
     this.#switchTo(
-      (life) => createSource({ life, channel, ended: () => this.#searchAfter(life, yieldSteps) }),
+      (life) =>
+        createSource({
+          life,
+          channel,
+          acceptsStoreFiles,
+          ended: () => this.#searchAfter(life, yieldSteps),
+        }),
       '',
     )
   }

@@ -13,6 +13,7 @@ import type { Appointment, PeerLink, PeerLinkListener } from '../engine/peer-lin
 import { refuseLink } from '../parts/peer-limits.ts'
 import { isFollower, type Membership } from '../quorum/membership.ts'
 import { parseMembership } from '../quorum/parse-membership.ts'
+import { awaitsFirstSync, waitingMembership } from './first-sync.ts'
 import { alignMembershipWithHistory } from './history-membership.ts'
 import { Leader } from './leader/leader.ts'
 import { LeaderAvoidance } from './leader-avoidance.ts'
@@ -24,6 +25,7 @@ import { LogSync } from '../parts/log-sync.ts'
 import { MasterRotation } from './learner/master-rotation.ts'
 import { ProposalWindow } from '../parts/proposal-window.ts'
 import type { RoleEnd } from '../parts/role-life.ts'
+import { waitingToJoin } from '../parts/waiting-to-join.ts'
 import type { RoleParts } from './role-parts.ts'
 import type { LearnerStatus, LearnerView } from '../engine/engine.ts'
 import type { ZabOptions, ZabPorts } from './zab-ports.ts'
@@ -53,6 +55,8 @@ export class ZabEngine {
   #retryTimer: Appointment | undefined
   /** The highest epoch that a voter had accepted when this server led a lower one. */
   #epochHeard = 0
+  /** The version of the newest membership that this server has heard of while it awaited its first synchronisation. */
+  #versionHeard = 0
   /** The last epoch in which this server was a learner, and the servers that served it. */
   #served = { epoch: 0, peerIds: new Set<number>() }
 
@@ -222,9 +226,19 @@ export class ZabEngine {
     const { avoided } = this.#avoidance
     const givesWayMs = this.#givesWayUntilMs - this.#ports.clock.nowMs
     const elector = givesWayMs > 0 || avoided.has(this.#options.serverId) ? 'elector' : 'candidate'
-    const part = this.#options.isDiskless ? 'bystander' : elector
-    this.#lookAgainAfter(avoided.size > 0 ? this.#avoidance.patienceMs : givesWayMs)
+    const isWaiting = awaitsFirstSync(this.#options, this.#ports)
+    const part = this.#options.isDiskless || isWaiting ? 'bystander' : elector
+    if (isWaiting) this.#reportWaitingLater()
+    else this.#lookAgainAfter(avoided.size > 0 ? this.#avoidance.patienceMs : givesWayMs)
     this.#election.start({ part, avoided, lastZxid, currentEpoch })
+  }
+
+  #reportWaitingLater(): void {
+    const { tickTimeMs, syncLimit } = this.#options
+    this.#retryTimer?.cancel()
+    this.#retryTimer = this.#ports.clock.after(syncLimit * tickTimeMs, () =>
+      this.#ports.report(waitingToJoin),
+    )
   }
 
   /** A server that is being avoided may be the only one that can lead. If the election stays undecided, it restarts with all candidates. */
@@ -387,6 +401,13 @@ export class ZabEngine {
       return
     }
     const { memberships, host } = this.#ports
+    if (awaitsFirstSync(this.#options, this.#ports)) {
+      if (membership.version <= this.#versionHeard) return
+      this.#versionHeard = membership.version
+      const next = waitingMembership(this.#options.serverId, memberships.committed, membership)
+      if (next === undefined) return
+      membership = next
+    }
     memberships.setCommitted(membership)
     if (memberships.lastSeen.version < membership.version) memberships.setLastSeen(membership)
     host.membershipChanged(membership.text)

@@ -151,6 +151,10 @@ function historyOf({ log, snapshots, hardState }: EnginePorts): ZabHistory {
     sizesAfter: (after) => log.sizesAfter(after),
     receiveState: (zxid) => snapshots.receiveState(zxid),
     openImage: (ready) => snapshots.openImage(ready),
+    get acceptsStoreFiles() {
+      return snapshots.acceptsStoreFiles === true
+    },
+    openFileImage: (ready) => snapshots.openFileImage?.(ready),
     writeEpoch: (name, epoch, done) => hardState.writeEpoch(name, epoch, done),
   }
 }

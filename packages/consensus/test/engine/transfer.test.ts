@@ -1,7 +1,7 @@
 /** `Engine.transferLeadership`, in virtual time and with the default tick. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { consensusNames } from '@quorate/consensus'
+import { consensusNames, type LeaderTerm } from '@quorate/consensus'
 import { PacketType, PeerCapability } from '@quorate/protocol'
 import { Ensemble } from '../replication/ensemble.ts'
 import { diskAt11, z11, z20 } from '../world/transactions.ts'
@@ -41,6 +41,21 @@ for (const engine of consensusNames) {
     ensemble.write([leader])
     ensemble.isolate(successor)
     world.runUntil(() => leader.term?.role === 'leading', 1_200)
+  })
+
+  test(`${engine}: a leader that drops a proposal during a transfer confirms no later read`, () => {
+    const ensemble = new Ensemble(engine, { tickTimeMs }).serve()
+    const { leader, world, followers } = ensemble
+    const [successor] = followers
+    world.hold(leader.id, successor.id)
+    leader.submit('in flight')
+    assert.equal(leader.member?.transferLeadership(successor.id), true)
+    leader.submit('dropped')
+    let isConfirmed = false
+    ;(leader.term as LeaderTerm).confirmLeadership(() => (isConfirmed = true))
+    world.run(100)
+    assert.equal(leader.term?.role, 'leading')
+    assert.equal(isConfirmed, false)
   })
 
   test(`${engine}: without a target, some other voter leads`, () => {

@@ -28,6 +28,8 @@ export async function signIn(
 ): Promise<void> {
   const authorization = basicAuthorization(user, password)
   const answer = await request<WhoAmI>('v1/whoami', { authorization })
+  if (answer.isPasswordWrong)
+    throw new ApiError(401, 'AUTHENTICATION_FAILED', `The password of ${user} is wrong.`)
   batch(() => {
     setAuthorization(authorization, survivesReload)
     identity.value = answer
@@ -49,8 +51,11 @@ export function trackIdentity(): () => void {
     void generation.value
     const stop = poll(async (aborted) => {
       try {
-        identity.value = await request<WhoAmI>('v1/whoami', { signal: aborted })
+        const answer = await request<WhoAmI>('v1/whoami', { signal: aborted })
         stop()
+        // The administrator's password has been replaced since the sign-in.
+        if (answer.isPasswordWrong) signOut()
+        else identity.value = answer
       } catch (error) {
         if (!(error instanceof ApiError) || error.status !== 401) return
         identity.value = undefined

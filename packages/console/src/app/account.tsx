@@ -15,6 +15,9 @@ export function Account() {
     <>
       {isReadOnly.value && <Badge tone="info">Read-only</Badge>}
       {identity.value?.isAdministrator && <Badge tone="accent">Administrator</Badge>}
+      {credentials !== undefined && identity.value?.isAdministrator === false && (
+        <Badge>Not an administrator</Badge>
+      )}
       {credentials !== undefined && (
         <span class="account-name">
           <Icon name="user" />
@@ -58,7 +61,9 @@ function SignInDialog() {
         }}
       >
         <p class="muted">
-          Use your ZooKeeper digest credentials. ACLs apply here as they do for any client.
+          Sign in as the administrator, or with other ZooKeeper digest credentials. Only the
+          administrator’s password can be checked here. Any other one is accepted, and the ACLs
+          decide what it may do.
         </p>
         {!isSecureContext && (
           <Notice tone="warning">

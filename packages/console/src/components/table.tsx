@@ -4,6 +4,8 @@ export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
   readonly isNumeric?: boolean
+  /** On a phone, the cell gets half of the line and no label. A cell with a path or other user text always gets a whole line. */
+  readonly isWide?: boolean
 }
 
 export interface TableProps<Row> {
@@ -13,7 +15,7 @@ export interface TableProps<Row> {
   readonly rowKey: (row: Row) => string | number
 }
 
-/** A table that scrolls sideways in a narrow window, also with the keyboard. */
+/** A table that scrolls sideways in a narrow window, also with the keyboard. On a phone, each row is a block of labelled values. */
 export function Table<Row>({ label, columns, rows, rowKey }: TableProps<Row>) {
   return (
     <div class="table" role="group" aria-label={label} tabIndex={0}>
@@ -30,8 +32,12 @@ export function Table<Row>({ label, columns, rows, rowKey }: TableProps<Row>) {
         <tbody>
           {rows.map((row) => (
             <tr key={rowKey(row)}>
-              {columns.map(({ title, cell, isNumeric }) => (
-                <td key={title} class={isNumeric ? 'numeric' : undefined}>
+              {columns.map(({ title, cell, isNumeric, isWide }) => (
+                <td
+                  key={title}
+                  class={isNumeric ? 'numeric' : undefined}
+                  data-label={isWide ? undefined : title}
+                >
                   {cell(row)}
                 </td>
               ))}

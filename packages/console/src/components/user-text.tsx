@@ -6,13 +6,17 @@ import { characterName, splitHidden } from '../format/visible-text.ts'
 export interface UserTextProps {
   readonly text: string
   readonly isMultiline?: boolean
+  /** Lines then break after a slash where possible. */
+  readonly isPath?: boolean
 }
 
-export function UserText({ text, isMultiline = false }: UserTextProps) {
+export function UserText({ text, isMultiline = false, isPath = false }: UserTextProps) {
+  const plain = (part: string) =>
+    isPath ? part.split(/(?<=.\/)/).map((name, index) => [index > 0 && <wbr />, name]) : part
   return (
     <span class="user-text" dir="ltr">
       {splitHidden(text, isMultiline).map((part, index) =>
-        index % 2 === 0 ? part : <span class="user-text-hidden">{characterName(part)}</span>,
+        index % 2 === 0 ? plain(part) : <span class="user-text-hidden">{characterName(part)}</span>,
       )}
     </span>
   )
@@ -21,7 +25,7 @@ export function UserText({ text, isMultiline = false }: UserTextProps) {
 export function PathLink({ path, text = path }: { readonly path: string; readonly text?: string }) {
   return (
     <a class="mono" href={href('tree', { path })}>
-      <UserText text={text} />
+      <UserText text={text} isPath />
     </a>
   )
 }

@@ -8,6 +8,8 @@ export type BackupErrorCode =
   | 'BACKUP_LOG_GAP'
   /** The requested zxid or time is before the backup, or is not in the logs. */
   | 'BACKUP_POINT_UNREACHABLE'
+  /** The directory holds the scheduled backups of several ensembles. Name the `history-*` folder of one. */
+  | 'BACKUP_AMBIGUOUS'
   /** The restored state would need an epoch above the supported maximum. Move the data with `quorate export` and `import`. */
   | 'BACKUP_EPOCH_EXHAUSTED'
 

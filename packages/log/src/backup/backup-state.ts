@@ -68,7 +68,7 @@ export class BackupState {
     if (tree.control.exists)
       throw new BackupError(
         'BACKUP_INCONSISTENT',
-        `${summary.path} holds only one group of a partitioned ensemble. Use a file from "quorate backup", which has the whole tree.`,
+        `${summary.path} holds only one group of a partitioned ensemble. Use a file from "quorate backup", which has the whole tree, or add --logs to restore from the snapshots and logs of all groups.`,
       )
     this.tree = tree
     this.summary = summary

@@ -16,6 +16,8 @@ export interface ReplayOptions {
   readonly toZxid?: Zxid | undefined
   /** The replay stops before the first transaction with a later timestamp. */
   readonly toTimeMs?: number | undefined
+  /** Logs that reach this zxid are known to have every transaction up to the requested time. Logs that end earlier have a gap. */
+  readonly completeZxid?: Zxid | undefined
 }
 
 export interface Replay {
@@ -66,11 +68,16 @@ export function* replayLogsInSteps(state: BackupState, options: ReplayOptions): 
       if (++count % txnsPerStep === 0 || tree.storage?.isFlushDue === true) yield
     }
     const last = `0x${formatZxid(tree.lastZxid)}`
+    const { completeZxid } = options
+    const isAtEnd = reader.zxid === tree.lastZxid
+    if (isAtEnd && tree.lastZxid < Math.min(completeZxid ?? 0, toZxid))
+      throw new Error(`they end there, and not at zxid 0x${formatZxid(completeZxid!)}`)
     if (options.toZxid !== undefined && tree.lastZxid !== toZxid)
       throw unreachable(
         `The logs have no transaction 0x${formatZxid(toZxid)}. The last one before it is ${last}.`,
       )
-    if (options.toTimeMs !== undefined && reader.zxid === tree.lastZxid && lastTimeMs !== toTimeMs)
+    const mayEndEarly = options.toTimeMs !== undefined && completeZxid === undefined
+    if (mayEndEarly && isAtEnd && lastTimeMs !== toTimeMs)
       throw unreachable(
         `The logs end at zxid ${last}, before the requested time. Add the later log files, or omit the time to replay all of these.`,
       )
@@ -87,7 +94,7 @@ export function* replayLogsInSteps(state: BackupState, options: ReplayOptions): 
 function partitionedLogs({ directory }: ReplayOptions): BackupError {
   return new BackupError(
     'BACKUP_LOG_GAP',
-    `The logs in ${directory} belong to one group of a partitioned ensemble, and lack the writes of the other groups. Restore the backup without --logs.`,
+    `The logs in ${directory} belong to one group of a partitioned ensemble, and the backup does not record where each group's log continues. Restore it without --logs, or start from a newer backup or from the data directory.`,
   )
 }
 

@@ -5,7 +5,7 @@
  */
 import type { DiskFile, Done } from './disk.ts'
 
-const syncedBytes = 4 * 1_048_576
+const unsyncedBytesDefault = 4 * 1_048_576
 
 export class LongFile {
   readonly #file: DiskFile
@@ -23,12 +23,12 @@ export class LongFile {
   }
 
   /** Appends `bytes`, which must not change until `done` is called. */
-  write(bytes: Uint8Array, done: Done): void {
+  write(bytes: Uint8Array, done: Done, unsyncedBytesMax: number = unsyncedBytesDefault): void {
     this.#file.write(bytes, 0, bytes.length, this.#position, (error) => {
       if (error !== undefined) return done(error)
       this.#position += bytes.length
       this.#unsyncedBytes += bytes.length
-      if (this.#unsyncedBytes < syncedBytes) done()
+      if (this.#unsyncedBytes < unsyncedBytesMax) done()
       else this.sync(done)
     })
   }

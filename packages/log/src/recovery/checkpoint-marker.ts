@@ -47,13 +47,20 @@ export function isStoredDirectory(disk: Disk, dataDirectory: string): boolean {
 /**
  * Atomically replaces an uncompressed snapshot with the same zxid.
  * @param directory the version-2 folder of dataDir
+ * @param name default: that of the snapshot
  */
-export function writeMarker(disk: Disk, directory: string, zxid: Zxid, done: Done): void {
+export function writeMarker(
+  disk: Disk,
+  directory: string,
+  zxid: Zxid,
+  done: Done,
+  name: string = snapshotName(zxid),
+): void {
   const writer = new JuteWriter(32)
   writer.writeInt(markerMagic)
   writer.writeInt(storedDataFormat)
   writer.writeLong(zxid)
   writer.writeString('/')
   const bytes = writer.bytes.slice(0, writer.position)
-  writeFileAtomically(disk, `${directory}/${snapshotName(zxid)}`, bytes, done)
+  writeFileAtomically(disk, `${directory}/${name}`, bytes, done)
 }

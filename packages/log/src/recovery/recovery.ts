@@ -212,7 +212,7 @@ class RecoveryRun {
   /** Removes the temporary files of snapshots that a crash interrupted. */
   #removeLeftovers(): void {
     for (const name of this.#options.disk.list(this.#data)) {
-      if (name.startsWith('snapshot.') && name.endsWith('.tmp')) {
+      if (/^(snapshot|received)\./.test(name) && name.endsWith('.tmp')) {
         this.#options.disk.remove(`${this.#data}/${name}`)
       }
     }

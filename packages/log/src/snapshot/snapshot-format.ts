@@ -6,7 +6,8 @@
  *     seal     long Adler-32 of all bytes before it · ustring "/"
  *     digest   [long zxid · int digest version 2 · long digest · seal]     since 3.6, if `digest.enabled`
  *     zxid     [long last processed zxid · seal]                           since 3.9
- *     outcomes [see outcome-section.ts · seal]                             Quorate only, and only after both of the above
+ *     cut      [see cut-section.ts · seal]                                 Quorate only, in the backup of a partitioned ensemble
+ *     outcomes [see outcome-section.ts · seal]                             Quorate only, and only after digest and zxid
  *
  * The Adler-32 is never reset, so a later seal also covers the earlier ones. Every section ends in a seal. A reader can therefore detect
  * the sections by which seals match, regardless of the writer's settings, and can verify sections that it does not know.

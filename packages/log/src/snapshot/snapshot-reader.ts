@@ -17,6 +17,7 @@ import {
 import type { DigestHalves, TreeLoader } from '@quorate/tree'
 import { chunkBytesDefault, ChunkReader } from '../disk/chunk-reader.ts'
 import type { Decompressor } from './compression.ts'
+import { isCutSection, readCutSection } from './cut-section.ts'
 import type { SnapshotFile } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
 import { asError, LogError, type LogErrorCode } from '../log-error.ts'
@@ -57,6 +58,8 @@ export interface SnapshotSections {
   /** The tree's digest at a zxid, if known. In a fuzzy Apache ZooKeeper snapshot, that zxid is later than the one in the file name. */
   readonly digest: { readonly zxid: Zxid; readonly halves: DigestHalves } | undefined
   readonly lastZxid: Zxid | undefined
+  /** In the backup of a partitioned ensemble: the record of where each group's log continues. */
+  readonly cut?: Uint8Array
 }
 
 const checkBytes = 16
@@ -208,6 +211,7 @@ class SnapshotParser {
     const chunks = this.#chunks
     let digest: SnapshotSections['digest']
     let lastZxid: Zxid | undefined
+    let cut: Uint8Array | undefined
     while (chunks.ensure(1)) {
       if (lastZxid === undefined && this.#isSealAt(zxidSectionLength)) {
         lastZxid = readLong(chunks.bytes, chunks.position)
@@ -215,10 +219,11 @@ class SnapshotParser {
       } else if (digest === undefined && this.#isSealAt(digestSectionLength)) {
         digest = this.#takeDigest()
       } else if (isOutcomeSection(chunks)) this.#readOutcomes()
+      else if (isCutSection(chunks)) cut = readCutSection(chunks, (length) => this.#need(length))
       else this.#skipUnknown()
       this.#readSeal()
     }
-    return { digest, lastZxid }
+    return { digest, lastZxid, ...(cut && { cut }) }
   }
 
   #takeDigest(): SnapshotSections['digest'] {

@@ -10,6 +10,7 @@
 import { InvariantError, JuteWriter, type Platform, purePlatform } from '@quorate/protocol'
 import type { SnapshotImage } from '@quorate/tree'
 import type { Compressor } from './compression.ts'
+import { writeCutSection } from './cut-section.ts'
 import { snapshotName } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
 import { asError, LogError } from '../log-error.ts'
@@ -29,6 +30,8 @@ export interface SnapshotWriterOptions {
   readonly snappy?: Compressor | undefined
   /** The file's name. Default: `snapshot.<zxid>`, which recovery loads. */
   readonly fileName?: string | undefined
+  /** The content of the cut section, for the backup of a partitioned ensemble. It requires the digest and the last zxid. */
+  readonly cut?: Uint8Array | undefined
   /** The approximate number of bytes that one call of `step` encodes. */
   readonly sliceBytes: number
 }
@@ -39,6 +42,14 @@ export const snapshotWriterDefaults: SnapshotWriterOptions = {
   writesLastZxid: true,
   gzip: undefined,
   sliceBytes: 256 * 1_024,
+}
+
+/** Keeps one step short, for a server that is busy with other work. */
+export interface StepLimits {
+  /** Replaces {@link SnapshotWriterOptions.sliceBytes}. */
+  readonly sliceBytes: number
+  /** The step ends with an fsync if this many bytes have been written since the last one. */
+  readonly unsyncedBytesMax: number
 }
 
 /** Called with an error, with false if more steps are needed, or with true once the snapshot is complete. */
@@ -90,10 +101,10 @@ export class SnapshotWriter {
    * Encodes and writes the next slice, or finishes the file. Do not call it again before `done`.
    * @throws InvariantError if the tree is inconsistent. It is thrown, not passed to `done`, because it must stop the server.
    */
-  step(done: StepDone): void {
+  step(done: StepDone, limits?: StepLimits): void {
     try {
       if (this.#isEncoded) this.#publish(done)
-      else this.#writeSlice(done)
+      else this.#writeSlice(done, limits)
     } catch (error) {
       if (!(error instanceof InvariantError)) return this.#fail(asError(error), done)
       this.abort()
@@ -144,7 +155,7 @@ export class SnapshotWriter {
     return `${this.path}.tmp`
   }
 
-  #writeSlice(done: StepDone): void {
+  #writeSlice(done: StepDone, limits: StepLimits | undefined): void {
     const writer = this.#writer.clear()
     this.#summed = 0
     if (this.#file === undefined) {
@@ -152,22 +163,26 @@ export class SnapshotWriter {
       this.#hasTemporaryFile = true
       writeSnapshotHeader(writer)
     }
-    const hasMore = this.#encodeSlice()
+    const hasMore = this.#encodeSlice((limits ?? this.#options).sliceBytes)
     if (!hasMore) {
       this.#isEncoded = true
       this.#image.close()
     } else this.#sum()
+    const file = this.#file
     const proceed: Done = (error) => {
+      this.#writtenBytes = file.position
       if (error === undefined) done(undefined, false)
       else this.#fail(error, done)
     }
-    this.#write(this.#file, !hasMore, proceed)
+    this.#compress(!hasMore, (error, bytes) => {
+      if (error !== undefined || bytes.length === 0) proceed(error)
+      else file.write(bytes, proceed, limits?.unsyncedBytesMax)
+    })
   }
 
   /** @returns whether there is more */
-  #encodeSlice(): boolean {
+  #encodeSlice(sliceBytes: number): boolean {
     const writer = this.#writer
-    const { sliceBytes } = this.#options
     if (this.#outcomes === undefined) {
       if (this.#image.writeNext(writer, sliceBytes)) return true
       this.#writeSections()
@@ -203,6 +218,10 @@ export class SnapshotWriter {
       writer.writeLong(zxid)
       writeSeal(writer, this.#sum())
     }
+    if (this.#options.cut !== undefined) {
+      writeCutSection(writer, this.#options.cut)
+      writeSeal(writer, this.#sum())
+    }
   }
 
   #sum(): number {
@@ -212,21 +231,11 @@ export class SnapshotWriter {
     return this.#adler
   }
 
-  #write(file: LongFile, isLast: boolean, done: Done): void {
+  #compress(isLast: boolean, done: (error: Error | undefined, bytes: Uint8Array) => void): void {
     const { bytes, position } = this.#writer
     const compressor = this.#options.gzip ?? this.#options.snappy
-    if (compressor === undefined) return this.#writeBytes(file, bytes.subarray(0, position), done)
-    compressor.compress(bytes, 0, position, isLast, (error, compressed) =>
-      error === undefined ? this.#writeBytes(file, compressed, done) : done(error),
-    )
-  }
-
-  #writeBytes(file: LongFile, bytes: Uint8Array, done: Done): void {
-    if (bytes.length === 0) return done()
-    file.write(bytes, (error) => {
-      this.#writtenBytes = file.position
-      done(error)
-    })
+    if (compressor === undefined) done(undefined, bytes.subarray(0, position))
+    else compressor.compress(bytes, 0, position, isLast, done)
   }
 
   #publish(done: StepDone): void {

@@ -19,11 +19,15 @@ import {
 } from '../disk/data-directories.ts'
 import type { Disk, Done } from '../disk/disk.ts'
 import { inSteps, type Step } from '../disk/steps.ts'
+import { LogError } from '../log-error.ts'
+import { markerFormat } from '../recovery/checkpoint-marker.ts'
 
 /** The version-2 folders. */
 export interface HistoryDirectories {
   readonly dataDirectory: string
   readonly logDirectory: string
+  /** Whether the store that a received checkpoint marker stands for is known to be the current one. Default false. */
+  readonly hasReceivedStore?: boolean
 }
 
 const prefix = 'received.'
@@ -60,6 +64,7 @@ export function finishReceivedState(disk: Disk, directories: HistoryDirectories,
   const { dataDirectory, logDirectory } = directories
   const received = pendingReceivedState(disk, dataDirectory)
   if (received === undefined) return done()
+  if (directories.hasReceivedStore !== true) refuseReceivedStore(disk, received)
   inSteps(
     [
       // Newest first: after a crash, a version that ignores the received file finds a shorter history, not one with a gap.
@@ -68,6 +73,16 @@ export function finishReceivedState(disk: Disk, directories: HistoryDirectories,
       renaming(disk, received.path, dataDirectory, snapshotName(received.zxid)),
     ],
     done,
+  )
+}
+
+/** @throws LogError STORE_REQUIRED if the file is a checkpoint marker. Only a start with the store can finish or undo its installation. */
+export function refuseReceivedStore(disk: Disk, received: DataFile): void {
+  if (markerFormat(disk, { ...received, compression: 'none' }) === undefined) return
+  throw new LogError(
+    'STORE_REQUIRED',
+    'the server stopped while it installed a store from its leader. Start it once with quorate.storage=rocksdb, stop it when it has loaded its data, and try again',
+    { file: received.path },
   )
 }
 

@@ -9,6 +9,7 @@ import { type GroupId, rootGroup, type StatZxid } from '../model/records.ts'
 import { UnitPatterns } from '../model/unit-patterns.ts'
 import { PartitionError } from '../partition-error.ts'
 import { settleAll, ask, type BackupParts, catchUp, groupFailure } from './backup-calls.ts'
+import type { CutRecord, LogPoint } from './cut-record.ts'
 import { ImageReader } from './image-reader.ts'
 import { MergedImage } from './merged-image.ts'
 
@@ -40,6 +41,7 @@ class Cut {
   /** Undefined if the pause was asked for and not confirmed. */
   readonly #pausedAtByGroup = new Map<GroupId, StatZxid | undefined>()
   readonly #readers: ImageReader[] = []
+  readonly #pointByGroup = new Map<GroupId, LogPoint>()
 
   constructor(parts: BackupParts) {
     const { environment } = parts
@@ -55,12 +57,17 @@ class Cut {
       await this.#pause(rootGroup)
       const groupByUnit = this.#groupByUnit()
       const patterns = new UnitPatterns(parts.placement.layout?.patterns ?? [])
+      const isDuringMove = [...parts.placement.units.values()].some(
+        ({ move }) => move?.phase === 'copying',
+      )
       const owners = ownersIn(groupByUnit)
       await settleAll(owners.map((group) => this.#pause(group)))
       const positions = await settleAll([rootGroup, ...owners].map((group) => this.#open(group)))
       await this.#resume()
       const zxid = Math.max(...positions)
-      return new MergedImage(parts, { readers: this.#readers, patterns, groupByUnit, zxid })
+      const record = this.#record(patterns, groupByUnit)
+      const readers = this.#readers
+      return new MergedImage(parts, { readers, patterns, groupByUnit, zxid, record, isDuringMove })
     } catch (error) {
       for (const reader of this.#readers) reader.close()
       await Promise.allSettled([this.#resume()])
@@ -85,7 +92,20 @@ class Cut {
     const { value } = await ask(this.#parts, group, 'openImage', { id: this.#id })
     if (value.position < this.#pausedAtByGroup.get(group)!)
       throw groupFailure(group, 'its replica is behind the leader')
+    if (value.point !== undefined) this.#pointByGroup.set(group, value.point)
     return value.position
+  }
+
+  #record(patterns: UnitPatterns, groupByUnit: Map<string, GroupId>): CutRecord | undefined {
+    if (this.#pointByGroup.size < this.#readers.length) return undefined
+    const groups = new Map(
+      Array.from(this.#pointByGroup, ([id, point]) => [
+        id,
+        { id, ...point, units: [] as string[] },
+      ]),
+    )
+    for (const [unit, id] of groupByUnit) if (id !== rootGroup) groups.get(id)!.units.push(unit)
+    return { patterns: patterns.texts, groups: [...groups.values()] }
   }
 
   async #resume(): Promise<void> {

@@ -62,7 +62,10 @@ export class ImageQueries {
     if (image === undefined) return refused('busy', 'a snapshot or another backup is in progress')
     const unsent = new Uint8Array(0)
     this.#open = { id, image, unsent, hasMore: true, sentBytes: 0, lease: this.#lease() }
-    return succeeded({ position: this.#source.tree.position })
+    const { position, lastZxid, control, digest } = this.#source.tree
+    const { high, low } = digest
+    const point = { zxid: lastZxid, zxidOffset: control.zxidOffset, digest: { high, low } }
+    return succeeded({ position, point })
   }
 
   #readImage({ id, offset }: BackupQueries['readImage']['args']): Outcome<'readImage'> {

@@ -18,6 +18,7 @@ import { type DigestHalves, SnapshotCheck, type SnapshotImage } from '@quorate/t
 import { type GroupId, rootGroup } from '../model/records.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import type { BackupParts } from './backup-calls.ts'
+import { type CutRecord, encodeCutRecord } from './cut-record.ts'
 import { imageLeaseMs } from './image-queries.ts'
 import type { ImageReader } from './image-reader.ts'
 
@@ -28,6 +29,10 @@ export interface CutImages {
   readonly groupByUnit: ReadonlyMap<string, GroupId>
   /** No Stat has a later zxid. */
   readonly zxid: Zxid
+  /** Undefined if a replica of an earlier release has provided an image. */
+  readonly record: CutRecord | undefined
+  /** Whether a unit was being copied to another group. A replay then needs that group's log from before the cut. */
+  readonly isDuringMove: boolean
 }
 
 const controlPrefix = '/zookeeper/partitions/'
@@ -38,6 +43,8 @@ const openAclId = -1
 export class MergedImage implements SnapshotImage {
   readonly zxid: Zxid
   readonly outcomes: undefined = undefined
+  /** The content of the snapshot's cut section. */
+  readonly cutSection: Uint8Array | undefined
   readonly #parts: BackupParts
   readonly #cut: CutImages
   readonly #buffer: JuteWriter
@@ -51,12 +58,17 @@ export class MergedImage implements SnapshotImage {
   constructor(parts: BackupParts, cut: CutImages) {
     const { platform } = parts.environment
     this.zxid = cut.zxid
+    this.cutSection = cut.record && encodeCutRecord(cut.record, platform)
     this.#parts = parts
     this.#cut = cut
     this.#buffer = new JuteWriter(4_096, platform)
     this.#check = new SnapshotCheck(platform, 0)
     this.#steps = this.#merge()
     this.#renewal = this.#renewLater()
+  }
+
+  get cut(): Pick<CutImages, 'record' | 'isDuringMove'> {
+    return this.#cut
   }
 
   get digest(): DigestHalves {

@@ -42,11 +42,11 @@ export class ChannelGroups implements Groups {
     name: Name,
     args: Calls[Name]['args'],
     done: (outcome: Outcome<Name>) => void,
-    { payload, serverId }: CallOptions = {},
+    { payload, serverId, isUnordered = false }: CallOptions = {},
   ): void {
     const route = serverId === undefined ? this.#route(group) : this.#direct(group, serverId)
     const body = encodeCall({ name, args, payload }, this.#options.environment.platform)
-    route.call(body, done)
+    route.call(body, done, isUnordered)
   }
 
   barrier(group: GroupId, done: (isReached: boolean) => void): void {

@@ -72,7 +72,7 @@ export class ChannelLane implements Lane {
   received(message: Message): void {
     switch (message.type) {
       case 'output':
-        return this.#split(message)
+        return this.#passRun(message)
       case 'identified':
         return this.#listener?.identified(message.identities)
       case 'released':
@@ -94,13 +94,22 @@ export class ChannelLane implements Lane {
     }
   }
 
-  #split({ bytes, start, end }: Span): void {
+  #passRun(run: Span): void {
+    const listener = this.#listener
+    listener?.runBegan?.(run.bytes)
+    const isWhole = this.#split(run)
+    listener?.runEnded?.()
+    if (!isWhole) throw malformed('a reply is incomplete')
+  }
+
+  #split({ bytes, start, end }: Span): boolean {
     for (let at = start; at < end && this.#listener !== undefined;) {
       const length = end - at < 4 ? -1 : readInt32(bytes, at)
-      if (length < 0 || length > end - at - 4) throw malformed('a reply is incomplete')
+      if (length < 0 || length > end - at - 4) return false
       at += 4 + length
       this.#listener.frame(bytes, at - length, at)
     }
+    return true
   }
 
   #sendReceipt(): void {

@@ -31,6 +31,7 @@ export class Channel implements LinkListener, LaneCarrier {
   readonly #ended: () => void
   readonly #lanesById = new Map<number, ChannelLane>()
   readonly #callsById = new Map<number, (outcome: Outcome<CallName>) => void>()
+  readonly #unorderedIds = new Set<number>()
   readonly #barriersById = new Map<number, ((isReached: boolean) => void)[]>()
   /** The barrier that the next flush sends, or 0. */
   #unsentBarrier = 0
@@ -55,8 +56,9 @@ export class Channel implements LinkListener, LaneCarrier {
     return this.#lanesById.size > 0
   }
 
+  /** Unordered calls do not count. */
   get hasCalls(): boolean {
-    return this.#callsById.size > 0
+    return this.#callsById.size > this.#unorderedIds.size
   }
 
   /** Whether closing it would fail nothing. */
@@ -64,9 +66,10 @@ export class Channel implements LinkListener, LaneCarrier {
     return this.#lanesById.size + this.#callsById.size + this.#barriersById.size === 0
   }
 
-  call(bytes: Uint8Array, done: (outcome: Outcome<CallName>) => void): void {
+  call(bytes: Uint8Array, done: (outcome: Outcome<CallName>) => void, isUnordered: boolean): void {
     const id = this.#nextId()
     this.#callsById.set(id, done)
+    if (isUnordered) this.#unorderedIds.add(id)
     this.send({ type: 'call', id, bytes, start: 0, end: bytes.length })
   }
 
@@ -114,6 +117,7 @@ export class Channel implements LinkListener, LaneCarrier {
     else if (message.type === 'outcome') {
       const body = message.bytes.subarray(message.start, message.end)
       const outcome = decodeOutcome(body, this.#environment.platform)
+      this.#unorderedIds.delete(id)
       take(this.#callsById, id)?.(outcome)
     } else if (message.type === 'reached')
       for (const done of take(this.#barriersById, id) ?? []) done(true)

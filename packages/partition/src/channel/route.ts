@@ -4,7 +4,7 @@
  * 1. After a failed search the next one is delayed, which paces the callers' retries.
  * 2. A remote channel is replaced once the local replica serves. Its lanes cannot move, so it stays open until they have closed, and
  *    barriers and the position cover it.
- * 3. A channel becomes current only when its replica has applied everything that an earlier barrier or call has shown.
+ * 3. A channel becomes current only when its replica has applied everything that an earlier barrier or ordered call has shown.
  */
 import { assertInvariant } from '@quorate/protocol'
 import type { CallName, Outcome } from '../model/commands.ts'
@@ -47,9 +47,9 @@ export class Route {
     return this.#current?.isEmpty !== false && this.#others.size === 0
   }
 
-  call(bytes: Uint8Array, done: (outcome: Outcome<CallName>) => void): void {
-    this.#callCount++
-    this.#channel().call(bytes, done)
+  call(bytes: Uint8Array, done: (outcome: Outcome<CallName>) => void, isUnordered: boolean): void {
+    if (!isUnordered) this.#callCount++
+    this.#channel().call(bytes, done, isUnordered)
   }
 
   openLane(client: LaneClient, listener: LaneListener): Lane {

@@ -6,6 +6,8 @@ import type { Caller } from './caller.ts'
 
 export interface Sample {
   readonly position: StatZxid
+  /** The position as a zxid of the group's log, if the replica reports it. */
+  readonly zxid: Zxid | undefined
   /** The position covers everything that the group had committed when the root group was at this zxid. */
   readonly mapZxid: Zxid
 }
@@ -19,6 +21,7 @@ interface Probe {
 
 /** A probe that takes longer counts as failed until it returns. A new group gets as long to start. */
 const silenceMs = 3_000
+const statusRetry = { timeoutMs: 1_000 }
 
 export class GroupProbes {
   readonly #parts: GroupAccess
@@ -77,8 +80,12 @@ export class GroupProbes {
   async #measure(group: GroupId, probe: Probe): Promise<void> {
     const mapZxid = this.#parts.placement.zxid
     const position = await this.#caller.barrier(group)
-    probe.pending = undefined
     probe.isReached = position !== undefined
-    if (position !== undefined) probe.sample = { position, mapZxid }
+    if (position !== undefined) {
+      const status = await this.#caller.call(group, 'status', {}, statusRetry)
+      if (status.ok && status.value.position >= position)
+        probe.sample = { position: status.value.position, zxid: status.value.zxid, mapZxid }
+    }
+    probe.pending = undefined
   }
 }

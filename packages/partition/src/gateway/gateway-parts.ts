@@ -20,6 +20,8 @@ export type GatewayOptions = Pick<
   | 'skipAcl'
   | 'anySaslUserId'
   | 'holdsConnections'
+  | 'sessionPasswords'
+  | 'changeLimits'
 >
 
 export interface AdminRequest {

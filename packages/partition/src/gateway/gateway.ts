@@ -4,11 +4,14 @@
  */
 import type { SessionId } from '@quorate/protocol'
 import { type ClientLink, ReplyBuffers, SilentConnections, UnreadOutput } from '@quorate/replica'
+import { changeLimitDefaults } from '@quorate/replica/internal'
 import { isInUse } from '../model/owners.ts'
 import type { PlacementChange } from '../ports/placement.ts'
+import { ChangeFeeds } from './changes/change-feeds.ts'
 import { type ConnectionHost, GatewayConnection } from './connection/gateway-connection.ts'
 import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
 import { GatewayTraffic, type SharedResources } from './shared-resources.ts'
+import { GatewayWatches } from './watches/gateway-watches.ts'
 
 export type { GatewayConnection }
 
@@ -34,6 +37,10 @@ export class Gateway {
       counters: { switches: 0, barriers: 0, retries: 0, handovers: 0, refusedMultis: 0 },
       traffic: new GatewayTraffic(),
       buffers: new ReplyBuffers(),
+      changeFeeds: new ChangeFeeds(parts, {
+        ...changeLimitDefaults,
+        ...parts.options.changeLimits,
+      }),
       inFlight: { count: 0, bytes: 0 },
       held: { bytes: 0 },
     }
@@ -56,9 +63,24 @@ export class Gateway {
     return this.#shared.traffic
   }
 
+  get watches(): GatewayWatches {
+    return new GatewayWatches(this.#connections)
+  }
+
+  /** Undefined unless the session is connected to this server. */
+  watchesOf(id: SessionId): GatewayWatches | undefined {
+    const connection = this.#connectionsBySession.get(id)
+    return connection && new GatewayWatches([connection])
+  }
+
   /** The requests that have been sent to a group and are not answered yet. */
   get outstandingCount(): number {
     return this.#shared.inFlight.count
+  }
+
+  /** The change streams that have a pending request. */
+  get waitingStreamCount(): number {
+    return this.#shared.changeFeeds.streamCount
   }
 
   /** @returns undefined after {@link stop}; the driver then closes the connection */
@@ -114,6 +136,7 @@ export class Gateway {
   stop(): void {
     this.#isStopped = true
     this.#stopListening()
+    this.#shared.changeFeeds.stop()
     for (const connection of this.#connections) connection.close()
   }
 

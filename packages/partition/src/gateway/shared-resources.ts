@@ -1,11 +1,13 @@
 /** What all connections of a gateway use: its dependencies, its buffer pool and its totals. It has no state of any one connection. */
 import { Latency, type ReplyBuffers, RequestLatencies } from '@quorate/replica'
+import type { ChangeFeeds } from './changes/change-feeds.ts'
 import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
 
 export interface SharedResources extends GatewayParts {
   readonly counters: GatewayCounters
   readonly traffic: GatewayTraffic
   readonly buffers: ReplyBuffers
+  readonly changeFeeds: ChangeFeeds
   /** The requests in flight of all connections. Only `RequestQueue` changes it. */
   readonly inFlight: { count: number; bytes: number }
   /** The held replies and events of all connections. Only `ReleaseOrder` changes it. */
@@ -21,6 +23,10 @@ export class GatewayTraffic {
   eventCount = 0
   /** Without the lengths of the frames. {@link reset} leaves it as it is. */
   replyBytes = 0
+  /** −1 before the first reply, as in Apache ZooKeeper. */
+  lastReplyBytes = -1
+  minReplyBytes = -1
+  maxReplyBytes = -1
   /** The client connections that were closed because a group was unavailable, by `ReleaseReason`. {@link reset} leaves it as it is. */
   readonly releasedCountByReason: Map<string, number> = new Map()
 
@@ -28,6 +34,14 @@ export class GatewayTraffic {
     this.answeredCount++
     this.latency.record(latencyMs)
     this.requestLatencies.record(type, latencyMs)
+  }
+
+  replied(lengthBytes: number): void {
+    this.replyBytes += lengthBytes
+    this.lastReplyBytes = lengthBytes
+    if (lengthBytes > this.maxReplyBytes) this.maxReplyBytes = lengthBytes
+    if (lengthBytes < this.minReplyBytes || this.minReplyBytes === -1)
+      this.minReplyBytes = lengthBytes
   }
 
   released(reason: string): void {
@@ -38,5 +52,8 @@ export class GatewayTraffic {
     this.latency.reset()
     this.answeredCount = 0
     this.eventCount = 0
+    this.lastReplyBytes = -1
+    this.minReplyBytes = -1
+    this.maxReplyBytes = -1
   }
 }

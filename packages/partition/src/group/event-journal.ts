@@ -6,9 +6,17 @@
  * 1. A stay holds either all events of its unit from the activation until now or until its release, or none.
  * 2. Stays are forgotten after a fixed time. Above a fixed total size, the largest one loses its events.
  */
-import { type Acl, assertInvariant, type EventType, type Zxid } from '@quorate/protocol'
+import {
+  type Acl,
+  assertInvariant,
+  type EventType,
+  JuteReader,
+  JuteWriter,
+  type Zxid,
+} from '@quorate/protocol'
 import type { Watcher } from '@quorate/tree'
 import type { GroupId, StatZxid } from '../model/records.ts'
+import { UnitFinder } from '../model/unit-finder.ts'
 import type { Arrival } from '../ports/groups.ts'
 import type { ServedUnits } from './served-units.ts'
 
@@ -18,7 +26,7 @@ export interface JournalLimits {
 }
 
 export const journalDefaults: JournalLimits = { keptMs: 60_000, bytesMax: 64 * 1_048_576 }
-/** The memory of an event besides its path. */
+/** What an event counts besides its path. It is more than its memory, which also bounds the work of a replay. */
 const eventBytes = 128
 
 export interface JournaledEvent {
@@ -28,17 +36,49 @@ export interface JournaledEvent {
   readonly acl: readonly Acl[]
 }
 
+/**
+ * The events of one stay. Objects would outlive the young generation, and the collector would copy and trace each of them.
+ *
+ *     event = int type · long zxid · int aclIndex · string path
+ */
+class EventList implements Iterable<JournaledEvent> {
+  readonly #out = new JuteWriter(0)
+  readonly #acls: (readonly Acl[])[] = []
+  count = 0
+
+  /** @returns the writer for the event's path */
+  begin(type: EventType, zxid: Zxid, acl: readonly Acl[]): JuteWriter {
+    if (this.#acls.at(-1) !== acl) this.#acls.push(acl)
+    this.count++
+    this.#out.writeInt(type)
+    this.#out.writeLong(zxid)
+    this.#out.writeInt(this.#acls.length - 1)
+    return this.#out
+  }
+
+  *[Symbol.iterator](): Iterator<JournaledEvent> {
+    for (const reader = new JuteReader(this.#out.written()); reader.remaining > 0;)
+      yield {
+        type: reader.readInt() as EventType,
+        zxid: reader.readLong(),
+        acl: this.#acls[reader.readInt()]!,
+        path: reader.readString()!,
+      }
+  }
+}
+
 export interface Stay {
   readonly arrival: Arrival
   readonly arrivedAtMs: number
   /** Undefined if there were too many. */
-  events: JournaledEvent[] | undefined
+  events: EventList | undefined
   bytes: number
   departure?: { readonly group: GroupId; readonly releasedAt: StatZxid }
 }
 
 export class EventJournal implements Watcher {
   readonly #units: ServedUnits
+  readonly #finder: UnitFinder
   readonly #limits: JournalLimits
   /** Oldest first. */
   #stays: Stay[] = []
@@ -48,6 +88,7 @@ export class EventJournal implements Watcher {
 
   constructor(units: ServedUnits, limits: JournalLimits) {
     this.#units = units
+    this.#finder = new UnitFinder(units.patterns, units.platform)
     this.#limits = limits
   }
 
@@ -57,7 +98,7 @@ export class EventJournal implements Watcher {
 
   arrived(arrival: Arrival, nowMs: number): void {
     assertInvariant(!this.#currentByUnit.has(arrival.unit), 'a unit leaves before it arrives again')
-    const stay = { arrival, arrivedAtMs: nowMs, events: [], bytes: 0 }
+    const stay = { arrival, arrivedAtMs: nowMs, events: new EventList(), bytes: 0 }
     this.#stays.push(stay)
     this.#currentByUnit.set(arrival.unit, stay)
     this.#observe()
@@ -87,14 +128,12 @@ export class EventJournal implements Watcher {
     zxid: Zxid,
     aclId: number,
   ): void {
-    const { patterns, platform, tree } = this.#units
-    const path = platform.utf8Decode(bytes, start, end)
-    const unit = patterns.unitOf(path)
+    const unit = this.#finder.unitOf(bytes, start, end)
     const stay = unit === undefined ? undefined : this.#currentByUnit.get(unit)
     if (stay?.events === undefined) return
-    stay.events.push({ type, path, zxid, acl: tree.aclById(aclId) })
-    stay.bytes += eventBytes + path.length
-    this.#bytes += eventBytes + path.length
+    stay.events.begin(type, zxid, this.#units.tree.aclById(aclId)).writeSpan(bytes, start, end)
+    stay.bytes += eventBytes + end - start
+    this.#bytes += eventBytes + end - start
     if (this.#bytes > this.#limits.bytesMax)
       this.#discardEvents(this.#stays.reduce((a, b) => (b.bytes > a.bytes ? b : a)))
   }

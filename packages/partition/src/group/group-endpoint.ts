@@ -14,16 +14,20 @@ import {
   ServerReplica,
   type ServerReplicaParts,
 } from '@quorate/replica'
+import type { ControlChange, Tree } from '@quorate/tree'
 import type { EnsembleHealth } from '../health/ensemble-health.ts'
 import { type GroupId, rootGroup } from '../model/records.ts'
+import { UnitFinder } from '../model/unit-finder.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import { GroupRules } from '../rules/group-rules.ts'
+import { markerOf } from './changes/markers.ts'
 import { journalDefaults, type JournalLimits } from './event-journal.ts'
 import { memberQueries } from './queries/member-queries.ts'
 import type { AnyQueries } from './queries/query-table.ts'
 import { WriteCounts } from './queries/write-counts.ts'
 import { type ChannelHost, ServedChannel } from './served-channel.ts'
 import { ServedGroup } from './served-group.ts'
+import { servesUnit } from './served-units.ts'
 
 export interface GroupEndpointParts {
   readonly group: GroupId
@@ -73,7 +77,8 @@ class EndpointCore implements GroupMode, ChannelHost {
   served: ServedGroup | undefined
   readonly #parts: GroupEndpointParts
   readonly #clock: Clock
-  readonly #writes: WriteCounts
+  readonly #finder: UnitFinder
+  readonly #writes = new WriteCounts()
   readonly #channels = new Set<ServedChannel>()
   readonly #tokenPrefix: string
   #tokenCount = 0
@@ -84,12 +89,13 @@ class EndpointCore implements GroupMode, ChannelHost {
   #isStopped = false
 
   constructor(endpoint: GroupEndpointParts) {
-    const { group, patterns, parts } = endpoint
+    const { group, parts } = endpoint
     const { options, driver } = parts
     this.#parts = endpoint
     this.group = group
     this.isRoot = group === rootGroup
     this.platform = options.platform
+    this.#finder = new UnitFinder(endpoint.patterns, options.platform)
     this.queuedBytesTotalMax = options.queuedBytesTotalMax
     this.#clock = {
       get nowMs() {
@@ -97,7 +103,6 @@ class EndpointCore implements GroupMode, ChannelHost {
       },
       after: (delayMs, run) => driver.after(delayMs, run),
     }
-    this.#writes = new WriteCounts(patterns)
     this.#tokenPrefix = `${options.serverId}.${driver.wallMs.toString(36)}.`
     this.replica = new ServerReplica({ ...parts, options: { ...options, group: this } })
     this.queries = memberQueries({
@@ -201,6 +206,16 @@ class EndpointCore implements GroupMode, ChannelHost {
       this.#positionTimer = undefined
       for (const channel of this.#channels) channel.sendPosition()
     })
+  }
+
+  /** The end of a session also deletes ephemerals from copies that are arriving or have left. */
+  isRecorded(tree: Tree, bytes: Uint8Array, start: number, end: number): boolean {
+    return servesUnit(tree, this.#finder.unitOf(bytes, start, end), this.isRoot)
+  }
+
+  markerOf(tree: Tree, changes: readonly ControlChange[]): string | undefined {
+    const marker = markerOf(tree, changes, this.isRoot)
+    return marker && JSON.stringify(marker)
   }
 
   turnEnding(): void {

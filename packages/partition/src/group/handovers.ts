@@ -6,8 +6,10 @@
  * 3. A recursive watch above units is adopted once for all of them. It then catches up on every unit below it that has arrived, because
  *    their own handovers will find it set.
  * 4. Without a journal of their events, watches are adopted only if the Stats of their nodes show that they have missed nothing.
+ * 5. A recursive watch that a request sets above a unit covers only later events, so an adoption still sends the earlier ones. The lane gets
+ *    `arrived` first, because the unit's other watches may still be on their way.
  */
-import { Perms, WatcherType } from '@quorate/protocol'
+import { type JuteReader, Perms, WatcherType } from '@quorate/protocol'
 import type { ClientConnection, GroupService, ReplicaOptions } from '@quorate/replica'
 import { isAllowed } from '@quorate/tree'
 import type { Adoption } from '../channel/messages.ts'
@@ -17,6 +19,7 @@ import type { Handover } from '../ports/groups.ts'
 import { copyOf, copyPrefix } from '../rules/control-keys.ts'
 import type { EventJournal, JournaledEvent, Stay } from './event-journal.ts'
 import type { LaneTable } from './lane-table.ts'
+import { recursiveWatchPaths } from './read-gate.ts'
 import type { ServedLane } from './served-lane.ts'
 import { isWithin, type ServedUnits } from './served-units.ts'
 import { areWatchesUnchanged, CheckBudget } from './unchanged-watches.ts'
@@ -35,6 +38,8 @@ type Departure = NonNullable<Stay['departure']>
 export class Handovers {
   readonly #parts: HandoverParts
   readonly #budget = new CheckBudget()
+  /** For each stay and lane, by the path of a recursive watch above the unit: the number of events before a request set that watch. */
+  readonly #unseenCounts = new WeakMap<Stay, WeakMap<ServedLane, Map<string, number>>>()
 
   constructor(parts: HandoverParts) {
     this.#parts = parts
@@ -70,6 +75,24 @@ export class Handovers {
       else if (copyOf(units.tree, handover.unit)?.state === 'sealed') done('retry')
       else done(this.#adoptUnchanged(lane, handover))
     })
+  }
+
+  /** The replica is about to answer this read. @param reader stands at its record, and is not advanced */
+  readAdmitted(lane: ServedLane, type: number, reader: JuteReader): void {
+    const { units, journal } = this.#parts
+    if (journal.stays.length === 0) return
+    for (const text of recursiveWatchPaths(type, reader)) {
+      if (!units.patterns.isAboveUnits(text)) continue
+      const path = units.platform.utf8Encode(text)
+      const { watches } = units.tree
+      if (watches.has(path, 0, path.length, lane.connection!, watcherTypeByKind.recursive)) continue
+      for (const stay of journal.stays) {
+        const { arrival, departure, events } = stay
+        if (!isAtOrBelow(arrival.unit, text)) continue
+        this.#unseenCountsOf(stay, lane).set(text, events?.count ?? 0)
+        if (departure === undefined) lane.notify({ type: 'arrived', id: lane.id, arrival })
+      }
+    }
   }
 
   turnEnded(): void {
@@ -147,7 +170,11 @@ export class Handovers {
   #catchUp(lane: ServedLane, stay: Stay, late: readonly Watch[]): readonly Watch[] {
     const connection = lane.connection!
     const { unit } = stay.arrival
-    const known = this.#watchesAbove(connection, unit)
+    const unseenCounts = this.#unseenCounts.get(stay)?.get(lane)
+    const known = this.#watchesAbove(connection, unit).map((watch) => ({
+      watch,
+      unseenCount: unseenCounts?.get(this.#text(watch[0])) ?? 0,
+    }))
     const { missed, remaining } = replay(stay.events!, { late, known })
     for (const event of missed) {
       const path = this.#parts.units.platform.utf8Encode(event.path)
@@ -156,6 +183,13 @@ export class Handovers {
     if (stay.departure === undefined) return remaining
     this.#handOver(lane, unit, stay.departure, remaining)
     return []
+  }
+
+  #unseenCountsOf(stay: Stay, lane: ServedLane): Map<string, number> {
+    const byLane = this.#unseenCounts.get(stay) ?? new WeakMap<ServedLane, Map<string, number>>()
+    const counts = byLane.get(lane) ?? new Map<string, number>()
+    this.#unseenCounts.set(stay, byLane.set(lane, counts))
+    return counts
   }
 
   /** Whether a unit below the path has arrived so long ago that its stay has been forgotten. */

@@ -1,5 +1,12 @@
 /** Decides whether a replica may answer a read. A malformed request passes, and the read handler reports it. */
-import { JuteError, type JuteReader, OpCode } from '@quorate/protocol'
+import {
+  AddWatchMode,
+  addWatchRequest,
+  JuteError,
+  type JuteReader,
+  OpCode,
+  setWatches2Request,
+} from '@quorate/protocol'
 import type { LastUnit, ServedUnits } from './served-units.ts'
 
 /** @param reader stands at the request's record, and is not advanced */
@@ -14,6 +21,25 @@ export function isReadServed(
     return arePathsServed(units, last, type, reader)
   } catch (error) {
     if (error instanceof JuteError) return true
+    throw error
+  } finally {
+    reader.position = position
+  }
+}
+
+const noPaths: readonly string[] = []
+
+/** The paths on which a read sets recursive watches. @param reader stands at the request's record, and is not advanced */
+export function recursiveWatchPaths(type: number, reader: JuteReader): readonly string[] {
+  if (type !== OpCode.addWatch && type !== OpCode.setWatches2) return noPaths
+  const { position } = reader
+  try {
+    if (type === OpCode.setWatches2)
+      return setWatches2Request.decode(reader).persistentRecursiveWatches.map((path) => path || '/')
+    const { path, mode } = addWatchRequest.decode(reader)
+    return mode === AddWatchMode.persistentRecursive ? [path || '/'] : noPaths
+  } catch (error) {
+    if (error instanceof JuteError) return noPaths
     throw error
   } finally {
     reader.position = position

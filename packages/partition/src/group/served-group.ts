@@ -6,20 +6,24 @@
 import type { Clock } from '@quorate/consensus'
 import type { GroupService, ReplicaOptions } from '@quorate/replica'
 import { ImageQueries } from '../backup/image-queries.ts'
-import type { CopyRecord } from '../model/records.ts'
+import { type CopyRecord, isServed } from '../model/records.ts'
+import { UnitFinder } from '../model/unit-finder.ts'
 import type { UnitPatterns } from '../model/unit-patterns.ts'
 import { unitOfCopyKey } from '../rules/control-keys.ts'
+import { changeQueries } from './changes/change-queries.ts'
+import { ChangedUnits } from './changes/changed-units.ts'
 import { EventJournal, type JournalLimits } from './event-journal.ts'
 import { Handovers } from './handovers.ts'
 import { LaneTable } from './lane-table.ts'
 import { CopyQueries } from './queries/copy-queries.ts'
+import { extensionQueries } from './queries/extension-queries.ts'
 import type { AnyQueries } from './queries/query-table.ts'
 import { unitQueries } from './queries/unit-queries.ts'
 import type { WriteCounts } from './queries/write-counts.ts'
 import type { LaneHost } from './served-lane.ts'
 import { ServedUnits } from './served-units.ts'
 
-export interface ServedGroupParts extends Omit<LaneHost, 'units' | 'laneEnded'> {
+export interface ServedGroupParts extends Omit<LaneHost, 'units' | 'laneEnded' | 'readAdmitted'> {
   readonly isRoot: boolean
   readonly patterns: UnitPatterns
   readonly service: GroupService
@@ -44,6 +48,7 @@ export class ServedGroup {
   readonly #parts: ServedGroupParts
   readonly #units: ServedUnits
   readonly #journal: EventJournal
+  readonly #changed: ChangedUnits
   #term: TermQueries | undefined
   readonly #stopCounting: () => void
   readonly #stopListening: () => void
@@ -58,7 +63,9 @@ export class ServedGroup {
     this.service = service
     this.#parts = parts
     this.#units = units
-    this.lanes = new LaneTable({ ...parts, units }, service)
+    const readAdmitted: LaneHost['readAdmitted'] = (lane, type, reader) =>
+      this.handovers.readAdmitted(lane, type, reader)
+    this.lanes = new LaneTable({ ...parts, units, readAdmitted }, service)
     this.#journal = new EventJournal(units, parts.journalLimits)
     this.handovers = new Handovers({
       service,
@@ -67,9 +74,16 @@ export class ServedGroup {
       lanes: this.lanes,
       journal: this.#journal,
     })
-    this.#stopCounting = tree.observePaths((bytes, start, end) =>
-      writes.add(platform.utf8Decode(bytes, start, end)),
-    )
+    const finder = new UnitFinder(parts.patterns, platform)
+    this.#changed = new ChangedUnits(units, {
+      later: (run) => parts.later(run),
+      position: () => parts.replica.changeJournal!.end,
+    })
+    this.#stopCounting = tree.observePaths((bytes, start, end) => {
+      const unit = finder.unitOf(bytes, start, end)
+      writes.add(unit)
+      this.#changed.touch(unit)
+    })
     this.#stopListening = tree.control.listen((key, _value, before) => {
       if (unitOfCopyKey(key) !== undefined) units.invalidate()
       this.#changes.push([key, before])
@@ -86,28 +100,49 @@ export class ServedGroup {
   }
 
   termStarted(): void {
-    const { service, options, clock, writes } = this.#parts
+    const { service, options, clock, writes, replica } = this.#parts
     const units = this.#units
-    const copies = new CopyQueries(units, clock, Math.min(pageBytesMax, options.juteMaxBuffer / 2))
+    const copies = new CopyQueries(
+      units,
+      this.#changed,
+      clock,
+      Math.min(pageBytesMax, options.juteMaxBuffer / 2),
+    )
     const images = new ImageQueries(service, clock)
-    const table = { ...unitQueries(units, writes), ...copies.table, ...images.table }
+    const [{ changes }, journal] = [service, replica.changeJournal]
+    const table = {
+      ...unitQueries(units, writes),
+      ...extensionQueries(units, options),
+      ...copies.table,
+      ...images.table,
+      ...(changes &&
+        journal && {
+          ...changeQueries({ units, options, service, changes, journal }),
+          ...this.#changed.table,
+        }),
+    }
     this.#term = { copies, images, table }
   }
 
   termEnded(): void {
     this.#term?.copies.close()
     this.#term?.images.close()
+    this.#changed.termEnded()
     this.#term = undefined
   }
 
   applied(): void {
+    this.#changed.applied()
     if (this.#changes.length === 0) return
     for (const [key, before] of this.#changes.splice(0)) {
       const unit = unitOfCopyKey(key)
       if (unit === undefined) this.lanes.recordChanged(key)
       else {
+        const copy = before as CopyRecord | undefined
+        const wasServed = copy === undefined ? this.#units.isRoot : isServed(copy.state)
+        if (!wasServed || !this.#units.has(unit)) this.#changed.moved(unit)
         this.#term?.copies.copyChanged(unit)
-        this.handovers.copyChanged(unit, before as CopyRecord | undefined, this.#parts.clock.nowMs)
+        this.handovers.copyChanged(unit, copy, this.#parts.clock.nowMs)
       }
     }
   }
@@ -116,6 +151,7 @@ export class ServedGroup {
   expire(): void {
     this.#journal.expire(this.#parts.clock.nowMs)
     this.#term?.copies.expire()
+    this.#changed.ticked()
   }
 
   close(): void {

@@ -35,6 +35,8 @@ export interface LaneHost {
   newToken(): string
   /** Runs outside the replica's current call. */
   later(run: () => void): void
+  /** The replica is about to answer this read. */
+  readAdmitted(lane: ServedLane, type: number, reader: JuteReader): void
   laneEnded(lane: ServedLane): void
   laneCongested(lane: ServedLane): void
 }
@@ -201,6 +203,7 @@ export class ServedLane implements ClientLink, LanePort {
     const { units } = this.#host
     if (this.refusal === ErrorCode.Ok && !isReadServed(units, this.#lastUnit, type, reader))
       this.refusal = LaneError.retry
+    if (this.refusal === ErrorCode.Ok) this.#host.readAdmitted(this, type, reader)
     return this.refusal
   }
 

@@ -36,8 +36,11 @@ export class ServedUnits {
   }
 
   has(unit: string): boolean {
-    const copy = copyOf(this.tree, unit)
-    return copy === undefined ? this.isRoot : isServed(copy.state)
+    return servesUnit(this.tree, unit, this.isRoot)
+  }
+
+  serves(path: string): boolean {
+    return servesUnit(this.tree, this.patterns.unitOf(path), this.isRoot)
   }
 
   placeOf(bytes: Uint8Array, start: number, end: number, last: LastUnit): PathPlace {
@@ -73,6 +76,12 @@ export class ServedUnits {
     const children = Array.from(znodes.children(node), (child) => znodes.pathText(child))
     return children.flatMap((child) => this.list(child))
   }
+}
+
+/** @param unit undefined for the paths outside the units */
+export function servesUnit(tree: Tree, unit: string | undefined, isRoot: boolean): boolean {
+  const copy = unit === undefined ? undefined : copyOf(tree, unit)
+  return copy === undefined ? isRoot : isServed(copy.state)
 }
 
 /** Whether the path `bytes[start, end)` is `top` or lies below it. `top` is not `/`. */

@@ -5,6 +5,12 @@ import type { JournaledEvent } from './event-journal.ts'
 
 export type Watch = readonly [path: Uint8Array, kind: WatchKind]
 
+/** A watch whose events the client has received, except for some at the start, which preceded the watch. */
+export interface KnownWatch {
+  readonly watch: Watch
+  readonly unseenCount: number
+}
+
 export const watcherTypeByKind: Readonly<Record<WatchKind, WatcherType>> = {
   data: WatcherType.data,
   child: WatcherType.children,
@@ -25,19 +31,23 @@ export function addWatch(table: WatchTable, [path, kind]: Watch, watcher: Watche
  * @returns the events to send, and the late watches that remain set
  */
 export function replay(
-  events: readonly JournaledEvent[],
-  watches: { readonly late: readonly Watch[]; readonly known: readonly Watch[] },
+  events: Iterable<JournaledEvent>,
+  watches: { readonly late: readonly Watch[]; readonly known: readonly KnownWatch[] },
 ): { readonly missed: JournaledEvent[]; readonly remaining: Watch[] } {
   const table = new WatchTable()
   const late = new Flag()
   const known = new Flag()
   for (const watch of watches.late) addWatch(table, watch, late)
-  for (const watch of watches.known) addWatch(table, watch, known)
-  const missed = events.filter((event) => {
+  const missed: JournaledEvent[] = []
+  let count = 0
+  for (const event of events) {
+    for (const { watch, unseenCount } of watches.known)
+      if (unseenCount === count) addWatch(table, watch, known)
+    count++
     late.isSet = known.isSet = false
     fire(table, event)
-    return late.isSet && !known.isSet
-  })
+    if (late.isSet && !known.isSet) missed.push(event)
+  }
   return { missed, remaining: [...table.watchesOf(late)] }
 }
 

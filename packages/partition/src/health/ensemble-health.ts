@@ -56,7 +56,7 @@ export function whyLessDurable(
   const wanted = Math.min(source.voters.length, replicas)
   const lessDurable = `Group ${to} is less durable than group ${from}`
   if (voterCount < wanted) return `${lessDurable}: it has ${voterCount} of ${wanted} replicas.`
-  // The root group of a new cluster is about to grow too, and its observers already copy the unit.
+  // The root group of a new ensemble is about to grow too, and its observers already copy the unit.
   if (from === rootGroup && lacksReplica(health, target))
     return `Group ${to} is still getting its replicas.`
   if (toleranceOf(target) >= Math.min(toleranceOf(source), replicas - majorityOf(replicas)))

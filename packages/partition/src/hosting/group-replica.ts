@@ -24,6 +24,7 @@ export class GroupReplica {
   }
 
   accept(kind: LinkKind, link: PeerLink): PeerLinkListener {
+    if (kind === 'changes') return this.replica.acceptChanges(link)
     return kind === 'channel' ? this.#endpoint.accept(link) : this.replica.accept(kind, link)
   }
 
@@ -42,6 +43,7 @@ function withGroupOptions(parts: ServerReplicaParts): ServerReplicaParts {
     reconfigEnabled: true,
     standaloneEnabled: false,
     saysAllAddresses: false,
+    syncsBeforeVoting: true,
   }
   return { ...parts, options, ensemble: { ...parts.ensemble, engine } }
 }

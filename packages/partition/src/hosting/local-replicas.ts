@@ -8,8 +8,8 @@ import type {
 } from '@quorate/consensus'
 import type { GroupId } from '../model/records.ts'
 
-/** What a link to a replica carries: its engine's traffic, or a channel from a gateway. */
-export type LinkKind = 'quorum' | 'election' | 'channel'
+/** What a link to a replica carries: its engine's traffic, a channel from a gateway, or another replica's questions about changes. */
+export type LinkKind = 'quorum' | 'election' | 'channel' | 'changes'
 
 export interface ReplicaStart {
   readonly group: GroupId

@@ -241,9 +241,11 @@ export class PartitionNode {
       port === 'quorum'
         ? this.#dialler.dial({ kind: port, group: rootGroup, serverId, addresses }, listener)
         : peers.dial(port, serverId, listener, addresses)
+    const dialChanges: typeof peers.dialChanges = (serverId, listener) =>
+      this.#dialler.dial({ kind: 'changes', group: rootGroup, serverId }, listener)
     const { memberships, membershipWrites } = peers
-    const ensemble = { ...root.ensemble, peers: { memberships, membershipWrites, dial } }
-    return { ...root, driver, ensemble }
+    const rootPeers = { memberships, membershipWrites, dial, dialChanges }
+    return { ...root, driver, ensemble: { ...root.ensemble, peers: rootPeers } }
   }
 
   #route(preamble: Preamble, admitToRoot: Admit | undefined): Admit | undefined {
@@ -253,6 +255,7 @@ export class PartitionNode {
       return replica && ((link) => replica.accept(kind, link, serverId))
     }
     if (kind === 'channel') return (link) => this.#endpoint.accept(link)
+    if (kind === 'changes') return (link) => this.root.acceptChanges(link)
     if (kind === 'election') return undefined
     return admitToRoot ?? ((link) => this.root.accept(kind, link))
   }
@@ -263,6 +266,7 @@ export class PartitionNode {
     if (serverId !== environment.serverId)
       return this.#dialler.dial({ kind: 'channel', group, serverId, layoutId }, listener)
     const defer = (run: () => void): void => environment.defer(run)
+    // The gateway reads the root group's tree, so it must not run within a call of that replica.
     if (group === rootGroup)
       return connectPipe(defer, listener, (link) => this.#endpoint.accept(link))
     const replica = this.#host.replicaOf(group, layoutId)
@@ -270,7 +274,9 @@ export class PartitionNode {
       return environment.clock.after(0, () => listener.failed(`group ${group} does not run here`))
     return (
       replica.dialChannel?.(listener) ??
-      connectPipe(defer, listener, (link) => replica.accept('channel', link, serverId))
+      connectPipe(defer, listener, (link) => replica.accept('channel', link, serverId), {
+        answersAtOnce: true,
+      })
     )
   }
 

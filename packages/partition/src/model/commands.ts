@@ -2,8 +2,12 @@
  * What gateways and the controller ask of a group. A command is decided by the group's leader and logged, and is idempotent. A query
  * is answered by the replica that receives it.
  */
-import type { Zxid } from '@quorate/protocol'
+import type { OutcomeQuestion, Zxid } from '@quorate/protocol'
+import type { LogCursor, LogPageHead, StepRefusal } from '@quorate/replica/internal'
+import type { Identity } from '@quorate/tree'
+import type { LogPoint } from '../backup/cut-record.ts'
 import type { EnsembleHealth } from '../health/ensemble-health.ts'
+import type { ChangeQueries } from './change-queries.ts'
 import type { Checkpoint, Decision, GroupId, GroupRecord, StatZxid } from './records.ts'
 
 /** A session id as `formatSessionId` writes it. */
@@ -79,7 +83,11 @@ export interface CopyCommands {
   unseal: { args: Attempt & { previous: Zxid }; result: {} }
   /** `releasedAt` is absent once the source has been purged, which happens only after the activation. */
   release: { args: Attempt & { to: GroupId }; result: { releasedAt?: StatZxid } }
-  activate: { args: Attempt & { from: GroupId; releasedAt: StatZxid }; result: {} }
+  /** `changedAt` is from the source's `unitDigest`, if the caller has asked for that. */
+  activate: {
+    args: Attempt & { from: GroupId; releasedAt: StatZxid; changedAt?: StatZxid | undefined }
+    result: {}
+  }
   /** Deletes a slice of a copy that is not served, unless it belongs to a later attempt. */
   purge: { args: Attempt; result: { isDone: boolean } }
 }
@@ -99,7 +107,13 @@ export interface CopyQueries {
   /** Refused as `busy` unless this replica's copy is frozen or sealed in this attempt, from start to end of the computation. */
   unitDigest: {
     args: Attempt
-    result: { digest: string; nodeCount: number; owners: readonly SessionKey[] }
+    /** The unit has neither changed nor arrived here after `changedAt`. Earlier releases omit it. */
+    result: {
+      digest: string
+      nodeCount: number
+      owners: readonly SessionKey[]
+      changedAt?: StatZxid
+    }
   }
   /** The copies that have not been activated here. See `incomingCopies`. */
   incomingCopies: { args: {}; result: { copies: readonly Attempt[] } }
@@ -120,8 +134,8 @@ export interface GroupCommands {
 
 /** A replica has at most one image open. See `ImageQueries`. */
 export interface BackupQueries {
-  /** Refused as `busy` while another image of this replica is open. */
-  openImage: { args: { id: string }; result: { position: StatZxid } }
+  /** Refused as `busy` while another image of this replica is open. Replicas of release 0.4 and earlier give no `point`. */
+  openImage: { args: { id: string }; result: { position: StatZxid; point?: LogPoint } }
   /** The next bytes, as the payload. The last page closes it. */
   readImage: { args: { id: string; offset: number }; result: { hasMore: boolean } }
   /** Renews the lease of an image that is not being read yet. */
@@ -143,6 +157,8 @@ export interface GroupStatus {
   readonly leaderId: number | undefined
   readonly epoch: number
   readonly position: StatZxid
+  /** The position as a zxid of the group's log. Releases up to 0.4.0 omit it. */
+  readonly zxid?: Zxid
   readonly voters: readonly number[]
   readonly observers: readonly number[]
   /** Known to the leader only. */
@@ -167,15 +183,45 @@ export interface GroupQueries {
   giveWay: { args: {}; result: {} }
   /** Refused unless this replica leads. */
   transferLeadership: { args: { to: number }; result: {} }
+  /** The next committed transactions of this replica's log, as the payload. Releases up to 0.4.0 refuse it as `invalid`. */
+  readLog: { args: { after: LogCursor }; result: LogPageHead }
   /** The nodes below `path` in the units that this group serves, without the units' top nodes. */
   countBelow: { args: { path: string }; result: { count: number } }
   /** The session's ephemerals in the units that this group serves. */
   ephemeralsOf: { args: { session: SessionKey }; result: { paths: readonly string[] } }
 }
 
+/** The parts of Quorate's protocol extensions that a group answers. Releases up to 0.4.0 refuse them as `invalid`. */
+export interface ExtensionQueries {
+  /** The payload is an `outcomesResponse`. `after` and `zxid` are zxids of this group's log. Only the root group has open sessions. */
+  outcomes: {
+    args: { session: SessionKey; questions: readonly OutcomeQuestion[] }
+    result: { isOpen: boolean; zxid: Zxid }
+  }
+  /** Whether the identities have one of the permissions, or the node does not exist. Refused as `stale` unless the path is served. */
+  permits: {
+    args: { path: string; perms: number; identities: readonly Identity[] }
+    result: { isPermitted: boolean }
+  }
+  /** One step of a recursive delete; see `planStep`. The payload is its multi. Refused as `stale` unless the path is served. */
+  planDelete: {
+    args: {
+      xid: number
+      path: string
+      version: number
+      limit: number
+      resumeAt: string
+      keepsRoot: boolean
+      identities: readonly Identity[]
+    }
+    result: { lastPath: string } | { boundary: string } | StepRefusal
+  }
+}
+
 export interface Commands extends RootCommands, GroupCommands, CopyCommands {}
 export type CommandName = keyof Commands
-export interface Calls extends Commands, GroupQueries, CopyQueries, BackupQueries {}
+export interface Calls
+  extends Commands, GroupQueries, CopyQueries, BackupQueries, ExtensionQueries, ChangeQueries {}
 export type CallName = keyof Calls
 
 /**

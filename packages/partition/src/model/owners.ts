@@ -11,6 +11,16 @@ export function isGroupKnown(placement: Placement, group: GroupId): boolean {
   return group === rootGroup || placement.groups.some(({ id }) => id === group)
 }
 
+/** Not the opposite of {@link isGroupKnown}: a placement that lags knows nothing of the newest groups. */
+export function isGroupRemoved(placement: Placement, group: GroupId): boolean {
+  return group < (placement.layout?.nextGroupId ?? 0) && !isGroupKnown(placement, group)
+}
+
+/** How many data groups have been removed so far. */
+export function countRemovedGroups({ layout, groups }: Placement): number {
+  return layout === undefined ? 0 : layout.nextGroupId - 1 - groups.length
+}
+
 /** Whether a unit is in the group, or is moving to or from it. */
 export function isInUse(placement: Placement, id: GroupId): boolean {
   for (const { group, move } of placement.units.values())

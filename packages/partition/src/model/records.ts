@@ -84,6 +84,13 @@ export interface Checkpoint {
   readonly mapZxid: Zxid
   /** One committed position per group. A group that could not be reached keeps its previous position. */
   readonly positions: Readonly<Record<GroupId, StatZxid>>
+  /**
+   * The data groups' positions as zxids of their logs. Releases up to 0.4.0 neither report nor store them. Absent too if a group that
+   * may have writes has no position.
+   */
+  readonly zxids?: Readonly<Record<GroupId, Zxid>> | undefined
+  /** How many data groups had been removed when the positions were sampled. Default 0. */
+  readonly removedGroupCount?: number | undefined
 }
 
 // Records of every group.
@@ -100,7 +107,12 @@ export interface CopyRecord {
   readonly state: CopyState
   readonly attempt: Zxid
   /** For a unit that arrived by a move: its previous group, and that group's position when it released the unit. */
-  readonly origin?: { readonly group: GroupId; readonly releasedAt: StatZxid }
+  readonly origin?: {
+    readonly group: GroupId
+    readonly releasedAt: StatZxid
+    /** The unit neither changed nor arrived there after this position. Default: `releasedAt`. */
+    readonly changedAt?: StatZxid
+  }
   /** For a released copy that was served here: its next group, and the position of the release. */
   readonly destination?: { readonly group: GroupId; readonly releasedAt: StatZxid }
   /** For a staged or sealed copy: the pages imported in this attempt. Absent while an earlier copy is being deleted. */

@@ -47,6 +47,15 @@ export class UnitPatterns {
     )
   }
 
+  /** Whether a child of the path can be a top node. */
+  isParentOfUnits(path: string): boolean {
+    const depth = path === '/' ? 0 : path.split('/').length - 1
+    return this.#patterns.some(
+      (pattern) =>
+        depth === pattern.length - 1 && (depth === 0 || matchedLength(pattern, depth, path) > 0),
+    )
+  }
+
   #refuseNesting(): void {
     for (const [i, outer] of this.#patterns.entries()) {
       const j = this.#patterns.findIndex(

@@ -8,6 +8,8 @@ export interface CallOptions {
   readonly payload?: Uint8Array | undefined
   /** The server whose replica is to answer. Default: the one at the end of the group's channel. */
   readonly serverId?: number | undefined
+  /** Later work need not see what the call shows. So a channel is replaced although such calls keep coming, which fails them. */
+  readonly isUnordered?: boolean | undefined
 }
 
 /** Callbacks and listeners are never called from within a method of this interface. */
@@ -100,6 +102,12 @@ export interface Arrival {
 export interface LaneListener {
   /** One whole reply or event without its length. The listener may change the bytes, which are valid during the call. */
   frame(bytes: Uint8Array, start: number, end: number): void
+  /**
+   * The frames until {@link runEnded} follow each other in `bytes`, each after its length, and stay valid until then. Nothing else
+   * happens in between. `runEnded` is called even if the listener has closed the lane.
+   */
+  runBegan?(bytes: Uint8Array): void
+  runEnded?(): void
   /** The root group only: the connection's identities, before the reply that changed them. */
   identified(identities: readonly Identity[]): void
   /** A unit in or above which the lane has watches has left. No further event of the unit follows. */

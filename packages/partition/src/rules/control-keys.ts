@@ -76,6 +76,10 @@ export function unitOfCopyKey(key: string): string | undefined {
   return key.startsWith(copyPrefix) ? key.slice(copyPrefix.length) : undefined
 }
 
+export function isSessionKey(text: string): boolean {
+  return /^0x[0-9a-f]{1,16}$/.test(text)
+}
+
 export function sessionIdOfKey(session: SessionKey): SessionId {
   return BigInt(session) as SessionId
 }

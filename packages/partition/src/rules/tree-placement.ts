@@ -121,6 +121,9 @@ export class TreePlacement implements Placement {
     } else if (key.startsWith(groupPrefix)) {
       this.#loadGroups()
       this.#announce('group')
+    } else if (key.startsWith(checkpointPrefix) && value === undefined) {
+      // Only a recovery deletes checkpoints, and it deletes all.
+      this.#checkpoints = []
     } else if (key.startsWith(checkpointPrefix)) {
       const kept = this.#checkpoints.slice(1 - checkpointsKept)
       this.#checkpoints = [...kept, value as Checkpoint]

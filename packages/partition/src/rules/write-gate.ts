@@ -16,6 +16,7 @@ import type { LaneClaim } from '@quorate/replica'
 import { isCreate, RequestCheck, type RequestContext, WriteRequest } from '@quorate/tree'
 import { LaneError } from '../model/commands.ts'
 import { rootGroup } from '../model/records.ts'
+import { UnitFinder } from '../model/unit-finder.ts'
 import type { TermState } from './commands/draft.ts'
 import { newSession } from './commands/session-commands.ts'
 import { attachmentKey, copyKey, sessionKey, writesStoppedKey } from './control-keys.ts'
@@ -34,6 +35,10 @@ export interface GatedWrite {
 export class WriteGate {
   readonly #term: TermState
   readonly #isRoot: boolean
+  readonly #finder: UnitFinder
+  readonly #sessionKeyOf = rememberingLast((id: SessionId) => sessionKey(formatSessionId(id)))
+  readonly #attachmentKeyOf = rememberingLast((id: SessionId) => attachmentKey(formatSessionId(id)))
+  readonly #copyKeyOf = rememberingLast(copyKey)
   readonly #request = new WriteRequest()
   readonly #check = new RequestCheck()
   readonly #poisonedTokens = new Set<string>()
@@ -43,13 +48,14 @@ export class WriteGate {
   constructor(term: TermState) {
     this.#term = term
     this.#isRoot = term.group === rootGroup
+    this.#finder = new UnitFinder(term.patterns, term.platform)
   }
 
   /** @throws JuteError when the bytes are no such request */
   admit(write: GatedWrite, reader: JuteReader): number {
     const { session, claim, type } = write
     const sessionError = this.sessionError(session, claim)
-    if (sessionError !== ErrorCode.Ok) return sessionError
+    if (sessionError !== ErrorCode.Ok || type === OpCode.reconfig) return sessionError
     const start = reader.position
     this.#deletesTop = false
     const err = type === OpCode.multi ? this.#multiError(reader) : this.#singleError(type, reader)
@@ -65,13 +71,12 @@ export class WriteGate {
 
   sessionError(session: SessionId, { generation }: LaneClaim): number {
     const { table } = this.#term
-    const key = formatSessionId(session)
     if (this.#isRoot) {
-      const record = table.get(sessionKey(key)) ?? newSession
+      const record = table.get(this.#sessionKeyOf(session)) ?? newSession
       if (record.generation !== generation) return ErrorCode.SessionMoved
       return record.closingAt === undefined ? ErrorCode.Ok : ErrorCode.SessionExpired
     }
-    const record = table.get(attachmentKey(key))
+    const record = table.get(this.#attachmentKeyOf(session))
     if (record === undefined) return ErrorCode.SessionExpired
     if (record.generation !== generation) return ErrorCode.SessionMoved
     return record.isBlocked === true ? ErrorCode.SessionExpired : ErrorCode.Ok
@@ -95,13 +100,21 @@ export class WriteGate {
   }
 
   #isActive(unit: string): boolean {
-    const copy = this.#term.table.get(copyKey(unit))
+    const copy = this.#term.table.get(this.#copyKeyOf(unit))
     return copy === undefined ? this.#isRoot : copy.state === 'active'
   }
 
   /** Undefined for a learner's fence: a delete of `/`, which always fails. */
   #singleError(type: number, reader: JuteReader): number | undefined {
     this.#request.read(type, reader)
+    const unit = this.#finder.unitOf(
+      this.#request.bytes,
+      this.#request.pathStart,
+      this.#request.pathEnd,
+    )
+    // The other rules concern only top nodes and paths outside the units.
+    if (unit !== undefined && !this.#finder.isTopNode)
+      return this.#isActive(unit) ? ErrorCode.Ok : LaneError.retry
     const path = this.#path()
     if (type === OpCode.delete && path === '/') return undefined
     return this.#createsExistingStub(path) ? ErrorCode.Ok : this.#operationError(path)
@@ -150,5 +163,14 @@ export class WriteGate {
   #path(): string {
     const { bytes, pathStart, pathEnd } = this.#request
     return this.#term.platform.utf8Decode(bytes, pathStart, pathEnd)
+  }
+}
+
+/** Pipelined writes share their session and their unit. Building and hashing a key costs more than the rest of the check. */
+function rememberingLast<Input, Output>(make: (input: Input) => Output): (input: Input) => Output {
+  let last: { readonly input: Input; readonly output: Output } | undefined
+  return (input) => {
+    if (last === undefined || last.input !== input) last = { input, output: make(input) }
+    return last.output
   }
 }

@@ -143,6 +143,22 @@ test('checkpoints stop when nothing advances, and keep the map of a silent group
   )
 })
 
+test('a checkpoint has no zxids if it lacks a group that may have writes, as after a recovery', async () => {
+  const world = withUnits([])
+  const groupsWithZxids = async (): Promise<string[] | undefined> => {
+    await world.pass(5_000)
+    const { zxids } = world.placement.checkpoints.at(-1)!
+    return zxids && Object.keys(zxids)
+  }
+  world.down.add(2)
+  world.control(2)
+  assert.deepEqual(await groupsWithZxids(), ['1'])
+  world.root.call('markFounded', { id: 2 })
+  assert.equal(await groupsWithZxids(), undefined)
+  world.down.clear()
+  assert.deepEqual(await groupsWithZxids(), ['1', '2'])
+})
+
 test('a unit has one owner and loses no write, with rival controllers and late commands', async () => {
   for (let seed = 1; seed <= 4; seed++) {
     const world = withUnits([unit], seed * 7_919)

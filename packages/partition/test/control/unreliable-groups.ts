@@ -114,6 +114,8 @@ export class UnreliableGroups extends VirtualEnvironment {
   #query(id: number, { name, args }: Call): unknown {
     const { tree } = this.group(id)
     if (name === 'incomingCopies') return { ok: true, value: { copies: incomingCopies(tree) } }
+    if (name === 'status')
+      return { ok: true, value: { position: tree.position, zxid: tree.lastZxid } }
     if (name === 'exportPage') return this.#export(id, args)
     if (name === 'endExport') return { ok: true, value: {} }
     if (name !== 'unitDigest') return unavailable

@@ -3,6 +3,7 @@ import {
   type Codec,
   concatBytes,
   encode,
+  int,
   type EventType,
   JuteReader,
   OpCode,
@@ -24,6 +25,9 @@ import type {
   LaneSession,
 } from '../../src/ports/groups.ts'
 
+/** As from a release that lacks the query. */
+export const unknownQuery = { ok: false, refusal: 'invalid', message: '' } as const
+
 export class FakeLane implements Lane {
   readonly group: GroupId
   readonly listener: LaneListener
@@ -38,6 +42,7 @@ export class FakeLane implements Lane {
   resetCount = 0
   isPaused = false
   isOpen = true
+  #run: Uint8Array[] | undefined
 
   constructor(group: GroupId, client: LaneClient, listener: LaneListener) {
     this.group = group
@@ -65,10 +70,22 @@ export class FakeLane implements Lane {
     this.deliver(concatBytes([header, encode(watcherEvent, { type, state: 3, path })]))
   }
 
-  /** Overwrites the bytes afterwards, as a channel does. */
   deliver(frame: Uint8Array): void {
-    const bytes = Buffer.from(concatBytes([new Uint8Array(3), frame]))
-    this.listener.frame(bytes, 3, bytes.length)
+    if (this.#run === undefined) this.together(() => this.deliver(frame))
+    else this.#run.push(frame)
+  }
+
+  /** Delivers the frames of `produce` as one run. It overwrites the bytes afterwards, as a channel does. */
+  together(produce: () => void): void {
+    const frames: Uint8Array[] = (this.#run = [])
+    produce()
+    this.#run = undefined
+    const framed = frames.flatMap((frame) => [encode(int, frame.length), frame])
+    const bytes = Buffer.from(concatBytes([new Uint8Array(3), ...framed]))
+    let end = 3
+    this.listener.runBegan?.(bytes)
+    for (const { length } of frames) this.listener.frame(bytes, end + 4, (end += 4 + length))
+    this.listener.runEnded?.()
     bytes.fill(0xee)
   }
 
@@ -112,10 +129,12 @@ export class FakeGroups implements Groups {
   readonly lanes: FakeLane[] = []
   /** Such as `attach 1`. */
   readonly calls: string[] = []
+  /** By the entry of {@link calls}. */
+  readonly lastArgs: Map<string, unknown> = new Map()
   /** The groups whose barriers and calls wait. */
   readonly withheld: Set<GroupId> = new Set()
   readonly positions: Map<GroupId, number> = new Map()
-  /** The next outcomes of each call. Without one it succeeds. */
+  /** The next outcomes of each call. Without one it succeeds, unless its result needs a payload. */
   readonly outcomes: { [Name in CallName]?: Outcome<Name>[] } = {}
   #pending: { readonly group: GroupId; readonly run: () => void }[] = []
 
@@ -135,14 +154,17 @@ export class FakeGroups implements Groups {
   call<Name extends CallName>(
     group: GroupId,
     name: Name,
-    _args: Calls[Name]['args'],
+    args: Calls[Name]['args'],
     done: (outcome: Outcome<Name>) => void,
   ): void {
     const value = { ticket: 1, generation: 1, groups: [] } as Calls[Name]['result']
+    const isExtension = /^(?:outcomes|planDelete|readHistory|\w+Changes|changePosition)$/.test(name)
     this.calls.push(`${name} ${group}`)
+    this.lastArgs.set(`${name} ${group}`, args)
     this.#pending.push({
       group,
-      run: () => done(this.outcomes[name]?.shift() ?? { ok: true, value }),
+      run: () =>
+        done(this.outcomes[name]?.shift() ?? (isExtension ? unknownQuery : { ok: true, value })),
     })
   }
 

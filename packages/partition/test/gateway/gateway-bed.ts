@@ -15,6 +15,7 @@ import type {
   Checkpoint,
   GroupId,
   GroupRecord,
+  Layout,
   SessionRecord,
   UnitRecord,
 } from '../../src/model/records.ts'
@@ -29,7 +30,7 @@ export const timeoutMs = 6_000
 
 class FakePlacement implements Placement {
   zxid = 1
-  readonly layout = undefined
+  layout: Layout | undefined
   groups: GroupRecord[] = [1, 2].map((id) => ({ id, founders: [], hosts: [1] }))
   readonly units: Map<string, UnitRecord> = new Map([
     ['/t/a', { group: 1, changedAt: 1 }],

@@ -7,8 +7,10 @@ import {
   EventType,
   int,
   OpCode,
+  replyHeader,
   requestHeader,
   setDataRequest,
+  Xid,
 } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { inFlightCountMax } from '../../src/gateway/connection/request-queue.ts'
@@ -24,6 +26,27 @@ function write(xid: number, dataBytes: number): Uint8Array {
   })
   return concatBytes([encode(requestHeader, { xid, type: OpCode.setData }), body])
 }
+
+test('a run of replies and events is one write, without the frames that are not for the client', () => {
+  const bed = new GatewayBed()
+  const client = bed.connectWatching('/t/a', 1)
+  const lane = bed.lane(1)
+  for (let i = 0; i < 4; i++) client.read('/t/a')
+  client.writeCount = 0
+  lane.together(() => {
+    lane.reply()
+    lane.event(EventType.nodeDataChanged, '/t/a')
+    lane.deliver(encode(replyHeader, { xid: Xid.ping, zxid: 999, err: 0 }))
+    lane.reply()
+    lane.reply(LaneError.retry)
+    lane.reply(LaneError.retry)
+  })
+  assert.deepEqual([client.take(), client.writeCount], [['Ok', '/t/a', 'Ok'], 1])
+  bed.pass(50)
+  lane.together(() => [lane.reply(), lane.reply()])
+  assert.equal(client.writeCount, 2, 'the last reply does not wait for the end of the iteration')
+  assert.deepEqual(client.take(), ['Ok', 'Ok'])
+})
 
 test('requests reach their group intact, however the stream is cut and whenever they are answered', () => {
   const sizes = fc.array(fc.nat(3_000), { minLength: 1, maxLength: 20 })

@@ -25,7 +25,7 @@ import {
   Xid,
 } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { UnitFinder } from '../../src/gateway/routing/unit-finder.ts'
+import { UnitFinder } from '../../src/model/unit-finder.ts'
 import { LaneError } from '../../src/model/commands.ts'
 import { UnitPatterns } from '../../src/model/unit-patterns.ts'
 import { nothing } from './fake-client.ts'

@@ -2,27 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import {
-  Capability,
-  connectResponse,
-  decode,
-  ErrorCode,
-  moveNotice,
-  OpCode,
-  Xid,
-} from '@quorate/protocol'
+import { Capability, ErrorCode, moveNotice, OpCode, Xid } from '@quorate/protocol'
 import { LaneError } from '../../src/model/commands.ts'
 import { GatewayBed, sessionId, timeoutMs } from './gateway-bed.ts'
-
-test('the capabilities that need one order of all transactions are not offered', () => {
-  const bed = new GatewayBed()
-  const client = bed.open()
-  bed.greet(client, {
-    capabilities: Capability.outcomes | Capability.subtreeDeletes | Capability.nodeTypes,
-  })
-  bed.accept()
-  assert.equal(decode(connectResponse, client.frames[0]).capabilities, Capability.nodeTypes)
-})
 
 test('a reconnect and the requests after it wait until all groups of the session have its new generation', () => {
   const bed = new GatewayBed()

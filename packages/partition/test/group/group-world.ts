@@ -157,7 +157,7 @@ export class GroupWorld extends VirtualEnvironment {
     this.must(to, 'importPage', { ...move, page: 0 }, page.payload)
     this.must(to, 'seal', { ...move, pageCount: 1 })
     const digest = this.must(from, 'unitDigest', move)
-    assert.deepEqual(this.must(to, 'unitDigest', move), digest)
+    assert.deepEqual({ ...this.must(to, 'unitDigest', move), changedAt: digest.changedAt }, digest)
     this.must(0, 'commitMove', move)
     const releasedAt = this.must(from, 'release', { ...move, to }).releasedAt!
     const activate = () => {

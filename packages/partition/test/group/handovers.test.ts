@@ -101,6 +101,18 @@ test('a recursive watch above units catches up on all of them once, and stays in
   assert.deepEqual(target.notices, ['arrived /t/c', 'changed /t/c'])
 })
 
+test('a recursive watch that is set above an arrived unit hides none of its earlier events', () => {
+  const { world, source, target, writer } = setUp()
+  source.addWatch('/t/a', 'persistentRecursive')
+  world.move('/t/a', 0, 1)
+  writer.set('/t/a/x')
+  target.addWatch('/', 'persistentRecursive')
+  writer.set('/t/a')
+  assert.equal(target.adopt(source.handovers[0]), 'adopted')
+  // The gateway holds what follows the arrival until the adoption, and then sorts it by zxid.
+  assert.deepEqual(target.notices, ['arrived /t/a', 'changed /t/a', 'changed /t/a/x'])
+})
+
 test('an adoption is lost once the journal has overflowed or expired', () => {
   const { world, source, target, writer } = setUp({
     journalLimits: { keptMs: 5_000, bytesMax: 1_000 },

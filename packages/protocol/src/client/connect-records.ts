@@ -36,6 +36,10 @@ export const Capability = {
   outcomeProofs: 64,
   /** The server may send a {@link MoveNotice}. */
   moves: 128,
+  /** The server is partitioned: the zxids of its replies and events do not order all transactions. Other servers leave this bit out. */
+  partitioned: 256,
+  /** OpCode.readChanges and OpCode.getHistory. */
+  changes: 512,
 } as const
 
 /**

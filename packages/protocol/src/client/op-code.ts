@@ -50,6 +50,10 @@ export const OpCode = {
   partition: 605,
   /** An extension of partitioned ensembles: lists units (movable subtrees) or moves them between groups. Request and reply are JSON. */
   partitionAdmin: 606,
+  /** An extension, only for clients that announced it: the next page of a stream of committed changes. */
+  readChanges: 607,
+  /** An extension, only for clients that announced it: a page of one node's retained changes, newest first. */
+  getHistory: 608,
   error: -1,
   createSession: -10,
   closeSession: -11,
@@ -66,5 +70,12 @@ export function opName(code: number): OpName | undefined {
   return namesByCode.get(code)
 }
 
-/** Reserved xids. `move` is a Quorate extension: see `MoveNotice`. */
-export const Xid = { notification: -1, ping: -2, auth: -4, setWatches: -8, move: -16 } as const
+/** Reserved xids. `move` and `changes` are Quorate extensions: see `MoveNotice` and `PushedChangePage`. */
+export const Xid = {
+  notification: -1,
+  ping: -2,
+  auth: -4,
+  setWatches: -8,
+  move: -16,
+  changes: -17,
+} as const

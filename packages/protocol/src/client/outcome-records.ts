@@ -78,8 +78,9 @@ export interface OutcomeAnswer {
   readonly xid: number
   /** One of {@link OutcomeState}. */
   readonly state: number
-  /** 0 unless the write was applied. The same holds for `err`. */
+  /** 0 unless the write was applied, and always in a partitioned ensemble. */
   readonly zxid: Zxid
+  /** 0 unless the write was applied. */
   readonly err: number
   /** The record that follows the reply header, or null unless the write was applied. */
   readonly body: Uint8Array | null

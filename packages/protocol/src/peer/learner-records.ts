@@ -61,6 +61,10 @@ export const PeerCapability = {
   heartbeats: 256,
   /** The learner accepts STEPDOWN, and then joins the successor that it names without an election. */
   followsSuccessor: 512,
+  /** The server accepts the files of a key-value store in place of the snapshot in a SNAP stream. */
+  storeFiles: 1_024,
+  /** If both sides announce it, each sends BACKLOG when its state changes. */
+  backlogs: 2_048,
 } as const
 
 export interface LearnerInfo {

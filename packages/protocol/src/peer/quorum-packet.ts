@@ -40,6 +40,11 @@ export const PacketType = {
   heartbeat: 602,
   /** Quorate extension: the zxid field is the ID of the next leader. Sent only to learners that announced PeerCapability.followsSuccessor. */
   stepDown: 603,
+  /**
+   * Quorate extension: sent in both directions if both sides announced PeerCapability.backlogs. The zxid field is 1 while a learner's store
+   * is behind with its writes, or while the leader asks for fewer writes, and otherwise 0.
+   */
+  backlog: 610,
 } as const
 
 export interface QuorumPacket {

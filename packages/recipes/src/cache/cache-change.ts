@@ -1,10 +1,7 @@
 /** The changes that a cache reports. */
 import type { Zxid } from '@quorate/client/core'
 
-/**
- * A cached node. Child counts and ACL versions change without a watch event, so they are not
- * cached.
- */
+/** A cached node. Child counts and ACL versions are not cached. */
 export interface CachedNode<V> {
   readonly path: string
   readonly value: V

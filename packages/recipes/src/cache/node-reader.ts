@@ -103,6 +103,10 @@ export class NodeReader {
     return false
   }
 
+  wants(path: string): boolean {
+    return this.#wantedByPath.has(path)
+  }
+
   /** Discards all pending reads. */
   restart(): void {
     this.#round++

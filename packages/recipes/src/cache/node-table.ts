@@ -1,8 +1,8 @@
 /**
  * The nodes of a cache by path, and the children of each.
  *
- * A node stays in the table while it exists on the server, even if its value is invalid. Its czxid and mzxid show whether a later read
- * found a change.
+ * A node stays in the table while it exists on the server, even if its value is invalid. Its Stat shows whether a later read found a
+ * change.
  */
 import type { Zxid } from '@quorate/client/core'
 import { parentOf } from '../foundation/container.ts'
@@ -18,6 +18,7 @@ export class TableNode<V> implements CachedNode<V> {
   /** The number of the latest full reload of the cache that found the node. */
   seenIn: number
   readonly isValid: boolean
+  readonly #mtime: number
 
   constructor(
     path: string,
@@ -31,7 +32,13 @@ export class TableNode<V> implements CachedNode<V> {
     this.czxid = read.stat.czxid
     this.mzxid = read.stat.mzxid
     this.ephemeralOwner = read.stat.ephemeralOwner
+    this.#mtime = read.stat.mtime
     this.seenIn = seenIn
+  }
+
+  /** Whether the Stat describes this version. The time tells it from that of another history with the same zxids, as after a restore. */
+  isAt({ czxid, mzxid, mtime }: NodeStat): boolean {
+    return this.mzxid === mzxid && this.czxid === czxid && this.#mtime === mtime
   }
 }
 
@@ -39,6 +46,7 @@ export interface NodeStat {
   readonly version: number
   readonly czxid: Zxid
   readonly mzxid: Zxid
+  readonly mtime: number
   readonly ephemeralOwner: bigint
 }
 

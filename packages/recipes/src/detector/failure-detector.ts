@@ -8,8 +8,8 @@
  *    While the ensemble does not answer, no member could have written a heartbeat either.
  * 4. A leader change pauses all members' heartbeats without disconnecting this process, so the silence before it does not count.
  */
-import type { Alarm, CallOptions, Clock } from '@quorate/client/core'
-import { cache, type Cache } from '../cache/cache.ts'
+import { type Alarm, type CallOptions, childPath, type Clock } from '@quorate/client/core'
+import { cache, type Cache, isReading } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { nameOf } from '../foundation/container.ts'
 import { Feed } from '../foundation/feed.ts'
@@ -165,10 +165,12 @@ export class FailureDetector implements AsyncDisposable {
     if (this.#wasPaused) this.#resetSilence()
     this.#excuseLeaderChange()
     const seesGroup = this.#zk.state === 'connected'
-    for (const member of this.#membersById.values()) {
-      const isLate = member.arrivals.phi(nowMs) >= this.#threshold
-      if (isLate && seesGroup && isSynced) member.status = 'suspected'
-      else if (!isLate && seesGroup) member.status = 'alive'
+    for (const [id, member] of this.#membersById) {
+      if (!seesGroup) break
+      if (member.arrivals.phi(nowMs) < this.#threshold) member.status = 'alive'
+      // A heartbeat that followed the sync may have fired its watch already.
+      else if (isSynced && !isReading(this.#cache, childPath(this.path, id)))
+        member.status = 'suspected'
     }
     this.#publish()
     this.#schedule(nowMs)

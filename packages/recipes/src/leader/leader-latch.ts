@@ -25,11 +25,17 @@ import type { LossPolicy, OwnNode } from '../foundation/own-node.ts'
 import { curatorPrefix } from '../foundation/protected-create.ts'
 import { removeProtected } from '../foundation/removal.ts'
 import { HeldLock } from '../lock/held-lock.ts'
-import { type Contender, contendersOf, type Place, reachFront } from '../lock/contenders.ts'
+import {
+  type Contender,
+  contendersOf,
+  idValue,
+  type Place,
+  reachFront,
+} from '../lock/contenders.ts'
 
 /** Options of a {@link LeaderLatch}. */
 export interface LeaderLatchOptions {
-  /** Identifies this participant in `participants()` and `leader()`. */
+  /** Identifies this participant in `participants()` and `leader()`. Default: `HOST:PID`. */
   readonly id?: string
   /** When a disconnected leader treats its leadership as lost. Default 'lease'. */
   readonly lossPolicy?: LossPolicy
@@ -207,7 +213,7 @@ export class LeaderLatch<C extends ClientCodec = 'utf8'> implements AsyncDisposa
 
   #place(onQueued: () => void): Place {
     const { id } = this.#options
-    const value = id === undefined ? undefined : this.#client.world.platform.utf8Encode(id)
+    const value = idValue(this.#client, id)
     return {
       parent: this.path,
       name: latchName,

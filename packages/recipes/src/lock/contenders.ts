@@ -41,8 +41,14 @@ export interface Place extends ProtectedNode {
 export interface Contender {
   /** The path of the client's node. */
   readonly path: string
-  /** The `id` option that the client passed, or '' if it passed none. */
+  /** The client's `id` option, by default `HOST:PID`, or '' if its node has no data. */
   readonly id: string
+}
+
+/** The data of a contender's node. Curator and kazoo only report it, so it can name the process by default. */
+export function idValue({ world }: BytesClient, id: string | undefined): Uint8Array | undefined {
+  const text = id ?? world.processName
+  return text === undefined ? undefined : world.platform.utf8Encode(text)
 }
 
 /**

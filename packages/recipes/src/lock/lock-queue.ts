@@ -2,7 +2,7 @@
 import type { CallOptions, ClientCodec, ZooKeeper } from '@quorate/client/core'
 import { bytesClient } from '../foundation/bytes-client.ts'
 import { needsCzxids, readCzxids, sortByCzxid } from '../foundation/creation-order.ts'
-import { sortSequenced } from '../foundation/sequence.ts'
+import { type Sequenced, sortSequenced } from '../foundation/sequence.ts'
 import type { LockLayout } from './lock.ts'
 import { exclusive, lockKinds, reading } from './lock-names.ts'
 
@@ -27,11 +27,7 @@ export async function lockQueue<C extends ClientCodec>(
   names: readonly string[],
   options: CallOptions = {},
 ): Promise<readonly QueuedNode[]> {
-  let queue = sortSequenced(names, lockKinds)
-  if (needsCzxids(queue)) {
-    const queued = queue.map(({ name }) => name)
-    queue = sortByCzxid(queue, await readCzxids(bytesClient(zk), path, queued, options))
-  }
+  const queue = await inQueueOrder(zk, path, names, lockKinds, options)
   const reader = reading()
   const firstWriter = queue.findIndex(({ kind }) => reader.waitsFor(kind))
   const holderCount = firstWriter === -1 ? queue.length : Math.max(1, firstWriter)
@@ -42,4 +38,18 @@ export async function lockQueue<C extends ClientCodec>(
     layout: kazooKinds.includes(kind) ? 'kazoo' : 'curator',
     isHolder: index < holderCount,
   }))
+}
+
+/** Orders the children of the given kinds, oldest first. @throws ZooKeeperError */
+export async function inQueueOrder<C extends ClientCodec>(
+  zk: ZooKeeper<C>,
+  path: string,
+  names: readonly string[],
+  kinds: readonly string[],
+  options: CallOptions = {},
+): Promise<readonly Sequenced[]> {
+  const queue = sortSequenced(names, kinds)
+  if (!needsCzxids(queue)) return queue
+  const queued = queue.map(({ name }) => name)
+  return sortByCzxid(queue, await readCzxids(bytesClient(zk), path, queued, options))
 }

@@ -10,7 +10,10 @@ export type AcquireOptions = CallOptions
 
 /** Options common to all locks. */
 export interface LockOptions {
-  /** Identifies this client in `contenders()`. Stored as the data of its node. */
+  /**
+   * Identifies this client in `contenders()` and the web console. Stored as the data of its node.
+   * Default: `HOST:PID`. Pass '' to record nothing.
+   */
   readonly id?: string
   /**
    * When a disconnected holder's `lost` signal is aborted. Default 'lease': as soon as another

@@ -4,7 +4,14 @@ import { type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { Limit } from '../foundation/limit.ts'
 import type { OwnNode } from '../foundation/own-node.ts'
 import { HeldLock } from './held-lock.ts'
-import { type Contender, contendersOf, type Place, reachFront, takeFront } from './contenders.ts'
+import {
+  type Contender,
+  contendersOf,
+  idValue,
+  type Place,
+  reachFront,
+  takeFront,
+} from './contenders.ts'
 import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
 import { type LockKind, lockKinds } from './lock-names.ts'
 
@@ -70,7 +77,7 @@ export class QueuedLock<C extends ClientCodec> implements Lock<C> {
 
   #place(): Place {
     const { id, name, prefixOf, waitsFor } = this.#options
-    const value = id === undefined ? undefined : this.#client.world.platform.utf8Encode(id)
+    const value = idValue(this.#client, id)
     return { parent: this.path, name, prefixOf, value, kinds: lockKinds, waitsFor }
   }
 }

@@ -12,6 +12,7 @@ import { inheritanceMark } from '../foundation/creation-order.ts'
 import { Limit } from '../foundation/limit.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
+import { idValue } from './contenders.ts'
 import { HeldLock } from './held-lock.ts'
 import { QueuedLock } from './queued-lock.ts'
 import { reading, writing } from './lock-names.ts'
@@ -60,7 +61,7 @@ export class ReadWriteLock<C extends ClientCodec = 'utf8'> {
         parent: parentOf(path),
         name: inheritanceMark({ sequence: Number(place), czxid: held.token }) + name + place,
         prefixOf,
-        value: id === undefined ? undefined : this.#client.world.platform.utf8Encode(id),
+        value: idValue(this.#client, id),
         mode: { ephemeral: true },
       },
       limit,

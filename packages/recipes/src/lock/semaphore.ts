@@ -16,7 +16,7 @@ import { codeOf } from '../foundation/outcome.ts'
 import { OwnNode } from '../foundation/own-node.ts'
 import { isLockLost } from '../foundation/recipe-error.ts'
 import { HeldLock } from './held-lock.ts'
-import { type Contender, contendersOf, reachFront } from './contenders.ts'
+import { type Contender, contendersOf, idValue, reachFront } from './contenders.ts'
 import { type AcquireOptions, type Lock, type LockOptions, runWith } from './lock.ts'
 import { exclusive, lockKinds } from './lock-names.ts'
 
@@ -140,7 +140,7 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
     { waits }: { readonly waits: boolean },
   ): Promise<HeldLock<C> | undefined> {
     const { id, lossPolicy } = this.#options
-    const value = id === undefined ? undefined : this.#client.world.platform.utf8Encode(id)
+    const value = idValue(this.#client, id)
     let lease: OwnNode | undefined
     try {
       lease = await OwnNode.create(
@@ -182,7 +182,8 @@ export class Semaphore<C extends ClientCodec = 'utf8'> implements Lock<C> {
   }
 
   #turnPlace(): Parameters<typeof reachFront>[1] {
-    return { ...exclusive(), parent: childPath(this.path, 'locks'), kinds: lockKinds }
+    const value = idValue(this.#client, this.#options.id)
+    return { ...exclusive(), parent: childPath(this.path, 'locks'), kinds: lockKinds, value }
   }
 
   #limit(op: string, options: CallOptions): Limit {

@@ -1,6 +1,6 @@
 /** Compares the cache with the tree whenever it claims to be exact, under random changes and connection losses. */
 import assert from 'node:assert/strict'
-import { before, test } from 'node:test'
+import { before, describe, it } from 'node:test'
 import {
   array,
   assert as check,
@@ -13,15 +13,10 @@ import {
 } from 'fast-check'
 import type { ZooKeeper, Zxid } from '@quorate/client'
 import { type Cache, cache, type CacheChange } from '../../src/index.ts'
-import { server, useServer } from '../support/shared-server.ts'
+import { cacheSources, server, useServer, withoutStream } from '../support/shared-server.ts'
 
 let writer: ZooKeeper
 let count = 0
-
-useServer()
-before(async () => {
-  writer = await server.client()
-})
 
 const path = array(constantFrom('a', 'b', 'c'), { minLength: 0, maxLength: 3 }).map((names) =>
   names.map((name) => `/${name}`).join(''),
@@ -107,43 +102,49 @@ async function turns(amount: number): Promise<void> {
   for (let i = 0; i < amount; i++) await new Promise((resolve) => setImmediate(resolve))
 }
 
-test(
-  'a cache that says it is exact is the tree at its transaction, and ends equal to the tree',
-  { timeout: 120_000 },
-  async () => {
-    const reader = await server.client()
-    let exactCount = 0
-    await check(
-      asyncProperty(array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
-        const root = `/property${++count}`
-        const work = new Writer(root)
-        const tree = cache(reader, root)
-        const told = new Map<string, string>()
-        const replayed = replay(tree.changes(), told)
-        const looks: { readonly zxid: Zxid; readonly content: Content }[] = []
-        const changes = tree.changes()
-        const watching = (async () => {
-          for await (const _ of changes)
-            if (tree.isExact) looks.push({ zxid: tree.zxid, content: content(tree) })
-        })()
-        for (const what of steps) {
-          if (what.type === 'cut') server.dropConnections(reader)
-          else if (what.type === 'breathe') await turns(5)
-          else if (what.type === 'sync') await tree.sync()
-          else await work.apply(what)
+async function checkExactCopies(numRuns: number): Promise<void> {
+  const reader = await server.client()
+  let exactCount = 0
+  await check(
+    asyncProperty(array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
+      const root = `/property${++count}`
+      const work = new Writer(root)
+      const tree = cache(reader, root)
+      const told = new Map<string, string>()
+      const replayed = replay(tree.changes(), told)
+      const looks: { readonly zxid: Zxid; readonly content: Content }[] = []
+      const changes = tree.changes()
+      const watching = (async () => {
+        for await (const _ of changes)
           if (tree.isExact) looks.push({ zxid: tree.zxid, content: content(tree) })
-        }
-        const zxid = await tree.sync()
-        assert.deepEqual(content(tree), work.history.at(zxid))
-        await tree.close()
-        await Promise.all([replayed, watching])
-        assert.deepEqual(Object.fromEntries(told), content(tree))
-        // Writes are recorded only when they are answered, and copies are taken at any time, so compare them at the end.
-        for (const look of looks) assert.deepEqual(look.content, work.history.at(look.zxid))
-        exactCount += looks.length
-      }),
-      { numRuns: 60 },
-    )
-    assert.ok(exactCount > 100, `only ${exactCount} exact copies were seen`)
-  },
-)
+      })()
+      for (const what of steps) {
+        if (what.type === 'cut') server.dropConnections(reader)
+        else if (what.type === 'breathe') await turns(5)
+        else if (what.type === 'sync') await tree.sync()
+        else await work.apply(what)
+        if (tree.isExact) looks.push({ zxid: tree.zxid, content: content(tree) })
+      }
+      const zxid = await tree.sync()
+      assert.deepEqual(content(tree), work.history.at(zxid))
+      await tree.close()
+      await Promise.all([replayed, watching])
+      assert.deepEqual(Object.fromEntries(told), content(tree))
+      // Writes are recorded only when they are answered, and copies are taken at any time, so compare them at the end.
+      for (const look of looks) assert.deepEqual(look.content, work.history.at(look.zxid))
+      exactCount += looks.length
+    }),
+    { numRuns },
+  )
+  assert.ok(exactCount > 100, `only ${exactCount} exact copies were seen`)
+}
+
+for (const [source, settings] of cacheSources)
+  describe(`a cache on ${source}`, { timeout: 120_000 }, () => {
+    useServer({}, settings)
+    before(async () => {
+      writer = await server.client()
+    })
+    it('equals the tree at its zxid while it is exact, and in the end', () =>
+      checkExactCopies(settings === withoutStream ? 60 : 30))
+  })

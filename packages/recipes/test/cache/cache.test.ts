@@ -13,7 +13,14 @@ import {
 import { ZooKeeper as PlainZooKeeper } from '@quorate/client/core'
 import { until } from '../../../../harness/wait.ts'
 import { type Cache, cache, type CacheChange } from '../../src/index.ts'
-import { other, server, useTwoClients, zk } from '../support/shared-server.ts'
+import {
+  cacheSources,
+  other,
+  server,
+  useTwoClients,
+  withoutStream,
+  zk,
+} from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
 
@@ -21,7 +28,6 @@ let root = ''
 let count = 0
 const open: AsyncDisposable[] = []
 
-useTwoClients()
 beforeEach(() => {
   root = `/cache${++count}`
 })
@@ -134,7 +140,7 @@ class FrameByFrame implements Transport {
   }
 }
 
-describe('a cache', () => {
+function behavesAsACache(): void {
   it('holds the tree once it is ready, and says up to which transaction', limits, async () => {
     await zk.create(root, 'r')
     await zk.create(`${root}/a`, 'a')
@@ -149,25 +155,6 @@ describe('a cache', () => {
     assert.equal(tree.get(`${root}/a/b`), 'b')
     assert.equal(tree.node(`${root}/a`)?.version, 0)
     assert.equal(tree.get(`${root}/none`), undefined)
-  })
-
-  it('is not exact at a transaction when it has seen a later one', limits, async () => {
-    await zk.create(root, 'r')
-    await zk.create(`${root}/a`, 'a')
-    const clock = new PausedClock()
-    const client = opened(new PlainZooKeeper(server.connectString, {}, { ...nodeWorld, clock }))
-    const tree = cache(client, root)
-    await tree.ready()
-    const changes = tree.changes()
-    clock.pause()
-    const synced = tree.sync()
-    await clock.reached
-    await other.delete(`${root}/a`)
-    await changes.next()
-    clock.resume()
-    const zxid = await synced
-    assert.ok(!tree.isExact || zxid >= other.lastZxid)
-    await until(() => Promise.resolve(tree.isExact && tree.zxid >= other.lastZxid))
   })
 
   it('is not exact at a transaction of which it has seen a part', limits, async () => {
@@ -342,23 +329,6 @@ describe('a cache', () => {
     await assert.rejects(other.removeWatches(root), { code: 'NoWatcher' })
   })
 
-  it('ends its loops without an error when its client closes amid a change', limits, async () => {
-    await zk.create(root)
-    await using closing = new ZooKeeper(server.connectString)
-    const tree = cache(closing, root)
-    await tree.ready()
-    const next = tree.changes().next()
-    const work = Promise.withResolvers<undefined>()
-    const update = closing.update(root, () => work.promise)
-    await closing.exists(root)
-    const closed = closing.close()
-    const { mzxid } = await zk.set(root, 'x')
-    await until(() => closing.completeZxid >= mzxid - 1 && closing.lastZxid >= mzxid)
-    work.resolve(undefined)
-    await Promise.all([update, closed])
-    assert.deepEqual(await next, { done: true, value: undefined })
-  })
-
   it('can be waited for with a deadline and a signal', limits, async () => {
     const lonely = opened(new ZooKeeper('127.0.0.1:1'))
     const tree = opened(cache(lonely, root))
@@ -373,9 +343,9 @@ describe('a cache', () => {
     const tree = opened(cache(other, 'no/path'))
     await assert.rejects(tree.ready(), { code: 'BadArguments' })
   })
-})
+}
 
-describe('a cache whose connection is lost', () => {
+function survivesALostConnection(): void {
   it('reports the differences once it has another one', limits, async () => {
     const cut = await server.client()
     await zk.create(root, 'r')
@@ -428,12 +398,59 @@ describe('a cache whose connection is lost', () => {
     await zk.set(root, '3')
     assert.deepEqual(await take(changes, 1), [['changed', '', '2', '3']])
   })
-})
+}
 
-it('a cache reads nodes that are too large for one multiRead', limits, async () => {
-  await other.create(root, '')
-  for (let i = 0; i < 20; i++) await other.create(`${root}/${i}`, 'x'.repeat(1_000_000))
-  const large = opened(cache(zk, root))
-  await large.ready()
-  assert.equal(Object.values(content(large)).filter(({ length }) => length > 0).length, 20)
+for (const [source, settings] of cacheSources)
+  describe(`a cache on ${source}`, () => {
+    useTwoClients('', settings)
+    behavesAsACache()
+    describe('whose connection is lost', survivesALostConnection)
+  })
+
+describe('a cache that reads the nodes of watch events', () => {
+  useTwoClients('', withoutStream)
+
+  it('is not exact at a transaction when it has seen a later one', limits, async () => {
+    await zk.create(root, 'r')
+    await zk.create(`${root}/a`, 'a')
+    const clock = new PausedClock()
+    const client = opened(new PlainZooKeeper(server.connectString, {}, { ...nodeWorld, clock }))
+    const tree = cache(client, root)
+    await tree.ready()
+    const changes = tree.changes()
+    clock.pause()
+    const synced = tree.sync()
+    await clock.reached
+    await other.delete(`${root}/a`)
+    await changes.next()
+    clock.resume()
+    const zxid = await synced
+    assert.ok(!tree.isExact || zxid >= other.lastZxid)
+    await until(() => Promise.resolve(tree.isExact && tree.zxid >= other.lastZxid))
+  })
+
+  it('ends its loops without an error when its client closes amid a change', limits, async () => {
+    await zk.create(root)
+    await using closing = new ZooKeeper(server.connectString)
+    const tree = cache(closing, root)
+    await tree.ready()
+    const next = tree.changes().next()
+    const work = Promise.withResolvers<undefined>()
+    const update = closing.update(root, () => work.promise)
+    await closing.exists(root)
+    const closed = closing.close()
+    const { mzxid } = await zk.set(root, 'x')
+    await until(() => closing.completeZxid >= mzxid - 1 && closing.lastZxid >= mzxid)
+    work.resolve(undefined)
+    await Promise.all([update, closed])
+    assert.deepEqual(await next, { done: true, value: undefined })
+  })
+
+  it('reads nodes that are too large for one multiRead', limits, async () => {
+    await other.create(root, '')
+    for (let i = 0; i < 20; i++) await other.create(`${root}/${i}`, 'x'.repeat(1_000_000))
+    const large = opened(cache(zk, root))
+    await large.ready()
+    assert.equal(Object.values(content(large)).filter(({ length }) => length > 0).length, 20)
+  })
 })

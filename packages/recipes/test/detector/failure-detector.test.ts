@@ -3,11 +3,12 @@ import { describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client/core'
 import { type InMemoryServer, startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
+import { Cache } from '../../src/cache/cache.ts'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { cache, FailureDetector, failureDetector, heartbeat } from '../../src/index.ts'
 import { AlarmWorld } from '../support/alarm-world.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
-import { server, useServer } from '../support/shared-server.ts'
+import { server, useServer, withoutStream } from '../support/shared-server.ts'
 
 useServer()
 
@@ -168,6 +169,22 @@ describe('FailureDetector', { timeout: 60_000 }, () => {
     assert.equal(detector.members.get('a'), 'alive')
     await memory.advance(200)
     assert.equal(detector.members.get('a'), 'suspected')
+  })
+
+  it('does not suspect a member whose heartbeat has been announced but not read yet', async (t) => {
+    await using memory = await startInMemoryServer({ settings: withoutStream })
+    const zk = await memory.client()
+    await using detector = await detectorOfOne(memory, zk, '/unread')
+    const seen: (string | undefined)[] = []
+    const following = (async () => {
+      for await (const members of detector.changes()) seen.push(members.get('a'))
+    })()
+    const asked = t.mock.method(Cache.prototype, 'sync', () => zk.set('/unread/a', ''))
+    await memory.advance(1_400)
+    await detector.close()
+    assert.ok(asked.mock.callCount() > 0)
+    await following
+    assert.deepEqual(seen, ['alive'])
   })
 
   it('refuses settings that are invalid', async () => {

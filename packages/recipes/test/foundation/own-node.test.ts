@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { describe, it } from 'node:test'
 import { nodeWorld } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
+import { startInMemoryServer } from '@quorate/testkit'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { Limit } from '../../src/foundation/limit.ts'
 import { OwnNode } from '../../src/foundation/own-node.ts'
@@ -93,16 +94,14 @@ describe('an own node', () => {
   })
 
   it('that is held is lost when no server has answered for the session timeout', async () => {
-    const world = new LossyWorld()
-    await using zk = new ZooKeeper(server.connectString, { timeout: 600 }, world)
+    await using virtual = await startInMemoryServer()
+    const zk = await virtual.client({ timeout: 6_000 })
     const node = await OwnNode.create(bytesClient(zk), { parent: '/own', name: 'n-' }, limit)
     node.hold()
-    const lost = once(node.lost, 'abort')
-    const confirmedAtMs = zk.confirmedAtMs
-    world.fallSilent()
-    await lost
-    const silentMs = nodeWorld.clock.nowMs() - confirmedAtMs
-    assert.match(node.lost.reason.message, /within the session timeout of 600 ms/)
-    assert.ok(silentMs >= 600 && silentMs < 800, `${silentMs} ms`)
+    virtual.isolate(zk, { isSilent: true })
+    await virtual.advance(5_900)
+    assert.ok(node.isHeld)
+    await virtual.advance(200)
+    assert.match(node.lost.reason.message, /within the session timeout of 6000 ms/)
   })
 })

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { hostname } from 'node:os'
 import { describe, it } from 'node:test'
+import { nodeWorld } from '@quorate/client'
 import { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
 import { until } from '../../../../harness/wait.ts'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
-import { Mutex, Semaphore } from '../../src/index.ts'
+import { LeaderLatch, Mutex, Semaphore } from '../../src/index.ts'
 import { Exclusion } from '../support/exclusion.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
 import { server, useServer } from '../support/shared-server.ts'
@@ -33,6 +35,28 @@ describe('Mutex', { timeout: 60_000 }, () => {
       exclusion.tokens.toSorted((a, b) => a - b),
     )
     await Promise.all(clients.map((zk) => zk.close()))
+  })
+
+  it('records the host and process unless it has an id, as the other queued recipes do', async () => {
+    await using zk = new ZooKeeper(server.connectString, {}, nodeWorld)
+    await using latch = new LeaderLatch(zk, '/mutex/ids/latch')
+    await latch.start()
+    const held = [
+      await new Mutex(zk, '/mutex/ids/default').acquire(),
+      await new Semaphore(zk, '/mutex/ids/semaphore', 1).acquire(),
+      await latch.untilLeader(),
+      await new Mutex(zk, '/mutex/ids/empty', { id: '' }).acquire(),
+      // The test kit's clients have no process name, so that their data is the same in every run.
+      await new Mutex(await server.client(), '/mutex/ids/kit').acquire(),
+    ]
+    const own = `${hostname()}:${process.pid}`
+    assert.deepEqual(await Promise.all(held.map(({ path }) => zk.get(path))), [
+      own,
+      own,
+      own,
+      '',
+      '',
+    ])
   })
 
   it('stays exclusive while connections are cut', async () => {

@@ -1,17 +1,29 @@
 /** One server for all the tests of a file. Call `useServer` or `useTwoClients` at the top of the file. */
 import { after, before, beforeEach } from 'node:test'
 import type { ZooKeeper } from '@quorate/client/core'
-import { startServer, type TestServer } from '@quorate/testkit'
+import { type Settings, startServer, type TestServer } from '@quorate/testkit'
 
 export let server: TestServer
 export let zk: ZooKeeper
 export let other: ZooKeeper
 export let path = ''
 
+/** The settings of a server on which caches use watches. */
+export const withoutStream: Settings = { 'quorate.history.maxSizeMb': 0 }
+
+/** The settings of a server for each source of a cache. */
+export const cacheSources: readonly (readonly [source: string, settings: Settings])[] = [
+  ['the change stream', {}],
+  ['a watch', withoutStream],
+]
+
 /** Sets `server`. @param nodes the nodes to create first, with their values */
-export function useServer(nodes: Readonly<Record<string, string>> = {}): void {
+export function useServer(
+  nodes: Readonly<Record<string, string>> = {},
+  settings: Settings = {},
+): void {
   before(async () => {
-    server = await startServer()
+    server = await startServer({ settings })
     for (const [node, value] of Object.entries(nodes))
       await (await server.client()).create(node, value)
   })
@@ -19,9 +31,9 @@ export function useServer(nodes: Readonly<Record<string, string>> = {}): void {
 }
 
 /** Sets `server`, `zk` and `other`, and gives each test an unused `path` below `parent`. */
-export function useTwoClients(parent = ''): void {
+export function useTwoClients(parent = '', settings: Settings = {}): void {
   let count = 0
-  useServer()
+  useServer({}, settings)
   before(async () => {
     zk = await server.client()
     other = await server.client()

@@ -6,7 +6,8 @@
  * 2. No callback runs, and no node stays pinned, after {@link ColdReads.stop}.
  */
 import { lastSlash, OpCode, type Platform, type SessionId } from '@quorate/protocol'
-import { type Pin, Tree, type TreeStorage } from '@quorate/tree'
+import { absent, type Pin, Tree, type TreeStorage } from '@quorate/tree'
+import { Queue } from '../collections/queue.ts'
 import { RequestPaths } from './request-paths.ts'
 
 /** About 10 ms on an SSD. It is a count and not a time, because the clock does not advance during an event. */
@@ -39,6 +40,7 @@ export class ColdReads {
   readonly platform: Platform
   readonly #ports: ColdPorts
   readonly #loads = new Set<Load>()
+  readonly #proposalPins = new Queue<Pin>()
   readonly #writePaths = new RequestPaths(true)
   #readsAtTurnStart: number
   #isStopped = false
@@ -74,9 +76,14 @@ export class ColdReads {
     return Tree.pathsOf(txn, 0, txn.length)
   }
 
-  /** Loads the nodes that a transaction changes. The caller may reuse its bytes. */
-  loadFor(txn: Uint8Array): Load {
-    return this.load(this.pathsOf(txn).map((path) => new Uint8Array(path)))
+  /** Keeps the nodes that the leader has read to prepare a transaction cached, until the matching call of {@link delivered}. */
+  proposed(txn: Uint8Array): void {
+    if (!this.#isStopped) this.#proposalPins.push(this.storage.pin(this.pathsOf(txn)))
+  }
+
+  /** The oldest proposal has been applied. */
+  delivered(): void {
+    this.#proposalPins.shift()?.release()
   }
 
   /** Loads the nodes that a leader reads to prepare these writes, and then requests the end of an iteration. The bodies must not change. */
@@ -94,6 +101,7 @@ export class ColdReads {
 
   /** Whether a write to this path finds it and its parent in the cache. */
   isCachedForWrite(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.storage.cachedNode(bytes, start, end) !== absent) return true
     return (
       this.storage.isCached(bytes, start, end) &&
       this.storage.isCached(bytes, start, Math.max(start, lastSlash(bytes, start, end)))
@@ -103,8 +111,9 @@ export class ColdReads {
   /**
    * @param paths must not change until the load is done or released
    * @param done may be called before this returns; it is not called after a release
+   * @param includesData whether to read the nodes' long data too. Only getData needs it: a write replaces it without reading it.
    */
-  load(paths: readonly Uint8Array[], done?: () => void): Load {
+  load(paths: readonly Uint8Array[], done?: () => void, includesData = false): Load {
     const pins: Pin[] = []
     const load = {
       isDone: false,
@@ -113,7 +122,7 @@ export class ColdReads {
         for (const pin of pins.splice(0)) pin.release()
       },
     }
-    const allowance = { bytesLeft: dataBytesPerLoad }
+    const allowance = { bytesLeft: includesData ? dataBytesPerLoad : 0 }
     let next = 0
     // A loop and not recursion: batches that are already cached complete during the call.
     const advance = (): void => {
@@ -145,6 +154,7 @@ export class ColdReads {
   stop(): void {
     this.#isStopped = true
     for (const load of this.#loads) load.release()
+    while (this.#proposalPins.length > 0) this.delivered()
   }
 
   #fail(error: Error): void {

@@ -3,7 +3,8 @@
  * their order is kept. Other connections are not affected.
  *
  * A request waits while its nodes or long child lists are being read, while it may block and this event-loop iteration allows no more
- * blocking reads, or while it is a write on the leader and too many changes are unflushed.
+ * blocking reads, or while it is a write on the leader and too many changes are unflushed. Before it comes to that, the writes of heavy
+ * writers wait on every server while a store is behind.
  *
  * 1. The requests that have arrived after a delayed one are loaded with it, so a pipelining client waits once for many.
  * 2. Loaded nodes stay pinned until the writes that their connection has submitted are answered, because reads wait for those.
@@ -20,8 +21,10 @@ import { type PathVisitor, RequestPaths } from './request-paths.ts'
 const lookAheadPathsMax = 128
 
 interface Hold {
-  /** Whether the request must wait while too many modified nodes have not been flushed to the store. */
-  readonly isThrottled: boolean
+  /** Whether the request changes the tree, and so may have to wait for the store. */
+  readonly isChange: boolean
+  /** Whether it arrived from a heavy writer while a store was behind. Its own size does not count. */
+  readonly isTooHeavy: boolean
   /** Whether the request may read the store even when its nodes are cached. */
   readonly mayBlock: boolean
   /** The load of the request's nodes. Undefined until the connection's current chunk of input has been processed. */
@@ -39,7 +42,12 @@ interface UsedLoad {
 }
 
 export class ColdRequests {
+  /** Whether the store of this server, of its leader or of a follower that the quorum needs is behind with its writes. */
+  isBacklogged = false
+  /** How many writes of heavy writers have had to wait for that reason. */
+  heavyWaitCount = 0
   readonly #cold: ColdReads
+  readonly #clock: { readonly nowMs: number }
   #preparesWrites = false
   #paths = new RequestPaths(false)
   readonly #scans: ChildListScans
@@ -50,7 +58,8 @@ export class ColdRequests {
   #isCold = false
   #mayBlock = false
 
-  constructor(cold: ColdReads) {
+  constructor(cold: ColdReads, clock: { readonly nowMs: number }) {
+    this.#clock = clock
     this.#cold = cold
     this.#scans = new ChildListScans(cold)
   }
@@ -73,16 +82,23 @@ export class ColdRequests {
   /** @returns whether the caller must delay the request in this frame, and stop reading its connection */
   hold(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
     const type = readInt32(bytes, start + 4)
-    const isThrottled =
-      this.#preparesWrites &&
-      (isWrite(type) || type === OpCode.deleteSubtree) &&
-      type !== OpCode.sync
+    const isChange = (isWrite(type) || type === OpCode.deleteSubtree) && type !== OpCode.sync
     this.#isCold = this.#closesEphemerals(connection, type)
-    this.#mayBlock = isThrottled || scansStore(bytes, start, end)
+    this.#mayBlock = (isChange && this.#preparesWrites) || scansStore(bytes, start, end)
     this.#paths.visit(type, bytes, start + 8, end, this.#inspect)
     const mayBlock = this.#mayBlock
-    if (!this.#isCold && !this.#waits(isThrottled, mayBlock)) return false
-    this.#holds.set(connection, { isThrottled, mayBlock, load: undefined, scans: undefined })
+    const isTooHeavy = isChange && this.#isTooHeavy(connection)
+    if (isTooHeavy) this.heavyWaitCount++
+    if (isChange)
+      connection.flow.writeRate.add(end - start, this.#clock.nowMs, connection.sessionTimeoutMs)
+    if (!this.#isCold && !isTooHeavy && !this.#waits(isChange, mayBlock)) return false
+    this.#holds.set(connection, {
+      isChange,
+      isTooHeavy,
+      mayBlock,
+      load: undefined,
+      scans: undefined,
+    })
     return true
   }
 
@@ -94,18 +110,21 @@ export class ColdRequests {
     const paths = this.#closesEphemerals(connection, readInt32(request, 4))
       ? this.#cold.tree.znodes.ephemeralPaths(connection.sessionId)
       : []
-    this.#visit(request, 0, request.length, (bytes, start, end) => {
+    let readsData = false
+    this.#visit(request, 0, request.length, (bytes, start, end, use) => {
+      readsData ||= use === 'data'
       paths.push(bytes.subarray(start, end))
     })
     const countMax = paths.length + lookAheadPathsMax
     let framesLeft = lookAheadPathsMax
     connection.splitter.peek((frame, from, to) => {
-      this.#visit(frame, from, to, (bytes, start, end) => {
+      this.#visit(frame, from, to, (bytes, start, end, use) => {
+        readsData ||= use === 'data'
         if (paths.length < countMax) paths.push(new Uint8Array(bytes.subarray(start, end)))
       })
       return --framesLeft > 0 && paths.length < countMax
     })
-    hold.load = this.#cold.load(paths, this.#cold.requestTurnEnd)
+    hold.load = this.#cold.load(paths, this.#cold.requestTurnEnd, readsData)
   }
 
   isHeld(connection: ClientConnection): boolean {
@@ -115,7 +134,8 @@ export class ColdRequests {
     if (scans === undefined || scans.some(({ isComplete }) => !isComplete)) return true
     // Wait for the connection's earlier requests: a write among them could invalidate the cached child list before it is used.
     if (scans.length > 0 && connection.outstandingCount > 0) return true
-    return this.#waits(hold.isThrottled, hold.mayBlock)
+    if (hold.isTooHeavy && this.#isTooHeavy(connection)) return true
+    return this.#waits(hold.isChange, hold.mayBlock)
   }
 
   /** Ends the delay of the connection's waiting request, which the caller must dispatch next. */
@@ -149,24 +169,30 @@ export class ColdRequests {
   }
 
   readonly #inspect: PathVisitor = (bytes, start, end, use) => {
-    const { tree, storage } = this.#cold
-    const isCached =
-      use === 'write'
-        ? this.#cold.isCachedForWrite(bytes, start, end)
-        : storage.isCached(bytes, start, end)
-    if (!isCached) this.#isCold = true
-    if (use !== 'list' && use !== 'data') return
-    const node = isCached ? tree.znodes.find(bytes, start, end) : absent
-    if (use === 'data') {
-      if (node !== absent && !storage.dataIsCached(node)) this.#isCold = true
+    const { storage } = this.#cold
+    if (use === 'write') {
+      this.#isCold ||= !this.#cold.isCachedForWrite(bytes, start, end)
       return
     }
-    if (!isCached || (node !== absent && !storage.childrenAreCached(node))) this.#mayBlock = true
-    if (node !== absent && this.#scans.isNeeded(node)) this.#isCold = true
+    const node = storage.cachedNode(bytes, start, end)
+    if (node === absent) {
+      if (storage.isCached(bytes, start, end)) return
+      this.#isCold = true
+      this.#mayBlock ||= use === 'list'
+    } else if (use === 'data') this.#isCold ||= !storage.dataIsCached(node)
+    else if (use === 'list') {
+      this.#mayBlock ||= !storage.childrenAreCached(node)
+      this.#isCold ||= this.#scans.isNeeded(node)
+    }
   }
 
-  #waits(isThrottled: boolean, mayBlock: boolean): boolean {
-    return (isThrottled && this.#cold.storage.isFull) || (mayBlock && this.#cold.waitsForBudget())
+  #isTooHeavy({ flow }: ClientConnection): boolean {
+    return this.isBacklogged && flow.writeRate.isHeavy(this.#clock.nowMs)
+  }
+
+  #waits(isChange: boolean, mayBlock: boolean): boolean {
+    if (isChange && this.#preparesWrites && this.#cold.storage.isFull) return true
+    return mayBlock && this.#cold.waitsForBudget()
   }
 
   #closesEphemerals({ sessionId }: ClientConnection, type: number): boolean {

@@ -31,6 +31,7 @@ export class RequestPaths {
   #request(type: number, visitor: PathVisitor): void {
     switch (type) {
       case OpCode.getData:
+      case OpCode.getHistory:
         return this.#path('data', visitor)
       case OpCode.exists:
       case OpCode.getACL:
@@ -81,6 +82,7 @@ export class RequestPaths {
   }
 
   #anyWrite(type: number, visitor: PathVisitor): void {
+    if (type === OpCode.setData) return this.#path('write', visitor)
     if (type === OpCode.setACL || WriteRequest.isMultiOp(type)) this.#operation(type, visitor)
     if (type !== OpCode.multi) return
     for (let op; (op = this.#nextOperation()) !== undefined && WriteRequest.isMultiOp(op);)

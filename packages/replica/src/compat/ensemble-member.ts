@@ -167,6 +167,7 @@ export function peerDriverOf(driver: MemberDriver): PeerDriver {
   return {
     memberships: driver.memberships,
     membershipWrites: driver.membershipWrites,
+    dialChanges: driver.dialChanges?.bind(driver),
     dial(port, serverId, listener, addresses) {
       if (port === 'quorum') return driver.dialQuorum(serverId, listener, addresses)
       if (port === 'election') return driver.dialElection(serverId, listener, addresses)

@@ -2,6 +2,8 @@
 import type { LogCode } from '@quorate/consensus'
 import { LoadProgressReporter, type RecoveryReport } from '@quorate/log'
 import type { DiskHistoryOptions } from '../history/disk-history.ts'
+import { ChangeJournal } from '../journal/change-journal.ts'
+import { type JournalSettings, journalSettingsOf } from '../journal/journal-settings.ts'
 import type { TermHost } from './term-host.ts'
 
 /** How the log and the snapshots are written and read. */
@@ -14,7 +16,10 @@ export type HistorySettings = Pick<
   | 'trustsEmptySnapshot'
   | 'loadSliceBytes'
   | 'store'
->
+> & {
+  /** Default: a change journal with the default limits. */
+  readonly journal?: Partial<JournalSettings> | undefined
+}
 
 export type DiskStorage = HistorySettings &
   Pick<DiskHistoryOptions, 'disk' | 'dataDirectory' | 'logDirectory'>
@@ -25,16 +30,36 @@ const codeByReportType: Record<RecoveryReport['type'], LogCode> = {
   storeFailed: 'STORE_SKIPPED',
 }
 
+/** Undefined if the journal is turned off. */
+export function changeJournalOf(
+  storage: DiskStorage,
+  { driver, options }: TermHost,
+  { isDiskless }: { readonly isDiskless: boolean },
+): ChangeJournal | undefined {
+  const settings = journalSettingsOf(storage.journal)
+  if (settings.bytesMax === 0) return undefined
+  const disk = isDiskless ? undefined : (settings.disk ?? storage.disk)
+  const { dataDirectory } = storage
+  const { platform, group } = options
+  return new ChangeJournal({ settings, disk, dataDirectory, platform, driver, group })
+}
+
 /** The history options that do not depend on the deployment. */
 export function historyOptionsOf(
   storage: DiskStorage,
   terms: TermHost,
+  changeJournal: ChangeJournal | undefined,
 ): Omit<DiskHistoryOptions, 'membershipWrites' | 'recentCountMax' | 'failed'> {
   const { driver, options } = terms
   const progress = new LoadProgressReporter((event) => driver.report(event))
   return {
     ...storage,
-    treeOptions: { ...storage.treeOptions, refusesPartitions: options.group === undefined },
+    treeOptions: {
+      ...storage.treeOptions,
+      refusesPartitions: options.group === undefined,
+      recorder: changeJournal?.recorder,
+    },
+    changeJournal,
     platform: options.platform,
     observer: driver.historyObserver,
     abortSnapshot: () => terms.historyChanges(),

@@ -1,6 +1,8 @@
-/** The state of a replica that the four-letter words report. */
+/** The state of a replica that the four-letter words report, and the log that backups read. */
 import type { SessionId } from '@quorate/protocol'
 import type { ClientConnection } from '../connection/client-connection.ts'
+import { DiskHistory } from '../history/disk-history.ts'
+import { type LogCursor, type LogPage, readLogPage } from '../history/log-page.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
 import type { RequestLatenciesView } from '../monitoring/request-latencies.ts'
 import { LeaderAuthority } from '../roles/leader-authority.ts'
@@ -22,6 +24,25 @@ export class ReplicaInspection {
   connectionOf(id: SessionId): ClientConnection | undefined {
     const connection = this.#terms.connectedService?.connectionOf(id)
     return connection?.isClosed === false ? connection : undefined
+  }
+
+  /** The leader's ID if it runs Apache ZooKeeper, or if this observer's master does. */
+  get apacheLeaderId(): number | undefined {
+    return this.#terms.apacheLeaderId
+  }
+
+  /**
+   * Reads the next committed transactions from the log, after a barrier. `done` receives undefined if this replica has no leader or no
+   * log. It is not called if the term ends first.
+   */
+  readLog(after: LogCursor, done: (page: LogPage | undefined) => void): void {
+    const terms = this.#terms
+    const { history } = terms.deployment
+    if (!(history instanceof DiskHistory)) return done(undefined)
+    const { platform } = terms.options
+    const read = (): void =>
+      done(readLogPage(history, { after, committedZxid: terms.tree.lastZxid }, platform))
+    if (!terms.barrier(read)) done(undefined)
   }
 
   view(): ServerView {

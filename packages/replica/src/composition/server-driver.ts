@@ -2,7 +2,14 @@
  * The ports through which a replica reaches time, disk and peers. The driver's calls into the replica, including disk completion callbacks,
  * never overlap.
  */
-import type { Appointment, EnginePorts, MembershipStore, Role } from '@quorate/consensus'
+import type {
+  Appointment,
+  Dialling,
+  DialListener,
+  EnginePorts,
+  MembershipStore,
+  Role,
+} from '@quorate/consensus'
 import type { StepQueue } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
 import type { SnapshotImage, Tree } from '@quorate/tree'
@@ -63,4 +70,9 @@ export interface PeerDriver {
   readonly membershipWrites: StepQueue
   /** Connects to a port of another server. A connection may be idle for days, so the driver enables TCP keep-alive. */
   readonly dial: EnginePorts['dial']
+  /**
+   * Opens a link that ends in `ServerReplica.acceptChanges` of another member. Without it, this server's history of changes starts again
+   * after each snapshot from the leader, and shows only the writers that were its own clients.
+   */
+  readonly dialChanges?: ((serverId: number, listener: DialListener) => Dialling) | undefined
 }

@@ -14,12 +14,13 @@ import {
   type PeerPort,
   type Membership,
 } from '@quorate/consensus'
-import { assertInvariant, type Zxid } from '@quorate/protocol'
+import { assertInvariant, type SessionId, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
 import type { StandaloneHistory } from '../history/member-history.ts'
 import type { StoreStatus } from '../history/stored/store-options.ts'
+import type { ChangeJournal } from '../journal/change-journal.ts'
 import { EnsembleDeployment, type EnsembleParts } from '../member/ensemble-deployment.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Deployment } from './deployment.ts'
@@ -58,6 +59,7 @@ export class ServerReplica {
         parts.ensemble === undefined
           ? new StandaloneDeployment(terms, parts.storage, isDiskless)
           : new EnsembleDeployment(terms, parts.storage, parts.ensemble, isDiskless),
+      peers: parts.ensemble?.peers,
       isLooking: () => this.#engine?.state === 'looking',
     })
     this.#deployment = this.terms.deployment
@@ -84,6 +86,11 @@ export class ServerReplica {
     return this.terms.tree
   }
 
+  /** Undefined if it is turned off. It is for Quorate's other packages, is unsupported, and may change in any release. */
+  get changeJournal(): ChangeJournal | undefined {
+    return this.terms.changeJournal
+  }
+
   /** The transactions that the last load replayed from the log. A member whose disk is full does not count them. */
   get replayedCount(): number {
     return this.#deployment.history.replayed?.replayedCount ?? 0
@@ -107,6 +114,14 @@ export class ServerReplica {
   /** See {@link Engine.transferLeadership}. */
   transferLeadership(successorId?: number): boolean {
     return this.#engine?.transferLeadership(successorId) ?? false
+  }
+
+  /**
+   * Makes a session expire at the next tick, whatever its client sends.
+   * @returns false unless this server expires the session: the leader does for a global one, and its own server for a local one
+   */
+  endSession(id: SessionId): boolean {
+    return this.terms.service?.authority.endSession?.(id) ?? false
   }
 
   /** See {@link Engine.giveWay}. */
@@ -167,8 +182,13 @@ export class ServerReplica {
   /** A server has connected to one of the peer ports. One that comes too early or too late is disconnected, and tries again. */
   accept(port: PeerPort, link: PeerLink): PeerLinkListener {
     if (this.#engine !== undefined && !this.#isStopped) return this.#engine.accept(port, link)
-    link.close()
-    return { received() {}, drained() {}, closed() {} }
+    return refuse(link)
+  }
+
+  /** A server has opened a link with `PeerDriver.dialChanges`. */
+  acceptChanges(link: PeerLink): PeerLinkListener {
+    const isReady = this.#engine !== undefined && !this.#isStopped
+    return isReady ? this.terms.changePeers.accept(link) : refuse(link)
   }
 
   /** @returns undefined while no clients are served; the driver then closes the connection */
@@ -203,6 +223,7 @@ export class ServerReplica {
     this.terms.turnEnding()
     if (this.#engine !== undefined) this.#deployment.turnEnded(this.#engine)
     this.#maintainStore()
+    this.terms.shareBacklog(false)
     this.terms.options.group?.turnEnded()
   }
 
@@ -218,10 +239,17 @@ export class ServerReplica {
     this.terms.service?.ticked()
     this.#deployment.ticked?.(this.#engine)
     this.#deployment.history.ticked?.()
+    this.terms.changePeers.ticked()
     this.#maintainStore()
+    this.terms.shareBacklog(true)
   }
 
   #maintainStore(): void {
     this.#deployment.history.maintainStore?.(this.terms.isInTerm)
   }
+}
+
+function refuse(link: PeerLink): PeerLinkListener {
+  link.close()
+  return { received() {}, drained() {}, closed() {} }
 }

@@ -11,7 +11,7 @@ import type { StandaloneHistory } from '../history/member-history.ts'
 import { PeriodicSnapshots } from '../history/periodic-snapshots.ts'
 import { FullDiskAuthority } from '../roles/full-disk-authority.ts'
 import type { Deployment } from './deployment.ts'
-import { type DiskStorage, historyOptionsOf } from './disk-storage.ts'
+import { changeJournalOf, type DiskStorage, historyOptionsOf } from './disk-storage.ts'
 import type { TermHost } from './term-host.ts'
 
 export class StandaloneDeployment implements Deployment {
@@ -75,8 +75,10 @@ export class StandaloneDeployment implements Deployment {
 
   /** Uses the normal disk history even if the disk is full, so that clients read only what recovery has made durable. */
   #openHistory(storage: DiskStorage): DiskHistory {
+    const isDiskless = this.#isDiskless
+    const journal = isDiskless ? undefined : changeJournalOf(storage, this.#terms, { isDiskless })
     return new DiskHistory({
-      ...historyOptionsOf(storage, this.#terms),
+      ...historyOptionsOf(storage, this.#terms, journal),
       membershipWrites: new StepQueue(),
       recentCountMax: 0,
       keepsEpochFiles: false,
@@ -87,7 +89,7 @@ export class StandaloneDeployment implements Deployment {
 
   /** If an fsync completes during this call, the next one starts in the next iteration and not deeper in the stack. */
   #startSync(engine: Engine): void {
-    if (this.#isStartingSync) return this.#terms.service?.requestTurnEndIfNeeded()
+    if (this.#isStartingSync) return
     this.#isStartingSync = true
     engine.turnEnded()
     this.#isStartingSync = false
@@ -98,9 +100,11 @@ export class StandaloneDeployment implements Deployment {
     const complete = (): void => {
       this.#isSyncing = false
       deliver()
+      // The next fsync starts first, so that the disk works while the replies are sent.
+      this.#startSync(engine)
       this.#terms.service?.deliveriesEnded()
       this.snapshots.takeDue()
-      this.#startSync(engine)
+      if (!this.#isSyncing) this.#terms.service?.requestTurnEndIfNeeded()
       if (!this.#isStartingSync) this.#checkDrained()
     }
     this.#isSyncing = true

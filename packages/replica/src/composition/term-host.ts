@@ -25,25 +25,30 @@ import {
   type ServicePorts,
 } from '../client-service.ts'
 import type { Auditor } from '../audit/auditor.ts'
+import { ChangePeers } from '../changes/peers/change-peers.ts'
 import { ColdLeaderHost } from '../cold/cold-leader-host.ts'
 import { ColdLearnerHost } from '../cold/cold-learner-host.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
-import { ReplicaGroupService } from '../group/replica-group-service.ts'
+import { controlSession, ReplicaGroupService } from '../group/replica-group-service.ts'
+import type { ChangeJournal } from '../journal/change-journal.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Authority, AuthorityParts } from '../roles/authority.ts'
 import { LeaderAuthority } from '../roles/leader-authority.ts'
 import { LearnerAuthority } from '../roles/learner-authority.ts'
 import type { ReleaseReason } from '../hold/release-reason.ts'
 import { SessionIds } from '../sessions/session-ids.ts'
+import type { Session } from '../sessions/session-tracker.ts'
 import type { Deployment } from './deployment.ts'
-import type { ServerDriver } from './server-driver.ts'
+import type { PeerDriver, ServerDriver } from './server-driver.ts'
 import { HookedLeaderHost, HookedLearnerHost, type TermHooks } from './term-hooks.ts'
 
 export interface TermHostParts {
   readonly options: ReplicaOptions
   readonly driver: ServerDriver<LogCode>
   readonly deploy: (terms: TermHost) => Deployment
+  /** Undefined on a standalone server. */
+  readonly peers?: PeerDriver | undefined
   /** Whether the engine has no leader. */
   readonly isLooking: () => boolean
 }
@@ -52,6 +57,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly options: ReplicaOptions
   readonly driver: ServerDriver<LogCode>
   readonly deployment: Deployment
+  readonly changePeers: ChangePeers
   readonly memory: ServiceMemory = serviceMemory()
   readonly #sessionIds: SessionIds
   readonly #isLooking: () => boolean
@@ -59,6 +65,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   /** Undefined unless the service is that of a group in a partitioned ensemble. */
   #groupService: ReplicaGroupService | undefined
   #isGroupHeld = false
+  #barrierSession: Session | undefined
   /** Whether the service has an authority. If not, it only holds connections. */
   #isServing = false
   /** The tree that is served under the current leader; undefined while this server neither leads nor follows. */
@@ -69,16 +76,20 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   #newLeader: LeaderAuthority | undefined
   /** With a tree kept on disk, delays the consensus engine's events until the nodes that they need are loaded. */
   #coldHost: ColdLeaderHost | ColdLearnerHost | undefined
+  #term: Term | undefined
+  /** Whether this server's store was behind at the last {@link shareBacklog}. */
+  #isBehind = false
   #isTurnEndRequested = false
   #areTimersStopped = false
   #isStopped = false
 
-  constructor({ options, driver, deploy, isLooking }: TermHostParts) {
+  constructor({ options, driver, deploy, peers, isLooking }: TermHostParts) {
     this.options = options
     this.driver = driver
     this.#isLooking = isLooking
     this.#sessionIds = new SessionIds({ serverId: options.serverId, wallMs: driver.wallMs })
     this.deployment = deploy(this)
+    this.changePeers = new ChangePeers(this, this.changeJournal, peers)
   }
 
   /** Undefined while no clients are served. */
@@ -95,9 +106,19 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     return this.deployment.history.tree
   }
 
+  get changeJournal(): ChangeJournal | undefined {
+    return this.deployment.history.changeJournal
+  }
+
   /** Whether this server has started to lead or follow, so that the tree holds only committed transactions. */
   get isInTerm(): boolean {
     return this.#termTree !== undefined
+  }
+
+  /** See `ReplicaInspection.apacheLeaderId`. */
+  get apacheLeaderId(): number | undefined {
+    const term = this.#term
+    return term && 'hasConfirmedSync' in term && !term.hasConfirmedSync ? term.leaderId : undefined
   }
 
   get isTurnEndRequested(): boolean {
@@ -150,6 +171,20 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     return authority
   }
 
+  /**
+   * Calls `reached` when this server has applied all that was committed before this call, unless the term ends first.
+   * @returns false if it is in no term
+   */
+  barrier(reached: () => void): boolean {
+    this.entered()
+    const { service } = this
+    if (!this.isInTerm || service?.authority.barrier === undefined) return false
+    this.#barrierSession ??= controlSession(this.#sessionIds.next(() => false))
+    service.authority.barrier(this.#barrierSession, reached)
+    service.requestTurnEnd()
+    return true
+  }
+
   /** The requested end of the event-loop iteration has come. */
   turnEnding(): void {
     this.#isTurnEndRequested = false
@@ -162,6 +197,22 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.service?.hold.resumeLoaded()
     if (this.#isGroupHeld && this.service?.hold.isEmpty === true) this.#resumeGroup()
     this.options.group?.turnEnding()
+  }
+
+  /**
+   * Decides with the other servers whether heavy writers wait. Call it after the store has had the chance to start a flush: one that is
+   * still due then waits for the previous one.
+   * @param hasTimePassed whether a heavy writer may have waited long enough
+   */
+  shareBacklog(hasTimePassed: boolean): void {
+    const requests = this.#service?.coldRequests
+    if (requests === undefined) return
+    const isBehind = this.#term !== undefined && this.tree.storage!.isFlushDue
+    const isBacklogged = this.#term?.shareBacklog?.(isBehind) === true || isBehind
+    const hasChanged = isBehind !== this.#isBehind || isBacklogged !== requests.isBacklogged
+    this.#isBehind = isBehind
+    requests.isBacklogged = isBacklogged
+    if (hasChanged || (isBacklogged && hasTimePassed)) this.requestTurnEnd()
   }
 
   /** Lets a new leader delete orphaned ephemeral nodes. This is a separate call because it may not propose during `leadingStarted`. */
@@ -198,12 +249,14 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   stop(): void {
     this.#isStopped = true
     this.#endService()
+    this.changePeers.stop()
     this.deployment.snapshots?.abort()
   }
 
   // Calls from the engine.
 
   leadingStarted(term: LeaderTerm): LeaderHost {
+    this.changeJournal?.termStarting(this.tree)
     const isStandalone = this.deployment.isStandalone
     const authority = this.#serve((parts) => new LeaderAuthority({ ...parts, term, isStandalone }))
     this.#newLeader = authority
@@ -214,6 +267,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   }
 
   learningStarted(term: LearnerTerm): LearnerHost {
+    this.changeJournal?.termStarting(this.tree)
     const authority = this.#serve((parts) => new LearnerAuthority({ ...parts, term }))
     this.#termStarted(term, term.leaderId)
     const entrance = new HookedLearnerHost(authority, this)
@@ -225,6 +279,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     if (this.#canHold && this.#isServing) this.#holdConnections(contactMs)
     else this.#endService()
     this.#termTree = undefined
+    this.changePeers.termEnded()
     this.driver.termObserver?.termEnded()
   }
 
@@ -297,8 +352,10 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   #termStarted(term: Term, leaderId: number): void {
     assertInvariant(this.#termTree === undefined, 'terms do not overlap', term.epoch)
     this.#termTree = this.tree
+    this.#term = term
     this.#isTermNew = true
     this.deployment.termStarted?.(term)
+    this.changePeers.termStarted()
     this.driver.termObserver?.termStarted(term.role, term.epoch, leaderId)
     if (!this.deployment.isStandalone) this.requestTurnEnd()
   }
@@ -337,6 +394,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   #endAuthority(): void {
     this.applyDelivered()
     this.#coldHost = undefined
+    this.#term = undefined
     this.#newLeader = undefined
     this.#isTermNew = false
     this.#isServing = false

@@ -21,9 +21,11 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { identitiesLength, type Identity, ipIdentity, isSuper, type Watcher } from '@quorate/tree'
+import { type NotedRequest, noteWriter, type OpenNote } from '../changes/peers/writer-notes.ts'
 import { DeprecatedConnectionMembers } from '../compat/connection-members.ts'
 import type { ClientLink } from '../driver-port.ts'
 import type { LanePort } from '../group/lane-port.ts'
+import type { ChangeJournal } from '../journal/change-journal.ts'
 import { FlowControl } from './flow-control.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 import type { ConnectionView } from '../monitoring/inspection.ts'
@@ -39,6 +41,7 @@ export interface ConnectionHost {
   readonly platform: Platform
   readonly juteMaxBuffer: number
   readonly nowMs: number
+  readonly changeJournal?: ChangeJournal | undefined
   /** The connection has output, which must be flushed before the event-loop iteration ends. */
   outputAppeared(connection: ClientConnection): void
   mayRead(aclId: number, identities: readonly Identity[]): boolean
@@ -88,6 +91,7 @@ export class ClientConnection
   #session: Session | undefined
   #identities: readonly Identity[]
   #withheld: WithheldEvents | undefined
+  #writerNote: OpenNote | undefined
   #isDirty = false
   #lastFlushBytes = 0
   #flushedBytes = 0
@@ -215,6 +219,13 @@ export class ClientConnection
   replaceIdentities(identities: readonly Identity[]): void {
     this.#identities = identities
     this.#withheldEvents()?.release(this)
+  }
+
+  /** The transaction of one of its requests has just been applied. The connection may have closed meanwhile. */
+  wrote(request: NotedRequest): void {
+    const journal = this.#host.changeJournal
+    if (journal?.hasNewEntry === true)
+      this.#writerNote = noteWriter(journal, request, this.#writerNote)
   }
 
   /** Starts to buffer the watch events that the client may not read yet, because it may send setWatches before its credentials. */

@@ -171,7 +171,8 @@ export class ClientInput {
   #isUnparkable(connection: ClientConnection): boolean {
     const { parkedRequest, isBacklogged, isHeld } = connection.flow
     if (parkedRequest === undefined || isBacklogged || isHeld) return false
-    if (this.#cold?.isHeld(connection) === true) return false
+    if (this.#cold?.isHeld(connection) === true || this.#router.isPreparing(connection))
+      return false
     if (isLongRead(parkedRequest, 0, parkedRequest.length)) return connection.outstandingCount === 0
     return connection.requests.barrierCount === 0 && connection.requests.answerBytes === 0
   }

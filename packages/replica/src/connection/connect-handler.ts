@@ -39,7 +39,7 @@ const ownCapabilities =
   Capability.subtreeDeletes |
   Capability.outcomeProofs |
   Capability.moves
-/** The capabilities that are offered without a leader, and in a partitioned ensemble. */
+/** The capabilities that are offered without a leader, and to a gateway, which adds those that it implements itself. */
 const basicCapabilities =
   Capability.linearizableReads |
   Capability.refusals |
@@ -51,8 +51,10 @@ export class ConnectHandler {
   readonly #tree: Tree
   readonly #options: ReplicaOptions
   readonly #passwords: SessionPasswords
+  readonly #capabilities: number
 
-  constructor(tree: Tree, options: ReplicaOptions) {
+  constructor(tree: Tree, options: ReplicaOptions, offersChanges: boolean) {
+    this.#capabilities = ownCapabilities | (offersChanges ? Capability.changes : 0)
     this.#tree = tree
     this.#options = options
     this.#passwords = options.sessionPasswords ?? computedPasswords
@@ -77,8 +79,9 @@ export class ConnectHandler {
     }
     authenticateCertificate(connection, this.#options)
     connection.hasReadOnlyByte = request.readOnly !== undefined
-    const offered =
-      isReadOnly || connection.lane !== undefined ? basicCapabilities : ownCapabilities
+    let offered = isReadOnly ? basicCapabilities : this.#capabilities
+    // A gateway answers from the groups' journals, so its root replica tells it whether there is one.
+    if (connection.lane !== undefined) offered &= basicCapabilities | Capability.changes
     if (request.capabilities !== undefined) connection.capabilities = request.capabilities & offered
     if (isReadOnly && request.readOnly !== true) {
       const reason = 'The server is read-only, and the client does not accept a read-only server'

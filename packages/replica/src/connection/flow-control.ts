@@ -12,6 +12,7 @@
  * 3. Closing is final. It leaves the phase as it is, because requests that are in flight still complete.
  */
 import { assertInvariant } from '@quorate/protocol'
+import { WriteRate } from '../cold/write-rate.ts'
 
 export type InputPhase =
   /** The next frame is the connect request. */
@@ -26,6 +27,8 @@ export type InputPhase =
   | 'refused'
 
 export class FlowControl {
+  /** Measured only with a stored tree. */
+  readonly writeRate: WriteRate = new WriteRate()
   #phase: InputPhase = 'new'
   #parkedRequest: Uint8Array | undefined
   #isThrottled = false

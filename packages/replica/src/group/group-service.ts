@@ -2,6 +2,7 @@
 import type { Appointment } from '@quorate/consensus'
 import type { SessionId } from '@quorate/protocol'
 import type { Identity, SnapshotImage, Tree } from '@quorate/tree'
+import type { ChangeService } from '../changes/serving/change-service.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
 
@@ -21,6 +22,8 @@ export interface MemberChange {
 
 export interface GroupService {
   readonly tree: Tree
+  /** Undefined if the replica keeps no change journal. */
+  readonly changes?: ChangeService | undefined
   /**
    * Opens a connection that starts with its session.
    * @returns undefined in the root group if the session has ended or has another open connection here

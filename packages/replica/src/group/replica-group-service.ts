@@ -8,6 +8,7 @@
 import type { Appointment } from '@quorate/consensus'
 import { encode, ErrorCode, OpCode, reconfigRequest, type SessionId } from '@quorate/protocol'
 import { agentIdentity, type SnapshotImage, type Tree } from '@quorate/tree'
+import type { ChangeService } from '../changes/serving/change-service.ts'
 import type { ClientService } from '../client-service.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientLink } from '../driver-port.ts'
@@ -31,8 +32,14 @@ export interface GroupServiceParts {
   readonly entered: () => void
 }
 
+/** A session for the server's own requests, which no client has. */
+export function controlSession(unusedId: SessionId): Session {
+  return new Session((unusedId ^ controlIdBit) as SessionId, 0)
+}
+
 export class ReplicaGroupService implements GroupService {
   readonly tree: Tree
+  readonly changes: ChangeService | undefined
   readonly #parts: GroupServiceParts
   readonly #session: Session
   readonly #barriers = new Set<() => void>()
@@ -40,8 +47,9 @@ export class ReplicaGroupService implements GroupService {
 
   constructor(parts: GroupServiceParts) {
     this.tree = parts.tree
+    this.changes = parts.service.changes
     this.#parts = parts
-    this.#session = new Session((parts.unusedId ^ controlIdBit) as SessionId, 0)
+    this.#session = controlSession(parts.unusedId)
   }
 
   resume(link: ClientLink, resumed: ResumedSession): ClientConnection | undefined {

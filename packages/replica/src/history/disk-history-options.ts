@@ -12,6 +12,7 @@ import type { Platform } from '@quorate/protocol'
 import type { TreeOptions } from '@quorate/tree'
 import type { HistoryObserver } from '../composition/server-driver.ts'
 import type { ReplicaReport } from '../driver-port.ts'
+import type { ChangeJournal } from '../journal/change-journal.ts'
 import type { StoreOptions } from './stored/store-options.ts'
 
 export interface DiskHistoryOptions extends LoadPacing {
@@ -32,6 +33,8 @@ export interface DiskHistoryOptions extends LoadPacing {
   readonly trustsEmptySnapshot?: boolean
   /** Default: the tree is kept in memory. */
   readonly store?: StoreOptions | undefined
+  /** The history starts, flushes and closes it. Its recorder must be in `treeOptions`. Default: none. */
+  readonly changeJournal?: ChangeJournal | undefined
   /** Whether Zab's files currentEpoch and acceptedEpoch are read and created. Default true. */
   readonly keepsEpochFiles?: boolean
   /** Called once, when the history has failed and the server cannot continue. */

@@ -14,6 +14,7 @@ import type {
   HardState,
   Proposal,
   ProposalReader,
+  StateImage,
   StateReceiver,
 } from '@quorate/consensus'
 import {
@@ -21,6 +22,7 @@ import {
   asError,
   LogError,
   LogPlaces,
+  type OpenStore,
   type Recovery,
   storeFailed,
   StoreUnusableError,
@@ -29,17 +31,20 @@ import {
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
+import type { ChangeJournal } from '../journal/change-journal.ts'
 import type { Replayed } from './snapshot-schedule.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
 import { type GatedImage, HistoryImageGate } from './history-image-gate.ts'
 import { HistoryLog } from './history-log.ts'
 import { type HistoryLogOptions, historySizes, openHistoryLog } from './history-log-reader.ts'
-import { HistoryStateReceiver, openSpool } from './history-state-receiver.ts'
+import { HistoryStateReceiver, openSpool, type Reception } from './history-state-receiver.ts'
 import type { HistoryObserver } from '../composition/server-driver.ts'
 import type { MemberHistory } from './member-history.ts'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 import { MemoryTreeKeeper } from './memory-tree-keeper.ts'
+import { fileStreamMark } from './stored/files/file-stream.ts'
+import type { FileTransfers } from './stored/files/file-transfers.ts'
 import type { StoreStatus } from './stored/store-options.ts'
 import { StoredTreeKeeper } from './stored/stored-tree-keeper.ts'
 import type { TreeKeeper } from './tree-keeper.ts'
@@ -49,6 +54,7 @@ export type { DiskHistoryOptions }
 type LoadCause = Parameters<HistoryObserver['loaded']>[1]
 
 export class DiskHistory extends DeprecatedHistoryMembers implements MemberHistory {
+  readonly changeJournal: ChangeJournal | undefined
   readonly #options: DiskHistoryOptions
   /** The directories include the version-2 folder. */
   readonly #directories: HistoryLogOptions
@@ -71,6 +77,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     super()
     const { disk, platform, dataDirectory, logDirectory } = options
     this.#options = options
+    this.changeJournal = options.changeJournal
     // Shared by all log readers: after a failover, a leader reads the log for all learners at once.
     const places = new LogPlaces()
     this.#directories = {
@@ -159,6 +166,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   ticked(): void {
     this.#keeper.flusher?.ticked()
+    this.changeJournal?.ticked()
   }
 
   requestCheckpoint(): boolean {
@@ -168,6 +176,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   /** The first recovery. */
   start(done: () => void): void {
+    this.changeJournal?.start()
     this.#exclusively((finish) =>
       this.#load('recovered', undefined, () => this.#openEngineFiles(() => finish(done))),
     )
@@ -214,6 +223,8 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   /** Starts a new log file with the next append. Called when a snapshot is taken. */
   roll(): void {
     this.#log.roll()
+    // A store's flusher does this before each of its writes.
+    if (this.#keeper.flusher === undefined) this.changeJournal?.flush()
   }
 
   truncate(zxid: Zxid, done: (isDone: boolean) => void, progressed?: () => void): void {
@@ -243,15 +254,19 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   }
 
   receiveState(zxid: Zxid): StateReceiver {
-    const attempt = ++this.#receivedCount
-    const spool = openSpool(this.#options, { zxid, attempt, failed: (error) => this.#fail(error) })
-    return new HistoryStateReceiver(spool, this.#options, (done, progressed) =>
-      this.#exclusively((finish) =>
-        spool.seal(() =>
-          this.#install({ temporary: spool.path, zxid }, progressed, () => finish(done)),
-        ),
-      ),
+    return new HistoryStateReceiver(this.#options, (firstByte) =>
+      firstByte === fileStreamMark && this.#files !== undefined
+        ? this.#receiveFiles(this.#files, zxid)
+        : this.#receiveSnapshot(zxid),
     )
+  }
+
+  get acceptsStoreFiles(): boolean {
+    return this.#files?.isAccepting === true
+  }
+
+  openFileImage(ready: (image: StateImage) => void): Appointment | undefined {
+    return this.#files?.openImage(ready, () => this.openImage(ready))
   }
 
   openImage(ready: (image: GatedImage) => void): Appointment {
@@ -272,7 +287,12 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
 
   /** Makes all appended transactions durable and closes the log. No method may be called afterwards. */
   close(done: () => void): void {
-    this.#exclusively(() => this.#closeLog(done))
+    this.#exclusively(() =>
+      this.#closeLog(() => {
+        this.changeJournal?.close()
+        done()
+      }),
+    )
   }
 
   whenLogIdle(done: () => void): void {
@@ -296,6 +316,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
       durableZxid: () => this.#log.durableZxid,
       requestSync: () => this.sync(() => {}),
       roll: () => this.roll(),
+      flushJournal: (done) => (this.changeJournal ? this.changeJournal.flush(done) : done()),
       isTransferring: () => this.#images.isOpen,
       failed: (error) => this.#fail(error),
     })
@@ -360,6 +381,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   #leaveTree(): void {
     this.#tree = this.#noTree
     this.#images.leaveTree()
+    this.changeJournal?.leaveTree()
   }
 
   #adopt(tree: Tree, lastZxid: Zxid, recent: readonly Proposal[]): void {
@@ -367,7 +389,43 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     this.#tree = tree
     this.#isStateLost = false
     this.#recent = recent
+    this.changeJournal?.treeLoaded(tree)
     this.#images.enterTree(tree)
+  }
+
+  get #files(): FileTransfers | undefined {
+    return this.#keeper instanceof StoredTreeKeeper ? this.#keeper.files : undefined
+  }
+
+  #receiveSnapshot(zxid: Zxid): Reception {
+    const attempt = ++this.#receivedCount
+    const spool = openSpool(this.#options, { zxid, attempt, failed: (error) => this.#fail(error) })
+    const install: Reception['install'] = (done, progressed) =>
+      this.#exclusively((finish) =>
+        spool.seal(() =>
+          this.#install({ temporary: spool.path, zxid }, progressed, () => finish(done)),
+        ),
+      )
+    return { spool, install }
+  }
+
+  #receiveFiles(files: FileTransfers, zxid: Zxid): Reception {
+    const keeper = this.#keeper as StoredTreeKeeper
+    const spool = files.newSpool(zxid)
+    const adopt = (received: OpenStore, installed: () => void): void => {
+      this.#leaveTree()
+      keeper.adoptFiles(received, (failure) =>
+        this.#replaced(failure, { tree: received.tree, zxid }, installed),
+      )
+    }
+    const install: Reception['install'] = (done, progressed) =>
+      this.#exclusively((finish) =>
+        keeper.loadFiles(spool, progressed, (result) => {
+          if (result instanceof Error) finish(() => done(result))
+          else this.#closeLog(() => adopt(result, () => finish(done)))
+        }),
+      )
+    return { spool, install }
   }
 
   /** @param state the received snapshot, in a durable temporary file */
@@ -376,7 +434,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     progressed: (() => void) | undefined,
     installed: () => void,
   ): void {
-    const { disk, observer } = this.#options
+    const { disk } = this.#options
     const { temporary: path, zxid } = state
     this.#closeLog(() => {
       this.#leaveTree()
@@ -386,17 +444,26 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
         adoptReceivedState(disk, this.#directories, state, (error) => {
           if (error !== undefined) this.#fail(error)
           if (this.#hasFailed) return
-          this.#keeper.adoptReceived((failure) => {
-            if (failure !== undefined) this.#fail(failure)
-            if (this.#hasFailed) return
-            this.#replayed = { replayedCount: 0, replayedBytes: 0 }
-            this.#adopt(tree, zxid, [])
-            observer?.loaded(tree, 'replaced')
-            installed()
-          })
+          this.#keeper.adoptReceived((failure) =>
+            this.#replaced(failure, { tree, zxid }, installed),
+          )
         })
       })
     })
+  }
+
+  /** Ends an installation. */
+  #replaced(
+    failure: Error | undefined,
+    { tree, zxid }: { readonly tree: Tree; readonly zxid: Zxid },
+    installed: () => void,
+  ): void {
+    if (failure !== undefined) this.#fail(failure)
+    if (this.#hasFailed) return
+    this.#replayed = { replayedCount: 0, replayedBytes: 0 }
+    this.#adopt(tree, zxid, [])
+    this.#options.observer?.loaded(tree, 'replaced')
+    installed()
   }
 
   /** @returns undefined if `run` throws, which also fails this history */
@@ -413,6 +480,7 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
     if (this.#hasFailed) return
     this.#hasFailed = true
     this.#epochs.stop()
+    this.changeJournal?.abandon()
     this.#keeper.abandon()
     this.#log.abandon()
     this.#options.failed(error)

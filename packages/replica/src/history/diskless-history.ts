@@ -17,6 +17,7 @@ import { asError, readEpoch, recover, StateSpool, versionDirectory } from '@quor
 import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
 import { Tree } from '@quorate/tree'
 import { DeprecatedHistoryMembers } from '../compat/history-members.ts'
+import type { ChangeJournal } from '../journal/change-journal.ts'
 import { type DiskHistoryOptions, loaderOptionsOf } from './disk-history-options.ts'
 import { HardStateFile } from './hard-state-file.ts'
 import { HistoryLoadPacer, type ReceivedSnapshot } from './history-load-pacer.ts'
@@ -28,6 +29,7 @@ import { SpoolInMemory } from './spool-in-memory.ts'
 export class DisklessHistory extends DeprecatedHistoryMembers implements MemberHistory {
   currentEpoch = 0
   acceptedEpoch = 0
+  readonly changeJournal: ChangeJournal | undefined
   readonly #options: DiskHistoryOptions
   readonly #loads: HistoryLoadPacer
   readonly #hardState: HardStateFile
@@ -40,6 +42,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
   constructor(options: DiskHistoryOptions) {
     super()
     this.#options = options
+    this.changeJournal = options.changeJournal
     this.#loads = new HistoryLoadPacer(options)
     this.#hardState = new HardStateFile(options.disk, versionDirectory(options.dataDirectory))
     this.#tree = this.#emptyTree()
@@ -124,9 +127,11 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
       attempt: ++this.#receivedCount,
       failed: (error) => this.#fail(error),
     })
-    return new HistoryStateReceiver(spool, this.#options, (done, progressed) =>
-      spool.seal(() => this.#install({ disk, path: spool.path, zxid }, progressed, done)),
-    )
+    return new HistoryStateReceiver(this.#options, () => ({
+      spool,
+      install: (done, progressed) =>
+        spool.seal(() => this.#install({ disk, path: spool.path, zxid }, progressed, done)),
+    }))
   }
 
   /** Never needed: images are for learners and snapshots, and this server neither leads nor takes snapshots. */
@@ -140,6 +145,10 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
 
   sizesAfter(): { readonly snapshotBytes: number; readonly logBytes: number } {
     return { snapshotBytes: 0, logBytes: 0 }
+  }
+
+  ticked(): void {
+    this.changeJournal?.ticked()
   }
 
   close(done: () => void): void {
@@ -166,6 +175,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
     if (!this.#attempt(() => this.#options.abortSnapshot())) return
     // Drop the old tree first, because there may not be enough memory for two.
     this.#tree = this.#emptyTree()
+    this.changeJournal?.leaveTree()
     this.#loads.loadReceived(state, progressed, (tree) => {
       if (tree instanceof Error) return this.#fail(tree)
       this.#adopt(tree, state.zxid, [])
@@ -178,6 +188,7 @@ export class DisklessHistory extends DeprecatedHistoryMembers implements MemberH
     this.#tree = tree
     this.#lastZxid = lastZxid
     this.#recent = recent
+    this.changeJournal?.treeLoaded(tree)
   }
 
   #emptyTree(): Tree {

@@ -55,7 +55,7 @@ export class HistoryImageGate {
     if (next === undefined) return
     this.#waiting.delete(next)
     this.#opening?.()
-    const image = new OpenImage(this.#tree.openImage(), () => this.#closed(image))
+    const image = new OpenImage(this.#tree, this.#waiting, () => this.#closed(image))
     this.#open = image
     next.ready(image)
   }
@@ -68,15 +68,19 @@ export class HistoryImageGate {
 }
 
 class OpenImage implements GatedImage {
+  readonly #tree: Tree
+  readonly #waiting: ReadonlySet<unknown>
   readonly #image: SnapshotImage
   readonly #closed: () => void
   readonly #tail: StateTail
   #isClosed = false
 
-  constructor(image: SnapshotImage, closed: () => void) {
-    this.#image = image
+  constructor(tree: Tree, waiting: ReadonlySet<unknown>, closed: () => void) {
+    this.#tree = tree
+    this.#waiting = waiting
+    this.#image = tree.openImage()
     this.#closed = closed
-    this.#tail = new StateTail(image)
+    this.#tail = new StateTail(this.#image)
   }
 
   get zxid(): Zxid {
@@ -89,6 +93,14 @@ class OpenImage implements GatedImage {
 
   get outcomes(): OutcomeImage | undefined {
     return this.#image.outcomes
+  }
+
+  get treeZxid(): Zxid {
+    return this.#tree.lastZxid
+  }
+
+  get isAwaited(): boolean {
+    return this.#waiting.size > 0
   }
 
   writeNext(writer: JuteWriter, lengthTarget: number): boolean {

@@ -9,7 +9,12 @@ import {
 } from '@quorate/log'
 import type { DiskHistoryOptions } from './disk-history-options.ts'
 
-type Install = (done: () => void, progressed: (() => void) | undefined) => void
+/** One stream in one format. */
+export interface Reception {
+  readonly spool: Omit<StateReceiver, 'install'> & { readonly isComplete: boolean }
+  /** Replaces the history with what the spool holds. */
+  readonly install: StateReceiver['install']
+}
 
 const reportIntervalBytes = 64 * 1_048_576
 
@@ -25,30 +30,22 @@ export function openSpool(
 }
 
 export class HistoryStateReceiver implements StateReceiver {
-  readonly #spool: StateSpool
-  readonly #install: Install
+  onDrained: (() => void) | undefined
+  readonly #begin: (firstByte: number) => Reception
   readonly #log: Pick<DiskHistoryOptions, 'report'>
+  #reception: Reception | undefined
   #receivedBytes = 0
   #reportedBytes = 0
   #isInstalling = false
 
-  /** @param install seals the file and replaces the history with it */
-  constructor(spool: StateSpool, log: Pick<DiskHistoryOptions, 'report'>, install: Install) {
+  /** @param begin the stream's first byte shows whether it is a snapshot or the files of a store */
+  constructor(log: Pick<DiskHistoryOptions, 'report'>, begin: (firstByte: number) => Reception) {
     this.#log = log
-    this.#spool = spool
-    this.#install = install
+    this.#begin = begin
   }
 
   get queuedBytes(): number {
-    return this.#spool.queuedBytes
-  }
-
-  get onDrained(): (() => void) | undefined {
-    return this.#spool.onDrained
-  }
-
-  set onDrained(drained: (() => void) | undefined) {
-    this.#spool.onDrained = drained
+    return this.#reception?.spool.queuedBytes ?? 0
   }
 
   push(bytes: Uint8Array, start: number, end: number): number {
@@ -59,20 +56,25 @@ export class HistoryStateReceiver implements StateReceiver {
       const fields = { receivedBytes }
       this.#log.report?.({ level: 'info', code: 'SNAPSHOT_RECEIVING', message, fields })
     }
-    return this.#spool.push(bytes, start, end)
+    if (this.#reception === undefined) {
+      if (start === end) return -1
+      this.#reception = this.#begin(bytes[start]!)
+      this.#reception.spool.onDrained = () => this.onDrained?.()
+    }
+    return this.#reception.spool.push(bytes, start, end)
   }
 
   /** @throws LogError STATE_STREAM_BAD when the stream is not complete */
-  install(done: () => void, progressed?: () => void): void {
-    if (!this.#spool.isComplete) {
+  install(done: (refusal?: Error) => void, progressed?: () => void): void {
+    if (this.#reception?.spool.isComplete !== true) {
       throw new LogError('STATE_STREAM_BAD', 'the snapshot from the leader is incomplete')
     }
     this.#isInstalling = true
-    this.#install(done, progressed)
+    this.#reception.install(done, progressed)
   }
 
   /** An installation that has begun is not aborted: the snapshot is complete, and the history's next operation waits for it. */
   abort(): void {
-    if (!this.#isInstalling) this.#spool.abort()
+    if (!this.#isInstalling) this.#reception?.spool.abort()
   }
 }

@@ -1,6 +1,7 @@
 /** What a replica needs of its history, wherever that is kept. */
 import type { Appointment, HardStateStore, LogStore, SnapshotStore } from '@quorate/consensus'
 import type { SnapshotImage, Tree } from '@quorate/tree'
+import type { ChangeJournal } from '../journal/change-journal.ts'
 import type { GatedImage } from './history-image-gate.ts'
 import type { SnapshotSource } from './periodic-snapshots.ts'
 import type { Replayed } from './snapshot-schedule.ts'
@@ -9,6 +10,7 @@ import type { StoreStatus } from './stored/store-options.ts'
 export interface ReplicaHistory {
   /** A new tree after each load. */
   readonly tree: Tree
+  readonly changeJournal?: ChangeJournal | undefined
   /** What the last load had to replay. */
   readonly replayed?: Replayed
   /** Undefined unless a store is open. */

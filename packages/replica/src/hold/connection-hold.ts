@@ -253,6 +253,7 @@ export class ConnectionHold {
   /** Writes the reply now, so that the reads which waited for it see the state of this moment. */
   #answer(held: HeldConnection, request: OrderedRequest, { zxid, bytes }: Proposal): void {
     const { tree, order } = this.#parts
+    request.connection.wrote(request)
     if (request.settled !== undefined) {
       const txn = bytes.slice()
       held.whenCommitted.push(() => request.settled?.(txn))

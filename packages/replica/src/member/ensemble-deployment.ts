@@ -8,7 +8,7 @@ import {
 } from '@quorate/consensus'
 import { isWellFormedTxn } from '@quorate/protocol'
 import type { Deployment } from '../composition/deployment.ts'
-import { type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
+import { changeJournalOf, type DiskStorage, historyOptionsOf } from '../composition/disk-storage.ts'
 import type { PeerDriver, ServerDriver } from '../composition/server-driver.ts'
 import type { TermHost } from '../composition/term-host.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -46,7 +46,7 @@ export class EnsembleDeployment implements Deployment {
     this.#parts = parts
     this.#isDiskless = isDiskless
     const options: DiskHistoryOptions = {
-      ...historyOptionsOf(storage, terms),
+      ...historyOptionsOf(storage, terms, changeJournalOf(storage, terms, { isDiskless })),
       membershipWrites: parts.peers.membershipWrites,
       recentCountMax: parts.engine.commitLogCount,
       keepsEpochFiles: parts.consensus === 'zab',

@@ -129,6 +129,9 @@ function emptyHistory(history: MemberHistory, installed: () => void): HistoryPor
       leaderEpoch = 0
       return isStale ? refusal(zxid, history.lastZxid) : receiver(history, zxid, installed)
     },
+    get acceptsStoreFiles() {
+      return history.acceptsStoreFiles === true
+    },
     sync: (done) => done(),
     truncate: (_zxid, done) => done(false),
     readAfter: () => undefined,
@@ -161,9 +164,9 @@ function receiver(history: MemberHistory, zxid: Zxid, installed: () => void): St
     install(done, progressed) {
       isInstalling = true
       raiseEpoch(history, epochOf(zxid), () =>
-        target.install(() => {
-          installed()
-          done()
+        target.install((error) => {
+          if (error === undefined) installed()
+          done(error)
         }, progressed),
       )
     },

@@ -10,6 +10,10 @@ import type { ReleaseReason } from '../hold/release-reason.ts'
 import type { Session } from '../sessions/session-tracker.ts'
 
 interface ReplicaCounters extends Record<`connections_released_${ReleaseReason}`, number> {
+  /** A gauge: the requests for changes whose page has yet to be pushed. */
+  change_streams_waiting: number
+  /** Changes and entries of listings, counted once for each stream. */
+  changes_delivered: number
   commit_count: number
   connection_revalidate_count: number
   /** Connections that were kept through a leader change. */
@@ -158,6 +162,8 @@ function sessionIdOf(watcher: Watcher): SessionId {
 
 function countersOf(stats: ReplicaStats): ReplicaCounters {
   return {
+    change_streams_waiting: 0,
+    changes_delivered: 0,
     commit_count: 0,
     connection_revalidate_count: 0,
     connections_resumed: 0,

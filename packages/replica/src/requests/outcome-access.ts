@@ -46,17 +46,10 @@ export class OutcomeAccess {
     return verdict
   }
 
-  /** The table does not record the type of a write, so the result is recognized by its shape. */
   #decide(zxid: Zxid, body: Uint8Array, proof: Uint8Array | undefined): boolean {
-    if (bytesEqual(body.subarray(-multiEnd.length), multiEnd)) {
-      const results = multiResponse.decode(new JuteReader(body))
-      const paths = results.flatMap((result) => ('path' in result ? [result.path] : []))
-      return this.#mayName(paths, zxid, proof)
-    }
-    const pathEnd = body[4] === slash ? 4 + readInt32(body, 0) : -1
-    if (pathEnd > 0 && (pathEnd === body.length || pathEnd + statLength === body.length))
-      return this.#mayName([utf8Decode(body, 4, pathEnd)], zxid, proof)
-    if (body.length <= statLength) return true
+    const disclosure = disclosureOf(body)
+    if (disclosure !== 'configuration')
+      return disclosure.length === 0 || this.#mayName(disclosure, zxid, proof)
     const config = this.#find('/zookeeper/config', zxid)
     return config !== undefined && this.#permitsOrIsGone(config, Perms.read | Perms.write)
   }
@@ -98,6 +91,18 @@ export class OutcomeAccess {
   }
 }
 
-function parentOf(path: string): string {
+/** The created paths that a result names, or the configuration. The table does not record the type of a write, so this goes by shape. */
+export function disclosureOf(body: Uint8Array): readonly string[] | 'configuration' {
+  if (bytesEqual(body.subarray(-multiEnd.length), multiEnd)) {
+    const results = multiResponse.decode(new JuteReader(body))
+    return results.flatMap((result) => ('path' in result ? [result.path] : []))
+  }
+  const pathEnd = body[4] === slash ? 4 + readInt32(body, 0) : -1
+  if (pathEnd > 0 && (pathEnd === body.length || pathEnd + statLength === body.length))
+    return [utf8Decode(body, 4, pathEnd)]
+  return body.length <= statLength ? [] : 'configuration'
+}
+
+export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/'
 }

@@ -144,7 +144,7 @@ function readRequest(reader: JuteReader): OutcomesRequest | undefined {
   }
 }
 
-function answerOf(xid: number, outcome: Outcome): OutcomeAnswer {
+export function answerOf(xid: number, outcome: Outcome): OutcomeAnswer {
   if (outcome.type === 'applied') {
     const { zxid, err, body } = outcome
     return { xid, state: OutcomeState.applied, zxid, err, body }

@@ -26,7 +26,8 @@ import { catchUpWatches } from '../watches/watch-catch-up.ts'
 import type { WatchBudget } from '../watches/watch-budget.ts'
 import { asksChildrenPage, childrenPageBytesMax, writeChildrenPage } from './children-page-reply.ts'
 import { type MultiReadAccess, requiredPath, writeMultiRead } from './multi-read-reply.ts'
-import { type SubtreeOptions, SubtreeSteps } from './subtree-steps.ts'
+import type { SubtreeOptions } from './subtree-plan.ts'
+import { SubtreeSteps } from './subtree-steps.ts'
 
 /** The server settings that reads depend on. */
 export interface ReadOptions extends SubtreeOptions {

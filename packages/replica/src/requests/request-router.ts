@@ -12,6 +12,7 @@ import {
   Xid,
 } from '@quorate/protocol'
 import type { Auditor } from '../audit/auditor.ts'
+import type { ChangeRequests } from '../changes/serving/change-requests.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import { authenticate, isAuthenticatedEnough } from '../connection/authentication.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
@@ -37,6 +38,7 @@ export interface RouterHost extends AuthReplyHost {
   readonly wallMs: number
   readonly lastZxid: number
   readonly auditor?: Auditor | undefined
+  after(delayMs: number, run: () => void): void
 }
 
 export class RequestRouter {
@@ -57,6 +59,7 @@ export class RequestRouter {
   readonly #reader: JuteReader
   readonly #cold: ColdRequests | undefined
   readonly #journal: RequestJournal | undefined
+  readonly #changes: ChangeRequests | undefined
 
   constructor(parts: {
     readonly host: RouterHost
@@ -67,7 +70,9 @@ export class RequestRouter {
     readonly cold: ColdRequests | undefined
     /** Undefined if connections are not held between terms. */
     readonly journal: RequestJournal | undefined
+    readonly changes: ChangeRequests | undefined
   }) {
+    this.#changes = parts.changes
     this.#journal = parts.journal
     this.#cold = parts.cold
     this.#host = parts.host
@@ -124,6 +129,8 @@ export class RequestRouter {
       this.#askOutcomes(connection, bytes, start, end)
     } else if (asksSubtreeDelete(connection, type)) {
       this.#deleteSubtree(connection, bytes, start, end)
+    } else if (type === OpCode.getHistory && this.#delaysHistory(connection, bytes, start, end)) {
+      connection.flow.park(bytes.slice(start, end))
     } else if (!connection.requests.hasInFlight) {
       this.#answer(connection, bytes, start, end, connection.receivedAtMs)
     } else {
@@ -131,6 +138,11 @@ export class RequestRouter {
       const answerBytes = this.#reads.expectedBytes(type, reader)
       this.#defer(connection, bytes.slice(start, end), { answerBytes })
     }
+  }
+
+  /** Whether the reply to the connection's parked request is still being prepared. */
+  isPreparing(connection: ClientConnection): boolean {
+    return this.#changes?.isPreparing(connection) === true
   }
 
   /** Submits a request of an earlier term again. It keeps its place among the replies of its connection. */
@@ -195,6 +207,17 @@ export class RequestRouter {
     if (readInt32(bytes, bodyStart - 4) !== OpCode.multiRead) return false
     const reader = this.#reader.reset(bytes, bodyStart, end)
     return this.#reads.expectedBytes(OpCode.multiRead, reader) > this.#options.queuedReplyBytesMax
+  }
+
+  #delaysHistory(
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): boolean {
+    if (this.#changes === undefined || !isAuthenticatedEnough(connection, this.#options))
+      return false
+    return this.#changes.delaysHistory(connection, this.#reader.reset(bytes, start + 8, end))
   }
 
   #forgetDeferred(connection: ClientConnection, count: number): void {
@@ -377,7 +400,10 @@ export class RequestRouter {
         this.#host.lastZxid,
         refusalOf(connection) ?? ErrorCode.MarshallingError,
       )
-    else if (!this.#reads.answer(connection, xid, type, reader))
+    else if (
+      !this.#reads.answer(connection, xid, type, reader) &&
+      this.#changes?.answer(connection, xid, type, reader) !== true
+    )
       this.#refuseUnknown(connection, xid, type)
     this.#host.requestAnswered(connection, { type, xid, receivedAtMs })
   }
@@ -423,10 +449,17 @@ export class RequestRouter {
   /** Like an auth packet, a SASL token takes effect on arrival and is answered in order. */
   #evaluateSasl(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     const saslReply = this.#sasl.evaluate(connection, this.#reader.reset(bytes, start + 8, end))
-    if (saslReply.err !== ErrorCode.Ok) connection.flow.refuse()
+    const xid = readInt32(bytes, start)
+    const isRefused = saslReply.err !== ErrorCode.Ok
+    const delayMs = isRefused ? this.#options.sasl?.refusalDelayMs : undefined
+    if (isRefused) connection.flow.refuse()
     if (connection.requests.hasInFlight)
       this.#defer(connection, bytes.slice(start, start + 8), { saslReply })
-    else answerSasl(this.#host, connection, readInt32(bytes, start), saslReply)
+    else if (delayMs === undefined) answerSasl(this.#host, connection, xid, saslReply)
+    else
+      this.#host.after(delayMs, () => {
+        if (!connection.isClosed) answerSasl(this.#host, connection, xid, saslReply)
+      })
   }
 
   #refuseUnauthenticated(connection: ClientConnection, xid: number): boolean {
@@ -447,13 +480,15 @@ export class RequestRouter {
 }
 
 /**
- * Whether the request in this frame lists all of a session's ephemerals, or is a deleteSubtree. A connection may run one such request per
- * event-loop iteration, with nothing in flight before it. Otherwise a packet full of them could keep other clients waiting for minutes.
+ * Whether the request in this frame is a getEphemerals, deleteSubtree or getHistory. A connection may run one such request per event-loop
+ * iteration, with nothing in flight before it. Otherwise a packet full of them could keep other clients waiting for minutes.
  */
 export function isLongRead(bytes: Uint8Array, start: number, end: number): boolean {
   let type = readInt32(bytes, start + 4)
   if (type === OpCode.linearizableRead && end - start >= 12) type = readInt32(bytes, start + 8)
-  return type === OpCode.getEphemerals || type === OpCode.deleteSubtree
+  return (
+    type === OpCode.getEphemerals || type === OpCode.deleteSubtree || type === OpCode.getHistory
+  )
 }
 
 /** The error with which all requests on a connection from a gateway are currently refused, if any. */

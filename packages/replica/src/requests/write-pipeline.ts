@@ -20,7 +20,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { Preparer, RequestContext, Tree } from '@quorate/tree'
-import type { ColdReads, Load } from '../cold/cold-reads.ts'
+import type { ColdReads } from '../cold/cold-reads.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { Queue } from '../collections/queue.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
@@ -67,8 +67,6 @@ export class WritePipeline {
   readonly #writer: JuteWriter
   readonly #inFlight = new Queue<InFlight>()
   readonly #cold: ColdReads | undefined
-  /** With a stored tree, one for each proposal in flight: it keeps the proposal's nodes cached until it is applied. */
-  readonly #loads = new Queue<Load>()
 
   constructor(parts: {
     readonly tree: Tree
@@ -190,7 +188,7 @@ export class WritePipeline {
     )
     this.#tree.apply(bytes, 0, bytes.length, head.contentCrc)
     this.#preparer.applied(zxid)
-    if (this.#cold !== undefined) this.#loads.shift()!.release()
+    this.#cold?.delivered()
     this.#listener.txnApplied(bytes.length)
     this.#inFlight.shift()
     this.#answer(head, bytes)
@@ -234,7 +232,7 @@ export class WritePipeline {
       this.requestCount++
       this.requestBytes += bytes.length
     }
-    if (this.#cold !== undefined) this.#loads.push(this.#cold.loadFor(bytes))
+    this.#cold?.proposed(bytes)
     this.#engine.submit({ zxid, bytes }, membership)
   }
 
@@ -247,6 +245,7 @@ export class WritePipeline {
     if (request !== undefined) {
       this.requestCount--
       this.requestBytes -= txn.length
+      request.connection.wrote(request)
     }
     if (type === OpCode.createSession && !hasFailed)
       this.#listener.sessionCreated(idOf(write.session), write.connecting)

@@ -51,6 +51,8 @@ export interface Authority {
   readonly fencesEarlierLinks?: boolean
   /** No more calls follow. Marks the connections that this authority knows to be superseded. */
   termEnded?(): void
+  /** Makes a session expire at the next tick. Returns false unless this server is the one that expires it. */
+  endSession?(id: SessionId): boolean
   /** Records that input from the session has arrived. */
   touch(session: Session): void
   /**

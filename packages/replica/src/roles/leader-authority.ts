@@ -211,6 +211,10 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     return session?.isClosing === false ? session : undefined
   }
 
+  endSession(id: SessionId): boolean {
+    return this.#locals.requestEnd(id) || this.#sessions.requestEnd(id)
+  }
+
   touch(session: Session): void {
     if (session.isLocal) this.#locals.touch(session)
     else this.#sessions.touch(session, this.#host.nowMs)
@@ -220,9 +224,11 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     const { type, session } = request
     if (session.needsTakeoverFence) this.#fenceTakeover(request)
     if (type === OpCode.sync) this.#sync(request, reader)
-    else if (type === OpCode.reconfig)
-      this.#reconfigure(request, session, this.#ownerOf(session, request.connection), reader)
-    else if (type === OpCode.closeSession) this.#closeSession(request)
+    else if (type === OpCode.reconfig) {
+      const { connection } = request
+      if (this.#passesGate(request, connection.lane?.claim, reader))
+        this.#reconfigure(request, session, this.#ownerOf(session, connection), reader)
+    } else if (type === OpCode.closeSession) this.#closeSession(request)
     else {
       const err = this.#clientError(request, reader)
       if (err === ErrorCode.Ok) this.#pipeline.submit(request, reader)
@@ -306,9 +312,10 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
         created.reportedAtMs = this.#host.nowMs
         this.#pipeline.createSession(write, timeoutMs)
       } else if (type === OpCode.closeSession) this.#closeGlobal(write, session, learner, claim)
-      else if (type === OpCode.reconfig)
-        this.#reconfigure(write, known, this.#ownerOf(session, learner), reader)
-      else this.#submitForwarded(learner, known, write, claim)
+      else if (type === OpCode.reconfig) {
+        if (this.#passesGate(write, claim, reader))
+          this.#reconfigure(write, known, this.#ownerOf(session, learner), reader)
+      } else this.#submitForwarded(learner, known, write, claim)
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
       this.#pipeline.submitError(write, ErrorCode.MarshallingError)
@@ -390,6 +397,13 @@ export class LeaderAuthority implements Authority, LeaderHost, PipelineListener 
     request.session.needsTakeoverFence = false
     if (this.#logsTakeovers && !this.#barriers.fenceTakeover(request))
       this.sessionMoved(request.connection)
+  }
+
+  /** Fails a write that the group's rules refuse. @returns whether the write may proceed */
+  #passesGate(write: Write, claim: LaneClaim | undefined, reader: JuteReader): boolean {
+    const err = this.#gate?.writeError(write, claim, reader) ?? ErrorCode.Ok
+    if (err !== ErrorCode.Ok) this.#pipeline.submitError(write, err)
+    return err === ErrorCode.Ok
   }
 
   /** Checks in the same order as PrepRequestProcessor: `reconfigEnabled`, the session, the change, the permission. */

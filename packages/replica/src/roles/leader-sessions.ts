@@ -5,13 +5,13 @@
  * 2. Every session gets its full timeout after an election. After a pause of this server, so does every session that is not connected to it.
  */
 import type { LeaderTerm, Learner } from '@quorate/consensus'
-import { formatSessionId, OpCode, type SessionId } from '@quorate/protocol'
+import { OpCode, type SessionId } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import { serverWrite } from '../requests/write.ts'
 import type { WritePipeline } from '../requests/write-pipeline.ts'
-import { SessionExpiry, type SessionExpiryHost } from '../sessions/session-expiry.ts'
+import { reportExpiry, SessionExpiry, type SessionExpiryHost } from '../sessions/session-expiry.ts'
 import type { Session, SessionTracker } from '../sessions/session-tracker.ts'
 import type { AuthorityHost } from './authority.ts'
 import { SessionRefusals } from './session-refusals.ts'
@@ -121,13 +121,7 @@ export class LeaderSessions implements SessionExpiryHost {
   }
 
   expire(session: Session): void {
-    this.#host.report({
-      level: 'info',
-      code: 'SESSION_EXPIRED',
-      message: `Session ${formatSessionId(session.id)} expired: no heartbeat arrived within its timeout of ${session.timeoutMs} ms.`,
-      fields: { sessionId: formatSessionId(session.id), timeoutMs: session.timeoutMs },
-    })
-    this.#host.sessionExpired()
+    reportExpiry(this.#host, session)
     session.isExpired = true
     const { mayExpire, pipeline } = this.#parts
     const isClosable = mayExpire(session.id)

@@ -198,6 +198,10 @@ export class LearnerAuthority implements Authority, LearnerHost {
     return hasConfirmedSync && fencesMoves && !hasChangedMaster
   }
 
+  endSession(id: SessionId): boolean {
+    return this.#locals.requestEnd(id)
+  }
+
   touch(session: Session): void {
     if (session.isLocal) this.#locals.touch(session)
     else this.#touched.add(session)
@@ -362,6 +366,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   #forwardWrite(request: OrderedRequest, type: number, body: Uint8Array): void {
     this.#forward(request, type, body, (zxid, isError, txn) => {
       const { result } = this.#tree
+      request.connection.wrote(request)
       request.settled?.(txn)
       if (result.isMoved) this.#dropMoved(request.connection)
       if (request.type === OpCode.closeSession && !isError)

@@ -54,6 +54,10 @@ export abstract class WritelessAuthority implements Authority {
 
   abstract reattach(connection: ClientConnection, id: SessionId, timeoutMs: number): void
 
+  endSession(id: SessionId): boolean {
+    return this.locals.requestEnd(id)
+  }
+
   touch(session: Session): void {
     if (session.isLocal) this.locals.touch(session)
   }

@@ -2,10 +2,10 @@
  * The local sessions, which no transaction records. Only this server knows and expires them, and they end with its term unless their
  * connection is held. They are used with `localSessionsEnabled`, and for every session of a read-only server.
  */
-import { formatSessionId, type SessionId } from '@quorate/protocol'
+import type { SessionId } from '@quorate/protocol'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { AuthorityHost } from '../roles/authority.ts'
-import { SessionExpiry, type SessionExpiryHost } from './session-expiry.ts'
+import { reportExpiry, SessionExpiry, type SessionExpiryHost } from './session-expiry.ts'
 import { Session, SessionTracker } from './session-tracker.ts'
 
 export class LocalSessions implements SessionExpiryHost {
@@ -65,6 +65,11 @@ export class LocalSessions implements SessionExpiryHost {
     this.#end(session, false)
   }
 
+  /** See `SessionTracker.requestEnd`. */
+  requestEnd(id: SessionId): boolean {
+    return this.#sessions.requestEnd(id)
+  }
+
   /** Removes a session that has ended or has been upgraded to a global one. */
   remove(session: Session): void {
     this.#sessions.remove(session.id)
@@ -75,13 +80,7 @@ export class LocalSessions implements SessionExpiryHost {
   }
 
   expire(session: Session): void {
-    this.#host.report({
-      level: 'info',
-      code: 'SESSION_EXPIRED',
-      message: `Local session ${formatSessionId(session.id)} expired: no heartbeat arrived within its timeout of ${session.timeoutMs} ms.`,
-      fields: { sessionId: formatSessionId(session.id), timeoutMs: session.timeoutMs },
-    })
-    this.#host.sessionExpired()
+    reportExpiry(this.#host, session)
     this.#end(session, true)
     this.#host.connectionOf(session.id)?.close()
   }

@@ -5,7 +5,9 @@
  * 2. A session does not expire while this server itself leaves its pings unread.
  * 3. With a stored tree, a session ends only once its ephemerals are loaded. A heartbeat that arrives before then still counts.
  */
+import { formatSessionId } from '@quorate/protocol'
 import type { ColdReads, Load } from '../cold/cold-reads.ts'
+import type { AuthorityHost } from '../roles/authority.ts'
 import type { Session, SessionTracker } from './session-tracker.ts'
 
 export const expiredPerTurnMax = 500
@@ -14,6 +16,22 @@ export interface SessionExpiryHost {
   /** Whether this server has stopped reading the session's input for its own reasons, not because the client leaves replies unread. */
   isInputPaused(session: Session): boolean
   expire(session: Session): void
+}
+
+/** Logs and counts the expiry of a session. Call it before the session leaves its bucket. */
+export function reportExpiry(host: AuthorityHost, session: Session): void {
+  const { timeoutMs, isLocal, isEndRequested } = session
+  const sessionId = formatSessionId(session.id)
+  const reason = isEndRequested
+    ? 'an administrator has ended it'
+    : `no heartbeat arrived within its timeout of ${timeoutMs} ms`
+  host.report({
+    level: 'info',
+    code: 'SESSION_EXPIRED',
+    message: `${isLocal ? 'Local session' : 'Session'} ${sessionId} expired: ${reason}.`,
+    fields: { sessionId, timeoutMs },
+  })
+  if (!isEndRequested) host.sessionExpired()
 }
 
 export class SessionExpiry {
@@ -37,7 +55,8 @@ export class SessionExpiry {
     this.isUnfinished = false
     for (const session of due) {
       if (count === expiredPerTurnMax) break
-      if (this.#host.isInputPaused(session)) this.#sessions.touch(session, nowMs)
+      if (!session.isEndRequested && this.#host.isInputPaused(session))
+        this.#sessions.touch(session, nowMs)
       else if (this.#isLoaded(session)) this.#host.expire(session)
       else continue
       count++

@@ -4,6 +4,7 @@
  * 1. A session is in exactly one bucket until it is closing, and in none afterwards.
  * 2. A bucket's time is a multiple of the tick and is never earlier than the last touch plus the timeout. A session therefore expires
  *    at most one tick after its timeout.
+ * 3. The exception is the bucket of the sessions that an administrator has asked to end. It is always due, and no touch leaves it.
  *
  * Times are in milliseconds on a monotonic clock.
  */
@@ -15,6 +16,9 @@ export interface SessionHalves {
   readonly idHigh: number
   readonly idLow: number
 }
+
+/** The expiry time of a session that an administrator has asked to end. */
+const overdueMs = -1
 
 /** A session that is alive, or closing until its closeSession has been applied. */
 export class Session implements SessionHalves {
@@ -43,6 +47,11 @@ export class Session implements SessionHalves {
     this.idHigh = sessionIdHigh(id)
     this.idLow = sessionIdLow(id)
     this.timeoutMs = timeoutMs
+  }
+
+  /** Whether it expires next because an administrator has asked for that. */
+  get isEndRequested(): boolean {
+    return this.expiresAtMs === overdueMs
   }
 
   /** Forgets what the tracker of an earlier term has recorded. */
@@ -95,12 +104,22 @@ export class SessionTracker {
 
   /** Restarts the session's timeout. A session in no bucket is closing or has ended, and further input does not revive it. */
   touch(session: Session, nowMs: number): void {
-    if (session.expiresAtMs !== 0) this.#enterBucket(session, nowMs)
+    if (session.expiresAtMs > 0) this.#enterBucket(session, nowMs)
+  }
+
+  /** Makes a session expire at the next check, whatever its client sends. @returns whether the session is tracked */
+  requestEnd(id: SessionId): boolean {
+    const session = this.#sessions.get(id)
+    if (session?.isClosing === false) this.#moveToBucket(session, overdueMs)
+    return session !== undefined
   }
 
   #enterBucket(session: Session, nowMs: number): void {
     const expiresAtMs = (Math.floor((nowMs + session.timeoutMs) / this.#tickMs) + 1) * this.#tickMs
-    if (expiresAtMs === session.expiresAtMs) return
+    if (expiresAtMs !== session.expiresAtMs) this.#moveToBucket(session, expiresAtMs)
+  }
+
+  #moveToBucket(session: Session, expiresAtMs: number): void {
     assertInvariant(!session.isClosing, 'a closing session is in no bucket', session.id)
     this.#leaveBucket(session)
     session.expiresAtMs = expiresAtMs

@@ -379,6 +379,31 @@ test('a request for many large nodes loads only a few of their values ahead', ()
   assert.deepEqual(client.takeErrors(), [ErrorCode.SystemError])
 })
 
+test('a write and a stat do not read the long data of their node', () => {
+  const { world, store, release } = coldServer((it) =>
+    createAll(it, ['/a', '/b'], { data: new Uint8Array(600) }),
+  )
+  const client = world.connectedClient()
+  const stat = client.frame(OpCode.exists, pathWatchRequest, { path: '/b', watch: false })
+  client.sendRaw(joined(stat, set(client, '/a', 'new')))
+  release()
+  assert.deepEqual(client.takeErrors(), [0, 0])
+  assert.deepEqual([world.tree.storage!.counters.prefetchedKeys, store.blockingGetCount], [2, 0])
+})
+
+test('one large write that waits for its node does not also wait as a heavy writer', () => {
+  const { world, store, release } = coldServer((it) => createAll(it, ['/a', '/b']), {}, 200_000)
+  const [heavy, light] = [world.connectedClient(), world.connectedClient()]
+  heavy.sendRaw(set(heavy, '/a', 'x'.repeat(210_000)))
+  release()
+  assert.ok(world.tree.storage!.isFlushDue)
+  store.isHeld = true
+  light.sendRaw(set(light, '/b', 'y'.repeat(100_000)))
+  assert.equal(store.heldCount, 1)
+  release()
+  assert.deepEqual([heavy.takeErrors(), light.takeErrors()], [[0], [0]])
+})
+
 test('the value of a node that is cached without it is loaded without blocking', () => {
   const { world, store, release } = coldServer((it) =>
     createAll(it, ['/a', '/a/b'], { data: new Uint8Array(600) }),

@@ -1,4 +1,4 @@
-/** An in-memory store whose prefetches a test can hold or fail, and a standalone server that starts on it with an empty cache. */
+/** An in-memory store whose prefetches and writes a test can hold or fail, and a standalone server that starts on it with an empty cache. */
 import assert from 'node:assert/strict'
 import { createRequest, type CreateRequest, OpCode } from '@quorate/protocol'
 import type { ReplicaOptions } from '@quorate/replica'
@@ -8,11 +8,13 @@ import { createDefaults, joined, type TestClient, TestReplica } from '../replica
 
 export class HeldStore {
   isHeld = false
+  /** The kind of operation that is held. */
+  holds: StoreOperation = 'prefetch'
   /** Operations of this kind fail. */
   failing: StoreOperation | undefined
   readonly directory: MemoryStoreDirectory = new MemoryStoreDirectory({
     defer: (step, operation) => {
-      if (operation === 'prefetch' && this.isHeld) this.#steps.push(step)
+      if (operation === this.holds && this.isHeld) this.#steps.push(step)
       else step()
     },
     fault: (operation) => {
@@ -27,7 +29,7 @@ export class HeldStore {
     return this.#steps.length
   }
 
-  /** Completes the held prefetches, the latest first. */
+  /** Completes the held operations, the latest first. */
   release(): void {
     this.isHeld = false
     while (this.#steps.length > 0) this.#steps.pop()!()

@@ -105,6 +105,22 @@ test('a standalone replica replies when the fsync completes, without another ite
   assert.equal(client.takeFrames().length, 1)
 })
 
+test('a standalone replica starts the next fsync before it sends the replies to the last', () => {
+  const disk = new MemoryDisk({ isQueued: true })
+  const server = new Standalone(disk)
+  while (disk.completeNext());
+  const first = server.connect()
+  server.endTurn()
+  const second = server.connect()
+  let wasDiskBusy = false
+  first.write = () => {
+    wasDiskBusy = disk.completeNext()
+    return true
+  }
+  while (disk.completeNext());
+  assert.deepEqual([wasDiskBusy, second.takeFrames().length], [true, 1])
+})
+
 test('a standalone replica starts a snapshot without a further fsync', () => {
   const disk = new MemoryDisk({ isQueued: true })
   const server = new Standalone(disk, { snapCount: 0 })

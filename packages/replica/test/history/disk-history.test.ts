@@ -4,7 +4,7 @@ import type { Proposal } from '@quorate/consensus'
 import { MemoryDisk, TxnLogReader } from '@quorate/log'
 import { type Acl, JuteWriter, makeZxid, openAcl, utf8Encode, type Zxid } from '@quorate/protocol'
 import type { DiskHistory } from '@quorate/replica'
-import type { Tree } from '@quorate/tree'
+import type { SnapshotImage, Tree } from '@quorate/tree'
 import { range } from '../../../log/test/log-builder.ts'
 import {
   folder,
@@ -293,6 +293,18 @@ test('images of a tree are opened one at a time, and cancelled requests are skip
   first!.close()
   first!.close()
   assert.deepEqual(opened, ['third', 'fourth'])
+})
+
+test('an open image shows how far the tree has advanced, and whether the next image is awaited', () => {
+  const member = started(new MemoryDisk())
+  let image!: SnapshotImage
+  member.history.openImage((opened) => (image = opened))
+  member.log(proposals(1, [1, 2]))
+  assert.deepEqual([image.zxid, image.treeZxid, image.isAwaited], [0, makeZxid(1, 2), false])
+  const next = member.history.openImage(() => {})
+  assert.equal(image.isAwaited, true)
+  next.cancel()
+  assert.equal(image.isAwaited, false)
 })
 
 test('a request for an image that waits during a reload gets an image of the new state', () => {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
-import { describe, it } from 'node:test'
+import { describe, it, mock } from 'node:test'
+import type { StateImage } from '@quorate/consensus'
 import { DiskError, listLogs, listSnapshots, purge, readSnapshot, snapshotName } from '@quorate/log'
-import { makeZxid, purePlatform, utf8Encode } from '@quorate/protocol'
+import { JuteWriter, makeZxid, purePlatform, utf8Encode } from '@quorate/protocol'
 import { type StoreOperation, Tree } from '@quorate/tree'
 import { range } from '../../../log/test/log-builder.ts'
 import { folder, proposals, started, stateOf, TestHistory, treeOf } from './disk-history-fixture.ts'
@@ -93,6 +94,22 @@ describe('a history with a store', () => {
       test.history.ticked()
     }
     assert.equal(count, 2 + 60)
+  })
+
+  it('starts one large flush per half tick because of the number of transactions', () => {
+    const machine = new StoredMachine()
+    machine.cacheBytes = 1 << 26
+    const test = machine.start()
+    const flushCount = (): number | undefined => test.history.storeStatus()?.flushCount
+    commit(test, all.slice(0, 4))
+    assert.equal(flushCount(), 1)
+    mock.getter(test.history.tree.storage!, 'dirtyBytes', () => 2 << 20)
+    commit(test, all.slice(4))
+    checkpoint(test)
+    assert.equal(flushCount(), 1)
+    test.history.ticked()
+    test.history.maintainStore(true)
+    assert.deepEqual([flushCount(), machine.directory.listCheckpoints()[0]], [2, zxidAt(30)])
   })
 
   it('takes no checkpoint during a transfer, and keeps the newest two', () => {
@@ -287,6 +304,102 @@ describe('a store that does not match version-2', () => {
   })
 })
 
+function drain(image: StateImage): Uint8Array {
+  const writer = new JuteWriter()
+  while (image.writeNext(writer, 100));
+  image.close()
+  writer.writeString('BenWasHere')
+  return writer.copy()
+}
+
+/** The stream of a server with these transactions. Unless their number is a multiple of 4, its store lacks the last ones. */
+function filesOf(transactions: typeof all): Uint8Array {
+  const machine = new StoredMachine()
+  machine.cacheBytes = 1 << 20
+  const test = machine.start()
+  commit(test, transactions)
+  let stream!: Uint8Array
+  test.history.openFileImage((image) => (stream = drain(image)))
+  return stream
+}
+
+/** @returns the code of the refusal, or `installed` */
+function copy({ history }: TestHistory, stream: Uint8Array, count: number): unknown {
+  const receiver = history.receiveState(zxidAt(count))
+  let outcome: unknown
+  try {
+    assert.equal(receiver.push(stream, 0, stream.length), stream.length)
+  } catch (error) {
+    return codeOf(error as Error)
+  }
+  receiver.install((refusal) => (outcome = refusal === undefined ? 'installed' : codeOf(refusal)))
+  return outcome
+}
+
+describe('a copy of the files of a store', () => {
+  it('includes the changes that the store lacks, and replaces the whole history', () => {
+    const { machine, test } = filled()
+    assert.equal(copy(test, filesOf(all), 30), 'installed')
+    assert.equal(stateOf(test.history.tree), stateAt(30))
+    assert.deepEqual(listLogs(machine.disk, folder), [])
+    assert.deepEqual(machine.directory.listCheckpoints(), [zxidAt(30)])
+    machine.crash()
+    assert.equal(stateOf(machine.start().history.tree), stateAt(30))
+  })
+
+  it('begins between two writes, and is not affected by later ones', () => {
+    const { machine, test } = filled()
+    const images: StateImage[] = []
+    machine.held = []
+    commit(test, all.slice(23, 24))
+    test.history.openFileImage((image) => images.push(image))
+    commit(test, all.slice(24, 25))
+    while (images.length === 0) machine.held.shift()!()
+    const count = images[0].zxid - zxidAt(0)
+    machine.release()
+    commit(test, all.slice(25))
+    checkpoint(test)
+    assert.equal(machine.directory.listCheckpoints()[0], zxidAt(20), 'the log is not purged')
+    const receiver = new StoredMachine().start()
+    assert.equal(copy(receiver, drain(images[0]), count), 'installed')
+    assert.equal(stateOf(receiver.history.tree), stateAt(count))
+    test.history.maintainStore(true)
+    assert.equal(machine.directory.listCheckpoints()[0], zxidAt(30))
+  })
+
+  it('becomes a snapshot if the sender cannot export its files', () => {
+    const { machine, test } = filled()
+    machine.fault = failing('exportFiles', 1, 'ENOSPC')
+    const receiver = new StoredMachine().start()
+    test.history.openFileImage((image) => receiver.replaceBy(drain(image), image.zxid))
+    assert.equal(stateOf(receiver.history.tree), stateAt(23))
+    assert.equal(machine.codes.at(-1), 'STORE_COPY_FAILED')
+  })
+
+  it('that fails leaves the old state, and is not tried again before a snapshot', () => {
+    for (const operation of ['writeFile', 'create', 'scan', 'write'] as const) {
+      const { machine, test } = filled()
+      machine.fault = failing(operation, 1, operation === 'scan' ? 'EIO' : 'ENOSPC')
+      assert.equal(copy(test, filesOf(all), 30), 'STORE_COPY_FAILED', operation)
+      commit(test, all.slice(23, 25))
+      assert.equal(stateOf(test.history.tree), stateAt(25))
+      assert.equal(test.history.acceptsStoreFiles, false)
+      assert.ok(test.replace(treeOf(all)))
+      assert.equal(test.history.acceptsStoreFiles, true)
+    }
+  })
+
+  it('is refused if it does not end at the announced zxid', () => {
+    assert.equal(copy(filled().test, filesOf(all), 29), 'STATE_STREAM_BAD')
+  })
+
+  it('is not accepted by a server that keeps its tree in memory', () => {
+    const { history } = new StoredMachine().start('memory')
+    assert.equal(history.acceptsStoreFiles, false)
+    assert.equal(history.openFileImage(assert.ifError), undefined)
+  })
+})
+
 /** `prepare` returns the operation to interrupt, which returns the states that a restart may find. */
 function atEveryStep(prepare: (machine: StoredMachine) => () => readonly string[]): void {
   for (const mode of ['stored', 'memory'] as const)
@@ -368,6 +481,18 @@ describe('a crash at every step', () => {
         return allowed.map(stateAt)
       }
     })
+  })
+
+  it('of a copy of files leaves the old state or the new one', () => {
+    // The second has the zxid of one of the receiver's checkpoints.
+    for (const received of [proposals(1, range(1, 6), 'b'), all.slice(0, 4)]) {
+      const [stream, state] = [filesOf(received), stateOf(treeOf(received))]
+      atEveryStep((machine) => {
+        const test = fill(machine)
+        return () =>
+          copy(test, stream, received.length) === 'installed' ? [state] : [state, stateAt(8)]
+      })
+    }
   })
 
   it('of an installation leaves the old state or the new one', () => {

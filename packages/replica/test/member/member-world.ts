@@ -30,6 +30,8 @@ export interface MemberWorldOptions {
   readonly snapCount?: number
   readonly replica?: Partial<ReplicaOptions>
   readonly consensus?: ConsensusName
+  readonly engine?: Partial<EnsembleMemberOptions['zab']>
+  readonly journal?: EnsembleMemberOptions['history']['journal']
   /** The servers that keep their tree in a store, with a cache of a few nodes. */
   readonly storedIds?: readonly number[]
   /** Lets any client change the membership. */
@@ -148,7 +150,12 @@ export class MemberMachine implements ClientWorld {
       memberships: this.memberships,
       knownTxns: new KnownTxns(),
       tickTimeMs,
-      settings: { snapshotsHaveOutcomes: true, snapshotSliceBytes: 1 << 20, snapshotPauseUs: 0 },
+      settings: {
+        snapshotsHaveOutcomes: true,
+        snapshotSliceBytes: 1 << 20,
+        snapshotPauseUs: 0,
+        streams: { journal: {}, limits: {} },
+      },
       viewTree,
       nameOf,
       listener: {
@@ -172,13 +179,14 @@ export class MemberMachine implements ClientWorld {
     driver.start(() => driver.listen())
   }
 
-  /** Ends the process and loses what was not fsynced. The peers see their connections reset. */
-  crash(): void {
+  /** Ends the process and, by default, loses what was not fsynced. The peers see their connections reset. */
+  crash({ losesPower = true } = {}): void {
     this.isUp = false
     this.closed.length = 0
     this.world.network.processEnded(this.#host, false)
     this.#host.endProcess(false)
-    this.disk.losePower()
+    if (losesPower) this.disk.losePower()
+    else this.disk.endProcess()
     this.stores.crash()
   }
 
@@ -218,7 +226,7 @@ export class MemberMachine implements ClientWorld {
         ...this.#options.replica,
       },
       consensus,
-      zab: { ...zabDefaults, ...common, finalizeWaitMs: 20, isDiskless },
+      zab: { ...zabDefaults, ...common, finalizeWaitMs: 20, isDiskless, ...this.#options.engine },
       electionHandshakeTimeoutMs: 500,
       saysAllAddresses: false,
       isReadOnlyModeEnabled: this.#options.isReadOnlyModeEnabled ?? false,
@@ -226,6 +234,7 @@ export class MemberMachine implements ClientWorld {
         treeOptions: { platform: purePlatform, extendedTypesEnabled: true },
         logOptions: { preallocateBytes: 8_192 },
         store,
+        journal: this.#options.journal,
       },
     }
   }

@@ -22,7 +22,7 @@ import { MemoryStoreDirectory, Tree } from '@quorate/tree'
 import { checkedTreeOptions } from '../../../tree/test/test-storage.ts'
 import { blockingReadsPerTurnMax } from '../../src/cold/cold-reads.ts'
 import type { ReplicaOptions } from '../../src/replica-options.ts'
-import { wholeStepReadsMax } from '../../src/requests/subtree-steps.ts'
+import { wholeStepReadsMax } from '../../src/requests/subtree-plan.ts'
 import {
   create,
   createDefaults,

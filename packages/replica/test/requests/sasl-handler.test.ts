@@ -104,6 +104,18 @@ test('a failure closes the connection unless failed clients are allowed and SASL
   }
 })
 
+test('a refusal waits for its delay, and no request is executed meanwhile', () => {
+  const { world, user } = saslReplica({ refusalDelayMs: 100 })
+  const client = world.connectedClient()
+  client.sendRaw(client.frame(OpCode.sasl, saslToken, tokenOf('intruder')))
+  client.sendRaw(client.frame(OpCode.create, createRequest, { ...createDefaults, path: '/a' }))
+  world.runTimers(99)
+  assert.deepEqual([client.takeErrors(), client.isClosed], [[], false])
+  world.runTimers(1)
+  assert.deepEqual([client.takeErrors(), client.isClosed], [[ErrorCode.AuthFailed], true])
+  assert.equal(exists(user('bob'), '/a').err, ErrorCode.NoNode)
+})
+
 test('a connection has one exchange', () => {
   const { world, user } = saslReplica({ allowsFailedClients: true })
   const bob = user('bob')

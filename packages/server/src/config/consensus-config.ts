@@ -8,7 +8,7 @@ import { warnInert } from './source-notices.ts'
 
 export interface ConsensusConfig {
   readonly consensus: ConsensusName
-  /** The cluster that the data directory must belong to. Undefined: any. */
+  /** The ensemble that the data directory must belong to. Undefined: any. */
   readonly clusterId: string | undefined
 }
 
@@ -29,7 +29,7 @@ export function consensusOf(settings: Settings, found: FoundMembership): Consens
     for (const name of zabTuningKeys) warnInert(settings, name, `${consensus} does not use it`)
     return { consensus, clusterId: clusterIdOf(settings) }
   }
-  if (found.isEnsemble) warnInert(settings, 'quorate.clusterId', 'zab has no cluster ID')
+  if (found.isEnsemble) warnInert(settings, 'quorate.clusterId', 'zab has no consensus ID')
   return { consensus, clusterId: undefined }
 }
 

@@ -22,7 +22,7 @@ export interface EnsembleConfig {
   readonly identity?: MemberIdentity
   /** `quorate.consensus`. Default: `zab`. */
   readonly consensus?: ConsensusName
-  /** `quorate.clusterId`: the cluster that the data directory must belong to. Default: any. */
+  /** `quorate.clusterId`: the ensemble that the data directory must belong to. Default: any. */
   readonly clusterId?: string | undefined
   readonly zab: Omit<ZabOptions, 'serverId' | 'tickTimeMs' | 'isDiskless'>
   /** Whether the peer ports are bound to all addresses and not just to those of the server's line. */

@@ -11,6 +11,7 @@ import {
   sessionSecretOf,
 } from './security/security-config.ts'
 import { autoscaleOf } from './scaling/autoscale-config.ts'
+import { type BackupConfig, backupOf } from './backup-config.ts'
 import { clientAddressOf, staticClientAddressOf } from './client-address.ts'
 import { clientPortsOf, type ClientTlsConfig } from './security/client-tls-config.ts'
 import { type AutopilotConfig, autopilotOf } from './scaling/autopilot-config.ts'
@@ -84,6 +85,8 @@ export interface ServerConfig extends StorageSettings, SessionSecretConfig {
   /** The hash of the digest scheme, as `node:crypto` names it. Default: `sha1`. */
   readonly digestAlgorithm?: string
   readonly superDigest: string | undefined
+  /** `quorate.adminPasswordFile`. Absent if `superDigest` is set. */
+  readonly adminPasswordFile?: string
   readonly enforceAuthSchemes: readonly string[]
   /** `java.security.auth.login.config` */
   readonly jaas?: JaasSource | undefined
@@ -102,6 +105,8 @@ export interface ServerConfig extends StorageSettings, SessionSecretConfig {
   readonly autoscale?: LoadPolicy
   /** Absent: the tree is not partitioned. */
   readonly partitions?: PartitionConfig
+  /** Absent: no backups are scheduled. */
+  readonly backup?: BackupConfig
   /** Absent: no audit log is written. */
   readonly audit?: AuditConfig
   /** Absent: the admin server is disabled. `startServer` ignores it; `startAdmin` opens its port. */
@@ -110,7 +115,7 @@ export interface ServerConfig extends StorageSettings, SessionSecretConfig {
   readonly metricsPort?: MetricsPortConfig | undefined
   /** Absent on a standalone server. */
   readonly autopilot?: AutopilotConfig
-  /** Absent unless the server joins a cluster or admits others. Only `startServer` acts on it. */
+  /** Absent unless the server joins an ensemble or admits others. Only `startServer` acts on it. */
   readonly join?: JoinConfig
   /** Undefined: the server runs standalone. */
   readonly ensemble: EnsembleConfig | undefined
@@ -223,6 +228,7 @@ function configOf(settings: Settings, reading: Reading) {
     ...directories,
     ...auditOf(settings, directories.dataDir),
     ...autoscaleOf(settings),
+    ...backupOf(settings),
     ...partitionsOf(settings, found),
     ...connectionsOf(settings),
     ...sessionTimesOf(settings),

@@ -1,5 +1,7 @@
 /** The settings of the tree's storage, the transaction log and snapshots. */
+import { ConfigError } from './config-problem.ts'
 import type { StorageMode } from './keys/storage-keys.ts'
+import { describeSetting } from './raw-setting.ts'
 import type { Settings } from './settings.ts'
 import { noticeIfInferred, warnInert } from './source-notices.ts'
 
@@ -13,6 +15,8 @@ export interface StorageConfig {
 export interface StorageSettings {
   /** `quorate.storage` and `quorate.storage.cacheMb`. Absent: the tree is kept in memory. */
   readonly storage?: StorageConfig | undefined
+  /** `quorate.history.maxSizeMb` and `quorate.history.maxAge`. Absent: their defaults. */
+  readonly history?: { readonly bytesMax: number; readonly ageMsMax: number } | undefined
   readonly snapCount: number
   readonly snapSizeLimitBytes: number
   readonly preAllocBytes: number
@@ -52,6 +56,7 @@ export function storageOf(settings: Settings): StorageSettings {
     noticeIfInferred(settings, 'forceSync', 'a power failure can lose acknowledged writes')
   return {
     storage: treeStorageOf(settings),
+    history: historyOf(settings),
     snapCount: settings.integer('snapCount'),
     snapSizeLimitBytes: settings.integer('snapSizeLimitInKb') * 1_024,
     preAllocBytes: settings.integer('preAllocSize') * 1_024,
@@ -68,6 +73,20 @@ export function storageOf(settings: Settings): StorageSettings {
     snapshotsHaveLastZxid: settings.switch('serializeLastProcessedZxid.enabled'),
     trustsEmptySnapshot: settings.switch('snapshot.trust.empty'),
   }
+}
+
+/** @throws ConfigError */
+function historyOf(settings: Settings): StorageSettings['history'] {
+  const ageMsMax = settings.integer('quorate.history.maxAge')
+  const bytesMax = settings.integer('quorate.history.maxSizeMb') * 1_048_576
+  if (bytesMax === 0)
+    warnInert(settings, 'quorate.history.maxAge', 'quorate.history.maxSizeMb is 0')
+  else if (ageMsMax < 1_000)
+    throw new ConfigError(
+      'CONFIG_VALUE_INVALID',
+      `${describeSetting(settings.raw('quorate.history.maxAge')[0]!)} is not valid. Expected at least 1s, for example 7d. To retain no changes, set quorate.history.maxSizeMb=0.`,
+    )
+  return { bytesMax, ageMsMax }
 }
 
 function treeStorageOf(settings: Settings): StorageConfig {

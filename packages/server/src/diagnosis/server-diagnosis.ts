@@ -21,6 +21,8 @@ import { type EndedSession, SessionHistory } from './session-history.ts'
 
 export interface ServerDiagnosisOptions {
   readonly config: Pick<ServerConfig, 'tickTimeMs' | 'fsyncWarningMs' | 'slowRequestMs'>
+  /** Whether observers may replicate from a follower, so that the leader does not see them. Default false. */
+  readonly hasObserverMasters?: boolean
   /** 0 for a standalone server. */
   readonly serverId: number
   readonly log: LogSink<LogCode>
@@ -42,6 +44,8 @@ const roleByState = {
 const roleEndPattern = /^stopped (?:leading|following|observing): /
 /** Evidence about another member is valid for at least this long. */
 const evidenceMsMin = 3_000
+/** The time that members get to connect to a new leader before they count as unreachable. */
+const joinMs = 1_000
 
 export class ServerDiagnosis implements ServiceObserver {
   readonly serverId: number
@@ -56,6 +60,9 @@ export class ServerDiagnosis implements ServiceObserver {
   readonly #longFsyncs = new Recent<StallEvent>(32)
   /** Connections that are still open although their session has ended. */
   readonly #finished = new WeakSet<ClientConnection>()
+  /** When each member last answered a probe in this term, while it had no known role. */
+  readonly #answeredAtMsById = new Map<number, number>()
+  #termStartedAtMs = 0
   #role: ObservedRole = 'unknown'
   #unlogged: EndedSession[] = []
   #slowest: SlowRequest | undefined
@@ -93,7 +100,10 @@ export class ServerDiagnosis implements ServiceObserver {
 
   /** Records the result of a probe, unless this server knows the member's role itself. */
   memberProbed(serverId: number, role: ObservedRole): void {
-    if (!this.knownRoles().has(serverId)) this.#observe(serverId, role)
+    if (this.knownRoles().has(serverId)) return
+    if (role === 'unreachable') this.#answeredAtMsById.delete(serverId)
+    else this.#answeredAtMsById.set(serverId, monotonicMs())
+    this.#observe(serverId, role)
   }
 
   explain(ended: EndedSession): { readonly verdict: Verdict; readonly window: EventWindow } {
@@ -105,6 +115,8 @@ export class ServerDiagnosis implements ServiceObserver {
 
   termStarted(role: Role, epoch: number, leaderId: number): void {
     if (this.membership === undefined) return this.#setRole('standalone')
+    this.#termStartedAtMs = monotonicMs()
+    this.#answeredAtMsById.clear()
     this.events.electionEnded({ leaderId, epoch }, monotonicMs())
     this.#setRole(roleByState[role])
     for (const ended of this.sessions.catchUp(this.replica.tree, monotonicMs())) this.#ended(ended)
@@ -128,7 +140,10 @@ export class ServerDiagnosis implements ServiceObserver {
   }
 
   ticked(): void {
-    for (const [id, role] of this.knownRoles()) if (id !== this.serverId) this.#observe(id, role)
+    const known = this.knownRoles()
+    for (const [id, role] of known) if (id !== this.serverId) this.#observe(id, role)
+    if (this.#role === 'leader' && monotonicMs() - this.#termStartedAtMs >= joinMs)
+      this.#observeAbsentMembers(known)
   }
 
   reported({ code, message }: LogLine): void {
@@ -222,6 +237,16 @@ export class ServerDiagnosis implements ServiceObserver {
   /** After a stall, input is handled before the overdue tick that detects the stall. This timer fires after that tick. */
   #flushSoon(): void {
     this.#logTimer ??= setTimeout(() => this.flush(), 1)
+  }
+
+  /** A leader dials nobody, so it learns of an outage only from the absence of a member. The answer to a probe is better evidence. */
+  #observeAbsentMembers(known: ReadonlyMap<number, ObservedRole>): void {
+    for (const { id, isVoter } of this.membership!.memberById.values()) {
+      if (known.has(id) || (!isVoter && this.#options.hasObserverMasters === true)) continue
+      if (monotonicMs() - (this.#answeredAtMsById.get(id) ?? -Infinity) < evidenceMsMin) continue
+      const isSyncing = this.replica.engineStatus()?.learners.some((it) => it.serverId === id)
+      this.#observe(id, isSyncing === true ? 'looking' : 'unreachable')
+    }
   }
 
   #setRole(role: ObservedRole): void {

@@ -4,6 +4,7 @@ import { type EventWindow, overlapMs } from './server-events.ts'
 
 export type EndCause =
   | 'closed-by-client'
+  | 'ended-by-administrator'
   | 'client-silent'
   | 'client-not-reading'
   | 'connection-lost'
@@ -32,6 +33,8 @@ export interface EndFacts {
   readonly state: 'expired' | 'closed' | 'ended'
   /** Whether the session ended at an unknown time before `atMs`, while this server had no active leader. */
   readonly wasMissed: boolean
+  /** Whether an administrator had asked to end the session. Default false. */
+  readonly wasRequested?: boolean
   readonly connection: LastConnection | undefined
   readonly holder: SessionHolder | undefined
 }
@@ -55,6 +58,8 @@ export function verdictOf(facts: EndFacts, window: EventWindow, tickTimeMs: numb
   const { connection, holder } = facts
   if (facts.state === 'closed')
     return { cause: 'closed-by-client', explanation: 'The client closed the session.' }
+  if (facts.wasRequested === true)
+    return { cause: 'ended-by-administrator', explanation: 'An administrator ended the session.' }
   if (holder?.kind === 'learner') {
     const explanation = `The session was last connected to server ${holder.serverId}, which reported no contact for the last ${facts.atMs - holder.reportedAtMs} ms. That server's log and API have the cause.`
     return { cause: 'unknown', explanation, askServerId: holder.serverId }

@@ -25,11 +25,15 @@ export interface EndedSession extends EndFacts {
 
 const expiredMax = 4_096
 const closedMax = 256
+const endRequestsMax = 64
+/** An older request has failed, and does not explain an expiry. */
+const endRequestAgeMsMax = 60_000
 
 export class SessionHistory {
   readonly #disconnected = new TransientMap<SessionId, { id: SessionId; last: LastConnection }>()
   readonly #expired = new Recent<EndedSession>(expiredMax)
   readonly #closed = new Recent<EndedSession>(closedMax)
+  readonly #endRequests = new Recent<{ id: SessionId; atMs: number }>(endRequestsMax)
   #endedCount = 0
 
   /** Undefined if the session is connected to this server, or never was. */
@@ -57,6 +61,11 @@ export class SessionHistory {
     this.#disconnected.set(id, { id, last: lastConnectionOf(connection, { ...how, atMs }) })
   }
 
+  /** An administrator has asked to end the session. */
+  endRequested(id: SessionId, atMs: number): void {
+    this.#endRequests.add({ id, atMs })
+  }
+
   ending(
     { id, timeoutMs, isLocal, isExpired, holder }: SessionEnding,
     open: ClientConnection | undefined,
@@ -73,6 +82,9 @@ export class SessionHistory {
       isLocal,
       state: isExpired ? 'expired' : 'closed',
       wasMissed: false,
+      wasRequested:
+        isExpired &&
+        this.#endRequests.list().some((it) => it.id === id && atMs - it.atMs <= endRequestAgeMsMax),
       connection,
       holder,
       ephemeralCount,

@@ -14,16 +14,21 @@ import {
   preallocationStep,
   unsyncedBytesMax,
 } from '@quorate/log'
+import { assertInvariant } from '@quorate/protocol'
 import { closeDescriptor, withDescriptor } from '../network/descriptor-reserve.ts'
 import { isDiskFull } from './disk-full.ts'
 import type { SyncMode, SyncOptions } from './sync-mode.ts'
 
 /** The alignment of offsets, lengths and addresses. If a device needs a larger one, the file falls back to the page cache. */
 const blockBytes = 4_096
-/** A buffer that has grown beyond this size shrinks back to it when writes are smaller again. */
-const bufferBytesKept = 2 * 1_048_576
 const zeros = Buffer.alloc(preallocationStep)
 const durableWrites = constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC
+
+/**
+ * The buffer of the last closed file, for the next one. A buffer never shrinks: V8 would discard all optimised code of the thread, and from
+ * then on check for a detached buffer at every access to any typed array.
+ */
+let spareBuffer: ArrayBuffer | undefined
 
 export interface DirectFileOptions extends SyncOptions {
   /** Called for each file that falls back to the page cache. */
@@ -35,16 +40,16 @@ export class DirectFile implements DiskFile {
   readonly #options: DirectFileOptions
   #descriptor: number
   #isDirect = true
-  /** A resizable buffer has its own pages, so it is page-aligned. Node has no API to request alignment. */
-  readonly #buffer = new ArrayBuffer(0, { maxByteLength: 2 * unsyncedBytesMax })
+  readonly #buffer: ArrayBuffer
   /** The end of the file, from a block boundary to the last byte of data. */
-  readonly #tail = new Uint8Array(this.#buffer)
+  readonly #tail: Uint8Array
   #tailPosition = 0
   #tailLength = 0
   #size = 0
   #sizeOnDisk = 0
   #isSyncing = false
   #closesAfterSync = false
+  #isClosed = false
 
   /** @returns a new file, or undefined if the operating system or file system does not support direct writes */
   static create(path: string, options: DirectFileOptions): DirectFile | undefined {
@@ -63,6 +68,10 @@ export class DirectFile implements DiskFile {
     this.#path = path
     this.#options = options
     this.#descriptor = this.#open(durableWrites | constants.O_DIRECT)
+    // A resizable buffer has its own pages, so it is page-aligned. Node has no API to request alignment.
+    this.#buffer = spareBuffer ?? new ArrayBuffer(0, { maxByteLength: 2 * unsyncedBytesMax })
+    this.#tail = new Uint8Array(this.#buffer)
+    spareBuffer = undefined
   }
 
   size(): number {
@@ -74,6 +83,7 @@ export class DirectFile implements DiskFile {
   }
 
   write(source: Uint8Array, start: number, end: number, position: number, done: Done): void {
+    this.#assertOpen()
     const at = position - this.#tailPosition
     if (at < this.#tailLength)
       throw new Error(
@@ -92,6 +102,7 @@ export class DirectFile implements DiskFile {
   }
 
   sync(done: Done): void {
+    this.#assertOpen()
     const startedAtMs = performance.now()
     this.#isSyncing = true
     handOver(
@@ -116,9 +127,14 @@ export class DirectFile implements DiskFile {
   /** Defers the close while a sync on another thread is using the descriptor and the buffer. */
   close(): void {
     this.#closesAfterSync = this.#isSyncing
-    if (this.#isSyncing) return
-    this.#buffer.resize(0)
+    if (this.#isSyncing || this.#isClosed) return
+    this.#isClosed = true
+    spareBuffer = this.#buffer
     closeDescriptor(this.#descriptor)
+  }
+
+  #assertOpen(): void {
+    assertInvariant(!this.#isClosed, 'a closed file leaves its buffer to the next one', this.#path)
   }
 
   /** Retries without the preallocated zeros if the disk is full: the data may still fit in space that was preallocated earlier. */
@@ -170,8 +186,6 @@ export class DirectFile implements DiskFile {
     this.#tail.copyWithin(0, fullBytes, this.#tailLength)
     this.#tailPosition += fullBytes
     this.#tailLength -= fullBytes
-    if (writtenBytes <= bufferBytesKept && this.#buffer.byteLength > bufferBytesKept)
-      this.#buffer.resize(bufferBytesKept)
   }
 
   #growBuffer(length: number): void {

@@ -20,3 +20,12 @@ export function isSameDirectory(one: string, other: string): boolean {
     return false
   }
 }
+
+/** False if either directory cannot be examined. */
+export function isSameFileSystem(one: string, other: string): boolean {
+  try {
+    return one === other || statSync(one).dev === statSync(other).dev
+  } catch {
+    return false
+  }
+}

@@ -105,7 +105,8 @@ export class Ensemble {
     this.questions = new PeerQuestions({
       serverId,
       memberships,
-      dial: (id, listener) => this.#connections.dial('quorum', id, listener, []),
+      // A failure says nothing about the member, because the quorum port of an Apache ZooKeeper follower is closed.
+      dial: (id, listener) => this.#connections.dial('quorum', id, listener, [], () => {}),
       enter: this.#enter,
       answer: options.answer,
     })
@@ -168,6 +169,7 @@ export class Ensemble {
         memberships: this.memberships,
         membershipWrites: this.#files.writes,
         dial: (...request) => this.#connections.dial(...request),
+        dialChanges: (id, listener) => this.questions.dialChanges(id, listener),
       },
     }
   }

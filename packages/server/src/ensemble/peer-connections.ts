@@ -46,14 +46,18 @@ export class PeerConnections {
     if (consensus === 'zab') this.#early = new EarlyLearners()
   }
 
-  /** @param given the addresses to dial; if empty, those in the membership */
+  /**
+   * @param given the addresses to dial; if empty, those in the membership
+   * @param dialFailed replaces the report of a failure
+   */
   dial(
     port: PeerPort,
     serverId: number,
     listener: DialListener,
     given: readonly HostPort[],
+    dialFailed: PeerConnectionsOptions['dialFailed'] = this.#parts.dialFailed,
   ): Dialling {
-    const { config, sockets, machine, enter, dialFailed, authentication } = this.#parts
+    const { config, sockets, machine, enter, authentication } = this.#parts
     const addresses = given.length > 0 ? given : this.#addressesOf(port, serverId)
     const connect = (options: NetConnectOpts): Socket => machine.connect(serverId, options)
     const open = (dialListener: DialListener): Dialling =>
@@ -80,7 +84,10 @@ export class PeerConnections {
     const node = port === 'quorum' ? this.#parts.partitions?.() : undefined
     const toEngine = (): PeerLinkListener =>
       node?.accept(link, (rootLink) => this.#admit(port, rootLink)) ?? this.#admit(port, link)
-    const admit = port === 'quorum' ? () => this.#parts.questions.accept(link, toEngine) : toEngine
+    const toChanges = (): PeerLinkListener =>
+      node?.accept(link) ?? this.#parts.replica().acceptChanges(link)
+    const admit =
+      port === 'quorum' ? () => this.#parts.questions.accept(link, toEngine, toChanges) : toEngine
     return this.#parts.authentication?.accept(port, link, admit) ?? admit()
   }
 

@@ -7,6 +7,9 @@
  *
  * No engine begins a connection with "?". To a server that does not know questions, the text reads as a quorum packet of about 2 GB, so
  * it closes the connection at once.
+ *
+ * After the line `?quorate/1 {"link":"changes"}`, the connection belongs to two replicas that exchange retained changes. A server that
+ * does not know this line closes the connection without logging anything.
  */
 import type {
   Dialling,
@@ -33,7 +36,11 @@ export interface PeerQuestionsOptions {
   readonly answer: (question: unknown) => Promise<object | undefined>
 }
 
+type Admit = () => PeerLinkListener
+
 const greeting = '?quorate/1 '
+const changesLine = `${greeting}{"link":"changes"}\n`
+const newline = 0x0a
 const questionBytesMax = 1_024
 const answerBytesMax = 1_048_576
 /** A connection that is silent for so long goes to the engine, which has its own limits. An incomplete question is dropped. */
@@ -72,11 +79,23 @@ export class PeerQuestions {
     return promise.finally(() => clearTimeout(timer))
   }
 
+  /** See `PeerDriver.dialChanges`. */
+  dialChanges(serverId: number, listener: DialListener): Dialling {
+    return this.#options.dial(serverId, {
+      opened(link) {
+        send(link, changesLine)
+        return listener.opened(link)
+      },
+      failed: (reason) => listener.failed(reason),
+    })
+  }
+
   /**
    * Takes a connection to the quorum port, after TLS and SASL.
    * @param admit takes the connection if it does not carry a question
+   * @param admitChanges takes the connection if {@link dialChanges} has opened it
    */
-  accept(link: PeerLink, admit: () => PeerLinkListener): PeerLinkListener {
+  accept(link: PeerLink, admit: Admit, admitChanges: Admit): PeerLinkListener {
     let listener: PeerLinkListener | undefined
     const expire = (): void => {
       if (listener === undefined) listener = admit()
@@ -84,7 +103,7 @@ export class PeerQuestions {
     }
     const timer = setTimeout(() => this.#options.enter(expire), openingMsMax).unref()
     const choose = (firstByte: number | undefined): PeerLinkListener => {
-      if (firstByte === greeting.codePointAt(0)) return this.#serve(link, timer)
+      if (firstByte === greeting.codePointAt(0)) return this.#serve(link, timer, admitChanges)
       clearTimeout(timer)
       return admit()
     }
@@ -99,20 +118,24 @@ export class PeerQuestions {
     }
   }
 
-  #serve(link: PeerLink, timer: NodeJS.Timeout): PeerLinkListener {
+  #serve(link: PeerLink, timer: NodeJS.Timeout, admitChanges: Admit): PeerLinkListener {
     const input = new BoundedInput(link, questionBytesMax)
     let isComplete = false
+    let changes: PeerLinkListener | undefined
     return {
       received: (bytes, start, end) => {
-        if (isComplete) return
-        input.add(bytes, start, end)
+        if (isComplete) return changes?.received(bytes, start, end)
+        const lineEnd = start + (bytes.subarray(start, end).indexOf(newline) + 1 || end - start)
+        input.add(bytes, start, lineEnd)
         isComplete = input.text.endsWith('\n')
         if (!isComplete) return
         clearTimeout(timer)
-        void this.#reply(link, input.text)
+        if (input.text !== changesLine) return void this.#reply(link, input.text)
+        changes = admitChanges()
+        if (lineEnd < end) changes.received(bytes, lineEnd, end)
       },
-      drained() {},
-      closed() {},
+      drained: () => changes?.drained(),
+      closed: (reason) => changes?.closed(reason),
     }
   }
 

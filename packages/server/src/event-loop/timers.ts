@@ -55,7 +55,7 @@ class Timer implements Appointment {
 export interface TickerOptions {
   readonly intervalMs: number
   readonly ticked: () => void
-  /** Called when the timer fires more than one interval late. */
+  /** Called when the timer fires more than one interval late, or its callback waits that long for input to be read. */
   readonly stalled: (lateMs: number) => void
 }
 
@@ -87,8 +87,11 @@ export class Ticker {
     const lateMs = performance.now() - this.#dueAtMs
     const isStall = lateMs > intervalMs
     if (isStall) stalled(lateMs)
+    const firedAtMs = performance.now()
     runAfterInput({ isStall, stallMs: intervalMs }, () => {
       if (this.#isStopped) return
+      const waitedMs = performance.now() - firedAtMs
+      if (waitedMs > intervalMs) stalled(waitedMs)
       this.#options.ticked()
       this.#arm()
     })

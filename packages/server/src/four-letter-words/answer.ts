@@ -2,7 +2,7 @@
 import { autopilotReport, type AutopilotSource } from './autopilot-word.ts'
 import { cons, crst } from './connection-words.ts'
 import { dump, wchc, wchp, wchs } from './list-words.ts'
-import type { InspectedServer } from './inspected-server.ts'
+import type { EphemeralListing, InspectedServer } from './inspected-server.ts'
 import { conf, dirs, envi, hash, mntr, srvr, stat } from './server-words.ts'
 import type { FourLetterWord } from './word.ts'
 
@@ -14,14 +14,17 @@ export function notWhitelisted(word: FourLetterWord): string {
   return `${word} is not executed because it is not in the whitelist.\n`
 }
 
-/** @param argument the `argumentLength` bytes that followed the word */
+/**
+ * @param argument the `argumentLength` bytes that followed the word
+ * @returns a promise only for `dump` on a partitioned server, which has to ask the groups
+ */
 export function answerWord(
-  word: FourLetterWord,
+  word: Exclude<FourLetterWord, 'admn'>,
   argument: Uint8Array,
   server: InspectedServer,
   whitelist: Whitelist,
   autopilot?: AutopilotSource,
-): string {
+): string | Promise<string> {
   if (whitelist !== 'all' && !whitelist.has(word)) return notWhitelisted(word)
   switch (word) {
     case 'ruok':
@@ -46,6 +49,11 @@ export function answerWord(
       return server.isServing ? hash(server) : notServing
     case 'auto':
       return `${server.isServing ? JSON.stringify(autopilotReport(autopilot)) : notServing}\n`
+    case 'dump': {
+      const answer = (listing?: EphemeralListing): string =>
+        server.isServing ? dump(server, listing) : `${notServing}\n`
+      return (server.isServing ? server.listEphemerals?.()?.then(answer) : undefined) ?? answer()
+    }
     default:
       return server.isServing ? answers[word](server) : `${notServing}\n`
   }
@@ -53,7 +61,7 @@ export function answerWord(
 
 type PlainWord = Exclude<
   FourLetterWord,
-  'ruok' | 'envi' | 'gtmk' | 'stmk' | 'isro' | 'hash' | 'auto'
+  'admn' | 'ruok' | 'envi' | 'gtmk' | 'stmk' | 'isro' | 'hash' | 'auto' | 'dump'
 >
 
 /** The words that need a serving server and nothing else. */
@@ -62,7 +70,6 @@ const answers: Readonly<Record<PlainWord, (server: InspectedServer) => string>> 
   cons,
   crst,
   dirs,
-  dump,
   mntr,
   srst(server) {
     server.resetServerStats()

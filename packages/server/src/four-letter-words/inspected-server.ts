@@ -1,7 +1,8 @@
 /** The server state that the four-letter words read. */
 import type { ConsensusName, Member } from '@quorate/consensus'
-import type { Zxid } from '@quorate/protocol'
+import type { SessionId, Zxid } from '@quorate/protocol'
 import type { ConnectionView, ServerView, SessionsView, WatchesView } from '@quorate/replica'
+import type { BackupStatus } from '../backup/backup-status.ts'
 
 /** A connection of the client port, whether it has a session or not. */
 export interface ListedConnection {
@@ -72,6 +73,13 @@ export interface LeadingView {
   readonly proposalBytes: { readonly last: number; readonly min: number; readonly max: number }
 }
 
+/** The ephemeral nodes in all groups of a partitioned tree. */
+export interface EphemeralListing {
+  readonly pathsBySessionId: ReadonlyMap<SessionId, readonly string[]>
+  /** Why nodes may be missing, such as "group 2 did not answer". Empty if the listing is complete. */
+  readonly omissions: readonly string[]
+}
+
 export interface DirectorySizes {
   readonly dataDirBytes: number
   readonly dataLogDirBytes: number
@@ -117,6 +125,8 @@ export interface InspectedServer {
   /** Data groups that have no leader or cannot be reached. Undefined unless the server is partitioned. */
   readonly unavailableGroupCount?: number | undefined
   readonly health?: HealthView | undefined
+  /** Undefined unless backups are scheduled. */
+  readonly backups?: BackupStatus | undefined
   /** Milliseconds since this member began to serve under the current leader, or since a standalone server started. */
   readonly uptimeMs: number
   /** Log fsyncs that reached `fsync.warningthresholdms`. */
@@ -127,6 +137,8 @@ export interface InspectedServer {
   wallMs(): number
   view(): ServerView
   sessions(): SessionsView
+  /** Undefined unless the server is partitioned. {@link sessions} then has only the root group's ephemeral nodes. */
+  listEphemerals?(): Promise<EphemeralListing> | undefined
   watches(): WatchesView
   connections(): Iterable<ListedConnection>
   directorySizes(): DirectorySizes
@@ -134,6 +146,8 @@ export interface InspectedServer {
   lastSnapshot(): { readonly zxid: Zxid; readonly path: string } | undefined
   /** The tree's digest at some zxids, oldest first; the digest as a signed 64-bit number. */
   digests(): Iterable<readonly [zxid: Zxid, digest: bigint]>
+  /** As {@link digests}, for each data group on this server. */
+  groupDigests?(): readonly (readonly [group: number, digests: Iterable<readonly [Zxid, bigint]>])[]
   /** Further lines of `mntr`: names without `zk_`, values as they are printed. */
   metrics(): Iterable<readonly [name: string, value: string]>
   /** Lines of `envi`: names and values. */

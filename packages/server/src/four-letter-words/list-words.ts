@@ -1,6 +1,6 @@
 /** The words that list watches and sessions: wchs, wchc, wchp and dump. As in Apache ZooKeeper, only data and exists watches count. */
 import type { SessionIdsByExpiry, SessionsView } from '@quorate/replica'
-import type { InspectedServer, ListedConnection } from './inspected-server.ts'
+import type { EphemeralListing, InspectedServer, ListedConnection } from './inspected-server.ts'
 import { javaSocketAddress } from './connection-words.ts'
 import { javaDate } from './java-text.ts'
 
@@ -34,13 +34,16 @@ function* sessionsByPath(server: InspectedServer): IterableIterator<string> {
 /**
  * The word `dump`: sessions grouped by expiry time, their ephemeral nodes, and connections grouped by expiry time. A learner does not know
  * when global sessions expire, so it lists them with their timeouts.
+ * @param listing on a partitioned server, the ephemeral nodes of all groups
  */
-export function dump(server: InspectedServer): string {
+export function dump(server: InspectedServer, listing?: EphemeralListing): string {
   const sessions = server.sessions()
   const wallOffsetMs = server.wallMs() - server.monotonicMs()
+  const pathsBySessionId = listing?.pathsBySessionId ?? sessions.ephemeralPathsBySessionId
+  const omissions = listing?.omissions.map((reason) => `(the list may be incomplete: ${reason})\n`)
   return (
     `SessionTracker dump:\n${trackedSessions(sessions, wallOffsetMs)}` +
-    `ephemeral nodes dump:\n${listText(ephemerals(sessions))}` +
+    `ephemeral nodes dump:\n${listText(ephemerals(pathsBySessionId))}${omissions?.join('') ?? ''}` +
     `Connections dump:\nConnections ${sets(connectionSets(server, sessions), wallOffsetMs)}`
   )
 }
@@ -83,8 +86,7 @@ function sessionTimeouts({ timeoutMsBySessionId }: SessionsView): string {
   return `Global Sessions(${lines.length}):\n${lines.join('')}`
 }
 
-function* ephemerals(sessions: SessionsView): IterableIterator<string> {
-  const byId = sessions.ephemeralPathsBySessionId
+function* ephemerals(byId: EphemeralListing['pathsBySessionId']): IterableIterator<string> {
   yield `Sessions with Ephemerals (${byId.size}):\n`
   for (const [id, paths] of byId) {
     yield `0x${id.toString(16)}:\n`

@@ -27,8 +27,18 @@ export interface ServingMember {
   readonly failureTolerance?: number
   /** The code with which the member's `/readyz` fails, such as JOINING. */
   readonly notReady?: string
+  /** Only from a server with scheduled backups. It describes the whole ensemble. */
+  readonly backups?: ProbedBackups
   /** The values of `mntr` by name, without `zk_`. Present if requested and if the whitelist allows the word. */
   readonly metrics?: ReadonlyMap<string, string>
+}
+
+interface ProbedBackups {
+  /** `failing`: the last attempt has failed. `overdue`: none has succeeded for two intervals and ten minutes. */
+  readonly state: 'ok' | 'failing' | 'overdue'
+  readonly intervalMs: number
+  /** The last verified backup, and the age of the latest state that can be restored. */
+  readonly last?: { readonly ageMs: number; readonly logAgeMs: number; readonly serverId: number }
 }
 
 export type MemberProbe =
@@ -108,7 +118,24 @@ export function parseSrvr(text: string): MemberProbe {
     ...(degraded !== undefined && { degradedGroupCount: Number(degraded) }),
     ...(tolerance !== undefined && { failureTolerance: Number(tolerance) }),
     ...(notReady !== undefined && { notReady }),
+    ...backupsIn(text),
   }
+}
+
+function backupsIn(text: string): Pick<ServingMember, 'backups'> {
+  const line =
+    /^Backups: (ok|failing|overdue) interval=(\d{1,15})(?: age=(\d{1,15}) logAge=(\d{1,15}) server=(\d{1,15}))?/m
+  const [, state, interval, age, logAge, serverId] = line.exec(text) ?? []
+  if (state === undefined) return {}
+  const last = age && {
+    last: {
+      ageMs: Number(age) * 1_000,
+      logAgeMs: Number(logAge) * 1_000,
+      serverId: Number(serverId),
+    },
+  }
+  const intervalMs = Number(interval) * 1_000
+  return { backups: { state: state as ProbedBackups['state'], intervalMs, ...last } }
 }
 
 /** Sends one word and reads the answer until the server closes the connection. Never rejects. */

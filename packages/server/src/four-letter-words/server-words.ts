@@ -35,7 +35,8 @@ function statistics(server: InspectedServer): string {
     `Node count: ${view.nodeCount}\n` +
     proposalSizes(server) +
     consensusLine(server) +
-    healthLines(server)
+    healthLines(server) +
+    backupLine(server)
   )
 }
 
@@ -56,6 +57,19 @@ function healthLines({ health, mode, unavailableGroupCount = 0 }: InspectedServe
   return Object.entries(values)
     .map(([name, value]) => (value === undefined ? '' : `${name}: ${value}\n`))
     .join('')
+}
+
+/** Compatibility: a server with scheduled backups adds a line to `srvr` and `stat`. Its times are in seconds. */
+function backupLine({ backups }: InspectedServer): string {
+  if (backups === undefined) return ''
+  const { settings, last, ageMs, logAgeMs, isOverdue, problem } = backups
+  const state = isOverdue ? 'overdue' : problem === undefined ? 'ok' : 'failing'
+  const taken = last && ` age=${seconds(ageMs)} logAge=${seconds(logAgeMs)} server=${last.serverId}`
+  return `Backups: ${state} interval=${seconds(settings.intervalMs)}${taken ?? ''}\n`
+}
+
+function seconds(durationMs: number): number {
+  return Math.floor(durationMs / 1_000)
 }
 
 function proposalSizes({ ensemble }: InspectedServer): string {
@@ -104,10 +118,16 @@ export function dirs(server: InspectedServer): string {
   return `datadir_size: ${sizes.dataDirBytes}\nlogdir_size: ${sizes.dataLogDirBytes}\n`
 }
 
+/** The digests of a partitioned server's data groups follow those of the root group, each under a heading. */
 export function hash(server: InspectedServer): string {
-  let text = ''
-  for (const [zxid, digest] of server.digests()) text += `${formatZxid(zxid)}: ${digest}\n`
+  let text = digestLines(server.digests())
+  for (const [group, digests] of server.groupDigests?.() ?? [])
+    text += `Group ${group}:\n${digestLines(digests)}`
   return text
+}
+
+function digestLines(digests: ReturnType<InspectedServer['digests']>): string {
+  return Array.from(digests, ([zxid, digest]) => `${formatZxid(zxid)}: ${digest}\n`).join('')
 }
 
 export function envi(server: InspectedServer): string {

@@ -24,10 +24,11 @@ export const fourLetterWords = [
   'wchs',
 ] as const
 
-export type FourLetterWord = (typeof fourLetterWords)[number]
+/** `admn` is not in the list above, because the whitelist does not apply to it. */
+export type FourLetterWord = (typeof fourLetterWords)[number] | 'admn'
 
 const wordsByCode = new Map<number, FourLetterWord>(
-  fourLetterWords.map((word) => [codeOf(word), word]),
+  [...fourLetterWords, 'admn' as const].map((word) => [codeOf(word), word]),
 )
 
 function codeOf(word: string): number {

@@ -1,15 +1,17 @@
 /**
  * The files of a server that joins, in its locked `dataDir`:
  *
- *     identity.json   its UUID, state, cluster ID and server ID; the format version also covers `membership`
+ *     identity.json   its UUID, state, registry ID and server ID; the format version also covers `membership`
  *     membership      the committed configuration, with its version
  *     myid            the server ID, for tools
  *     session-secret.json   see `security/session-keys.ts`
+ *     admin-password        see `security/administrator.ts`
  *     retired/        `version-2`, `store` and `groups` of the last member that this directory belonged to; also in `dataLogDir`
  */
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import {
+  type EnrolmentPorts,
   formatIdentity,
   type IdentityStore,
   parseIdentity,
@@ -18,24 +20,29 @@ import {
 import type { Membership } from '@quorate/consensus'
 import { groupsDirectory, rethrow, versionDirectory } from '@quorate/log'
 import { hasDatabase } from '../config/directories.ts'
+import type { EnsembleConfig } from '../config/ensemble-config.ts'
 import { decodeConfigText } from '../config/sources/config-text.ts'
 import { makeDurableDirectory, syncNames } from '../disk/durable-directory.ts'
+import { NodeDisk } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { blockingConfigurationDisk as disk } from '../membership-store/configuration-disk.ts'
 import { formatNextFile, nextFilePath, parseNextFile } from '../membership-store/dynamic-file.ts'
 import { identityFileName, membershipFileName } from '../membership-store/membership-files.ts'
 import { type Directories, logMarkerPath } from '../storage/log-marker.ts'
+import { adoptRestoredData, restoredZxidOf } from '../storage/restored-data.ts'
 import { storeDirectoryOf, StoreFiles } from '../storage/rocksdb/store-files.ts'
 
 export class JoinDirectory implements IdentityStore {
   readonly #directories: readonly string[]
   readonly #dataDir: string
+  readonly #dataLogDir: string
   readonly #identityFile: string
   readonly #membershipFile: string
 
   constructor({ dataDir, dataLogDir }: Directories) {
     this.#directories = [...new Set([dataDir, dataLogDir])]
     this.#dataDir = dataDir
+    this.#dataLogDir = dataLogDir
     this.#identityFile = join(dataDir, identityFileName)
     this.#membershipFile = join(dataDir, membershipFileName)
   }
@@ -46,8 +53,24 @@ export class JoinDirectory implements IdentityStore {
   }
 
   /**
+   * Undefined unless the server has yet to join, and `quorate restore` has filled its directories.
+   * @throws ServerError RESTORE_UNFINISHED
+   */
+  restoredData({
+    consensus: engine = 'zab',
+    clusterId,
+  }: EnsembleConfig): EnrolmentPorts['restoredData'] {
+    if ((this.readIdentity()?.state ?? 'joining') !== 'joining') return undefined
+    const dataDir = this.#dataDir
+    const files = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+    const zxid = restoredZxidOf(files, { dataDir, dataLogDir: this.#dataLogDir })
+    if (zxid === undefined) return undefined
+    return { adopt: () => adoptRestoredData(files, dataDir, { zxid, engine, clusterId }) }
+  }
+
+  /**
    * Joining would replace whatever data the directories hold.
-   * @throws ServerError JOIN_FOREIGN_DATA if they hold data that no member of a cluster has written
+   * @throws ServerError JOIN_FOREIGN_DATA if they hold data that no server that joined has written
    */
   checkNoForeignData(): void {
     const { state = 'joining' } = this.readIdentity() ?? {}
@@ -62,6 +85,11 @@ export class JoinDirectory implements IdentityStore {
 
   writeIdentity(identity: ServerIdentity): void {
     disk.replace(this.#identityFile, Buffer.from(formatIdentity(identity)), rethrow)
+  }
+
+  /** Undoes the start of a join that has failed. A disk error is ignored, because the caller reports why the join failed. */
+  removeIdentity(): void {
+    disk.remove(this.#identityFile, () => {})
   }
 
   readMembership(): Membership {

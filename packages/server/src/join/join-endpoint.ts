@@ -1,5 +1,5 @@
 /** Both directions of the join protocol for one process, with the credentials that its configuration names. */
-import { type Link, nodeWorld } from '@quorate/client'
+import { type Link, nodeWorld, type TlsOptions, tlsTransport } from '@quorate/client'
 import {
   type AcceptorPorts,
   type AddressChoice,
@@ -27,8 +27,10 @@ export interface JoinEndpointOptions {
   readonly secretFile: string | undefined
   /** The peer certificate, if `sslQuorum` is on. It authenticates calls when there is no secret. */
   readonly peerTls?: TlsCredentials | undefined
-  /** Given if the client ports of the cluster accept only TLS. */
+  /** Given if the client ports of the ensemble accept only TLS. */
   readonly clientTls?: TlsCredentials | undefined
+  /** Replaces `clientTls` for a caller that is not a server. */
+  readonly tls?: TlsOptions | undefined
   readonly defaultPort: number
   /** The active configuration. A caller's certificate may name one of its hosts instead of the caller's address. */
   readonly membership?: () => Membership | undefined
@@ -53,17 +55,18 @@ export class JoinEndpoint {
       secretFile,
       peerTls,
       clientTls,
+      tls: callerTls,
       defaultPort,
       membership = () => undefined,
     }: JoinEndpointOptions,
     tls: typeof import('./join-tls.ts') | undefined,
   ) {
-    this.addressChoice = { isSecure: clientTls !== undefined, defaultPort }
+    this.addressChoice = { isSecure: (clientTls ?? callerTls) !== undefined, defaultPort }
     const secret = secretFile === undefined ? undefined : readJoinSecret(secretFile)
     this.#secret = secret === undefined ? unmatchedCredential() : credentialOf(secret)
     this.secretNote = secret && joinSecretNote(secretFile!, secret)
     this.#certified = peerTls && new tls!.CertifiedJoins(peerTls, membership)
-    const tcp = nodeWorld.transport
+    const tcp = callerTls === undefined ? nodeWorld.transport : tlsTransport(callerTls)
     const toPort = clientTls === undefined ? tcp : tls!.secureTransport(tcp, clientTls)
     const certified = secretFile === undefined ? this.#certified : undefined
     // These timers run after pending input, so a pause of this process does not make a call time out.

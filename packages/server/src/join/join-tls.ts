@@ -82,7 +82,7 @@ export class CertifiedJoins {
     const certificate = new CertificateHosts(shown)
     if (!certificate.isForServers || this.#credentials.config.verifiesClientHostname) {
       const peer = { certificate, address, portName: 'client', disconnect: () => secure.destroy() }
-      await this.#verifier.verifyIncoming(peer)
+      await this.#verifier.verifyJoining(peer)
     }
     return undefined
   }
@@ -122,7 +122,9 @@ function tlsOver(
       })
       if (isClosed) return
       socket.on('data', (bytes: Buffer) => listener.received(bytes))
-      socket.on('close', () => close(new Error('the server closed the connection')))
+      // A TLS socket on a stream stays half open when the server ends it.
+      for (const event of ['end', 'close'])
+        socket.on(event, () => close(new Error('the server closed the connection')))
       listener.opened()
     }
     const link = inner.dial(address, {

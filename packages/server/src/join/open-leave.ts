@@ -1,4 +1,5 @@
 /** The entry points of `quorate leave`. They load the code of joining only when they are called. */
+import type { TlsOptions } from '@quorate/client'
 import type { EnsembleConfig } from '../config/ensemble-config.ts'
 import type { ServerConfig } from '../config/server-config.ts'
 import type { JoinEndpoint } from './join-endpoint.ts'
@@ -14,10 +15,16 @@ export async function openLeaveTarget(
   return await (await import('./leave-target.ts')).leaveTargetOf(config, ensemble)
 }
 
-/** @throws ServerError SECURITY_UNUSABLE */
+/**
+ * @param tls given if the client ports use TLS
+ * @throws ServerError SECURITY_UNUSABLE
+ */
 export async function openJoinEndpoint(
   secretFile: string,
   defaultPort: number,
+  tls?: TlsOptions,
 ): Promise<JoinEndpoint> {
-  return await (await import('./join-endpoint.ts')).JoinEndpoint.open({ secretFile, defaultPort })
+  return await (
+    await import('./join-endpoint.ts')
+  ).JoinEndpoint.open({ secretFile, defaultPort, tls })
 }

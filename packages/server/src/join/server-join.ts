@@ -16,6 +16,7 @@ import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import { ExitCode, ServerError, type ServerErrorCode } from '../lifecycle/server-error.ts'
+import { checkPeerPorts } from '../lifecycle/start-checks.ts'
 import { RateLimitedLog } from '../logging/rate-limited-log.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { AcceptJoin } from '../network/client-port/socket-link.ts'
@@ -23,6 +24,7 @@ import type { ServerSecurity } from '../security/server-security.ts'
 import type { Server } from '../server.ts'
 import { JoinDirectory } from './data-directory.ts'
 import { JoinEndpoint } from './join-endpoint.ts'
+import { admn } from '../four-letter-words/admin-word.ts'
 import { notServing, notWhitelisted } from '../four-letter-words/answer.ts'
 import { clientPortOptionsOf } from '../lifecycle/server-options.ts'
 import { ClientPort, type ClientPortOptions } from '../network/client-port/client-port.ts'
@@ -33,6 +35,7 @@ const failures: Partial<Record<JoinErrorCode, readonly [ServerErrorCode, ExitCod
   JOIN_RETIRED: ['JOIN_RETIRED', ExitCode.dataDirectory],
   JOIN_DATA_LOST: ['JOIN_DATA_LOST', ExitCode.dataDirectory],
   JOIN_CLUSTER_MISMATCH: ['JOIN_CLUSTER_MISMATCH', ExitCode.dataDirectory],
+  JOIN_FOREIGN_DATA: ['JOIN_FOREIGN_DATA', ExitCode.dataDirectory],
   JOIN_IDENTITY_BAD: ['JOIN_IDENTITY_BAD', ExitCode.dataDirectory],
 }
 
@@ -123,7 +126,7 @@ export class ServerJoin {
     } catch (error) {
       throw this.#serverErrorOf(error)
     }
-    const message = `Server ${serverId} has been removed from the cluster. Stopping.`
+    const message = `Server ${serverId} has been removed from the ensemble. Stopping.`
     this.#log.write({ level: 'info', code: 'SERVER_REMOVED', message, fields: { serverId } })
     return true
   }
@@ -141,6 +144,7 @@ export class ServerJoin {
     const { caller, addressChoice } = this.#endpoint
     const store = new JoinDirectory(config)
     let closePort: (() => void) | undefined
+    let isFirstAttempt = false
     const startWaiting = async (reply: () => WaitingReply): Promise<void> => {
       const acceptJoin = this.#endpoint.acceptor(reply, this.#limitedLog)
       const parts = { tls: this.#security.clientTls, acceptJoin }
@@ -152,13 +156,20 @@ export class ServerJoin {
     signal?.throwIfAborted()
     signal?.addEventListener('abort', abort)
     try {
-      store.checkNoForeignData()
+      const restoredData = store.restoredData(config.ensemble!)
+      if (restoredData === undefined) store.checkNoForeignData()
+      const identity = store.readIdentity()
+      isFirstAttempt = identity === undefined
+      // A member keeps its addresses for good, so a server must not join with addresses that it cannot open.
+      if (identity?.state !== 'member') await checkPeerPorts(config)
       const enrolled = await enrol(
         { ...enrolment, ...addressChoice, engine, zone, isObserverOnly },
         {
           caller,
           store,
           sessionKeys: this.#security.sessionKeys,
+          adminPassword: this.#security.administrator,
+          restoredData,
           startWaiting,
           newUuid: () => randomUUID(),
           log: (event) => this.#log.write({ ...event, message: printable(event.message) }),
@@ -168,6 +179,9 @@ export class ServerJoin {
       return enrolled
     } catch (error) {
       signal?.throwIfAborted()
+      // With an identity, a later start without the join options would wait for an ensemble. A disk error keeps it: the join may have succeeded.
+      if (isFirstAttempt && (error instanceof JoinError || error instanceof ServerError))
+        store.removeIdentity()
       throw this.#serverErrorOf(error)
     } finally {
       signal?.removeEventListener('abort', abort)
@@ -187,6 +201,7 @@ export class ServerJoin {
         engine,
         seeds: enrolment?.seeds ?? [],
         sessionSecret: this.#security.sessionKeys?.current(),
+        adminPasswordHex: this.#security.administrator?.passwordHex,
       },
       {
         caller,
@@ -239,7 +254,7 @@ function checkAddress({ memberById }: Membership, serverId: number, line: string
 const sweepIntervalMs = 1_000
 
 /**
- * Opens the client port of a server that has not joined yet. It answers the join protocol and `ruok`, and serves no client.
+ * Opens the client port of a server that has not joined yet. It answers the join protocol, `ruok` and `admn`, and serves no client.
  * @returns a function that closes the port
  * @throws ServerError CLIENT_PORT_UNAVAILABLE
  */
@@ -248,6 +263,7 @@ async function openWaitingPort(
   parts: Pick<ClientPortOptions, 'tls' | 'acceptJoin'>,
   log: LogSink<LogCode>,
 ): Promise<() => void> {
+  let boundPort: number | undefined
   const port: ClientPort<never> = new ClientPort<never>(
     { ...clientPortOptionsOf(config), ...parts },
     {
@@ -257,6 +273,7 @@ async function openWaitingPort(
       disconnected: () => {},
       hasSession: () => false,
       answer: (word) => {
+        if (word === 'admn') return admn(config.admin, [boundPort, port.securePort])
         if (!port.isWhitelisted(word)) return notWhitelisted(word)
         return word === 'ruok' ? 'imok' : `${notServing}\n`
       },
@@ -269,9 +286,11 @@ async function openWaitingPort(
     port.stopAccepting()
     port.destroyAll()
   }
-  await port.listen().catch((error: unknown) => {
+  try {
+    boundPort = (await port.listen()).port
+  } catch (error) {
     close()
     throw error
-  })
+  }
   return close
 }

@@ -14,6 +14,7 @@ import { withSecurePort } from '../config/security/client-tls-config.ts'
 import type { ServerConfig } from '../config/server-config.ts'
 import type { Releasable } from '../storage/data-lock.ts'
 import { describeDiskError, isDiskFull } from '../disk/disk-full.ts'
+import { isSameFileSystem } from '../disk/paths.ts'
 import type { ServerMode } from '../four-letter-words/inspected-server.ts'
 import { type Machine, thisMachine } from '../machine.ts'
 import type { ServerOperations } from '../monitoring/server-operations.ts'
@@ -22,6 +23,8 @@ import type { ServerError } from './server-error.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import { withAbsolutePaths, openDirectories } from '../storage/open-directories.ts'
 import { claimDirectory } from '../storage/engine-check.ts'
+import { GroupDirectories } from '../storage/group-directories.ts'
+import { removeJournals } from '../storage/journal-space.ts'
 import { isStoredMode } from '../storage/tree-stores.ts'
 
 export interface SupervisorOptions {
@@ -228,6 +231,7 @@ export class DiskFullSupervisor implements RunningServer {
     else this.#checkIntervalMs = checkIntervalMs
     for (;;) {
       await this.#server.stop()
+      if (!this.#isStopped) await this.#dropRetainedChanges()
       if (!needsDisk) await this.#startDiskless()
       await this.#waitForFreeSpace()
       await this.#server.stop()
@@ -247,6 +251,26 @@ export class DiskFullSupervisor implements RunningServer {
         return error as ServerError
       }
     }
+  }
+
+  /** Writes matter more than the history. It is kept if it is on a disk with free space, or is too small to let them resume. */
+  async #dropRetainedChanges(): Promise<void> {
+    const { config } = this.#options
+    const machine = machineOf(this.#options)
+    const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
+    try {
+      const isShared = isSameFileSystem(config.dataDir, config.dataLogDir)
+      if (!isShared && (await machine.freeBytes(config.dataDir)) >= freeBytesMin) return
+      const groups = new GroupDirectories(disk, config, machine.directoryTree)
+      const dataDirs = [config.dataDir, ...groups.stored().map((id) => groups.of(id).dataDir)]
+      if (this.#isStopped || removeJournals(disk, dataDirs, freeBytesMin) === 0) return
+    } catch {
+      // The server waits for space, as it does if there is nothing to remove.
+      return
+    }
+    const message =
+      'Dropped the retained changes, because the disk is full. No data is lost, but a change stream may be unable to resume.'
+    this.#log.write({ level: 'warn', code: 'CHANGES_DROPPED', message })
   }
 
   async #startDiskless(): Promise<void> {

@@ -23,7 +23,7 @@ export type ServerErrorCode =
   | 'DATA_DIRECTORY_UNUSABLE'
   /** The data directory belongs to another consensus engine. Correct `quorate.consensus`, or run `quorate convert`. */
   | 'DATA_ENGINE_MISMATCH'
-  /** The data directory belongs to another cluster than `quorate.clusterId` names. */
+  /** The data directory belongs to another ensemble than `quorate.clusterId` names. */
   | 'DATA_CLUSTER_MISMATCH'
   /** The data directory is partitioned, but `quorate.partitions` is missing or different, or the groups belong to another server. */
   | 'DATA_PARTITION_MISMATCH'
@@ -33,6 +33,8 @@ export type ServerErrorCode =
   | 'CONVERSION_UNFINISHED'
   /** `quorate restore` has not finished with this server. Run the same command again. */
   | 'RESTORE_UNFINISHED'
+  /** `quorate recover` has not finished with this partitioned server. Run the same command again. */
+  | 'RECOVERY_UNFINISHED'
   /** The file `consensusState` of a Raft or Paxos server is damaged or missing, or has outlived the server's snapshots or log directory. */
   | 'HARD_STATE_BAD'
   /** The snapshots and transaction logs cannot be loaded. The message names the file and the remedy. */
@@ -49,17 +51,17 @@ export type ServerErrorCode =
   | 'ADMIN_PORT_UNAVAILABLE'
   /** A key store, trust store, JAAS file, keytab or audit log cannot be used. The message names the file and the cause. */
   | 'SECURITY_UNUSABLE'
-  /** The cluster has another join secret, or does not trust this server's peer certificate. */
+  /** The ensemble has another join secret, or does not trust this server's peer certificate. */
   | 'JOIN_UNAUTHORIZED'
-  /** The cluster cannot add this server as it is configured. The message gives the reason. */
+  /** The ensemble cannot add this server as it is configured. The message gives the reason. */
   | 'JOIN_REFUSED'
-  /** This server has left its cluster or was removed. Empty its data directory, or set `quorate.rejoin`. */
+  /** This server has left its ensemble or was removed. Empty its data directory, or set `quorate.rejoin`. */
   | 'JOIN_RETIRED'
   /** A voter that joined has no snapshot or transaction log. Restore them, empty its data directory, or set `quorate.rejoin`. */
   | 'JOIN_DATA_LOST'
-  /** The data directory belongs to another cluster than the servers in `quorate.join`. */
+  /** The data directory belongs to another ensemble than the servers in `quorate.join`. */
   | 'JOIN_CLUSTER_MISMATCH'
-  /** A server that is to join or bootstrap has data from a standalone server or from an ensemble with server lines. */
+  /** A server that is to join or bootstrap has data from a standalone server or from an ensemble with server lines, or restored data from which it may not create an ensemble. */
   | 'JOIN_FOREIGN_DATA'
   /** The file `identity.json` is damaged, or was written by a later release. */
   | 'JOIN_IDENTITY_BAD'

@@ -78,6 +78,7 @@ export function storageOf(config: ServerConfig, disk: Disk, notices: TreeNotices
       writesDigest: config.digestEnabled,
       writesLastZxid: config.snapshotsHaveLastZxid,
     },
+    journal: config.history,
     decompressor: nativeDecompressor,
     trustsEmptySnapshot: config.trustsEmptySnapshot,
   }

@@ -2,6 +2,8 @@
 import type { ServerJoin } from '../join/server-join.ts'
 import { DiskFullSupervisor, type SupervisorOptions } from './disk-full-supervisor.ts'
 import type { RunningServer } from './running-server.ts'
+import { checkBeforeChange } from './start-checks.ts'
+import { thisMachine } from '../machine.ts'
 import { openSecurity } from '../security/server-security.ts'
 import { Server, type ServerOptions } from '../server.ts'
 
@@ -52,9 +54,12 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
       const module = await import('../join/server-join.ts')
       join = await module.ServerJoin.open(options.config, security, options.log)
     }
-    return await DiskFullSupervisor.start({
+    const running = await DiskFullSupervisor.start({
       ...options,
-      prepare: join && ((config) => join!.prepare(config, options.signal)),
+      prepare: async (config) => {
+        await checkBeforeChange(config, options.machine ?? thisMachine)
+        return (await join?.prepare(config, options.signal)) ?? config
+      },
       untilRemoved: join?.untilRemoved.bind(join),
       messages: options.config.ensemble === undefined ? standaloneMessages : memberMessages,
       begin: async (how) => {
@@ -72,6 +77,8 @@ export async function startServer(options: StartOptions): Promise<RunningServer>
       },
       stopped: close,
     })
+    security.administrator?.report(options.log)
+    return running
   } catch (error) {
     close()
     throw error

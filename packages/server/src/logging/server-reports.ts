@@ -34,6 +34,7 @@ export class ServerReports {
     this.#meters.syncTime.record(durationMs)
     this.#meters.syncDurations.record(durationMs)
     if (durationMs < this.#fsyncWarningMs) return
+    this.#meters.slowSyncCount++
     const message = `An fsync of the transaction log took ${Math.round(durationMs)} ms, which delays writes. Put the log on a dedicated device (dataLogDir).`
     this.#log.write({ level: 'warn', code: 'FSYNC_SLOW', message })
   }

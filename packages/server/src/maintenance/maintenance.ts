@@ -38,6 +38,8 @@ export interface MaintenanceParts {
   readonly partitions: PartitionHost | undefined
   readonly health: ServerHealth
   readonly shedding: ConnectionShedding
+  /** Undefined unless backups are scheduled. */
+  readonly backups?: { flush(): Promise<void> } | undefined
   readonly log: LogSink<LogCode>
 }
 
@@ -136,9 +138,13 @@ export class Maintenance {
     return this.status
   }
 
-  /** Drains without a check, for at most `quorate.drainTimeout`. Call `stop()` afterwards. It never rejects. */
+  /**
+   * Drains without a check, for at most `quorate.drainTimeout`, after at most a second for archiving the log. Call `stop()` afterwards. It
+   * never rejects.
+   */
   drainForStop(): Promise<void> {
-    return (this.#stopping ??= this.#drainForStop())
+    const drain = (): Promise<void> => this.#drainForStop()
+    return (this.#stopping ??= this.#parts.backups?.flush().then(drain) ?? drain())
   }
 
   /** Whether this or another member drains. Also true if the member is too slow to answer. */

@@ -8,19 +8,32 @@ const entriesMax = 1_024
 /** A transaction ends with its digest: int version, long digest of the tree after it. */
 const digestLength = 8
 
+export type Digest = readonly [zxid: Zxid, digest: bigint]
+
 /** The tree's digest at every 128th zxid. The word `hash` prints them so that replicas can be compared. */
 export class DigestHistory {
-  readonly #entries = new Recent<readonly [Zxid, bigint]>(entriesMax)
+  #entries = new Recent<Digest>(entriesMax)
 
   /** `bytes[start, end)` is a transaction that ends with a digest. */
   record(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     if (lowHalf(zxid) % interval !== 0 || end - start < digestLength) return
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    this.#entries.add([zxid, view.getBigInt64(end - digestLength)])
+    this.add([zxid, view.getBigInt64(end - digestLength)])
   }
 
-  entries(): Iterable<readonly [Zxid, bigint]> {
+  add(digest: Digest): void {
+    this.#entries.add(digest)
+  }
+
+  entries(): readonly Digest[] {
     return this.#entries.list()
+  }
+
+  /** Returns the entries, and forgets them. */
+  take(): readonly Digest[] {
+    const entries = this.entries()
+    this.#entries = new Recent(entriesMax)
+    return entries
   }
 }
 

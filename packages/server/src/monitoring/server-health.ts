@@ -30,6 +30,12 @@ export class ServerHealth implements HealthView {
     return this.#sources.partitions?.replicaState === 'loading'
   }
 
+  /** Whether the server has committed state, and a disk to write a snapshot to. */
+  get canBackUp(): boolean {
+    const { driver, isDiskless } = this.#sources
+    return driver.isServing && !isDiskless && !this.#isReadOnly && !this.isLoadingGroups
+  }
+
   get notReady(): NotReadyCode | undefined {
     const { driver, ensemble, partitions, agent, isDraining } = this.#sources
     if (isDraining()) return 'DRAINING'

@@ -6,22 +6,24 @@ import type { SessionId, Zxid } from '@quorate/protocol'
 import type {
   ConnectionView,
   LatencyView,
-  ServerReplica,
   ServerView,
   SessionsView,
   WatchesView,
 } from '@quorate/replica'
+import type { BackupStatus } from '../backup/backup-status.ts'
 import type { ClientPort, ServedConnection } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'
 import type { ServerConfig } from '../config/server-config.ts'
-import type { DigestHistory } from './digest-history.ts'
+import type { Digest, DigestHistory } from './digest-history.ts'
+import { groupFiguresOf, type HostedFigures, type ReportedGroup } from './group-figures.ts'
+import { figuresOf, type MeasuredReplica, type ReplicaFigures } from './replica-figures.ts'
 import { MemberMeters } from '../ensemble/member-meters.ts'
-import type { TransactionCounts } from '../ensemble/term-record.ts'
 import { descriptorCounts, environmentLines } from './environment.ts'
 import type {
   ConfigurationView,
   DirectorySizes,
   EnsembleView,
+  EphemeralListing,
   HealthView,
   InspectedServer,
   ListedConnection,
@@ -30,8 +32,10 @@ import type {
 import { javaAverage } from '../four-letter-words/java-text.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerHealth } from './server-health.ts'
-import type { ServerMeters, Summary } from './server-meters.ts'
+import type { ServerMeters, SummaryView } from './server-meters.ts'
 import { serverVersion } from './server-version.ts'
+import type { PartitionHost } from '../partitions/partition-host.ts'
+import { StoreFiles } from '../storage/rocksdb/store-files.ts'
 import type { MachineStores } from '../storage/tree-stores.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { InspectedMember } from '../ensemble/inspected-member.ts'
@@ -51,13 +55,13 @@ export interface InspectionSources {
   readonly meters: ServerMeters
   readonly health: ServerHealth
   /** Absent unless the server is partitioned. */
-  readonly partitions?: PartitionNode | undefined
+  readonly partitions?: PartitionHost | undefined
+  readonly backups?: { readonly status: BackupStatus } | undefined
 }
 
 export class ServerInspection implements InspectedServer {
   readonly version: string = serverVersion()
   traceMask = 306n
-  slowSyncCount = 0
   readonly #sources: InspectionSources
 
   constructor(sources: InspectionSources) {
@@ -76,6 +80,10 @@ export class ServerInspection implements InspectedServer {
 
   get health(): HealthView {
     return this.#sources.health
+  }
+
+  get backups(): BackupStatus | undefined {
+    return this.#sources.backups?.status
   }
 
   get admitsClients(): boolean {
@@ -111,9 +119,29 @@ export class ServerInspection implements InspectedServer {
     return monotonicMs() - (member?.termStartedAtMs ?? meters.startedAtMs)
   }
 
-  /** Call this after each fsync of the log. */
-  synced(durationMs: number): void {
-    if (durationMs >= this.#sources.config.fsyncWarningMs) this.slowSyncCount++
+  get slowSyncCount(): number {
+    return this.figures().slowSyncCount
+  }
+
+  /** The sums over this server's replicas. */
+  figures(): ReplicaFigures {
+    return this.#hostedFigures()?.total ?? figuresOf(this.#root)
+  }
+
+  /** Each of a partitioned server's replicas. Empty on any other server. */
+  groupFigures(): readonly ReportedGroup[] {
+    return this.#hostedFigures()?.groups ?? []
+  }
+
+  #hostedFigures(): HostedFigures | undefined {
+    const figures = this.#sources.partitions?.figures
+    figures?.reported(0, groupFiguresOf(this.#root))
+    return figures
+  }
+
+  get #root(): MeasuredReplica {
+    const { driver, meters, member, config } = this.#sources
+    return { replica: driver.replica, meters, terms: member?.terms, config }
   }
 
   lastSnapshot(): { readonly zxid: Zxid; readonly path: string } | undefined {
@@ -130,13 +158,13 @@ export class ServerInspection implements InspectedServer {
   }
 
   get unavailableGroupCount(): number | undefined {
-    return this.#sources.partitions?.totals.unavailableCount
+    return this.#sources.partitions?.node.totals.unavailableCount
   }
 
   view(): ServerView {
     const { driver, partitions } = this.#sources
     const root = driver.replica.inspection.view()
-    return partitions === undefined ? root : partitionedView(root, partitions)
+    return partitions === undefined ? root : partitionedView(root, partitions.node)
   }
 
   sessions(): SessionsView {
@@ -144,7 +172,12 @@ export class ServerInspection implements InspectedServer {
   }
 
   watches(): WatchesView {
-    return this.#sources.driver.replica.inspection.watchesView()!
+    const { driver, partitions } = this.#sources
+    return partitions?.node.gateway.watches ?? driver.replica.inspection.watchesView()!
+  }
+
+  listEphemerals(): Promise<EphemeralListing> | undefined {
+    return this.#sources.partitions?.listEphemerals()
   }
 
   *connections(): Iterable<ListedConnection> {
@@ -157,17 +190,27 @@ export class ServerInspection implements InspectedServer {
   }
 
   directorySizes(): DirectorySizes {
-    const { disk, config } = this.#sources
-    const directories = {
-      data: versionDirectory(config.dataDir),
-      log: versionDirectory(config.dataLogDir),
+    const { disk, config, stores, partitions } = this.#sources
+    let [dataBytes, logBytes] = [stores?.diskBytes() ?? 0, 0]
+    const groups = partitions?.groupDirectories ?? []
+    if (stores !== undefined)
+      for (const { dataDir } of groups) dataBytes += new StoreFiles(dataDir).sizeBytes()
+    for (const { dataDir, dataLogDir } of [config, ...groups]) {
+      const directories = { data: versionDirectory(dataDir), log: versionDirectory(dataLogDir) }
+      const sizes = directorySizes(disk, directories)
+      dataBytes += sizes.dataBytes
+      logBytes += sizes.logBytes
     }
-    const { dataBytes: fileBytes, logBytes } = directorySizes(disk, directories)
-    const dataBytes = fileBytes + (this.#sources.stores?.diskBytes() ?? 0)
     // If both are the same directory, Apache ZooKeeper reports its total size for each.
-    if (directories.data !== directories.log)
+    if (versionDirectory(config.dataDir) !== versionDirectory(config.dataLogDir))
       return { dataDirBytes: dataBytes, dataLogDirBytes: logBytes }
     return { dataDirBytes: dataBytes + logBytes, dataLogDirBytes: dataBytes + logBytes }
+  }
+
+  groupDigests(): readonly (readonly [number, Iterable<Digest>])[] {
+    const figures = this.#sources.partitions?.figures
+    const groups = figures?.groups.filter(({ group }) => group !== 0) ?? []
+    return groups.map(({ group }) => [group, figures!.digestsOf(group)])
   }
 
   digests(): Iterable<readonly [Zxid, bigint]> {
@@ -181,7 +224,7 @@ export class ServerInspection implements InspectedServer {
   resetServerStats(): void {
     this.#sources.driver.replica.inspection.resetStats()
     this.#sources.member?.terms.proposalSizes.reset()
-    this.#sources.partitions?.gateway.traffic.reset()
+    this.#sources.partitions?.node.gateway.traffic.reset()
   }
 
   *metrics(): Iterable<readonly [string, string]> {
@@ -194,12 +237,15 @@ export class ServerInspection implements InspectedServer {
     ]
     const clusterId = member && replica.engineStatus()?.clusterId
     if (clusterId !== undefined) yield ['quorate_cluster_id', clusterId]
-    yield* storageLines(config, replica)
-    if (partitions !== undefined) yield* partitionLines(partitions)
+    yield ['quorate_storage', config.storage?.mode ?? 'memory']
+    if (partitions !== undefined) yield* partitionLines(partitions.node)
     const { notReady, failureTolerance } = this.health
     yield ['quorate_ready', notReady === undefined ? '1' : '0']
     if (failureTolerance !== undefined)
       yield ['quorate_failure_tolerance', String(failureTolerance)]
+    const { backups } = this
+    if (backups !== undefined)
+      yield ['quorate_backup_age_seconds', String(Math.floor(backups.ageMs / 1_000))]
     yield ['uptime', String(this.uptimeMs)]
     yield ['process_uptime', String(Math.round(process.uptime() * 1_000))]
     const descriptors = descriptorCounts()
@@ -221,45 +267,35 @@ export class ServerInspection implements InspectedServer {
     for (const [outcome, count] of Object.entries(meters.ensembleAuthCounts))
       yield [`ensemble_auth_${outcome}`, String(count)]
     yield* memberLines(member?.terms.meters ?? new MemberMeters(monotonicMs))
-    yield ['digest_mismatches_count', String(meters.digestMismatchCount)]
-    // ZooKeeper counts commits on a leader only, whereas the replica counts each transaction that it applies.
-    const { commit_count: appliedCount = 0, ...others } = replica.inspection.counters()
+    const figures = this.figures()
+    const traffic = partitions?.node.gateway.traffic
     const counters: Record<string, number> = {
-      ...(member?.terms.transactionCounts ?? standaloneCounts),
-      applied_txn_count: appliedCount,
-      ...others,
+      ...replica.inspection.counters(),
+      ...figures.counters,
+      ...figures.gauges,
       serving_without_disk: Number(isDiskless),
-      ...(partitions && { response_bytes: partitions.gateway.traffic.replyBytes }),
+      ...(traffic && { response_bytes: traffic.replyBytes }),
+      ...(partitions && { change_streams_waiting: partitions.node.gateway.waitingStreamCount }),
     }
-    for (const [reason, count] of partitions?.gateway.traffic.releasedCountByReason ?? [])
+    for (const [reason, count] of traffic?.releasedCountByReason ?? [])
       counters[`connections_released_${reason}`] = count
-    for (const [name, value] of Object.entries(counters)) yield [name, String(value)]
-    yield* summaryLines('fsynctime', meters.syncTime)
-    yield* summaryLines('snapshottime', meters.snapshotTime)
+    for (const [name, value] of Object.entries(counters)) yield [name, String(Math.round(value))]
+    yield* summaryLines('fsynctime', figures.syncTime)
+    yield* summaryLines('snapshottime', figures.snapshotTime)
     yield ['startup_load_time', String(meters.recoveryMs)]
   }
 }
 
-/** A standalone server neither leads nor follows. */
-const standaloneCounts: TransactionCounts = {
-  commit_count: 0,
-  proposal_count: 0,
-  learner_commit_received_count: 0,
-  learner_proposal_received_count: 0,
-}
-
 /** ZooKeeper prints these on a standalone server too, as zeros. */
 function* memberLines(meters: MemberMeters): Iterable<readonly [string, string]> {
-  yield ['snap_count', String(meters.snapCount)]
-  yield ['diff_count', String(meters.diffCount)]
   yield ['looking_count', String(meters.lookingCount)]
   yield* summaryLines('election_time', meters.electionTime)
   yield* summaryLines('unavailable_time', meters.unavailableTime)
   yield* summaryLines('leader_unavailable_time', meters.leaderUnavailableTime)
 }
 
-function* summaryLines(name: string, summary: Summary): Iterable<readonly [string, string]> {
-  yield [`avg_${name}`, javaAverage(summary.average)]
+function* summaryLines(name: string, summary: SummaryView): Iterable<readonly [string, string]> {
+  yield [`avg_${name}`, javaAverage(summary.count === 0 ? 0 : summary.sum / summary.count)]
   yield [`min_${name}`, String(Math.round(summary.min))]
   yield [`max_${name}`, String(Math.round(summary.max))]
   yield [`cnt_${name}`, String(summary.count)]
@@ -304,7 +340,10 @@ function partitionedView(root: ServerView, { totals, gateway }: PartitionNode): 
     nodeCount: root.nodeCount + totals.nodeCount,
     approximateDataSize: root.approximateDataSize + totals.dataBytes,
     ephemeralCount: root.ephemeralCount + totals.ephemeralCount,
-    watchCount: root.watchCount + totals.watchCount,
+    watchCount: gateway.watches.totalCount,
+    lastReplyBytes: traffic.lastReplyBytes,
+    minReplyBytes: traffic.minReplyBytes,
+    maxReplyBytes: traffic.maxReplyBytes,
   }
 }
 
@@ -325,37 +364,4 @@ function* partitionLines(node: PartitionNode): Iterable<readonly [string, string
   }
   for (const [name, value] of Object.entries(figures))
     if (value !== undefined) yield [`quorate_partition_${name}`, String(value)]
-}
-
-/** Empty unless the replica has an open store. */
-function storeFiguresOf(replica: ServerReplica): Readonly<Record<string, number>> {
-  const status = replica.storeStatus()
-  const cache = status && replica.tree.storage?.counters
-  if (status === undefined || cache === undefined) return {}
-  return {
-    cache_bytes: cache.cachedBytes,
-    cache_hits: cache.hits,
-    cache_misses: cache.misses + cache.scans,
-    cache_prefetches: cache.prefetchedKeys,
-    cache_evictions: cache.evictions,
-    store_memory_bytes: status.memoryBytes,
-    store_disk_bytes: status.diskBytes,
-    flushes: status.flushCount,
-    flushed_bytes: status.flushedBytes,
-    checkpoints: status.checkpointCount,
-    write_stalls: status.stallCount,
-    compaction_stalled: Number(status.isWriteStalled),
-  }
-}
-
-/** The lines of `mntr` that describe where the tree is kept. */
-function* storageLines(
-  { storage }: ServerConfig,
-  replica: ServerReplica,
-): Iterable<readonly [string, string]> {
-  yield ['quorate_storage', storage?.mode ?? 'memory']
-  if (storage?.mode !== 'rocksdb') return
-  yield ['quorate_storage_budget_bytes', String(storage.cacheBytes)]
-  for (const [name, value] of Object.entries(storeFiguresOf(replica)))
-    yield [`quorate_storage_${name}`, String(Math.round(value))]
 }

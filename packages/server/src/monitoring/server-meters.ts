@@ -11,6 +11,8 @@ export class ServerMeters {
   readonly syncTime: Summary = new Summary()
   /** The same fsyncs, by duration. */
   readonly syncDurations: Histogram = new Histogram(syncBoundsMs)
+  /** Those that reached `fsync.warningthresholdms`. */
+  slowSyncCount = 0
   /** The duration of each snapshot in milliseconds, from its first slice to its final rename. */
   readonly snapshotTime: Summary = new Summary()
   digestMismatchCount = 0
@@ -27,7 +29,9 @@ export class ServerMeters {
 }
 
 /** The count, sum, minimum and maximum of a measurement: a summary in Apache ZooKeeper's metrics. */
-export class Summary {
+export type SummaryView = Readonly<Record<'count' | 'sum' | 'min' | 'max', number>>
+
+export class Summary implements SummaryView {
   count = 0
   sum = 0
   min = 0
@@ -40,7 +44,8 @@ export class Summary {
     this.count++
   }
 
-  get average(): number {
-    return this.count === 0 ? 0 : this.sum / this.count
+  view(): SummaryView {
+    const { count, sum, min, max } = this
+    return { count, sum, min, max }
   }
 }

@@ -4,7 +4,6 @@ import type { EngineStatus, LearnerStatus } from '@quorate/consensus'
 import { counterOf, epochOf, type Zxid } from '@quorate/protocol'
 import { monotonicMs } from '../event-loop/timers.ts'
 import type { ServerSecurity } from '../security/server-security.ts'
-import type { ServerMeters } from './server-meters.ts'
 
 /** Known only while a server serves. */
 export interface ServingMetrics {
@@ -15,22 +14,27 @@ export interface ServingMetrics {
   readonly learnerLags: readonly LearnerLag[]
 }
 
+/** Gives the sums over the server's replicas. */
+interface FigureSource {
+  figures(): { readonly syncDurations: HistogramView }
+}
+
 export class ServerMetrics {
   readonly #replica: ServerReplica
-  readonly #meters: ServerMeters
+  readonly #source: FigureSource
   readonly #security: ServerSecurity
   readonly #gatewayLatencies: RequestLatenciesView | undefined
 
   /** @param gatewayLatencies on a partitioned server, reported instead of the replica's latencies */
   constructor(
     replica: ServerReplica,
-    meters: ServerMeters,
+    source: FigureSource,
     security: ServerSecurity,
     gatewayLatencies?: RequestLatenciesView,
   ) {
     this.#gatewayLatencies = gatewayLatencies
     this.#replica = replica
-    this.#meters = meters
+    this.#source = source
     this.#security = security
   }
 
@@ -39,7 +43,7 @@ export class ServerMetrics {
   }
 
   get fsyncDurations(): HistogramView {
-    return this.#meters.syncDurations
+    return this.#source.figures().syncDurations
   }
 
   /** When the certificates in use expire, in milliseconds since 1970. Undefined for a port without TLS. */

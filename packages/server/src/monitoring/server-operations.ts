@@ -1,5 +1,8 @@
 /** What a running server offers to the admin server. */
 import type { Agent, LoadAgent } from '@quorate/cluster'
+import type { ScheduledBackups } from '../backup/backup-status.ts'
+import type { LoadHistory } from '../diagnosis/load-history.ts'
+import type { MemberReports } from '../diagnosis/member-reports.ts'
 import type { ServerDiagnosis } from '../diagnosis/server-diagnosis.ts'
 import type { Maintenance } from '../maintenance/maintenance.ts'
 import type { ConnectionShedding } from '../network/client-port/connection-shedding.ts'
@@ -16,6 +19,10 @@ import type { ServerMetrics } from './server-metrics.ts'
 export interface ServerOperations {
   /** Roles, elections, stalls and ended sessions. */
   readonly diagnosis: ServerDiagnosis
+  /** This server's load over the last five minutes. */
+  readonly loadHistory: LoadHistory
+  /** Reads the records of any member, and ends sessions on it. */
+  readonly members: MemberReports
   /** The state that four-letter words and admin commands report. */
   readonly inspection: ServerInspection
   /** Opens a client connection inside this process, with the address and certificate name of `peer`. */
@@ -23,6 +30,8 @@ export interface ServerOperations {
   /** Histograms, follower lag and certificate expiry. */
   readonly metrics: ServerMetrics
   readonly snapshots: RequestedSnapshots
+  /** Undefined unless `quorate.backup.dir` is set. */
+  readonly backups?: ScheduledBackups | undefined
   /** The cluster agent, with the state of autopilot. Undefined unless autopilot is on or servers can join. */
   readonly autopilot?: Agent | undefined
   /** Undefined unless autoscaling is on. */
@@ -33,4 +42,6 @@ export interface ServerOperations {
   readonly shedding: ConnectionShedding
   /** Transfers the leadership, and drains this server. */
   readonly maintenance: Maintenance
+  /** The digest identity of the superuser, who may come from a password file instead of the configuration. Never log it. */
+  readonly superDigest?: string | undefined
 }

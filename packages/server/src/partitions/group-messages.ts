@@ -5,6 +5,8 @@ import type { AuditEvent, EnsembleParts } from '@quorate/replica'
 import type { ServerConfig } from '../config/server-config.ts'
 import type { ServerError } from '../lifecycle/server-error.ts'
 import type { LogLine } from '../logging/server-log.ts'
+import type { Digest } from '../monitoring/digest-history.ts'
+import type { GroupFigures } from '../monitoring/group-figures.ts'
 
 export interface GroupSetup {
   readonly group: GroupId
@@ -40,9 +42,18 @@ export type FromGroup =
       readonly serverId: number
     }
   | { readonly type: 'cancel'; readonly linkId: number }
+  | GroupReport
+
+export type GroupReport =
   | { readonly type: 'log'; readonly line: LogLine<LogCode> }
   | { readonly type: 'audit'; readonly events: readonly AuditEvent[] }
   | { readonly type: 'loaded' }
+  /** Every half tick. The digests are those since the last such report. */
+  | {
+      readonly type: 'figures'
+      readonly figures: GroupFigures
+      readonly digests: readonly Digest[]
+    }
   | { readonly type: 'failed'; readonly failure: GroupFailure }
   /** The last message. */
   | { readonly type: 'stopped' }

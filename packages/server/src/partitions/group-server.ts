@@ -1,6 +1,11 @@
-/** Runs one replica of a data group with the same driver and files as the root group's. It has no sockets: all links use the pipe. */
-import type { MessagePort } from 'node:worker_threads'
-import type { Dialling, DialListener, LogCode } from '@quorate/consensus'
+/** Runs one replica of a data group with the same driver and files as the root group's. Its owner provides all links. */
+import type {
+  Dialling,
+  DialListener,
+  LogCode,
+  PeerLink,
+  PeerLinkListener,
+} from '@quorate/consensus'
 import { GroupReplica, type LinkKind, UnitPatterns } from '@quorate/partition'
 import type { EnsembleParts, ServerDriver, ServerReplicaParts } from '@quorate/replica'
 import { isDiskFull } from '../disk/disk-full.ts'
@@ -13,6 +18,8 @@ import type { LogSink } from '../logging/server-log.ts'
 import { ServerReports } from '../logging/server-reports.ts'
 import type { Machine } from '../machine.ts'
 import type { FileMembershipStore } from '../membership-store/file-membership-store.ts'
+import { DigestHistory, ObservedHistory } from '../monitoring/digest-history.ts'
+import { groupFiguresOf } from '../monitoring/group-figures.ts'
 import { ServerMeters } from '../monitoring/server-meters.ts'
 import { ReplicaDriver } from '../replica-driver.ts'
 import { claimEngine } from '../storage/engine-check.ts'
@@ -20,52 +27,57 @@ import { writeLayoutId } from '../storage/group-directories.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
 import { ReplicaFiles } from '../storage/replica-files.ts'
 import { openMemberships, writeFirstMembership } from './group-memberships.ts'
-import type { FromGroup, GroupSetup, ToGroup } from './group-messages.ts'
-import { ThreadPipe } from './pipe/thread-pipe.ts'
+import type { GroupReport, GroupSetup } from './group-messages.ts'
+
+export interface GroupOwner {
+  readonly machine: Machine
+  report(report: GroupReport): void
+  /** Connects to the group's replica on another server. The events of the attempt and of its link must run within `enter`. */
+  dial(kind: LinkKind, serverId: number, listener: DialListener): Dialling
+}
 
 export class GroupServer {
   readonly #setup: GroupSetup
-  readonly #port: MessagePort
+  readonly #owner: GroupOwner
   readonly #meters = new ServerMeters(monotonicMs())
+  readonly #digests = new DigestHistory()
   readonly #log: LogSink<LogCode>
   readonly #reports: ServerReports
   readonly #files: ReplicaFiles
   /** Undefined on a standalone server. */
   readonly #memberships: FileMembershipStore | undefined
+  readonly #terms: TermRecord | undefined
   readonly #driver: ReplicaDriver
-  readonly #pipe: ThreadPipe<ToGroup, FromGroup>
-  readonly #dials: GroupDials
   #group!: GroupReplica
   #ticker: Ticker | undefined
   #isRecovered = false
   #isStopping = false
 
-  /** Starts the group. Every outcome is reported through the port, and the last message is `stopped`. */
-  static async run(setup: GroupSetup, port: MessagePort, machine: Machine): Promise<void> {
+  /** Resolves with undefined if it fails. Every outcome is reported to the owner, and the last report is `stopped`. */
+  static async open(setup: GroupSetup, owner: GroupOwner): Promise<GroupServer | undefined> {
     const { config, ensemble, firstMembership } = setup
-    let server: GroupServer
     try {
-      const disk = machine.openDisk({ chooseSyncMode: () => 'blocking' })
+      const disk = owner.machine.openDisk({ chooseSyncMode: () => 'threaded' })
       if (firstMembership !== undefined) {
         await writeLayoutId(disk, config.dataDir, setup.layoutId)
         await writeFirstMembership(disk, config.dataDir, firstMembership)
       }
       await claimEngine(disk, { ...config, ensemble })
-      server = new GroupServer(setup, port, machine)
+      return new GroupServer(setup, owner)
     } catch (error) {
-      port.postMessage(failureOf(error instanceof ServerError ? error : recoveryFailed(error)))
-      return port.postMessage({ type: 'stopped' } satisfies FromGroup)
+      owner.report(failureOf(error instanceof ServerError ? error : recoveryFailed(error)))
+      owner.report({ type: 'stopped' })
+      return undefined
     }
-    server.#start()
   }
 
-  private constructor(setup: GroupSetup, port: MessagePort, machine: Machine) {
+  private constructor(setup: GroupSetup, owner: GroupOwner) {
     const { config, ensemble } = setup
     const meters = this.#meters
     this.#setup = setup
-    this.#port = port
+    this.#owner = owner
     const log = new RateLimitedLog(
-      { write: (line) => this.#post({ type: 'log', line }) },
+      { write: (line) => owner.report({ type: 'log', line }) },
       monotonicMs,
     )
     const reports = new ServerReports({ log, meters, fsyncWarningMs: config.fsyncWarningMs })
@@ -73,7 +85,7 @@ export class GroupServer {
     this.#reports = reports
     this.#files = new ReplicaFiles({
       config,
-      machine,
+      machine: owner.machine,
       log,
       meters,
       reports,
@@ -88,25 +100,41 @@ export class GroupServer {
         serverId: ensemble.engine.serverId,
         log,
       })
+    const replica = (): ReplicaDriver['replica'] => this.#driver.replica
+    this.#terms = ensemble && new TermRecord({ serverId: ensemble.engine.serverId, log, replica })
     this.#driver = this.#newDriver()
-    const enter = (event: () => void): void => this.#driver.enter(event)
-    this.#pipe = new ThreadPipe({ port, enter, received: (message) => this.#received(message) })
-    this.#dials = new GroupDials(this.#pipe, enter)
+  }
+
+  /** Runs an event of the replica, unless the replica has stopped. */
+  enter(event: () => void): void {
+    this.#driver.enter(event)
+  }
+
+  /** Call it within {@link enter}. */
+  accept(kind: LinkKind, link: PeerLink): PeerLinkListener {
+    return this.#group.accept(kind, link)
   }
 
   #newDriver(): ReplicaDriver {
-    const { group, patterns, ensemble } = this.#setup
-    const log = this.#log
-    const replica = (): ReplicaDriver['replica'] => this.#driver.replica
+    const { group, patterns, config } = this.#setup
+    const terms = this.#terms
+    const write: LogSink<LogCode>['write'] = (line) => {
+      if (line.code === 'LEARNER_SYNC') terms?.meters.learnerSynchronised(line.fields?.['kind'])
+      this.#log.write(line)
+    }
     return new ReplicaDriver({
-      ...this.#files.driverOptions(log),
+      ...this.#files.driverOptions({ write }),
       replica: (driver) => this.#replicaParts(driver),
       compose: (parts) => {
         this.#group = new GroupReplica({ group, patterns: new UnitPatterns(patterns), parts })
         return this.#group.replica
       },
-      termObserver:
-        ensemble && new TermRecord({ serverId: ensemble.engine.serverId, log, replica }),
+      historyObserver: new ObservedHistory({
+        digests: config.digestEnabled ? this.#digests : undefined,
+        ensemble: terms,
+      }),
+      termObserver: terms,
+      eventEnded: () => this.#isRecovered && terms?.meters.observe(this.#driver.replica.state),
       failed: (error) => this.#fail(error),
     })
   }
@@ -118,7 +146,7 @@ export class GroupServer {
       options: {
         ...replicaOptionsOf(config),
         ...(ensemble && { serverId: ensemble.engine.serverId }),
-        audit: isAudited ? (events) => this.#pipe.send({ type: 'audit', events }) : undefined,
+        audit: isAudited ? (events) => this.#owner.report({ type: 'audit', events }) : undefined,
       },
       storage: this.#files.storage,
       ensemble: ensemble && { ...ensemble, isReadOnlyModeEnabled: false, peers: this.#peers() },
@@ -131,11 +159,12 @@ export class GroupServer {
       memberships,
       membershipWrites: memberships.writes,
       dial: (port, serverId, listener) =>
-        this.#dials.dial(port === 'election' ? port : 'quorum', serverId, listener),
+        this.#owner.dial(port === 'election' ? port : 'quorum', serverId, listener),
+      dialChanges: (serverId, listener) => this.#owner.dial('changes', serverId, listener),
     }
   }
 
-  #start(): void {
+  start(): void {
     const { config } = this.#setup
     const { replica } = this.#driver
     const startedAtMs = performance.now()
@@ -147,36 +176,33 @@ export class GroupServer {
       this.#files.snapshots.startPurging()
       this.#ticker = new Ticker({
         intervalMs: tickerIntervalMs(config),
-        ticked: () => this.#driver.ticked(),
+        ticked: () => {
+          this.#driver.ticked()
+          this.enter(() => this.#reportFigures())
+        },
         stalled: (lateMs) => this.#reports.stalled(lateMs),
       })
-      this.#pipe.send({ type: 'loaded' })
+      this.#owner.report({ type: 'loaded' })
     })
   }
 
-  #received(message: ToGroup): void {
-    if (message.type === 'stop') return void this.#stop()
-    if (message.type === 'opened') return this.#dials.opened(message.linkId)
-    if (message.type === 'unreachable') return this.#dials.failed(message.linkId, message.reason)
-    const link = this.#pipe.open(message.linkId)
-    link.remoteAddress = message.remoteAddress
-    link.mayClaim = (serverId) => serverId === message.serverId
-    link.offer(() => this.#group.accept(message.kind, link))
-  }
-
-  /** For messages whose order with the bytes of links does not matter. They may be sent before the pipe exists. */
-  #post(message: FromGroup): void {
-    this.#port.postMessage(message)
+  #reportFigures(): void {
+    const { replica } = this.#driver
+    const { config } = this.#setup
+    const figures = groupFiguresOf({ replica, meters: this.#meters, terms: this.#terms, config })
+    this.#owner.report({ type: 'figures', figures, digests: this.#digests.take() })
   }
 
   #fail(cause: Error): void {
     const isRunning = this.#isRecovered || this.#driver.replica.state === 'leading'
     const isMember = this.#setup.ensemble !== undefined
-    this.#post(failureOf(isRunning ? runningFailure(cause, isMember) : recoveryFailed(cause)))
-    void this.#stop()
+    this.#owner.report(
+      failureOf(isRunning ? runningFailure(cause, isMember) : recoveryFailed(cause)),
+    )
+    void this.stop()
   }
 
-  async #stop(): Promise<void> {
+  async stop(): Promise<void> {
     if (this.#isStopping) return
     this.#isStopping = true
     this.#ticker?.stop()
@@ -186,54 +212,11 @@ export class GroupServer {
     const writes = this.#memberships?.writes
     if (writes !== undefined) await new Promise<void>((resolve) => writes.whenIdle(resolve))
     await this.#files.close(this.#driver.replica)
-    this.#pipe.send({ type: 'stopped' })
+    this.#owner.report({ type: 'stopped' })
   }
 }
 
-function failureOf(error: ServerError): FromGroup {
+function failureOf(error: ServerError): GroupReport {
   const { code, exitCode, message } = error
   return { type: 'failed', failure: { code, exitCode, message, isDiskFull: isDiskFull(error) } }
-}
-
-/** The attempts of a data group's engine to connect to its peers. The main thread owns the sockets, and dials on the group's behalf. */
-class GroupDials {
-  readonly #pipe: ThreadPipe<ToGroup, FromGroup>
-  readonly #enter: (event: () => void) => void
-  readonly #listenerByLinkId = new Map<number, DialListener>()
-  #lastLinkId = 0
-
-  constructor(pipe: ThreadPipe<ToGroup, FromGroup>, enter: (event: () => void) => void) {
-    this.#pipe = pipe
-    this.#enter = enter
-  }
-
-  dial(kind: LinkKind, serverId: number, listener: DialListener): Dialling {
-    const linkId = (this.#lastLinkId = (this.#lastLinkId + 2) >>> 0)
-    this.#listenerByLinkId.set(linkId, listener)
-    this.#pipe.send({ type: 'dial', linkId, kind, serverId })
-    return {
-      cancel: () => {
-        if (this.#listenerByLinkId.delete(linkId)) this.#pipe.send({ type: 'cancel', linkId })
-      },
-    }
-  }
-
-  opened(linkId: number): void {
-    const listener = this.#take(linkId)
-    const link = this.#pipe.open(linkId)
-    if (listener === undefined) link.close()
-    else link.offer(() => listener.opened(link))
-  }
-
-  failed(linkId: number, reason: string): void {
-    const listener = this.#take(linkId)
-    this.#enter(() => listener?.failed(reason))
-  }
-
-  /** Undefined if the attempt was cancelled while the answer was on its way. */
-  #take(linkId: number): DialListener | undefined {
-    const listener = this.#listenerByLinkId.get(linkId)
-    this.#listenerByLinkId.delete(linkId)
-    return listener
-  }
 }

@@ -1,56 +1,31 @@
-/** The main thread's handle on one running data group. It connects the group's links to sockets, and relays its reports. */
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
-import type {
-  Dialling,
-  DialListener,
-  LogCode,
-  PeerLink,
-  PeerLinkListener,
-} from '@quorate/consensus'
+/** A data group on a thread of its own. The main thread connects the group's links to sockets. */
+import { Worker } from 'node:worker_threads'
+import type { Dialling, DialListener, PeerLink, PeerLinkListener } from '@quorate/consensus'
 import type { LinkKind, LocalReplica, ReplicaStart } from '@quorate/partition'
-import type { AuditSink } from '@quorate/replica'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
-import type { LogLine, LogSink } from '../logging/server-log.ts'
-import { type Machine, thisMachine } from '../machine.ts'
-import type { FromGroup, GroupFailure, GroupSetup, ToGroup } from './group-messages.ts'
-import { GroupServer } from './group-server.ts'
+import type { FromGroup, GroupSetup, ToGroup } from './group-messages.ts'
+import { type GroupHost, HostedGroup } from './hosted-group.ts'
 import { bridge } from './pipe/bridge.ts'
 import type { ThreadLink } from './pipe/thread-link.ts'
 import { ThreadPipe } from './pipe/thread-pipe.ts'
 
-export interface GroupThreadHost {
-  /** Only the real machine can be used from another thread. With any other, the groups run on the main thread. */
-  readonly machine: Machine
-  readonly serverId: number
-  readonly log: LogSink<LogCode>
-  readonly audit: AuditSink | undefined
-  /** Runs an event of the root group's driver. */
-  readonly enter: (event: () => void) => void
-  readonly failed: (error: ServerError) => void
-}
-
 const workerFiles = ['./group-worker.ts', './group-worker.js'] as const
 
-export class GroupThread implements LocalReplica {
-  /** Resolves when the group has loaded its data or has ended. */
-  readonly loaded: Promise<void>
-  readonly #host: GroupThreadHost
+export class GroupThread extends HostedGroup implements LocalReplica {
+  readonly #host: GroupHost
   readonly #start: ReplicaStart
-  readonly #port: Worker | MessagePort
+  readonly #worker: Worker
   readonly #pipe: ThreadPipe<FromGroup, ToGroup>
   readonly #diallingByLinkId = new Map<number, Dialling>()
-  readonly #loading = Promise.withResolvers<void>()
-  #stopped: (() => void) | undefined
   #lastLinkId = 1
-  #isEnded = false
 
-  constructor(host: GroupThreadHost, start: ReplicaStart, setup: GroupSetup) {
+  constructor(host: GroupHost, start: ReplicaStart, setup: GroupSetup) {
+    super(host, start.group)
     this.#host = host
     this.#start = start
-    this.loaded = this.#loading.promise
-    this.#port = host.machine === thisMachine ? this.#spawn(setup) : this.#runHere(setup)
+    this.#worker = this.#spawn(setup)
     this.#pipe = new ThreadPipe({
-      port: this.#port,
+      port: this.#worker,
       enter: host.enter,
       received: (message) => this.#received(message),
     })
@@ -68,10 +43,12 @@ export class GroupThread implements LocalReplica {
     return { cancel: () => clearImmediate(immediate) }
   }
 
-  stop(done: () => void): void {
-    if (this.#isEnded) return done()
-    this.#stopped = done
+  protected requestStop(): void {
     this.#pipe.send({ type: 'stop' })
+  }
+
+  protected release(): void {
+    void this.#worker.terminate()
   }
 
   #spawn(setup: GroupSetup): Worker {
@@ -88,21 +65,14 @@ export class GroupThread implements LocalReplica {
         new ServerError('PARTITION_FAILED', ExitCode.unexpectedError, message, { cause }),
       )
     })
-    worker.once('exit', () => this.#ended())
+    worker.once('exit', () => this.#exited())
     return worker
-  }
-
-  #runHere(setup: GroupSetup): MessagePort {
-    const { port1, port2 } = new MessageChannel()
-    port1.once('close', () => this.#ended())
-    void GroupServer.run(setup, port2, this.#host.machine)
-    return port1
   }
 
   #open(kind: LinkKind, serverId: number, remoteAddress: string | undefined): ThreadLink {
     const linkId = (this.#lastLinkId = (this.#lastLinkId + 2) >>> 0)
     const link = this.#pipe.open(linkId)
-    if (this.#isEnded) link.close()
+    if (this.isEnded) link.close()
     else this.#pipe.send({ type: 'accept', linkId, kind, serverId, remoteAddress })
     return link
   }
@@ -114,16 +84,8 @@ export class GroupThread implements LocalReplica {
       case 'cancel':
         this.#diallingByLinkId.get(message.linkId)?.cancel()
         return void this.#diallingByLinkId.delete(message.linkId)
-      case 'log':
-        return this.#log(message.line)
-      case 'audit':
-        return this.#host.audit?.(message.events)
-      case 'loaded':
-        return this.#loading.resolve()
-      case 'failed':
-        return this.#host.failed(this.#errorOf(message.failure))
-      case 'stopped':
-        return this.#port instanceof Worker ? void this.#port.terminate() : this.#port.close()
+      default:
+        return this.report(message)
     }
   }
 
@@ -142,23 +104,10 @@ export class GroupThread implements LocalReplica {
     this.#diallingByLinkId.set(linkId, dialling)
   }
 
-  #log(line: LogLine<LogCode>): void {
-    const { group } = this.#start
-    const message = `Group ${group}: ${line.message}`
-    this.#host.log.write({ ...line, message, fields: { ...line.fields, group } })
-  }
-
-  #errorOf({ code, exitCode, message, isDiskFull }: GroupFailure): ServerError {
-    const cause = isDiskFull ? Object.assign(new Error(message), { code: 'ENOSPC' }) : undefined
-    return new ServerError(code, exitCode, `Group ${this.#start.group}: ${message}`, { cause })
-  }
-
-  #ended(): void {
-    this.#isEnded = true
+  #exited(): void {
     for (const dialling of this.#diallingByLinkId.values()) dialling.cancel()
     this.#diallingByLinkId.clear()
     this.#pipe.closeLinks()
-    this.#loading.resolve()
-    this.#stopped?.()
+    this.ended()
   }
 }

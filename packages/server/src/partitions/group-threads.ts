@@ -1,13 +1,20 @@
-/** Runs each of this server's data groups on a thread of its own, in a directory of its own. */
+/** Runs each of this server's data groups in a directory of its own, and on a thread of its own if there are cores for it. */
+import { availableParallelism } from 'node:os'
 import type { GroupId, LocalReplica, LocalReplicas, ReplicaStart } from '@quorate/partition'
 import type { ServerConfig } from '../config/server-config.ts'
 import { describeDiskError } from '../disk/disk-full.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
+import { thisMachine } from '../machine.ts'
 import { GroupDirectories } from '../storage/group-directories.ts'
 import type { GroupSetup } from './group-messages.ts'
-import { GroupThread, type GroupThreadHost } from './group-thread.ts'
+import { GroupThread } from './group-thread.ts'
+import type { GroupHost } from './hosted-group.ts'
+import { MainThreadGroup } from './main-thread-group.ts'
 
-export interface GroupThreadsOptions extends GroupThreadHost {
+/** The hop between threads costs more than a second core adds, because that core also runs the kernel, the fsyncs and the collector. */
+const threadedCoreCountMin = 3
+
+export interface GroupThreadsOptions extends GroupHost {
   readonly config: ServerConfig
   readonly patterns: readonly string[]
   readonly ensemble: GroupSetup['ensemble']
@@ -16,12 +23,17 @@ export interface GroupThreadsOptions extends GroupThreadHost {
 export class GroupThreads implements LocalReplicas {
   readonly directories: GroupDirectories
   readonly #options: GroupThreadsOptions
+  readonly #isThreaded: boolean
   readonly #loading = new Set<Promise<void>>()
 
   constructor(options: GroupThreadsOptions) {
     const { machine, config } = options
     const disk = machine.openDisk({ chooseSyncMode: () => 'threaded' })
     this.#options = options
+    // Only the real machine can be used from another thread.
+    this.#isThreaded =
+      machine === thisMachine &&
+      (config.partitions?.hasThreads ?? availableParallelism() >= threadedCoreCountMin)
     this.directories = new GroupDirectories(disk, config, machine.directoryTree)
   }
 
@@ -41,7 +53,8 @@ export class GroupThreads implements LocalReplicas {
   start(start: ReplicaStart): LocalReplica {
     const { config, patterns, ensemble, audit } = this.#options
     const { group, layoutId, firstMembership } = start
-    const thread = new GroupThread(this.#options, start, {
+    const Group = this.#isThreaded ? GroupThread : MainThreadGroup
+    const replica = new Group(this.#options, start, {
       group,
       layoutId,
       patterns,
@@ -50,10 +63,10 @@ export class GroupThreads implements LocalReplicas {
       firstMembership: firstMembership?.text,
       isAudited: audit !== undefined,
     })
-    const { loaded } = thread
+    const { loaded } = replica
     this.#loading.add(loaded)
     void loaded.then(() => this.#loading.delete(loaded))
-    return thread
+    return replica
   }
 
   delete(group: GroupId, done: () => void): void {

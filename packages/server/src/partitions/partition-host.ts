@@ -13,11 +13,15 @@ import {
 import { formatSessionId, type SessionId } from '@quorate/protocol'
 import type { ServerReplicaParts } from '@quorate/replica'
 import type { PartitionConfig } from '../config/scaling/partition-config.ts'
+import type { EphemeralListing } from '../four-letter-words/inspected-server.ts'
 import type { FourLetterWord } from '../four-letter-words/word.ts'
+import { HostedFigures } from '../monitoring/group-figures.ts'
 import type { ClientPortHandler } from '../network/client-port/client-port.ts'
 import type { SocketLink } from '../network/client-port/socket-link.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
+import type { Directories } from '../storage/log-marker.ts'
 import { recoveryFailed } from '../storage/recovered-tree.ts'
+import { listEphemerals } from './ephemeral-listing.ts'
 import { GroupThreads, type GroupThreadsOptions } from './group-threads.ts'
 
 export interface PartitionHostOptions extends Pick<
@@ -36,8 +40,10 @@ export interface PartitionHostOptions extends Pick<
 export class PartitionHost implements ClientPortHandler<GatewayConnection> {
   /** Call into the node only from within {@link enter}. */
   readonly node: PartitionNode
+  readonly figures: HostedFigures = new HostedFigures()
   readonly #driver: () => ReplicaDriver
   readonly #threads: GroupThreads
+  #listing: Promise<EphemeralListing> | undefined
   #isStopped = false
 
   constructor(parts: PartitionHostOptions) {
@@ -51,6 +57,7 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
       serverId: options.serverId,
       ensemble: ensemble && { consensus: ensemble.consensus, engine: ensemble.engine },
       audit: options.audit,
+      figures: this.figures,
       enter: (event) => this.enter(event),
     })
     const replicas = this.#threads
@@ -135,6 +142,28 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
     return groups.length > 0 && [...placement.units.values()].some(({ move }) => move !== undefined)
   }
 
+  /** The directories of the data groups that are stored here. Empty if they cannot be listed. */
+  get groupDirectories(): readonly Directories[] {
+    const { directories } = this.#threads
+    try {
+      return directories.stored().map((group) => directories.of(group))
+    } catch {
+      return []
+    }
+  }
+
+  /** Concurrent callers share one listing. */
+  listEphemerals(): Promise<EphemeralListing> {
+    const { placement, patterns, groups, root } = this.node
+    return (this.#listing ??= listEphemerals({
+      placement,
+      patterns,
+      groups,
+      enter: (event) => this.enter(event),
+      root: () => root.inspection.sessionsView(),
+    }).finally(() => (this.#listing = undefined)))
+  }
+
   // Events of the client port.
 
   connected(link: SocketLink<GatewayConnection>): GatewayConnection | undefined {
@@ -159,7 +188,7 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
     return connection.sessionId !== 0n
   }
 
-  answer(word: FourLetterWord, argument: Uint8Array): string {
+  answer(word: FourLetterWord, argument: Uint8Array): string | Promise<string> {
     return this.#driver().answer(word, argument)
   }
 

@@ -1,5 +1,8 @@
-/** Reads a secret that the members of an ensemble share. */
-import { readFileSync, statSync } from 'node:fs'
+/** Reads and writes the files of secrets that the members of an ensemble share. */
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { rethrow } from '@quorate/log'
+import { syncNames } from '../disk/durable-directory.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 
 const secretBytesMin = 16
@@ -32,4 +35,16 @@ export function readSecretFile(path: string, name: string): Uint8Array {
     .replaceAll('\r\n', '\n')
   if (secret.length < secretBytesMin) throw unusable(`it is shorter than ${secretBytesMin} bytes`)
   return Buffer.from(secret, 'latin1')
+}
+
+/** Replaces a file that only its owner can read, atomically and durably. Without a text, it removes the file. */
+export function replaceSecretFile(path: string, text: string | undefined): void {
+  const temporary = `${path}.tmp`
+  rmSync(temporary, { force: true })
+  if (text === undefined) rmSync(path, { force: true })
+  else {
+    writeFileSync(temporary, text, { mode: 0o600, flush: true })
+    renameSync(temporary, path)
+  }
+  syncNames(dirname(path), 'blocking', rethrow)
 }

@@ -12,6 +12,7 @@ import type { TlsConfig } from '../config/security/tls-config.ts'
 import type { HttpsAcceptor } from './tls/https-acceptor.ts'
 import type { AuditLog } from './audit/audit-log.ts'
 import type { ClientTls } from '../network/client-port/client-tls.ts'
+import { Administrator } from './administrator.ts'
 import { SessionKeys } from './session-keys.ts'
 
 interface Closable {
@@ -35,6 +36,8 @@ export interface ServerSecurity {
 
   /** The source of session passwords. */
   readonly sessionKeys?: SessionKeys | undefined
+
+  readonly administrator?: Administrator | undefined
 
   /** Stops watching files and closes them. Further calls do nothing. */
   close(): void
@@ -136,5 +139,7 @@ async function openFeatures(config: ServerConfig, log: LogSink, opened: Closable
     config.ensemble?.sasl &&
     (await (await import('./peer-sasl/peer-sasl.ts')).openPeerSasl(config.ensemble.sasl, config))
 
-  return { clientTls, peerTls, clientSasl, peerSasl, sessionKeys: await SessionKeys.open(config) }
+  const sessionKeys = await SessionKeys.open(config)
+  const administrator = new Administrator(config)
+  return { clientTls, peerTls, clientSasl, peerSasl, sessionKeys, administrator }
 }

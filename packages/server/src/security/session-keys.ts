@@ -8,16 +8,14 @@
  * Compatibility: with a key, a session's password is a MAC of its ID. In Apache ZooKeeper, anyone can compute it from the ID.
  */
 import { createHmac, randomBytes } from 'node:crypto'
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { SessionSecret, SessionTerms } from '@quorate/cluster'
-import { rethrow } from '@quorate/log'
 import { secretBytesEqual, type SessionId, sessionPassword } from '@quorate/protocol'
 import type { SessionPasswords } from '@quorate/replica'
 import type { ServerConfig } from '../config/server-config.ts'
-import { syncNames } from '../disk/durable-directory.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
-import { readSecretFile } from './secret-file.ts'
+import { readSecretFile, replaceSecretFile } from './secret-file.ts'
 
 const sessionSecretFileName = 'session-secret.json'
 const storedFormat = 1
@@ -67,7 +65,7 @@ export class SessionKeys {
     return secret && secret.protection !== 'off' ? keyedPasswords(secret) : undefined
   }
 
-  /** Stores the secret of a new cluster. */
+  /** Stores the secret of a new ensemble. */
   create(): void {
     this.store({
       protection: 'require',
@@ -87,15 +85,8 @@ export class SessionKeys {
 
   /** Replaces or removes the stored secret, atomically and durably. */
   store(secret: SessionSecret | undefined): void {
-    const temporary = `${this.#path}.tmp`
-    rmSync(temporary, { force: true })
-    if (secret === undefined) rmSync(this.#path, { force: true })
-    else {
-      const text = `${JSON.stringify({ format: storedFormat, ...secret })}\n`
-      writeFileSync(temporary, text, { mode: 0o600, flush: true })
-      renameSync(temporary, this.#path)
-    }
-    syncNames(this.#config.dataDir, 'blocking', rethrow)
+    const text = secret && `${JSON.stringify({ format: storedFormat, ...secret })}\n`
+    replaceSecretFile(this.#path, text)
     this.#stored = secret
   }
 

@@ -1,7 +1,7 @@
 /**
  * Which consensus engine a data directory belongs to (ADR 28). These files in `dataDir/version-2` decide:
  *
- *     consensusState    the hard state of Raft or Paxos, with the engine's name and the cluster ID
+ *     consensusState    the hard state of Raft or Paxos, with the engine's name and the consensus ID
  *     currentEpoch      a number for Zab; otherwise a marker: "quorate/1 raft", "quorate/1 paxos" or "quorate/1 converting"
  *     conversion.json   exists while `quorate convert` has not finished with this server
  *

@@ -1,4 +1,4 @@
-/** Keeps a server from starting on the data of another consensus engine or another cluster. */
+/** Keeps a server from starting on the data of another consensus engine or another ensemble. */
 import { type Disk, handOver, listLogs, type Step, versionDirectory } from '@quorate/log'
 import type { EnsembleConfig } from '../config/ensemble-config.ts'
 import type { ServerConfig } from '../config/server-config.ts'
@@ -37,7 +37,7 @@ export function checkDirectoryEngine(disk: Disk, config: EngineClaim): void {
   throw new ServerError(
     'DATA_CLUSTER_MISMATCH',
     ExitCode.dataDirectory,
-    `The data in ${config.dataDir} belongs to cluster ${hardState.clusterId}, but quorate.clusterId is ${expected}. Check dataDir and its volume, or correct quorate.clusterId.`,
+    `The data in ${config.dataDir} has consensus ID ${hardState.clusterId}, but quorate.clusterId is ${expected}. Check dataDir and its volume, or correct quorate.clusterId.`,
   )
 }
 
@@ -113,7 +113,7 @@ function otherEngine(
   { dataDir, ensemble }: EngineClaim,
   { engine, hardState }: DataEngine,
 ): ServerError {
-  const cluster = hardState?.standing === 'member' ? ` (cluster ${hardState.clusterId})` : ''
+  const identity = hardState?.standing === 'member' ? ` (consensus ID ${hardState.clusterId})` : ''
   const wanted = ensemble?.consensus ?? 'zab'
   const conflict =
     ensemble === undefined
@@ -122,6 +122,6 @@ function otherEngine(
   return new ServerError(
     'DATA_ENGINE_MISMATCH',
     ExitCode.dataDirectory,
-    `The data in ${dataDir} belongs to the ${engine} engine${cluster}, but ${conflict}, or stop the ensemble and run "quorate convert --to ${wanted}".`,
+    `The data in ${dataDir} belongs to the ${engine} engine${identity}, but ${conflict}, or stop the ensemble and run "quorate convert --to ${wanted}".`,
   )
 }

@@ -4,8 +4,17 @@
  */
 import { readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { type Disk, groupDirectory, groupsDirectory, writeFileAtomically } from '@quorate/log'
+import type { Membership } from '@quorate/consensus'
+import {
+  type Disk,
+  type Done,
+  groupDirectory,
+  groupsDirectory,
+  inSteps,
+  writeFileAtomically,
+} from '@quorate/log'
 import { whenDone } from '../disk/node-disk.ts'
+import { formatNextFile, nextFilePath, parseNextFile } from '../membership-store/dynamic-file.ts'
 import { membershipFileName } from '../membership-store/membership-files.ts'
 import { readSmallFile } from './data-engine.ts'
 import type { Directories } from './log-marker.ts'
@@ -75,13 +84,47 @@ export class GroupDirectories {
     throw new Error(`${dataDir}/${layoutFileName} does not hold a number`)
   }
 
+  /** The committed membership. @throws ConfigError if the file is damaged */
+  membershipOf(group: number): Membership {
+    const { dataDir } = this.of(group)
+    const text = readSmallFile(this.#disk, dataDir, membershipFileName) ?? ''
+    const path = `${dataDir}/${membershipFileName}`
+    return parseNextFile({ path, text, isMultiAddressEnabled: false })
+  }
+
+  /** Sets the layout and the committed membership of a stopped replica, which then counts as stored, and drops any proposed membership. */
+  describe(
+    group: number,
+    { layoutId, membership }: { readonly layoutId: number; readonly membership: Membership },
+    done: Done,
+  ): void {
+    const disk = this.#disk
+    const { dataDir } = this.of(group)
+    const write = (name: string, text: string, written: Done): void =>
+      writeFileAtomically(disk, `${dataDir}/${name}`, Buffer.from(text), written)
+    const proposed = nextFilePath(membershipFileName)
+    disk.makeDirectory(dataDir)
+    if (disk.list(dataDir).includes(proposed)) disk.remove(`${dataDir}/${proposed}`)
+    inSteps(
+      [
+        (next) => write(layoutFileName, `${layoutId}\n`, next),
+        (next) => write(membershipFileName, formatNextFile(membership), next),
+      ],
+      done,
+    )
+  }
+
+  /** The next start deletes the replica. */
+  markDeleting(group: number, done: Done): void {
+    writeFileAtomically(this.#disk, this.#deletingFile(group), new Uint8Array(0), done)
+  }
+
   async finishDeletions(): Promise<void> {
     for (const group of this.#deleting()) await this.#remove(group)
   }
 
   async delete(group: number): Promise<void> {
-    const path = this.#deletingFile(group)
-    await whenDone((done) => writeFileAtomically(this.#disk, path, new Uint8Array(0), done))
+    await whenDone((done) => this.markDeleting(group, done))
     await this.#remove(group)
   }
 

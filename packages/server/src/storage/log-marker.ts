@@ -4,8 +4,9 @@
  *
  *     {"version":1,"dataLogDir":"/var/lib/txlog","newestLog":"log.100000001"}
  *
- * `newestLog` is null while there is no log. The marker only leads to warnings, so it is written without an fsync, a failed write is
- * ignored, and an unreadable marker counts as absent. ZooKeeper ignores the file.
+ * `newestLog` is null while there is no log. If the two directories differ, `dataDir` follows, by which the tools recognise a copy.
+ * The marker only leads to warnings and to the log directory, so it is written without an fsync, a failed write is ignored, and an
+ * unreadable marker counts as absent. ZooKeeper ignores the file.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { logName, parseLogName, versionDirectory } from '@quorate/log'
@@ -18,6 +19,8 @@ export interface Directories {
 }
 
 export interface LogMarker {
+  /** Absent if it was the same as `dataLogDir`, and in the markers of 0.4.0 and earlier. */
+  readonly dataDir?: string
   readonly dataLogDir: string
   /** The zxid in the name of the newest log file; undefined if there was no log. */
   readonly newestLogZxid: Zxid | undefined
@@ -26,11 +29,13 @@ export interface LogMarker {
 export function readLogMarker(dataDir: string): LogMarker | undefined {
   try {
     const text = readFileSync(logMarkerPath(dataDir), 'utf8')
-    const { version, dataLogDir, newestLog } = JSON.parse(text) as Record<string, unknown>
+    const fields = JSON.parse(text) as Record<string, unknown>
+    const { version, dataDir: writtenIn, dataLogDir, newestLog } = fields
     if (version !== 1 || typeof dataLogDir !== 'string') return undefined
-    if (newestLog === null) return { dataLogDir, newestLogZxid: undefined }
+    const places = { dataLogDir, ...(typeof writtenIn === 'string' && { dataDir: writtenIn }) }
+    if (newestLog === null) return { ...places, newestLogZxid: undefined }
     const newestLogZxid = typeof newestLog === 'string' ? parseLogName(newestLog) : undefined
-    return newestLogZxid === undefined ? undefined : { dataLogDir, newestLogZxid }
+    return newestLogZxid === undefined ? undefined : { ...places, newestLogZxid }
   } catch {
     return undefined
   }
@@ -53,7 +58,7 @@ export class LogMarkerWriter {
       const names = withDescriptor(() => readdirSync(versionDirectory(dataLogDir)))
       const newest = names.reduce((max, name) => Math.max(max, parseLogName(name) ?? -1), -1)
       const newestLog = newest < 0 ? null : logName(newest)
-      const text = logMarkerText(dataLogDir, newestLog)
+      const text = logMarkerText(dataLogDir, newestLog, dataDir)
       if (text === this.#written) return
       // A new database has nothing to record, and a marker from before it no longer applies.
       if (newestLog === null && path.endsWith('/snapshot.0'))
@@ -66,8 +71,12 @@ export class LogMarkerWriter {
   }
 }
 
-export function logMarkerText(dataLogDir: string, newestLog: string | null): string {
-  return `${JSON.stringify({ version: 1, dataLogDir, newestLog })}\n`
+export function logMarkerText(
+  dataLogDir: string,
+  newestLog: string | null,
+  dataDir: string = dataLogDir,
+): string {
+  return `${JSON.stringify({ version: 1, dataLogDir, newestLog, ...(dataDir !== dataLogDir && { dataDir }) })}\n`
 }
 
 export function logMarkerPath(dataDir: string): string {

@@ -17,14 +17,22 @@ import { whenDone } from '../disk/node-disk.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { type DirectoryTree, GroupDirectories } from './group-directories.ts'
 
+const recoveryGuardName = 'recovering'
+
+/** The file that exists while `quorate recover` changes the groups of a partitioned server. */
+export function recoveryGuardPath(dataDir: string): string {
+  return `${groupsDirectory(dataDir)}/${recoveryGuardName}`
+}
+
 /**
  * Changes no file. Accepts changed patterns if the server has no data groups, because the root group checks them once it has a leader.
- * @throws ServerError DATA_PARTITION_MISMATCH
+ * @throws ServerError DATA_PARTITION_MISMATCH, RECOVERY_UNFINISHED
  */
 export function checkPartitioning(disk: Disk, config: ServerConfig, tree?: DirectoryTree): void {
   const marker = markerOf(disk, config.dataDir)
   const { dataDir, dataLogDir, partitions } = config
   if (marker === undefined && partitions === undefined) return
+  checkRecoveryFinished(disk, dataDir)
   const hasGroups = hasStoredGroups(new GroupDirectories(disk, config, tree))
   if (marker === undefined) {
     if (!hasGroups) return
@@ -72,6 +80,21 @@ export async function markPartitioned(disk: Disk, config: ServerConfig): Promise
     const message = `Cannot mark ${config.dataDir} as partitioned: ${describeDiskError(cause)}. Fix the disk error and start the server again.`
     throw new ServerError('DATA_DIRECTORY_UNUSABLE', ExitCode.dataDirectory, message, { cause })
   }
+}
+
+/** @throws ServerError RECOVERY_UNFINISHED */
+export function checkRecoveryFinished(disk: Disk, dataDir: string): void {
+  try {
+    if (!disk.list(groupsDirectory(dataDir)).includes(recoveryGuardName)) return
+  } catch {
+    // An unreadable directory is reported later, when the data groups start.
+    return
+  }
+  throw new ServerError(
+    'RECOVERY_UNFINISHED',
+    ExitCode.dataDirectory,
+    `The recovery of ${dataDir} has not finished. Run the same "quorate recover" command again.`,
+  )
 }
 
 function markerOf(disk: Disk, dataDir: string): PartitionMarker | undefined {

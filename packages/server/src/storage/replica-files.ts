@@ -3,6 +3,7 @@ import type { LogCode } from '@quorate/consensus'
 import type { Disk } from '@quorate/log'
 import type { DiskStorage, ServerReplica } from '@quorate/replica'
 import type { ServerConfig } from '../config/server-config.ts'
+import { isDiskFull } from '../disk/disk-full.ts'
 import type { SyncMode } from '../disk/sync-mode.ts'
 import { storageOf } from '../lifecycle/server-options.ts'
 import type { LogSink } from '../logging/server-log.ts'
@@ -10,6 +11,7 @@ import type { ServerReports } from '../logging/server-reports.ts'
 import type { Machine } from '../machine.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 import type { ReplicaDriverOptions } from '../replica-driver.ts'
+import { freeSpaceProbe, removeJournals } from './journal-space.ts'
 import { LogMarkerWriter } from './log-marker.ts'
 import { SnapshotKeeper } from './snapshot-keeper.ts'
 import { type TreeStores, treeStoresOf } from './tree-stores.ts'
@@ -54,7 +56,14 @@ export class ReplicaFiles {
         softQuotaExceeded: (excess) => reports.softQuotaExceeded(excess),
       }),
       store: this.stores?.options,
+      journal: {
+        ...config.history,
+        disk: this.snapshots.disk,
+        freeBytes: freeSpaceProbe(machine, config.dataDir),
+        isDiskFull,
+      },
     }
+    if (config.history?.bytesMax === 0) removeJournals(this.snapshots.disk, [config.dataDir])
   }
 
   /** @param log receives the replica's reports */

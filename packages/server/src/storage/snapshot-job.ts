@@ -1,17 +1,27 @@
 /** Writes a snapshot one slice per event-loop iteration, so that requests are served in between. */
-import type { SnapshotWriter } from '@quorate/log'
+import type { SnapshotWriter, StepLimits } from '@quorate/log'
+import type { SnapshotPacer } from './snapshot-pacer.ts'
 
 export class SnapshotJob {
   readonly #writer: SnapshotWriter
   readonly #ended: (error: Error | undefined) => void
+  readonly #pacer: SnapshotPacer | undefined
   #isStopped = false
   #isStepping = false
 
-  /** @param ended called once, unless the job is stopped first */
-  constructor(writer: SnapshotWriter, ended: (error: Error | undefined) => void) {
+  /**
+   * @param ended called once, unless the job is stopped first
+   * @param pacer without one, the snapshot is written at full speed
+   */
+  constructor(
+    writer: SnapshotWriter,
+    ended: (error: Error | undefined) => void,
+    pacer?: SnapshotPacer,
+  ) {
     this.#writer = writer
     this.#ended = ended
-    setImmediate(() => this.#step())
+    this.#pacer = pacer
+    this.#scheduleStep()
   }
 
   get path(): string {
@@ -26,14 +36,21 @@ export class SnapshotJob {
     if (!this.#isStepping) this.#writer.abort()
   }
 
-  #step(): void {
+  #scheduleStep(): void {
+    const pacer = this.#pacer
+    const nowMs = performance.now()
+    if (pacer?.isPacing(nowMs) !== true) setImmediate(() => this.#step())
+    else setTimeout(() => this.#step(pacer.limitsAfter(performance.now() - nowMs)), 1)
+  }
+
+  #step(limits?: StepLimits): void {
     if (this.#isStopped) return
     this.#isStepping = true
     this.#writer.step((error, isFinished) => {
       this.#isStepping = false
       if (this.#isStopped) this.#writer.abort()
       else if (error !== undefined || isFinished) this.#ended(error)
-      else setImmediate(() => this.#step())
-    })
+      else this.#scheduleStep()
+    }, limits)
   }
 }

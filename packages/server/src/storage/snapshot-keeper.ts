@@ -24,6 +24,7 @@ import { nativePlatform } from '../platform/native-platform.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerMeters } from '../monitoring/server-meters.ts'
 import { SnapshotJob } from './snapshot-job.ts'
+import { SnapshotPacer } from './snapshot-pacer.ts'
 import { isStoredMode } from './tree-stores.ts'
 import { newGzipCompressor } from '../platform/native-gzip.ts'
 
@@ -85,7 +86,7 @@ export class SnapshotKeeper {
       writesLastZxid: this.#config.snapshotsHaveLastZxid,
       ...compressionOptions(this.#config),
     })
-    this.#job = new SnapshotJob(writer, (error) => {
+    const jobEnded = (error: Error | undefined): void => {
       this.#job = undefined
       this.last = { path: writer.path, error }
       const durationMs = performance.now() - startedAtMs
@@ -94,7 +95,8 @@ export class SnapshotKeeper {
       else this.#reportFailed(writer, error)
       this.#purgeIfLarge()
       ended()
-    })
+    }
+    this.#job = new SnapshotJob(writer, jobEnded, new SnapshotPacer(image))
   }
 
   /** With RocksDB, snapshots are taken only on request. They stay out of version-2, or the next start would load one, not the store. */

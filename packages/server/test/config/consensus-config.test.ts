@@ -58,10 +58,10 @@ describe('quorate.consensus', () => {
   it('warns about settings that belong to another engine', () => {
     const tuned = member('quorate.consensus=raft\nfastleader.minNotificationInterval=50')
     assert.match(warningsOf(tuned), /has no effect: raft does not use it/)
-    assert.match(warningsOf(member('quorate.clusterId=1')), /zab has no cluster ID/)
+    assert.match(warningsOf(member('quorate.clusterId=1')), /zab has no consensus ID/)
   })
 
-  it('refuses a malformed cluster ID', () => {
+  it('refuses a malformed consensus ID', () => {
     assert.throws(() => member('quorate.consensus=raft\nquorate.clusterId=prod'), {
       code: 'CONFIG_VALUE_INVALID',
     })

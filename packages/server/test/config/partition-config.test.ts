@@ -19,11 +19,22 @@ it('patterns are sorted, and the number of groups is automatic by default', () =
   )
 })
 
-it('an invalid pattern or number of groups is refused with its line', () => {
+it('the use of threads is left to the server unless it is set', () => {
+  const choices = ['auto', 'true', 'False'].map(
+    (text) => resolveLines(`${partitioned}quorate.partitions.threads=${text}`).config.partitions,
+  )
+  assert.deepEqual(
+    choices.map((choice) => choice?.hasThreads),
+    [undefined, true, false],
+  )
+})
+
+it('an invalid pattern, number of groups or choice of threads is refused with its line', () => {
   const messageByLine = {
     'quorate.partitions=tenants/*': /line 4.*does not start with \//,
     'quorate.partitions=/a/*,/a/b/*': /line 4.*could lie inside/,
     'quorate.partitions.groups=many': /line 4.*auto, or a number/,
+    'quorate.partitions.threads=4': /line 4.*auto, true or false/,
     'quorate.partitions.groups=65': /line 4.*from 0 to 64/,
   }
   for (const [line, message] of Object.entries(messageByLine))

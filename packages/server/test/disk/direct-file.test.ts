@@ -158,6 +158,18 @@ describe('a direct log file on Linux', { skip: process.platform !== 'linux' }, (
     assert.equal(log.assertWhole(), 4_094)
   })
 
+  it('passes its buffer to one later file, which gets none of its data', async () => {
+    const closed = new Log('blocking')
+    await closed.append(randomBytes(3_000))
+    closed.file.close()
+    assert.throws(() => closed.file.sync(rethrow), /closed file/)
+    using first = new Log('blocking')
+    using second = new Log('blocking')
+    for (const log of [first, second, first, second]) await log.append(randomBytes(10))
+    first.assertWhole()
+    second.assertWhole()
+  })
+
   it('refuses to overwrite data, or to write during an fsync', async () => {
     using log = new Log('threaded')
     const synced = log.append(Uint8Array.of(1, 2))

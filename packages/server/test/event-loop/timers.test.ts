@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { it } from 'node:test'
-import { Timers } from '../../src/event-loop/timers.ts'
+import { Ticker, Timers } from '../../src/event-loop/timers.ts'
 import { blockFor } from '../server-fixture.ts'
 
 /** Both ends of a connection. */
@@ -36,4 +36,19 @@ it('a timer runs after input that arrived during a stall in the same iteration',
   })
   for (const socket of [busy, busyPeer, living, livingPeer]) socket.destroy()
   assert.deepEqual(events, ['ping', 'timer'])
+})
+
+it('a ticker reports a stall that begins after its timer has fired', async () => {
+  const stallsMs: number[] = []
+  await new Promise<void>((resolve) => {
+    const ticker = new Ticker({
+      intervalMs: 50,
+      stalled: (lateMs) => stallsMs.push(lateMs),
+      ticked: () => resolve(ticker.stop()),
+    })
+    // The ticker's timer is due first, and its callback waits for the end of the iteration.
+    setTimeout(() => blockFor(200), 50)
+    blockFor(55)
+  })
+  assert.ok(Math.max(...stallsMs) >= 200, String(stallsMs))
 })

@@ -117,11 +117,11 @@ function server(fields: Partial<InspectedServer> = {}): InspectedServer {
 }
 
 function answer(
-  word: FourLetterWord,
+  word: Exclude<FourLetterWord, 'admn'>,
   of: InspectedServer = server(),
   whitelist: Whitelist = 'all',
 ): string {
-  return answerWord(word, new Uint8Array(0), of, whitelist)
+  return answerWord(word, new Uint8Array(0), of, whitelist) as string
 }
 
 const statistics =

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
-import { consensusNames, DevelopmentCa } from '../../src/index.ts'
+import { askWord, consensusNames, DevelopmentCa } from '../../src/index.ts'
 import { bare, loopback, usage as only } from '../security/tls/bare-certificates.ts'
 import { JoinedServers, type Keys, membersOf } from './joined-servers.ts'
 import { until } from '../../../../harness/wait.ts'
@@ -36,6 +36,9 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
       rmSync(servers.dataDir(founder), { recursive: true })
       running[founder] = await servers.start(founder, keys)
       await until(() => running.every((server) => membersOf(server) === '2v 3v 4v'))
+      await withClient(servers.address(founder), (zk) =>
+        until(async () => (await zk.history('/kept')).entries[0]?.type === 'created'),
+      )
 
       // A voter that keeps its identity but loses its data must not vote under its old ID either.
       await running[founder].halt()
@@ -107,15 +110,20 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
 
     await refuse(secretFile('another secret of some length'), 'JOIN_UNAUTHORIZED', /joinSecretFile/)
     await servers.logs[0].until('JOIN_CALLER_REFUSED')
+    assert.equal(existsSync(join(servers.dataDir(1), 'identity.json')), false)
     const pasted = secretFile('the secret of the test cluster\u00a0\n')
     await refuse(pasted, 'JOIN_UNAUTHORIZED', /secret in \S+other contains a no-break space/)
     await refuse(secretFile('short'), 'SECURITY_UNUSABLE', /shorter than 16 bytes/)
     const decorated = secretFile('\uFEFFthe secret of the test cluster \r\n')
     await refuse({ ...decorated, 'quorate.consensus': 'raft' }, 'JOIN_REFUSED', /consensus=zab/)
-    await refuse({ 'quorate.advertise': servers.peerAddress(0) }, 'JOIN_REFUSED', /is running/)
+    const taken = { 'quorate.advertise': servers.peerAddress(0) }
+    await refuse({ ...taken, electionPortBindRetry: 0 }, 'JOIN_REFUSED', /is running/)
+    // The address of this failed start is not stored: the next one has another.
+    const founding = { ...taken, ...bootstrap, 'quorate.join': undefined, electionPortBindRetry: 1 }
+    await refuse(founding, 'PEER_PORT_UNAVAILABLE', /--advertise/)
 
     await (await servers.start(1, bootstrap)).stop()
-    await refuse({ 'quorate.rejoin': true }, 'JOIN_CLUSTER_MISMATCH', /belongs to cluster/)
+    await refuse({ 'quorate.rejoin': true }, 'JOIN_CLUSTER_MISMATCH', /belongs to ensemble/)
     const moved = { 'quorate.join': undefined, 'quorate.advertise': servers.peerAddress(2) }
     await refuse(moved, 'JOIN_ADDRESS_CHANGED', /quorate leave/)
     const identity = join(servers.dataDir(1), 'identity.json')
@@ -251,5 +259,8 @@ describe('joining and leaving', { concurrency: true, timeout: 120_000 }, () => {
     assert.match((await servers.logs[1].until('JOIN_WAITING')).message, /does not accept joins/)
     assert.match((await servers.logs[0].until('JOIN_CALLER_REFUSED')).message, /joinSecretFile/)
     assert.equal(existsSync(join(servers.dataDir(1), 'myid')), false)
+    const [host, port] = servers.address(1).split(':')
+    const { text } = await askWord({ host, port: Number(port) }, 'admn', undefined, 60_000)
+    assert.equal(text, `{"clientPorts":[${port}],"admin":null}\n`)
   })
 })

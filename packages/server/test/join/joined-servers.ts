@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { leaveCluster, type LeaveOptions, type LeaveResult } from '@quorate/cluster'
 import {
+  type Machine,
   openLeaveTarget,
   readConfigFile,
   resolveConfig,
@@ -95,10 +96,15 @@ export class JoinedServers {
   }
 
   /** Resolves when the server serves. */
-  async start(slot: number, keys: Keys): Promise<RunningServer> {
+  async start(slot: number, keys: Keys, machine?: Machine): Promise<RunningServer> {
     const log = new LineLog()
     this.logs[slot] = log
-    const start = startServer({ config: this.config(slot, keys), log, signal: this.#abort.signal })
+    const start = startServer({
+      config: this.config(slot, keys),
+      log,
+      signal: this.#abort.signal,
+      ...(machine && { machine }),
+    })
     this.#starts.push(start)
     const server = await start
     await until(() => server.mode !== undefined || this.#abort.signal.aborted)

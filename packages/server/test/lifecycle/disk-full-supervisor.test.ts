@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { constants } from 'node:os'
 import { it } from 'node:test'
+import { MemoryDisk } from '@quorate/log'
 import { resolveConfig } from '../../src/config/server-config.ts'
 import { ExitCode, ServerError } from '../../src/lifecycle/server-error.ts'
 import {
@@ -57,6 +58,34 @@ it('a server that cannot restart after space is freed logs the reason', async ()
   assert.equal(await server.failure, portTaken)
   const last = log.lines.at(-1)
   assert.deepEqual(last, { level: 'fatal', code: 'CLIENT_PORT_UNAVAILABLE', message: 'taken' })
+})
+
+it('a full disk costs the retained changes, if they are large enough to make a difference', async () => {
+  for (const [bytes, isKept] of [
+    [1_000, true],
+    [4 << 20, false],
+  ] as const) {
+    const disk = new MemoryDisk()
+    const path = '/no/such/data/changes/segment.1'
+    const unrelated = '/no/such/data/changes/notes.txt'
+    disk.install(path, new Uint8Array(bytes))
+    disk.install(unrelated, new Uint8Array(1))
+    const log = new LineLog()
+    let starts = 0
+    const server = await start({
+      log,
+      config: { ...config, dataDir: '/no/such/data', dataLogDir: '/no/such/data' },
+      machine: { ...machine, openDisk: () => disk },
+      begin: async () => fakeServer(++starts === 1 ? full : undefined),
+    })
+    await log.until('DISK_HAS_ROOM')
+    await server.stop()
+    assert.deepEqual([disk.has(path), disk.has(unrelated)], [isKept, true])
+    assert.equal(
+      log.lines.some(({ code }) => code === 'CHANGES_DROPPED'),
+      !isKept,
+    )
+  }
 })
 
 it('a server stays diskless while its free space cannot be determined', async () => {

@@ -1,12 +1,15 @@
 /** Partitioned ensembles over real sockets and files. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { OpCode, pathWatchRequest } from '@quorate/protocol'
 import { type Machine, thisMachine } from '../../src/machine.ts'
 import { jaasSetting, saslSwitches } from '../security/peer-sasl/peer-jaas.ts'
 import { assertReadable, create, placed, untilGroupsServe } from './placed-units.ts'
 import { createEnsemble, peerTlsSettings, threeVoters } from '../ensemble/test-ensemble.ts'
+import { until } from '../../../../harness/wait.ts'
 
-const partitioned = 'quorate.partitions=/t/*\nquorate.partitions.groups=1'
+const partitioned =
+  'quorate.partitions=/t/*\nquorate.partitions.groups=1\nquorate.partitions.threads=true'
 /** Its groups run on the main thread, which spares each of them the time to compile the sources. */
 const unthreaded = { ...thisMachine }
 
@@ -25,6 +28,23 @@ describe('a partitioned ensemble', { timeout: 120_000 }, () => {
     assert.deepEqual(await placed(observer, ['/t/a']), [1])
     assert.deepEqual(observer.operations!.partitions!.node.placement.groups[0].hosts, [1, 2, 3])
     for (const id of ensemble.ids) await create(ensemble.server(id), `/t/a/${id}`)
+    const client = await ensemble.client(4)
+    await client.create('/t/a/own', '', 1)
+    await client.call(OpCode.exists, pathWatchRequest, { path: '/t/a/own', watch: true })
+    const inspectionOf = (id: number) => ensemble.server(id).operations!.inspection
+    assert.deepEqual(
+      ensemble.ids.map((id) => inspectionOf(id).view().watchCount),
+      [0, 0, 0, 1],
+    )
+    await until(async () => {
+      const listing = await inspectionOf(4).listEphemerals()!
+      return listing.pathsBySessionId.get(client.sessionId)?.join() === '/t/a/own'
+    })
+    await until(() => {
+      const { serving, electionTime, thread } = inspectionOf(1).groupFigures().at(1) ?? {}
+      return serving !== undefined && electionTime!.count > 0 && thread!.busyMs > 0
+    })
+    client.abandon()
     await ensemble.stopAll()
 
     await startAll(unthreaded)

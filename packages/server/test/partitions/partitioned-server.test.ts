@@ -13,8 +13,6 @@ import { until } from '../../../../harness/wait.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 import { serverMetrics } from '../../../../harness/four-letter-words.ts'
 
-const partitioned = 'quorate.partitions=/t/*\nquorate.partitions.groups=1\n'
-
 function directoryFor(t: TestContext) {
   const root = temporaryDirectory()
   const log = new LineLog()
@@ -37,40 +35,47 @@ async function figure(server: RunningServer, name: string): Promise<number | und
 }
 
 describe('a standalone partitioned server', { timeout: 60_000 }, () => {
-  it('partitions existing data in place, and refuses it without the same patterns', async (t) => {
-    const { root, log, start } = directoryFor(t)
-    let server = await start('')
-    await create(server, '/t', '/t/a', '/t/a/old')
-    assert.equal(await figure(server, 'quorate_partition_groups'), undefined)
-    await server.stop()
+  for (const threads of [true, false])
+    it(`partitions existing data in place, and refuses it without the same patterns, with threads=${threads}`, async (t) => {
+      const partitioned = `quorate.partitions=/t/*\nquorate.partitions.groups=1\nquorate.partitions.threads=${threads}\n`
+      const { root, log, start } = directoryFor(t)
+      let server = await start('')
+      await create(server, '/t', '/t/a', '/t/a/old')
+      assert.equal(await figure(server, 'quorate_partition_groups'), undefined)
+      await server.stop()
 
-    server = await start(`${partitioned}audit.enable=true\nquorate.audit.file=${root}/audit.log`)
-    assert.deepEqual(await placed(server, ['/t/a']), [1])
-    const client = await RawSession.open(server.port)
-    assert.equal((await client.create('/t/a/new', '/t/a/new', 1)).err, 0)
-    await assertReadable(server, '/t/a/old', '/t/a/new')
-    await until(async () => (await figure(server, 'ephemerals_count')) === 1)
-    const sentCount = (await figure(server, 'packets_sent'))!
-    await client.get('/t/a/new')
-    assert.equal(await figure(server, 'packets_sent'), sentCount + 1)
-    client.abandon()
-    assert.equal(await figure(server, 'quorate_partition_groups'), 1)
-    const loaded = await log.until('RECOVERED', { where: ({ fields }) => fields?.['group'] === 1 })
-    assert.match(loaded.message, /^Group 1: /)
-    await server.stop()
-    assert.equal(readFileSync(`${root}/audit.log`, 'utf8').match(/znode=\/t\/a\/new/g)?.length, 1)
-    assert.ok(existsSync(`${root}/log/groups/1/version-2/log.1`))
+      server = await start(`${partitioned}audit.enable=true\nquorate.audit.file=${root}/audit.log`)
+      assert.deepEqual(await placed(server, ['/t/a']), [1])
+      const client = await RawSession.open(server.port)
+      assert.equal((await client.create('/t/a/new', '/t/a/new', 1)).err, 0)
+      await assertReadable(server, '/t/a/old', '/t/a/new')
+      await until(async () => (await figure(server, 'ephemerals_count')) === 1)
+      const sentCount = (await figure(server, 'packets_sent'))!
+      await client.get('/t/a/new')
+      assert.equal(await figure(server, 'packets_sent'), sentCount + 1)
+      client.abandon()
+      assert.equal(await figure(server, 'quorate_partition_groups'), 1)
+      const loaded = await log.until('RECOVERED', {
+        where: ({ fields }) => fields?.['group'] === 1,
+      })
+      assert.match(loaded.message, /^Group 1: /)
+      await server.stop()
+      assert.equal(readFileSync(`${root}/audit.log`, 'utf8').match(/znode=\/t\/a\/new/g)?.length, 1)
+      assert.ok(existsSync(`${root}/log/groups/1/version-2/log.1`))
 
-    const refusal = { code: 'DATA_PARTITION_MISMATCH', message: /Set quorate\.partitions=\/t\/\*/ }
-    await assert.rejects(start(''), refusal)
-    await assert.rejects(start('quorate.partitions=/u/*'), refusal)
+      const refusal = {
+        code: 'DATA_PARTITION_MISMATCH',
+        message: /Set quorate\.partitions=\/t\/\*/,
+      }
+      await assert.rejects(start(''), refusal)
+      await assert.rejects(start('quorate.partitions=/u/*'), refusal)
 
-    writeFileSync(`${root}/log/groups/1/version-2/log.1`, 'This is not a transaction log.')
-    await assert.rejects(start(partitioned), { code: 'RECOVERY_FAILED', message: /^Group 1: / })
+      writeFileSync(`${root}/log/groups/1/version-2/log.1`, 'This is not a transaction log.')
+      await assert.rejects(start(partitioned), { code: 'RECOVERY_FAILED', message: /^Group 1: / })
 
-    rmSync(`${root}/data/version-2`, { recursive: true })
-    await assert.rejects(start(partitioned), { ...refusal, message: /holds data groups, but/ })
-  })
+      rmSync(`${root}/data/version-2`, { recursive: true })
+      await assert.rejects(start(partitioned), { ...refusal, message: /holds data groups, but/ })
+    })
 
   it('opens a directory that an earlier build wrote in data format 3', async (t) => {
     const { root, start } = directoryFor(t)

@@ -38,7 +38,7 @@ describe('the engine of a data directory', () => {
     ] as const) {
       const check = () => checkDirectoryEngine(diskWith(raft), config)
       assert.throws(check, { code: 'DATA_ENGINE_MISMATCH', exitCode: 3, message: remedy })
-      assert.throws(check, /belongs to the raft engine \(cluster 5f0c6a1e9b3d4c27\)/)
+      assert.throws(check, /belongs to the raft engine \(consensus ID 5f0c6a1e9b3d4c27\)/)
     }
   })
 
@@ -78,7 +78,7 @@ describe('the engine of a data directory', () => {
     checkDirectoryEngine(diskWith({}), other)
     assert.throws(() => checkDirectoryEngine(diskWith(raft), other), {
       code: 'DATA_CLUSTER_MISMATCH',
-      message: /cluster 5f0c6a1e9b3d4c27, but quorate\.clusterId is 0000000000000001/,
+      message: /consensus ID 5f0c6a1e9b3d4c27, but quorate\.clusterId is 0000000000000001/,
     })
   })
 

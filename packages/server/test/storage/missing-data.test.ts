@@ -202,7 +202,8 @@ describe('the log marker', () => {
     await run({ dataDir, dataLogDir }, writeOnce)
     const fixture = readFileSync(new URL('quorate.lastlog.v1', import.meta.url), 'utf8')
     const path = join(dataDir, 'quorate.lastlog')
-    assert.equal(readFileSync(path, 'utf8').replace(dataLogDir, '/var/lib/txlog'), fixture)
+    const expected: unknown = { ...JSON.parse(fixture), dataDir, dataLogDir }
+    assert.deepEqual(JSON.parse(readFileSync(path, 'utf8')), expected)
     writeFileSync(path, fixture)
     assert.deepEqual(readLogMarker(dataDir), { dataLogDir: '/var/lib/txlog', newestLogZxid: 1 })
   })

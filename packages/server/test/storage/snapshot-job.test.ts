@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { MemoryDisk, recover, SnapshotWriter, versionDirectory } from '@quorate/log'
-import { Tree } from '@quorate/tree'
+import { type SnapshotImage, Tree } from '@quorate/tree'
 import { newGzipCompressor } from '../../src/platform/native-gzip.ts'
 import { nativePlatform } from '../../src/platform/native-platform.ts'
 import { SnapshotJob } from '../../src/storage/snapshot-job.ts'
+import { SnapshotPacer } from '../../src/storage/snapshot-pacer.ts'
 
 function newTree(): Tree {
   const tree = new Tree({ platform: nativePlatform, extendedTypesEnabled: true })
@@ -62,4 +63,53 @@ it('a snapshot is aborted even if closing its file reports a full disk, as on NF
   job.stop()
   await turnEnd()
   assert.deepEqual(disk.list(directory), [])
+})
+
+/** Writes 3 MB of znodes. @returns the file, and the most bytes that one write and one fsync covered */
+async function writeLargeSnapshot({ isBusy }: { readonly isBusy: boolean }) {
+  const disk = new MemoryDisk()
+  const largest = { writeBytes: 0, syncBytes: 0 }
+  const chunks: Uint8Array[] = []
+  const openForWrite = disk.openForWrite.bind(disk)
+  disk.openForWrite = (...how) => {
+    const file = openForWrite(...how)
+    let unsyncedBytes = 0
+    file.write = (source, start, end, _position, done) => {
+      chunks.push(source.slice(start, end))
+      largest.writeBytes = Math.max(largest.writeBytes, end - start)
+      largest.syncBytes = Math.max(largest.syncBytes, (unsyncedBytes += end - start))
+      done()
+    }
+    file.sync = (done) => {
+      unsyncedBytes = 0
+      done()
+    }
+    return file
+  }
+  let leftCount = 3_000
+  const image: SnapshotImage = {
+    zxid: 1,
+    digest: { high: 0, low: 0 },
+    outcomes: undefined,
+    writeNext(writer, lengthTarget) {
+      for (const stop = writer.position + lengthTarget; writer.position < stop && leftCount > 0;)
+        writer.writeBytes(new Uint8Array(1_000).fill(leftCount--))
+      return leftCount > 0
+    },
+    close() {},
+  }
+  const pacer = new SnapshotPacer(image)
+  pacer.isPacing = () => isBusy
+  pacer.limitsAfter = () => ({ sliceBytes: 100_000, unsyncedBytesMax: 500_000 })
+  const writer = new SnapshotWriter(disk, versionDirectory('/d'), image)
+  assert.ifError(await new Promise((resolve) => void new SnapshotJob(writer, resolve, pacer)))
+  return { ...largest, content: Buffer.concat(chunks) }
+}
+
+it('a paced snapshot has the same content, in shorter writes and fsyncs', async () => {
+  const paced = await writeLargeSnapshot({ isBusy: true })
+  const unpaced = await writeLargeSnapshot({ isBusy: false })
+  assert.ok(paced.content.equals(unpaced.content))
+  assert.ok(paced.writeBytes < 101_000 && paced.syncBytes < 501_000)
+  assert.ok(unpaced.writeBytes > 200_000 && unpaced.syncBytes > 3_000_000)
 })

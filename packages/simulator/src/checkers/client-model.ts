@@ -60,7 +60,6 @@ const latenessMs = 5_000
 export class ClientModel {
   readonly #client: string
   readonly #servers: readonly string[]
-  readonly #hasOutcomes: boolean
   readonly #calls = new Map<number, Call>()
   readonly #sentByXid = new Map<number, Call>()
   /** Writes that were in flight on an earlier connection. */
@@ -94,8 +93,7 @@ export class ClientModel {
   #heardAtUs: number
   #lostAtUs: number | undefined
 
-  constructor({ client, servers, timeoutMs }: ClientOpened, atUs: number, hasOutcomes: boolean) {
-    this.#hasOutcomes = hasOutcomes
+  constructor({ client, servers, timeoutMs }: ClientOpened, atUs: number) {
     this.#client = client
     this.#servers = servers
     this.#timeoutMs = timeoutMs
@@ -139,7 +137,7 @@ export class ClientModel {
     this.#connectionCount++
     // After expiry, the client opens another session to query the outcomes of its last writes. The caller is not notified of it.
     if (this.#isOver) return
-    this.#recordsOutcomes = this.#hasOutcomes && !isReadOnly
+    this.#recordsOutcomes = !isReadOnly
     this.#isProvisional = isReadOnly && (this.#isProvisional || !this.#hasSession)
     this.#timeoutMs = timeoutMs
     this.#hasSession = true

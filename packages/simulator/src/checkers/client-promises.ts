@@ -39,13 +39,7 @@ export class ClientPromises implements Checker {
     'ended',
   ]
   readonly #clients = new Map<string, ClientModel>()
-  readonly #hasOutcomes: boolean
   #checkAtUs = 0
-
-  /** @param hasOutcomes whether the servers report the outcomes of interrupted writes. With a partitioned tree, they do not. */
-  constructor(hasOutcomes = true) {
-    this.#hasOutcomes = hasOutcomes
-  }
 
   observe(observation: Observation, atUs: number): string | undefined {
     const waiting = this.#waiting(atUs)
@@ -54,7 +48,7 @@ export class ClientPromises implements Checker {
     if (!('client' in observation)) return undefined
     if (observation.type === 'clientOpened') {
       const open = this.#open(observation.client)
-      this.#clients.set(observation.client, new ClientModel(observation, atUs, this.#hasOutcomes))
+      this.#clients.set(observation.client, new ClientModel(observation, atUs))
       return open
     }
     if (observation.type === 'clientEnded') this.#clients.delete(observation.client)

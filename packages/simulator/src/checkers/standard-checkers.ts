@@ -48,6 +48,8 @@ import { partitionItems, partitionPath } from '../client/jobs/partition-job.ts'
 import { SessionRefusals } from './sessions/session-refusals.ts'
 import { SingleChangeQuorum } from './consensus/single-change-quorum.ts'
 import { StoredTransactions } from './consensus/stored-transactions.ts'
+import { ChangeStreams } from './streams/change-streams.ts'
+import { HistoryRetention } from './streams/history-retention.ts'
 import { TotalOrder } from './consensus/total-order.ts'
 import { WatchOrder } from './watch-order.ts'
 import { WriteOrder } from './write-order.ts'
@@ -98,6 +100,8 @@ export function standardCheckers(options: {
     new Memberships(history, consensus),
     new RecoveredState(committed),
     ...recipeCheckers(committed),
+    new ChangeStreams(committed),
+    new HistoryRetention(),
     new Linearizability(history),
     new FailureTolerance(history),
     new Liveness(options.livenessBoundMs),

@@ -1,17 +1,24 @@
 /**
- * The processes of a run that use recipes. Unless counts are given, one seed in twelve has such processes, all of one kind. They are rare
- * because each recipe operation takes many requests, which makes a run slower.
+ * The processes of a run that read streams or use recipes. Unless counts are given, every other seed has a reader, and one seed in twelve has
+ * processes with recipes, all of one kind. Those are rare because each recipe operation takes many requests, which makes a run slower.
  */
 import { Host } from '../host.ts'
 import type { Network } from '../network/network.ts'
 import type { Prng } from '../prng.ts'
 import type { PromiseTurns } from '../promise-turns.ts'
+import { guardedRoot, readerName } from '../workload/guarded.ts'
+import { membersRoot } from '../workload/members.ts'
+import { pairsRoot } from '../workload/pairs.ts'
+import { queueRoot } from '../workload/queue.ts'
+import { shortLivedRoot } from '../workload/short-lived.ts'
+import { watchedRoot } from '../workload/watchers.ts'
 import type { World } from '../world.ts'
 import type { ApplicationParts } from './application-process.ts'
 import type { ClientProcess } from './client-process.ts'
 import { DataClient } from './data-client.ts'
 import { MemberClient } from './member-client.ts'
 import { RecipeClient } from './recipe-client.ts'
+import { StreamClient, type StreamPlan } from './stream-client.ts'
 
 /** The number of processes of each kind. If a count is undefined, the seed decides. */
 export interface ApplicationCounts {
@@ -21,13 +28,16 @@ export interface ApplicationCounts {
   readonly dataClientCount: number | undefined
   /** Processes that use the membership recipes. */
   readonly memberClientCount: number | undefined
+  /** Processes that read change streams. If a count is given, even 0, the servers retain changes. */
+  readonly streamClientCount?: number | undefined
 }
 
-/** For runs without recipe processes, which therefore need no promises. */
+/** For runs without such processes, which therefore need no promises. */
 export const noApplications: Readonly<Record<keyof ApplicationCounts, 0>> = {
   recipeClientCount: 0,
   dataClientCount: 0,
   memberClientCount: 0,
+  streamClientCount: 0,
 }
 
 interface Surroundings {
@@ -35,6 +45,8 @@ interface Surroundings {
   readonly network: Network
   readonly turns: PromiseTurns
   readonly servers: readonly string[]
+  /** The default suits the standard workloads. */
+  readonly streamPlan?: StreamPlan | undefined
 }
 
 interface Kind {
@@ -54,12 +66,28 @@ const drawnKinds: readonly (keyof ApplicationCounts)[] = [
   'dataClientCount',
 ]
 
+const standardStreamPlan: StreamPlan = {
+  paths: [
+    '/',
+    '/',
+    guardedRoot,
+    guardedRoot,
+    pairsRoot,
+    membersRoot,
+    queueRoot,
+    shortLivedRoot,
+    watchedRoot,
+  ],
+  lifeMsMax: 1_500,
+}
+
 export function createApplications(
   surroundings: Surroundings,
   seed: number,
   asked: ApplicationCounts,
 ): readonly ClientProcess[] {
   const { random } = surroundings.world
+  const { streamPlan = standardStreamPlan } = surroundings
   const drawn = drawnKind(seed)
   const countOf = (kind: keyof ApplicationCounts): number =>
     asked[kind] ?? (kind === drawn ? drawnCount : 0)
@@ -84,6 +112,13 @@ export function createApplications(
       random: random.fork('member clients'),
       thinkMs: [300, 2_400],
       create: (host, parts) => new MemberClient(host, parts),
+    },
+    {
+      name: readerName,
+      count: asked.streamClientCount ?? (surroundings.world.isJournalOff === true ? 0 : 1),
+      random: random.fork('stream clients'),
+      thinkMs: [streamPlan.lifeMsMax / 4, streamPlan.lifeMsMax],
+      create: (host, parts) => new StreamClient(host, parts, streamPlan),
     },
   ]
   return kinds.flatMap((kind) => createKind(surroundings, kind))

@@ -149,6 +149,10 @@ export class ConnectionTap {
       observe({ type: 'notified', client, session, connection, event, path, zxid: header.zxid })
       return undefined
     }
+    if (header.xid === Xid.changes) {
+      host.note('receives a page of changes')
+      return undefined
+    }
     const request = this.#unanswered.get(header.xid)?.shift()
     if (header.xid === Xid.auth) return undefined
     host.note('receives reply % at % with result %', header.xid, header.zxid, header.err)

@@ -1,16 +1,19 @@
 /**
  * A process that uses the data recipes on the real client library, as an application would. It puts and takes queue items, increments
- * counters, allocates numbers and caches a tree. It creates a new client when its session is lost. It reports the recipes' results to the
- * checkers. Its socket is tapped like that of every real client, so the session and server checkers cover it too.
+ * counters, allocates numbers and caches a tree, both on the change stream and on a watch. It creates a new client when its session is
+ * lost. It reports the recipes' results to the checkers. Its socket is tapped like that of every real client, so the session and server
+ * checkers cover it too.
  *
  * A result is reported in the event that produced it or soon after, because recipes resume through long promise chains.
  */
 import { type StateChange, type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
 import { utf8Decode } from '@quorate/protocol'
 import {
+  type AnyZooKeeper,
   atomicInteger,
   atomicLong,
   type AtomicNumber,
+  type Cache,
   cache,
   CachedNumbers,
   counter,
@@ -69,7 +72,11 @@ export class DataClient extends JobProcess {
   #work(zk: ZooKeeper): void {
     this.#useQueues(zk)
     this.#count(zk)
-    const tree = cache(zk, recipesRoot, { codec: 'bytes' })
+    this.#inspect(zk, cache(zk, recipesRoot, { codec: 'bytes' }))
+    this.#inspect(zk, cache(withoutStream(zk), recipesRoot, { codec: 'bytes' }))
+  }
+
+  #inspect(zk: ZooKeeper, tree: Cache<Uint8Array | null>): void {
     this.loop(zk, async () => {
       await this.pause(copyPauseMs)
       await tree.sync({ deadlineMs: takeMsMax })
@@ -172,6 +179,13 @@ export class DataClient extends JobProcess {
     }
     world.observe({ type: 'takeEnded', ...told, item, isSure })
   }
+}
+
+/** Hides the change stream from the recipes, as an Apache ZooKeeper server would. */
+function withoutStream(zk: ZooKeeper): AnyZooKeeper {
+  const view = zk.chroot('/', { codec: 'bytes' })
+  Object.defineProperty(view, 'offersChanges', { value: false })
+  return { chroot: () => view } as AnyZooKeeper
 }
 
 /** Whether the operation may have been applied despite the error. */

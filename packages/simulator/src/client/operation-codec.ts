@@ -8,6 +8,7 @@ import {
   CreateMode,
   createRequest,
   createTtlRequest,
+  deleteSubtreeRequest,
   getAllChildrenNumberResponse,
   getChildren2Response,
   getDataResponse,
@@ -30,6 +31,7 @@ import {
   type ReplyHeader,
   replyHeaderLength,
   requestHeader,
+  setAclRequest,
   setDataRequest,
   setWatches2Request,
   statResponse,
@@ -74,11 +76,13 @@ const opCodes: Readonly<Record<Operation['type'], number>> = {
   create: OpCode.create2,
   delete: OpCode.delete,
   setData: OpCode.setData,
+  setAcl: OpCode.setACL,
   getData: OpCode.getData,
   exists: OpCode.exists,
   getChildren: OpCode.getChildren2,
   multi: OpCode.multi,
   multiRead: OpCode.multiRead,
+  deleteSubtree: OpCode.deleteSubtree,
   addWatch: OpCode.addWatch,
   removeWatches: OpCode.removeWatches,
   setWatches: OpCode.setWatches2,
@@ -88,6 +92,8 @@ const opCodes: Readonly<Record<Operation['type'], number>> = {
   auth: OpCode.auth,
   reconfig: OpCode.reconfig,
   outcomes: OpCode.outcomes,
+  readChanges: OpCode.readChanges,
+  getHistory: OpCode.getHistory,
   ping: OpCode.ping,
   closeSession: OpCode.closeSession,
 }
@@ -97,6 +103,11 @@ function encodeBody(writer: JuteWriter, operation: Operation): void {
     case 'ping':
     case 'closeSession':
       return
+    case 'readChanges':
+    case 'getHistory':
+      throw new Error(`only the client library sends ${operation.type}`)
+    case 'setAcl':
+      return setAclRequest.encode(writer, { ...operation, version: -1 })
     case 'create':
       return operation.ttlMs === undefined
         ? createRequest.encode(writer, createOf(operation))
@@ -111,6 +122,8 @@ function encodeBody(writer: JuteWriter, operation: Operation): void {
       return pathWatchRequest.encode(writer, operation)
     case 'multi':
       return multiRequest.encode(writer, operation.operations.map(multiOpOf))
+    case 'deleteSubtree':
+      return deleteSubtreeRequest.encode(writer, operation)
     case 'outcomes':
       return outcomesRequest.encode(writer, operation)
     case 'multiRead':
@@ -204,6 +217,7 @@ export function decodeAnswer(operation: Operation, body: Uint8Array): Answer {
       return { data: textOf(data), stat }
     }
     case 'multi':
+    case 'deleteSubtree':
     case 'multiRead':
       return { results: read(multiResponse, body) }
     case 'sync':

@@ -19,6 +19,7 @@ import {
   pathWatchRequest,
   reconfigRequest,
   requestHeader,
+  setAclRequest,
   setDataRequest,
   type SetWatches2Request,
   setWatches2Request,
@@ -119,6 +120,14 @@ function decodeBody(code: number, reader: JuteReader): Operation {
 
 function decodeRarer(code: number, reader: JuteReader): Operation {
   switch (code) {
+    case OpCode.readChanges:
+      return { type: 'readChanges' }
+    case OpCode.getHistory:
+      return { type: 'getHistory' }
+    case OpCode.setACL: {
+      const { path, acl } = setAclRequest.decode(reader)
+      return { type: 'setAcl', path, acl: acl ?? [] }
+    }
     case OpCode.outcomes:
       return { type: 'outcomes', ...outcomesRequest.decode(reader) }
     case OpCode.multi:

@@ -1,9 +1,10 @@
 /** The requests and replies of simulated clients as plain data, which is brief to write in workloads and easy to check. */
 import type {
+  Acl,
   CreateMode,
-  EndedSession,
+  DeleteSubtreeRequest,
   MultiResult,
-  OutcomeQuestion,
+  OutcomesRequest,
   Stat,
   WatcherType,
   Zxid,
@@ -46,6 +47,8 @@ export type Operation =
       readonly isLinearizable?: boolean
     }
   | { readonly type: 'multi'; readonly operations: readonly WriteOperation[] }
+  /** One step of a recursive delete. */
+  | ({ readonly type: 'deleteSubtree' } & DeleteSubtreeRequest)
   /** An atomic getData of all the paths. */
   | { readonly type: 'multiRead'; readonly paths: readonly string[] }
   | { readonly type: 'addWatch'; readonly path: string; readonly isRecursive: boolean }
@@ -56,6 +59,9 @@ export type Operation =
       readonly watches: WatchLists
     }
   | { readonly type: 'sync' | 'getAllChildrenNumber' | 'getEphemerals'; readonly path: string }
+  | { readonly type: 'setAcl'; readonly path: string; readonly acl: readonly Acl[] }
+  /** Only the client library sends these. The checker of streams examines what it returns. */
+  | { readonly type: 'readChanges' | 'getHistory' }
   /** `user:password` of the digest scheme. */
   | { readonly type: 'auth'; readonly credentials: string }
   /** Members in the format of the `server.N` lines. Give either `joining` and `leaving`, or `newMembers`. */
@@ -68,11 +74,7 @@ export type Operation =
       readonly version: Zxid
     }
   /** Queries the outcomes of writes of this session or of an ended one. The client library sends it automatically. */
-  | {
-      readonly type: 'outcomes'
-      readonly questions: readonly OutcomeQuestion[]
-      readonly ended?: EndedSession | undefined
-    }
+  | ({ readonly type: 'outcomes' } & OutcomesRequest)
   | { readonly type: 'ping' | 'closeSession' }
 
 /** The outcome that a server reported for a write whose reply was lost. */
@@ -106,7 +108,9 @@ export function isWrite(operation: Operation): boolean {
     case 'create':
     case 'delete':
     case 'setData':
+    case 'setAcl':
     case 'multi':
+    case 'deleteSubtree':
     case 'reconfig':
     case 'closeSession':
       return true
@@ -139,11 +143,15 @@ export function describe(operation: Operation): string {
   switch (operation.type) {
     case 'ping':
     case 'closeSession':
+    case 'readChanges':
+    case 'getHistory':
       return operation.type
     case 'outcomes':
       return `outcomes of ${operation.questions.map(({ xid }) => xid).join(', ')}`
     case 'multi':
       return `multi [${operation.operations.map(describeWrite).join(', ')}]`
+    case 'deleteSubtree':
+      return `deleteSubtree ${operation.path} version ${operation.version} limit ${operation.limit}`
     case 'multiRead':
       return `multiRead ${operation.paths.join(' ')}`
     case 'setWatches':
@@ -157,6 +165,7 @@ export function describe(operation: Operation): string {
     case 'getChildren':
       return `${isLinearizable(operation) ? 'linearizable ' : ''}${operation.type} ${operation.path}${operation.watch ? ' watch' : ''}`
     case 'sync':
+    case 'setAcl':
     case 'getAllChildrenNumber':
     case 'getEphemerals':
       return `${operation.type} ${operation.path}`

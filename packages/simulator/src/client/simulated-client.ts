@@ -3,7 +3,7 @@
  * everything that it sends and receives, and leaves all checks to the checkers.
  *
  * 1. Xids increase across all connections of a session, so a session and an xid identify a request.
- * 2. A request interrupted by a disconnect is never resent, because its outcome is unknown.
+ * 2. A request interrupted by a disconnect is never resent. With `usesExtensions`, the client asks for its outcome.
  * 3. The client tries the servers in its own order, and resumes its session on each.
  * 4. A session that only a read-only server knows is abandoned when the client leaves that server.
  */
@@ -32,7 +32,8 @@ import type { ClientEndpoint, ClientNetwork } from './client-network.ts'
 import type { ClientProcess, ClientSettings } from './client-process.ts'
 import { ClientWatches } from './client-watches.ts'
 import { FrameReader } from './frame-reader.ts'
-import { isLinearizable, type Operation, OperationText } from './operation.ts'
+import { LostWrites, type Unanswered } from './lost-writes.ts'
+import { type Answer, isLinearizable, type Operation, OperationText } from './operation.ts'
 import { decodeAnswer, encodeOperation, framed, readReplyHeader } from './operation-codec.ts'
 
 interface Link {
@@ -40,7 +41,9 @@ interface Link {
   readonly endpoint: ClientEndpoint
   readonly frames: FrameReader
   /** Outstanding requests in the order sent, which is the order in which they must be answered. */
-  readonly unanswered: { readonly xid: number; readonly operation: Operation }[]
+  readonly unanswered: Unanswered[]
+  /** The last zxid that the server has reported on this connection. */
+  zxid: Zxid
   /** The session that the server created or resumed. Undefined until the connect response arrives. */
   session: SessionId | undefined
   isReadOnly: boolean
@@ -52,6 +55,7 @@ interface Link {
 const readOnlyStayMs = 1_000
 
 const noSession = 0n as SessionId
+const extensions = Capability.outcomes | Capability.outcomeProofs | Capability.subtreeDeletes
 
 export class SimulatedClient implements ClientProcess {
   readonly host: Host
@@ -62,6 +66,7 @@ export class SimulatedClient implements ClientProcess {
   readonly #settings: ClientSettings
   readonly #workload: Workload
   readonly #watches = new ClientWatches()
+  readonly #lostWrites = new LostWrites()
   #session: SessionId = noSession
   #password = new Uint8Array(16)
   #timeoutMs: number
@@ -158,6 +163,7 @@ export class SimulatedClient implements ClientProcess {
       endpoint,
       frames: new FrameReader(),
       unanswered: [],
+      zxid: 0,
       session: undefined,
       isReadOnly: false,
       hasLinearizableReads: false,
@@ -179,7 +185,7 @@ export class SimulatedClient implements ClientProcess {
       sessionId: this.#session,
       passwd: this.#password,
       readOnly: this.#settings.acceptsReadOnly,
-      capabilities: Capability.linearizableReads,
+      capabilities: Capability.linearizableReads | (this.#settings.usesExtensions ? extensions : 0),
     })
   }
 
@@ -227,6 +233,9 @@ export class SimulatedClient implements ClientProcess {
     const relativeZxid = this.#answeredZxid
     for (const watches of this.#watches.packets(this.#settings.splitsSetWatches === true))
       this.#send(link, Xid.setWatches, { type: 'setWatches', relativeZxid, watches })
+    link.zxid = response.outcomes?.zxid ?? 0
+    const query = response.outcomes && this.#lostWrites.query(this.#session)
+    if (query !== undefined) this.#ask(link, query)
     this.#think()
   }
 
@@ -250,9 +259,10 @@ export class SimulatedClient implements ClientProcess {
       return
     }
     this.#answeredZxid = Math.max(this.#answeredZxid, header.zxid)
+    link.zxid = Math.max(link.zxid, header.zxid)
     const operation = takeUnanswered(link, header.xid)
     const isOk = header.err === ErrorCode.Ok
-    const answer = operation !== undefined && isOk ? decodeAnswer(operation, body) : {}
+    const answer = operation !== undefined && isOk ? this.#decode(operation, body) : {}
     this.host.note('receives reply % at % with result %', header.xid, header.zxid, header.err)
     this.#world.observe({
       type: 'replied',
@@ -270,6 +280,11 @@ export class SimulatedClient implements ClientProcess {
     this.#workload.answered(operation, header.err, answer)
     if (operation.type === 'closeSession') this.#forgetSession()
     this.#think()
+  }
+
+  #decode(operation: Operation, body: Uint8Array): Answer {
+    if (operation.type === 'outcomes') return this.#lostWrites.answered(body)
+    return decodeAnswer(operation, body)
   }
 
   /** Schedules the next operation. */
@@ -297,7 +312,7 @@ export class SimulatedClient implements ClientProcess {
   }
 
   #send(link: Link, xid: number, operation: Operation): void {
-    link.unanswered.push({ xid, operation })
+    link.unanswered.push({ xid, operation, after: link.zxid })
     this.host.note('sends request % %', xid, new OperationText(operation))
     // The fields are listed one by one, because spreading into a non-empty object costs as much as running a checker.
     this.#world.observe({
@@ -349,6 +364,8 @@ export class SimulatedClient implements ClientProcess {
     this.host.note(`lost its connection: ${cause}`)
     if (link.session !== undefined)
       this.#world.observe({ type: 'disconnected', ...this.#moment(link) })
+    if (link.session !== undefined && link.session === this.#session)
+      this.#lostWrites.lost({ id: link.session, passwd: this.#password }, link.unanswered)
     if (this.#isReadOnlySession) this.#forgetSession()
     this.#later(this.#random.between(5, 200), 'reconnects', () => this.#dial())
   }

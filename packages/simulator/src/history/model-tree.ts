@@ -7,8 +7,10 @@
  *    membership node changed, so that watches on it can be checked.
  */
 import {
+  type Acl,
   makeZxid,
   OpCode,
+  Perms,
   type SessionId,
   type Txn,
   type TxnBody,
@@ -19,6 +21,17 @@ import { effectiveBodies, parentOf } from './txn-steps.ts'
 
 export interface ModelNode extends NodeView {
   readonly childCount: number
+  /** Whether its ACL does not let everybody read it. */
+  readonly isPrivate: boolean
+}
+
+/** What one operation did to a node. */
+export interface ModelChange {
+  readonly type: 'created' | 'changed' | 'deleted' | 'acl'
+  readonly path: string
+  readonly header: Txn['header']
+  /** The node right after the operation, or its last state if it was deleted. */
+  readonly node: ModelNode
 }
 
 /** The state of a node from this zxid on. `node` is undefined if the node does not exist. */
@@ -33,6 +46,8 @@ export const containerOwner: SessionId = (1n << 63n) as SessionId
 export const ttlOwner: bigint = 0xffn << 56n
 
 export class ModelTree {
+  /** In the order in which they took effect. A parent's counters are not changes of their own. */
+  readonly changes: ModelChange[] = []
   readonly #nodes = new Map<string, ModelNode>()
   readonly #statesByPath = new Map<string, NodeState[]>()
   readonly #timeoutMsBySession = new Map<SessionId, number>()
@@ -87,8 +102,7 @@ export class ModelTree {
         break
       case OpCode.closeSession:
         this.#timeoutMsBySession.delete(header.clientId)
-        for (const path of this.#pathsByOwner.get(header.clientId) ?? [])
-          this.#delete(path, header.zxid)
+        for (const path of this.#pathsByOwner.get(header.clientId) ?? []) this.#delete(path, header)
         this.#pathsByOwner.delete(header.clientId)
         break
       case OpCode.create:
@@ -103,7 +117,7 @@ export class ModelTree {
         break
       case OpCode.delete:
       case OpCode.deleteContainer:
-        this.#delete(body.path, header.zxid)
+        this.#delete(body.path, header)
         break
       case OpCode.setData:
         this.#change(body.path, header.zxid, (node) => ({
@@ -112,6 +126,7 @@ export class ModelTree {
           mzxid: header.zxid,
           mtime: header.time,
         }))
+        this.#record('changed', body.path, header)
         break
       case OpCode.reconfig:
         this.#statesByPath
@@ -119,7 +134,11 @@ export class ModelTree {
           ?.push({ zxid: header.zxid, node: membershipNode(header.zxid) })
         break
       case OpCode.setACL:
-        this.#change(body.path, header.zxid, ({ aversion }) => ({ aversion: aversion + 1 }))
+        this.#change(body.path, header.zxid, ({ aversion }) => ({
+          aversion: aversion + 1,
+          isPrivate: isPrivate(body.acl),
+        }))
+        this.#record('acl', body.path, header)
         break
       default:
         break
@@ -128,11 +147,13 @@ export class ModelTree {
 
   #create(
     header: Txn['header'],
-    { path, data }: { readonly path: string; readonly data: Uint8Array | null },
+    { path, data, acl }: Extract<TxnBody, { readonly parentCVersion: unknown }>,
     owner: SessionId,
   ): void {
     if (isSystemPath(path)) return
-    this.#put(path, header.zxid, newNode(header, charsOf(data), owner))
+    const node = newNode(header, charsOf(data), owner)
+    this.#put(path, header.zxid, isPrivate(acl) ? { ...node, isPrivate: true } : node)
+    this.#record('created', path, header)
     if (owner === header.clientId) {
       const paths = this.#pathsByOwner.get(owner)
       if (paths === undefined) this.#pathsByOwner.set(owner, new Set([path]))
@@ -145,15 +166,22 @@ export class ModelTree {
     }))
   }
 
-  #delete(path: string, zxid: Zxid): void {
+  #delete(path: string, header: Txn['header']): void {
+    const { zxid } = header
     const node = this.#nodes.get(path)
     if (node === undefined) return
+    this.#record('deleted', path, header)
     this.#pathsByOwner.get(node.owner)?.delete(path)
     this.#put(path, zxid, undefined)
     this.#change(parentOf(path), zxid, ({ childCount }) => ({
       childCount: childCount - 1,
       pzxid: zxid,
     }))
+  }
+
+  #record(type: ModelChange['type'], path: string, header: Txn['header']): void {
+    const node = this.#nodes.get(path)
+    if (node !== undefined) this.changes.push({ type, path, header, node })
   }
 
   #change(path: string, zxid: Zxid, change: (node: ModelNode) => Partial<ModelNode>): void {
@@ -175,7 +203,11 @@ function membershipNode(mzxid: Zxid): ModelNode {
   return { ...newNode({ zxid: 0, time: 0 }, '', noOwner), mzxid }
 }
 
-function isSystemPath(path: string): boolean {
+function isPrivate(acl: readonly Acl[] | null): boolean {
+  return acl?.every(({ id, perms }) => id.scheme !== 'world' || (perms & Perms.read) === 0) === true
+}
+
+export function isSystemPath(path: string): boolean {
   return path === '/zookeeper' || path.startsWith('/zookeeper/')
 }
 
@@ -196,5 +228,6 @@ export function newNode(
     aversion: 0,
     owner,
     childCount: 0,
+    isPrivate: false,
   }
 }

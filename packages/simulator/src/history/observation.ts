@@ -21,12 +21,14 @@ import type { ConnectionObservation } from './connection-observation.ts'
 import type { JoinObservation } from './join-observation.ts'
 import type { MemberObservation } from './member-observation.ts'
 import type { StoreChanged } from './store-observation.ts'
+import type { StreamObservation } from './stream-observation.ts'
 import type { TreeView } from './tree-view.ts'
 
 export type * from './connection-observation.ts'
 export type * from './join-observation.ts'
 export type * from './member-observation.ts'
 export type * from './store-observation.ts'
+export type * from './stream-observation.ts'
 
 /** The client, its session and its connection. */
 export interface ClientMoment {
@@ -502,3 +504,4 @@ export type Observation =
   | MemberObservation
   | JoinObservation
   | StoreChanged
+  | StreamObservation

@@ -14,7 +14,7 @@ import type { NetworkConditions } from './conditions.ts'
 import type { Link } from './link.ts'
 
 /** The ports on which a host can listen. */
-export type Port = 'client' | 'quorum' | 'observers' | 'election' | 'join'
+export type Port = 'client' | 'quorum' | 'observers' | 'election' | 'join' | 'changes'
 
 /** The callbacks of an endpoint's owner. */
 export interface EndpointHandler {
@@ -58,6 +58,7 @@ interface Arrival {
  */
 const acknowledgementUsMax: Readonly<Record<Port, number>> = {
   join: 4_000_000,
+  changes: 4_000_000,
   client: 4_000_000,
   quorum: 15_000_000,
   observers: 15_000_000,

@@ -38,6 +38,7 @@ const clientDefaults: Omit<ClientSettings, 'servers'> = {
   depthMax: 1,
   burstChance: 0,
   thinkMostMs: 100,
+  usesExtensions: true,
 }
 
 export class PartitionedEnsemble {

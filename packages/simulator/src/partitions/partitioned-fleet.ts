@@ -7,12 +7,14 @@
  */
 import { Liveness } from '../checkers/consensus/liveness.ts'
 import type { ClientProcess } from '../client/client-process.ts'
+import type { StreamPlan } from '../client/stream-client.ts'
 import { Prng } from '../prng.ts'
 import type { Runner } from '../runner.ts'
 import type { Ensemble } from '../server/ensemble.ts'
 import type { Fleet } from '../server/fleet.ts'
 import type { Machine } from '../server/machine.ts'
 import { simulateAsync, type SimulationOptions, type SimulationResult } from '../simulation.ts'
+import { guardedRoot } from '../workload/guarded.ts'
 import { createWorkload, MixedWorkload } from '../workload/mixed-workload.ts'
 import type { Workload } from '../workload/workload.ts'
 import { usPerMs } from '../world.ts'
@@ -20,7 +22,14 @@ import { bedDefaults, type BedOptions, topologyOf } from './bed/bed-options.ts'
 import type { ScriptedClient } from './bed/scripted-client.ts'
 import { PartitionOperator } from './partition-operator.ts'
 import { PartitionedEnsemble } from './partitioned-ensemble.ts'
-import { areas, create, initialPaths, lastingUnits } from './workload/areas.ts'
+import {
+  ancestors,
+  areas,
+  create,
+  initialPaths,
+  lastingUnits,
+  passingUnits,
+} from './workload/areas.ts'
 import { Bursts } from './workload/bursts.ts'
 import { type ClientProfile, UnitTraffic } from './workload/unit-traffic.ts'
 
@@ -100,6 +109,10 @@ function drawOptions(options: PartitionRunOptions): BedOptions {
 
 class PartitionedFleet implements Fleet {
   readonly endsLoadEarly = true
+  readonly streamPlan: StreamPlan = {
+    paths: ['/', '/units', guardedRoot, guardedRoot, ...ancestors, ...areas, ...passingUnits],
+    lifeMsMax: 600,
+  }
   readonly machines: readonly Machine[]
   readonly ensemble: Ensemble | undefined
   readonly clientHosts: readonly string[]

@@ -1,14 +1,16 @@
 import type { ClientLink } from '@quorate/replica'
 import type { Endpoint } from '../network/endpoint.ts'
+import { addressOf } from '../workload/guarded.ts'
 import { EndpointLink } from './endpoint-link.ts'
 
 /** A client's connection, as the replica sees it. */
 export class SimulatedClientLink extends EndpointLink implements ClientLink {
-  readonly remoteAddress = '127.0.0.1'
+  readonly remoteAddress: string
   readonly remotePort: number
 
   constructor(endpoint: Endpoint) {
     super(endpoint)
+    this.remoteAddress = addressOf(endpoint.peer?.host.name ?? '')
     this.remotePort = endpoint.connection
   }
 }

@@ -40,6 +40,7 @@ export function memberOptions(
       localSessionsUpgradingEnabled: settings.localSessions === 'upgraded',
       containerCheckIntervalMs: settings.containerCheckIntervalMs,
       holdsConnections: settings.holdsConnections,
+      changeLimits: settings.streams.limits,
       random: parts.random,
     },
     zab: {
@@ -68,6 +69,7 @@ export function memberOptions(
         extendedTypesEnabled: true,
         digestMismatched: ({ zxid }) => parts.digestMismatched(zxid),
       },
+      journal: settings.streams.journal,
       loadSliceBytes: settings.loadSliceBytes,
       logOptions: { preallocateBytes: 8_192, fileSizeMax: 65_536 },
       snapshotOptions: { writesLastZxid: settings.snapshotsHaveOutcomes },

@@ -364,7 +364,9 @@ export class EnsembleServer extends Machine implements MemberListener {
       this.serve(driver)
       listening(driver)
     })
-    if (this.#isDiskless) this.#waitForFreeSpace()
+    if (!this.#isDiskless) return
+    world.observe({ type: 'historyUnwritable', server: host.name })
+    this.#waitForFreeSpace()
   }
 
   /** Restarts the process on its disk once there is free space, as the real server does. */

@@ -1,6 +1,7 @@
 /** The configuration shared by all servers of an ensemble. It is drawn from the seed, so every option is exercised in some runs. */
 import type { ConsensusName } from '@quorate/consensus'
 import type { Prng } from '../prng.ts'
+import type { StreamSettings } from './stream-settings.ts'
 
 export interface EnsembleSettings {
   /** The number of committed transactions that a leader keeps in memory. Older ones are read from its disk. */
@@ -34,6 +35,7 @@ export interface EnsembleSettings {
   readonly loadSliceBytes: number
   /** Whether client connections stay open between terms. */
   readonly holdsConnections: boolean
+  readonly streams: StreamSettings
 }
 
 const commitLogCounts = [5, 10, 20, 40, 500]
@@ -48,7 +50,10 @@ const loadSlicesBytes = [500, 2_000, 1_048_576, 1_048_576]
 const leaderDiskLagsMs = [0, 50, 150]
 
 /** A seed draws the same settings for every engine, except that only Zab has groups and observer masters. */
-export function drawSettings(random: Prng, consensus: ConsensusName = 'zab'): EnsembleSettings {
+export function drawSettings(
+  random: Prng,
+  consensus: ConsensusName = 'zab',
+): Omit<EnsembleSettings, 'streams'> {
   const isZab = consensus === 'zab'
   return {
     commitLogCount: random.pick(commitLogCounts),

@@ -24,6 +24,7 @@ import { drawSettings, type EnsembleSettings } from './ensemble-settings.ts'
 import { KnownTxns } from './known-txns.ts'
 import type { Member } from './simulated-member-driver.ts'
 import type { MembershipParser } from './simulated-memberships.ts'
+import { drawStreamSettings } from './stream-settings.ts'
 
 export interface EnsembleOptions {
   /** The default is Zab. */
@@ -71,7 +72,8 @@ export class Ensemble implements EnsembleOperator {
     this.parse = options.parse
     this.consensus = options.consensus ?? 'zab'
     const random = world.random.fork('settings')
-    this.settings = { ...drawSettings(random, this.consensus), ...options.fixedSettings }
+    const streams = drawStreamSettings(world)
+    this.settings = { ...drawSettings(random, this.consensus), streams, ...options.fixedSettings }
     world.scheduler.note('operator', 'configures servers with %', JSON.stringify(this.settings))
     const voters = Array.from({ length: options.voterCount }, (_, at) => at + 1)
     this.#groupLines = this.settings.hasGroups ? groupLines(voters, random) : []

@@ -1,5 +1,6 @@
 /** The servers of a run: a standalone server or an ensemble. Autopilot and partitioning extend it. */
 import type { ClientProcess } from '../client/client-process.ts'
+import type { StreamPlan } from '../client/stream-client.ts'
 import type { Workload } from '../workload/workload.ts'
 import type { Ensemble } from './ensemble.ts'
 import type { Machine } from './machine.ts'
@@ -13,6 +14,8 @@ export interface Fleet {
   readonly clients?: readonly ClientProcess[]
   /** Replaces the standard workloads. */
   readonly workload?: Workload
+  /** What the readers of streams follow instead of the standard workloads. */
+  readonly streamPlan?: StreamPlan
   /** Whether the load ends as soon as every client has been served after the faults, to save time. */
   readonly endsLoadEarly?: boolean
   /** Whether the faults may begin. By default they begin at once. */

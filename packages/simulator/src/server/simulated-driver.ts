@@ -8,7 +8,13 @@
 import type { Appointment } from '@quorate/consensus'
 import { versionDirectory } from '@quorate/log'
 import type { Zxid } from '@quorate/protocol'
-import type { HistoryObserver, ReplicaReport, ServerDriver, ServerReplica } from '@quorate/replica'
+import {
+  type HistoryObserver,
+  type ReplicaReport,
+  type ServerDriver,
+  ServerReplica,
+} from '@quorate/replica'
+import type { ChangeJournal } from '@quorate/replica/internal'
 import type { SnapshotImage, Tree } from '@quorate/tree'
 import type { SimulatedDisk } from '../disk/simulated-disk.ts'
 import type { Host } from '../host.ts'
@@ -17,11 +23,13 @@ import type { Network } from '../network/network.ts'
 import { usPerMs, type World } from '../world.ts'
 import { SimulatedClientLink } from './client-link.ts'
 import type { KnownTxns } from './known-txns.ts'
+import { RetentionReporter } from './retention-reporter.ts'
 import {
   SimulatedSnapshots,
   type SnapshotListener,
   type SnapshotSettings,
 } from './simulated-snapshots.ts'
+import type { StreamSettings } from './stream-settings.ts'
 
 export type LoadCause = Parameters<HistoryObserver['loaded']>[1]
 
@@ -52,7 +60,7 @@ export interface SimulatedDriverParts {
   readonly disk: SimulatedDisk
   readonly knownTxns: KnownTxns
   readonly tickTimeMs: number
-  readonly settings: SnapshotSettings
+  readonly settings: SnapshotSettings & { readonly streams: StreamSettings }
   readonly listener: ProcessListener
 }
 
@@ -63,14 +71,19 @@ const digestInterval = 8
 
 export class SimulatedDriver implements ServerDriver, HistoryObserver {
   readonly historyObserver: HistoryObserver = this
+  protected readonly retention: RetentionReporter
   readonly #parts: SimulatedDriverParts
   readonly #snapshots: SimulatedSnapshots
-  readonly #endTurn = (): void => this.#replica.turnEnded()
+  readonly #endTurn = (): void => {
+    this.#replica.turnEnded()
+    this.retention.review(this.#servedJournal)
+  }
   #replica!: DrivenReplica
   #loggedZxid: Zxid = 0
 
   constructor(parts: SimulatedDriverParts) {
     this.#parts = parts
+    this.retention = new RetentionReporter({ ...parts, streams: parts.settings.streams })
     this.#snapshots = new SimulatedSnapshots({
       ...parts,
       directory: versionDirectory(dataDirectory),
@@ -92,6 +105,15 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
 
   protected get tree(): Tree {
     return this.#replica.tree
+  }
+
+  protected get journal(): ChangeJournal | undefined {
+    return this.#replica instanceof ServerReplica ? this.#replica.changeJournal : undefined
+  }
+
+  get #servedJournal(): ChangeJournal | undefined {
+    const replica = this.#replica
+    return replica instanceof ServerReplica && replica.isServing ? replica.changeJournal : undefined
   }
 
   /** Starts a replica that was created with this driver. */
@@ -132,8 +154,12 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
   }
 
   report({ code, message }: ReplicaReport): void {
-    this.#parts.listener.reported(code)
-    this.#parts.host.note('%: %', code, message)
+    const { listener, host, world } = this.#parts
+    listener.reported(code)
+    host.note('%: %', code, message)
+    if (code === 'CHANGES_DISK_FAILED')
+      world.observe({ type: 'historyUnwritable', server: host.name })
+    if (code === 'CHANGES_DROPPED') this.retention.review(this.#servedJournal)
   }
 
   failed(error: Error): void {
@@ -178,6 +204,8 @@ export class SimulatedDriver implements ServerDriver, HistoryObserver {
 
   protected ticked(): void {
     this.#replica.ticked()
+    this.retention.review(this.#servedJournal)
+    this.retention.countReads(this.journal)
   }
 
   #scheduleTick(): void {

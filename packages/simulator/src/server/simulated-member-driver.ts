@@ -29,6 +29,7 @@ export interface Member extends DrivenReplica {
   learnerConnected(link: PeerLink): PeerLinkListener
   observerConnected(link: PeerLink): PeerLinkListener
   electionConnected(link: PeerLink): PeerLinkListener
+  acceptChanges?(link: PeerLink): PeerLinkListener
 }
 
 export interface MemberDriverParts extends TermDriverParts {
@@ -81,6 +82,13 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
         (endpoint) => attach(endpoint, peers[port](new EndpointLink(endpoint)), this.#enter),
         port,
       )
+    const acceptChanges = this.member.acceptChanges?.bind(this.member)
+    if (acceptChanges === undefined) return
+    network.listen(
+      host.process,
+      (endpoint) => attach(endpoint, acceptChanges(new EndpointLink(endpoint)), this.#enter),
+      'changes',
+    )
   }
 
   dialQuorum(serverId: number, listener: DialListener): Dialling {
@@ -93,6 +101,10 @@ export class SimulatedMemberDriver extends TermDriver implements MemberDriver {
 
   dialElection(serverId: number, listener: DialListener): Dialling {
     return this.#dial(serverId, 'election', listener)
+  }
+
+  dialChanges(serverId: number, listener: DialListener): Dialling {
+    return this.#dial(serverId, 'changes', listener)
   }
 
   protected override ticked(): void {

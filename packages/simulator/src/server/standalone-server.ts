@@ -20,6 +20,7 @@ import {
   type DriverParts,
   type StandaloneDriver,
 } from './standalone-driver.ts'
+import { drawStreamSettings } from './stream-settings.ts'
 
 /** Creates the driver for each incarnation of the process. Tests substitute faulty ones. */
 export type DriverFactory = (parts: DriverParts) => StandaloneDriver
@@ -36,6 +37,7 @@ export const serverOptions: Omit<ReplicaOptions, 'random'> = {
 
 export class StandaloneServer extends Machine implements ProcessListener {
   readonly #knownTxns = new KnownTxns()
+  readonly #streams = drawStreamSettings(this.world)
   readonly #createDriver: DriverFactory
 
   constructor(
@@ -56,7 +58,12 @@ export class StandaloneServer extends Machine implements ProcessListener {
 
   protected override boot(): void {
     const { world, network, host, disk } = this
-    const options = { ...serverOptions, random: () => this.random.next() }
+    const streams = this.#streams
+    const options = {
+      ...serverOptions,
+      changeLimits: streams.limits,
+      random: () => this.random.next(),
+    }
     const storage = this.#storage()
     const driver = new SimulatedDriver({
       world,
@@ -65,7 +72,7 @@ export class StandaloneServer extends Machine implements ProcessListener {
       disk,
       knownTxns: this.#knownTxns,
       tickTimeMs: options.tickTimeMs,
-      settings: standaloneSnapshotSettings,
+      settings: { ...standaloneSnapshotSettings, streams },
       listener: this,
     })
     if (this.#createDriver !== createStandaloneDriver)
@@ -90,6 +97,7 @@ export class StandaloneServer extends Machine implements ProcessListener {
         digestMismatched: ({ zxid }) =>
           world.observe({ type: 'digestMismatched', server: host.name, zxid }),
       },
+      journal: this.#streams.journal,
       logOptions: { preallocateBytes: 8_192, fileSizeMax: 65_536 },
     }
   }

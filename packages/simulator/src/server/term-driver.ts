@@ -79,6 +79,7 @@ export class TermDriver extends SimulatedDriver implements TermObserver {
     const { host, world, listener } = this.#parts
     const { lastZxid } = this.tree
     host.note('is % in epoch % from %', role, epoch, lastZxid)
+    this.retention.review(this.journal)
     world.observe({ type: 'termStarted', server: host.name, role, epoch, lastZxid })
     listener.termStarted(role, epoch)
   }

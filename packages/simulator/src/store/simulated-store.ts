@@ -4,6 +4,7 @@
  */
 import type { Zxid } from '@quorate/protocol'
 import {
+  type ImportedFiles,
   type KeyValueStore,
   type KeyValueView,
   MemoryStoreDirectory,
@@ -30,8 +31,13 @@ export interface StoreParts {
 
 /** A write of the store fails if the disk has less free space than this. */
 const writeBytes = 2_048
-const reads: ReadonlySet<StoreOperation> = new Set(['get', 'scan', 'prefetch'])
-const writes: ReadonlySet<StoreOperation> = new Set(['write', 'checkpoint'])
+const reads: ReadonlySet<StoreOperation> = new Set(['get', 'scan', 'prefetch', 'readFile'])
+const writes: ReadonlySet<StoreOperation> = new Set([
+  'write',
+  'checkpoint',
+  'exportFiles',
+  'writeFile',
+])
 
 export class InjectedReadError extends Error {
   readonly code = 'EIO'
@@ -112,6 +118,15 @@ export class SimulatedStore implements StoreDirectory {
 
   create(): KeyValueStore {
     return this.#memory.create()
+  }
+
+  get fileFormat(): string {
+    return this.#memory.fileFormat
+  }
+
+  importFiles(): ImportedFiles {
+    this.#count('import')
+    return this.#memory.importFiles()
   }
 
   replace(store: KeyValueStore, done: StoreDone): void {

@@ -89,6 +89,19 @@ export class RaceStage {
     await this.bed.until(() => (client.connectionCount > count ? undefined : 'no reconnect'))
   }
 
+  /** Sends the writes, and reconnects once the last has been committed but before any reply is read. */
+  async loseReplies(...writes: readonly Operation[]): Promise<void> {
+    const { client, bed } = this
+    const xids = writes.map((write) => client.process.ask(write)!)
+    client.process.host.pause()
+    await bed.until(() =>
+      bed.history.commitOf(client.session!, xids.at(-1)!) ? undefined : 'it is not committed',
+    )
+    const isServed = this.reconnect()
+    client.process.host.resume()
+    await isServed
+  }
+
   /** Asks for a move of unit `a` to the other one of groups 1 and 3, and acts at one of its steps. Resolves when no move is left. */
   async moveAndAt(awaited: MoveStep, act: () => void): Promise<void> {
     const { bed } = this

@@ -121,6 +121,29 @@ export const races = {
     await stage.reconnect()
   },
 
+  async 'lost reply to a retried write'(stage) {
+    await stage.ask(set(a), set(b))
+    stage.lag(0)
+    await stage.bed.move(a, 2)
+    await stage.loseReplies(set(a), set(b))
+  },
+
+  async 'lost refusal of a write'(stage) {
+    await stage.ask(set(a))
+    stage.lag(0)
+    await stage.bed.move(a, 2)
+    void stage.ask(set(a))
+    await stage.bed.sleep(10)
+    await stage.reconnect()
+  },
+
+  async 'recursive delete by an old map'(stage) {
+    await stage.ask(set(a))
+    stage.lag(0)
+    await stage.bed.move(a, 2)
+    await stage.ask({ type: 'deleteSubtree', path: `${a}/x`, version: -1, limit: 10 })
+  },
+
   async 'attachment after the close'(stage) {
     // By then the controller has replaced any channel to the server that is about to lag by a local one.
     await stage.bed.sleep(2_500)

@@ -127,3 +127,27 @@ test("a pause of the root group's leader does not expire a session whose heartbe
     assert.equal(client.session, session)
   })
 })
+
+for (const consensus of consensusNames)
+  test(`a ${consensus} group heals after one lost replica, and waits after two`, async () => {
+    const { reports } = await play({ consensus, groups: 1 }, async (bed) => {
+      const client = bed.connect()
+      await client.ensure(['/units', a])
+      await bed.move(a, 1)
+      await client.ask({ type: 'closeSession' })
+      const loseReplicas = async (servers: readonly PartitionServer[]): Promise<void> => {
+        await bed.settle()
+        for (const server of servers) {
+          const replica = server.replicas.get(1)!
+          server.end(false)
+          replica.wipe()
+        }
+      }
+      await loseReplicas(bed.servers.slice(0, 1))
+      await loseReplicas(bed.servers.slice(1))
+      await bed.sleep(8_000)
+      assert.ok(bed.servers.every(({ replicas }) => replicas.has(1)))
+      assert.equal(bed.leaderOf(1), undefined)
+    })
+    assert.ok(reports.has('WAITING_TO_JOIN'))
+  })

@@ -13,6 +13,7 @@ import { recipeFaults } from './faults/recipes.ts'
 import { recoveryFaults } from './faults/recovery.ts'
 import { sessionFaults } from './faults/sessions.ts'
 import { storageFaults } from './faults/storage.ts'
+import { streamFaults } from './faults/streams.ts'
 import { synchronisationFaults } from './faults/synchronisation.ts'
 import { treeFaults } from './faults/tree.ts'
 import { watchFaults } from './faults/watches.ts'
@@ -36,5 +37,6 @@ export const allPlantedFaults: readonly PlantedFault[] = [
   ...memberFaults,
   ...autopilotFaults,
   ...storageFaults,
+  ...streamFaults,
   ...partitionFaults,
 ]

@@ -33,6 +33,8 @@ export interface PlantedFault {
   readonly hasRecipes?: boolean
   /** Processes that are members of something by recipes take the place of most other clients. */
   readonly hasMembers?: boolean
+  /** Several processes read change streams. Otherwise none does, so that their checker does not report the bug first. */
+  readonly hasStreams?: boolean
   /** The runs are those of `--autopilot`. */
   readonly hasAutopilot?: boolean
   /** The runs are those of `--partitions`. */

@@ -42,6 +42,8 @@ const hookUrl = new URL('./planting-hook.ts', import.meta.url)
 const recipeMix = { recipeClientCount: 5, dataClientCount: 3 }
 /** See {@link PlantedFault.hasMembers}. */
 const memberMix = { clientCount: 1, realClientCount: 0, memberClientCount: 3 }
+/** See {@link PlantedFault.hasStreams}. */
+const streamMix = { streamClientCount: 4, clientCount: 4, loadPerSecond: 80, durationMs: 6_000 }
 /** A run that takes longer is given up. */
 const runWallMsMax = 120_000
 
@@ -135,6 +137,7 @@ export async function search(
         durationMs,
         ...(fault.hasRecipes === true ? recipeMix : {}),
         ...(fault.hasMembers === true ? memberMix : {}),
+        ...(fault.hasStreams === true ? streamMix : { streamClientCount: 0 }),
       }
       const runStartMs = performance.now()
       const result = await seeds.run(request)

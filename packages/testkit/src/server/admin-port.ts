@@ -39,7 +39,8 @@ export class AdminPort {
     const admin = { ...config.admin, port: this.#running?.port ?? config.admin.port }
     this.#running = await startAdmin({ config: { ...config, admin }, settings, log })
     try {
-      const server = await startServer(options)
+      const bound = { ...config.admin, boundPort: this.#running.port }
+      const server = await startServer({ ...options, config: { ...config, admin: bound } })
       this.#running.attach(server)
       return server
     } catch (error) {

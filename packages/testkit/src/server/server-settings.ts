@@ -103,6 +103,11 @@ function configOf(sources: ConfigSources): ResolvedConfig {
   const resolved = resolveConfig(sources)
   const ignored = resolved.notices.find(({ code }) => ignoredSettingCodes.has(code))
   if (ignored !== undefined) throw new ConfigError('CONFIG_VALUE_INVALID', ignored.message)
+  if (resolved.config.backup !== undefined) {
+    const message =
+      'quorate.backup.dir needs a server with files, and the test kit keeps its data in memory. Run "quorate server" instead.'
+    throw new ConfigError('CONFIG_UNSUPPORTED', message)
+  }
   return resolved
 }
 

@@ -15,12 +15,13 @@ import {
   sessionIdOf,
   type Zxid,
 } from '@quorate/protocol'
-import { descendantsOf } from '../store/child-lists.ts'
+import { compareBytes, descendantsOf } from '../store/child-lists.ts'
 import { containerOwnerHigh, ttlOwnerHigh, ttlOwnerLow } from '../store/node-owner.ts'
 import { absent, type InitialStat, IntField, LongField, rootNode } from '../store/node-store.ts'
 import { UnitImporter } from '../partition/unit-importer.ts'
 import type { QuotaKeeper } from '../quota/quota-keeper.ts'
 import type { TreeState } from '../store/tree-state.ts'
+import type { ChangeRecorder } from './change-recorder.ts'
 import { TxnOp } from './txn-op.ts'
 import type { WatchTable } from '../watches/watch-table.ts'
 
@@ -60,6 +61,7 @@ export class TxnApplier {
   readonly #quotas: QuotaKeeper
   readonly #platform: Platform
   readonly #observer: ApplyObserver
+  readonly #recorder: ChangeRecorder | undefined
   readonly #op = new TxnOp()
   readonly #body: JuteReader
 
@@ -69,12 +71,14 @@ export class TxnApplier {
     readonly quotas: QuotaKeeper
     readonly platform: Platform
     readonly observer: ApplyObserver
+    readonly recorder?: ChangeRecorder | undefined
   }) {
     this.#state = parts.state
     this.#watches = parts.watches
     this.#quotas = parts.quotas
     this.#platform = parts.platform
     this.#observer = parts.observer
+    this.#recorder = parts.recorder
     this.#importer = new UnitImporter(parts.state, parts.quotas)
     this.#body = new JuteReader(new Uint8Array(0), 0, 0, {
       platform: parts.platform,
@@ -209,6 +213,7 @@ export class TxnApplier {
     const node = state.createNode(parent, bytes, pathStart, pathEnd, this.#initial(op, moment))
     state.setData(node, bytes, op.dataStart, op.dataEnd, contentCrc)
     state.refreshDigest(node)
+    this.#recorder?.created(node, op)
     this.#quotas.nodeCreated(node, bytes, pathStart, pathEnd)
     this.#watches.nodeCreated(
       bytes,
@@ -268,6 +273,7 @@ export class TxnApplier {
       return
     }
     this.#removeDescendants(node, zxid)
+    this.#recorder?.willDelete(node, bytes, start, end, zxid)
     const aclId = nodes.int(node, IntField.aclId)
     state.acls.addReference(aclId)
     this.#quotas.nodeDeleted(node, bytes, start, end)
@@ -295,11 +301,13 @@ export class TxnApplier {
     const node = nodes.find(op.bytes, op.pathStart, op.pathEnd)
     if (node === absent) return absent
     const lengthBefore = Math.max(0, nodes.int(node, IntField.dataLength))
+    this.#recorder?.dataWillChange(node, op)
     state.setData(node, op.bytes, op.dataStart, op.dataEnd, contentCrc)
     nodes.setInt(node, IntField.version, op.version)
     nodes.setLong(node, LongField.mzxid, moment.zxid)
     nodes.setLong(node, LongField.mtime, moment.timeMs)
     state.refreshDigest(node)
+    this.#recorder?.dataChanged(node, op)
     this.#quotas.dataChanged(node, op.bytes, op.pathStart, op.pathEnd, lengthBefore)
     this.#watches.nodeDataChanged(
       op.bytes,
@@ -315,9 +323,11 @@ export class TxnApplier {
     const { nodes } = this.#state
     const node = nodes.find(op.bytes, op.pathStart, op.pathEnd)
     if (node === absent) return absent
+    const aclIdBefore = nodes.int(node, IntField.aclId)
     this.#state.setAclId(node, this.#aclId(op))
     nodes.setInt(node, IntField.aversion, op.version)
     this.#state.refreshDigest(node)
+    this.#recorder?.aclChanged(node, aclIdBefore)
     return node
   }
 
@@ -349,10 +359,14 @@ export class TxnApplier {
   /** Deletes the ephemerals that a closeSession does not list. Before ZooKeeper 3.6 it lists none. */
   #deleteUnlisted(session: SessionId, zxid: Zxid): void {
     const state = this.#state
+    const owned: { readonly czxid: Zxid; readonly path: Uint8Array }[] = []
     for (const node of Array.from(state.ephemeralsOf(session))) {
-      const path = state.nodes.pathCopy(node)
-      this.#delete(path, 0, path.length, zxid)
+      const czxid = state.nodes.long(node, LongField.czxid)
+      owned.push({ czxid, path: state.nodes.pathCopy(node) })
     }
+    // The order of the owner index depends on how the tree was loaded, but the order of changes must be the same on all servers.
+    owned.sort((a, b) => a.czxid - b.czxid || compareBytes(a.path, b.path))
+    for (const { path } of owned) this.#delete(path, 0, path.length, zxid)
   }
 
   #notifyParent(parent: number, bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {

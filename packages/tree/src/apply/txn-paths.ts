@@ -13,6 +13,8 @@ export function txnPaths(bytes: Uint8Array, start: number, end: number): Uint8Ar
   const paths: Uint8Array[] = []
   const type = reader.readInt()
   if (type === OpCode.partition) return unitPaths(reader)
+  // The most frequent transaction starts with its only path.
+  if (type === OpCode.setData) return [reader.readBuffer() ?? bytes.subarray(0, 0)]
   if (type !== OpCode.multi) {
     addPaths(paths, type, reader)
     return paths

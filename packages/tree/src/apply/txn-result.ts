@@ -24,6 +24,9 @@ export class TxnResult implements ApplyObserver {
   start = 0
   readonly #state: TreeState
   readonly #platform: Platform
+  /** The body's buffer, and a view of it. */
+  #viewed: Uint8Array | undefined
+  #view: DataView | undefined
   #isMulti = false
   #err: number = ErrorCode.Ok
   #isMoved = false
@@ -151,13 +154,12 @@ export class TxnResult implements ApplyObserver {
   /** The node is absent only during replay over a fuzzy snapshot, and no client receives that result. */
   #writeStat(node: number): void {
     const at = this.body.reserve(statLength)
-    if (node === absent) this.body.bytes.fill(0, at, at + statLength)
-    else
-      this.#state.nodes.writeStat(
-        node,
-        this.body.bytes,
-        at,
-        this.#state.ownerKind(node) === 'session',
-      )
+    const { bytes } = this.body
+    if (bytes !== this.#viewed) {
+      this.#viewed = bytes
+      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+    }
+    if (node === absent) bytes.fill(0, at, at + statLength)
+    else this.#state.nodes.setStat(node, this.#view!, at, this.#state.ownerKind(node) === 'session')
   }
 }

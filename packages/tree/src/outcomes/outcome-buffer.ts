@@ -101,6 +101,7 @@ export class OutcomeBuffer {
       if (session === noSession) continue
       const later = counts[session]!++
       if (later < outcomesPerSession) continue
+      sessions.forgetCxid(session, words[at + BufferedField.cxid]!)
       words[at + BufferedField.cxid] = 0
       if (later > outcomesPerSession) continue
       discarded(

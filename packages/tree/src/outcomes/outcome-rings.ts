@@ -115,6 +115,7 @@ export class OutcomeRings {
     const at = this.#wordOf(session, 0)
     sessions.set(session, SessionField.forgottenHigh, words[at + EntryField.zxidHigh]!)
     sessions.set(session, SessionField.forgottenLow, words[at + EntryField.zxidLow]!)
+    sessions.forgetCxid(session, words[at + EntryField.cxid]!)
     const length = words[at + EntryField.bodyLength]!
     if (length > 0) this.#bodyBytes -= length
     if (length > inlineBytes) this.#slab.free(words[at + EntryField.body]!, length)

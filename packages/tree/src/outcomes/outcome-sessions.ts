@@ -7,7 +7,7 @@
 export const noSession = -1
 
 /** The number of 32-bit fields per session. */
-const sessionWords = 12
+const sessionWords = 13
 const sessionCountMin = 8
 
 export const SessionField = {
@@ -28,6 +28,8 @@ export const SessionField = {
   /** The zxid of the session's newest dropped write, or 0 if there is none. */
   forgottenHigh: 10,
   forgottenLow: 11,
+  /** The highest cxid of the writes that were dropped since the table was loaded. Snapshots omit it. */
+  forgottenCxid: 12,
 } as const
 
 type SessionFieldIndex = (typeof SessionField)[keyof typeof SessionField]
@@ -57,6 +59,12 @@ export class OutcomeSessions {
 
   set(session: number, field: SessionFieldIndex, value: number): void {
     this.#words[session * sessionWords + field] = value
+  }
+
+  /** Notes that the outcome of this write has been dropped. */
+  forgetCxid(session: number, cxid: number): void {
+    const at = session * sessionWords + SessionField.forgottenCxid
+    if (cxid > this.#words[at]!) this.#words[at] = cxid
   }
 
   find(idHigh: number, idLow: number): number {

@@ -46,6 +46,8 @@ export const outcomeBytesMax: number = 32 * 1_024 * 1_024
 /** The entries that a writing session keeps even when the table is full. */
 const outcomeCountMin = 16
 const stepMsMax = 1_000
+/** A group of a partitioned ensemble refuses a write with this error code or a lower one. No client receives them. */
+const refusalErrMax = -600
 
 const noBytes = new Uint8Array(0)
 
@@ -80,6 +82,8 @@ export class OutcomeTable {
   /** The sessions that changed since {@link takeChanges}; undefined unless the tree is stored. */
   #changed: Set<SessionId> | undefined
   #floor: Zxid = 0
+  /** The cxids of the outcomes that were dropped up to this zxid are not known. */
+  #loadedAt: Zxid = 0
   #clockMs = 0
   #stampMs = 0
   /** `#clockMs` in whole seconds. */
@@ -120,6 +124,7 @@ export class OutcomeTable {
 
   beginWith(bounds: OutcomeBounds, zxid: Zxid, isExact = true): void {
     this.#floor = bounds.floor
+    this.#loadedAt = zxid
     this.#clockMs = bounds.clockMs
     this.#seconds = Math.floor(bounds.clockMs / 1_000)
     this.#stampMs = bounds.stampMs
@@ -155,21 +160,25 @@ export class OutcomeTable {
    * Records an applied transaction. Internal transactions, which have no positive cxid, are skipped because no client asks for them.
    * A write that failed with SessionMoved or SessionExpired counts as never applied. So does one that failed with BadArguments, because
    * an observer master replaces the write of a moved session with an invalid request. If the client's own write was invalid, sending it
-   * again is harmless.
+   * again is harmless. A group's refusal is not an outcome either, because the gateway sends the write again with the same cxid.
    */
   record(moment: OutcomeMoment, result: OutcomeResult): void {
     const { cxid, zxid } = moment
     this.#advance(highHalf(zxid), moment.timeMs)
     if (!this.#isExact) this.#floor = zxid
-    else if (cxid > 0 && !isTooLate(result.err)) this.#append(moment, result)
+    else if (cxid > 0 && isOutcome(result.err)) this.#append(moment, result)
     if (this.#buffer.isFull) this.#settle()
     if (this.#seconds === this.#sweptSeconds) return
     this.#settle()
     this.#dropOld()
   }
 
-  /** @param after a zxid that the client had seen when it sent the write */
-  find(id: SessionId, cxid: number, after: Zxid): Outcome {
+  /**
+   * @param after a zxid that the client had seen when it sent the write
+   * @param comparesCxids whether a write also counts as never applied if all dropped outcomes had lower cxids. That helps if `after` is
+   *   so early that answered writes have been dropped since
+   */
+  find(id: SessionId, cxid: number, after: Zxid, comparesCxids = false): Outcome {
     this.#settle()
     const rings = this.#rings
     const session = this.#sessions.find(sessionIdHigh(id), sessionIdLow(id))
@@ -177,12 +186,15 @@ export class OutcomeTable {
     const count = this.#sessions.get(session, SessionField.count)
     for (let index = 0; index < count; index++) {
       const { cxid: found, zxid, err } = rings.entry(session, index)
-      if (found !== cxid || zxid <= after) continue
+      // Releases up to 0.4.0 stored refusals too.
+      if (found !== cxid || zxid <= after || !isOutcome(err)) continue
       const body = rings.body(session, index)
       if (body === undefined) return { type: 'unknown' }
       return { type: 'applied', zxid, err, body: body.bytes.slice(body.start, body.end) }
     }
-    return this.#absent(Math.max(this.#floor, rings.forgotten(session)), after)
+    const isNewer = comparesCxids && cxid > this.#sessions.get(session, SessionField.forgottenCxid)
+    const forgotten = Math.min(rings.forgotten(session), isNewer ? this.#loadedAt : Infinity)
+    return this.#absent(Math.max(this.#floor, forgotten), after)
   }
 
   /** Opens a snapshot of the table. Only one may be open at a time. */
@@ -355,11 +367,13 @@ export class OutcomeTable {
   }
 }
 
-function isTooLate(err: number): boolean {
+/** Whether a write that ended with this error code was executed. */
+function isOutcome(err: number): boolean {
   return (
-    err === ErrorCode.SessionMoved ||
-    err === ErrorCode.SessionExpired ||
-    err === ErrorCode.BadArguments
+    err > refusalErrMax &&
+    err !== ErrorCode.SessionMoved &&
+    err !== ErrorCode.SessionExpired &&
+    err !== ErrorCode.BadArguments
   )
 }
 

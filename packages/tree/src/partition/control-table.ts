@@ -37,6 +37,8 @@ export interface ControlView {
 
 export type ControlListener = (key: string, value: unknown, before: unknown) => void
 
+export type ControlChange = Readonly<Parameters<ControlListener>>
+
 /** The part of the tree's state through which the table changes its znodes. */
 interface ControlNodes extends NodeParts {
   readonly acls: AclTable
@@ -70,6 +72,11 @@ export class ControlTable implements ControlView {
 
   get isObstructed(): boolean {
     return !this.exists && this.#top() !== absent
+  }
+
+  /** What the last transaction has changed, until {@link announce}. */
+  get unannounced(): readonly ControlChange[] {
+    return this.#unannounced
   }
 
   get(key: string): unknown {

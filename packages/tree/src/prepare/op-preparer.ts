@@ -79,7 +79,7 @@ export class OpPreparer {
   /** Writes the record that follows the type. If it returns an error, the caller must discard what was written. */
   prepare(request: WriteRequest, context: RequestContext, writer: JuteWriter): number {
     const { type, bytes, pathStart, pathEnd } = request
-    // Compatibility: only a superuser may write to Quorate's cluster registry. Apache ZooKeeper lets any client create that path.
+    // Compatibility: only a superuser may write to Quorate's registry of members. Apache ZooKeeper lets any client create that path.
     const isReserved = type !== OpCode.check && isInRegistry(bytes, pathStart, pathEnd)
     if (isReserved && !isSuper(context.identities)) return ErrorCode.NoAuth
     if (isWithin(controlPath, bytes, pathStart, pathEnd)) {
@@ -346,7 +346,7 @@ export class OpPreparer {
   /** Proposals in flight count too. Compatibility: Apache ZooKeeper counts only applied writes, so a burst can exceed its hard limits. */
   #exceedsQuota(path: PathSpan, growth: QuotaUse): boolean {
     const quota = this.#quotas.nearest(path.bytes, path.start, path.end)
-    // The cluster registry is exempt: any client may set a quota, which could otherwise block server joins and autopilot.
+    // The registry of members is exempt: any client may set a quota, which could otherwise block server joins and autopilot.
     if (quota === undefined || isInRegistry(path.bytes, path.start, path.end)) return false
     // Counted once for all quotas, and not again with each operation of a burst.
     this.#pendingUseByQuota ??= this.#countPendingUse()

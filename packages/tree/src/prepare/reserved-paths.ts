@@ -12,7 +12,7 @@ export function isUndeletable(bytes: Uint8Array, start: number, end: number): bo
   return end - start <= 17 && undeletablePaths.some((path) => spanEquals(path, bytes, start, end))
 }
 
-/** Whether the path is the cluster registry or lies below it. Only a superuser may write there. */
+/** Whether the path is the registry of members or lies below it. Only a superuser may write there. */
 export function isInRegistry(bytes: Uint8Array, start: number, end: number): boolean {
   return isWithin(registryPath, bytes, start, end)
 }

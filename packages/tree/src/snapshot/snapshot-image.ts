@@ -24,6 +24,10 @@ export interface SnapshotImage {
   readonly digest: DigestHalves
   /** The outcome table, which is not part of Apache ZooKeeper's format. Readable until {@link close}; undefined if there is none. */
   readonly outcomes: OutcomeImage | undefined
+  /** The zxid that the tree has reached by now. A snapshot is written more slowly while it changes. */
+  readonly treeZxid?: Zxid
+  /** Whether someone is waiting to open the next image. A snapshot is then written at full speed. */
+  readonly isAwaited?: boolean
   /**
    * Appends the next part, of roughly `lengthTarget` bytes (one node may exceed it), to `writer`. Returns whether there is more. Before a
    * node changes between two calls, the tree saves its old state in the snapshot's buffer.

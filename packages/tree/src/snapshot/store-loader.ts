@@ -1,6 +1,7 @@
 /** Fills an empty tree from a snapshot. */
 import {
   type Acl,
+  lastSlash,
   readInt32,
   readLong,
   type SessionId,
@@ -20,6 +21,8 @@ import type { TreeState } from '../store/tree-state.ts'
 import { TtlLikeSessions } from '../sessions/issued-sessions.ts'
 
 const rootPath = Uint8Array.of(0x2f)
+/** The number of nodes that are indexed together. */
+const batchNodes = 64
 
 export class StoreLoader implements TreeLoader {
   readonly #state: TreeState
@@ -29,6 +32,7 @@ export class StoreLoader implements TreeLoader {
   readonly #complete: () => void
   readonly #ttlLikeSessions: TtlLikeSessions
   #outcomeBounds: OutcomeBounds | undefined
+  #previous = absent
 
   constructor(state: TreeState, quotas: QuotaKeeper, outcomes: OutcomeTable, complete: () => void) {
     this.#state = state
@@ -57,6 +61,7 @@ export class StoreLoader implements TreeLoader {
     statAt: number,
   ): void {
     const state = this.#state
+    if (this.#previous % batchNodes === 0) this.#startBatch()
     const parent = this.#parentFor(bytes, pathStart, pathEnd)
     if (!state.acls.has(aclId) && !state.acls.loadLost(aclId)) {
       throw new TreeError(
@@ -90,6 +95,7 @@ export class StoreLoader implements TreeLoader {
     nodes.setLong(node, LongField.pzxid, readLong(bytes, statAt + 52))
     state.setData(node, bytes, dataStart, dataStart < 0 ? -2 : dataEnd, -1)
     state.refreshDigest(node)
+    this.#previous = node
   }
 
   loadOutcomes(bounds: OutcomeBounds, entries: Iterable<KeptOutcome>): void {
@@ -101,8 +107,9 @@ export class StoreLoader implements TreeLoader {
   }
 
   finish(zxid: Zxid, writtenUntil: Zxid = Infinity): void {
-    if (this.#state.nodes.count === 0)
+    if (this.#previous === absent)
       throw new TreeError('TREE_CORRUPT', 'the snapshot contains no nodes')
+    this.#endBatch()
     this.#complete()
     this.#ttlLikeSessions.markEphemerals()
     this.#state.lastZxid = zxid
@@ -116,22 +123,37 @@ export class StoreLoader implements TreeLoader {
   /** The parent of the node being added; `absent` for the root, which comes first. */
   #parentFor(bytes: Uint8Array, start: number, end: number): number {
     const { nodes } = this.#state
-    if (nodes.count === 0) {
+    if (this.#previous === absent) {
       if (start === end) return absent
       throw new TreeError(
         'TREE_CORRUPT',
         `the first node is ${text(bytes, start, end)}; the root, with an empty path, must come first`,
       )
     }
+    const cut = lastSlash(bytes, start, end)
+    // Snapshots are mostly in pre-order, so the parent is usually the previous node or one of its ancestors.
+    const near = cut === -1 ? absent : nodes.findAbove(this.#previous, bytes, start, cut)
+    if (near !== absent) return near
+    this.#startBatch()
     const parent = nodes.findParent(bytes, start, end)
     if (parent === absent)
       throw new TreeError(
         'TREE_CORRUPT',
         `the node ${text(bytes, start, end)} appears before its parent, or its parent is missing`,
       )
-    if (start === end || nodes.find(bytes, start, end) !== absent)
-      throw new TreeError('TREE_CORRUPT', `the node ${text(bytes, start, end)} appears twice`)
     return parent
+  }
+
+  #startBatch(): void {
+    this.#endBatch()
+    this.#state.nodes.deferIndexing()
+  }
+
+  #endBatch(): void {
+    const { nodes } = this.#state
+    const repeated = nodes.indexDeferred()
+    if (repeated !== absent)
+      throw new TreeError('TREE_CORRUPT', `the node "${nodes.pathText(repeated)}" appears twice`)
   }
 }
 

@@ -57,7 +57,7 @@ export class NodeDigester {
   }
 }
 
-function setLong(view: DataView, at: number, value: number): void {
+export function setLong(view: DataView, at: number, value: number): void {
   view.setInt32(at, highHalf(value))
   view.setInt32(at + 4, lowHalf(value))
 }

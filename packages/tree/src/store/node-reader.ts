@@ -6,6 +6,7 @@
  * the store, and throws TreeError TREE_STORE_FAILED if that fails.
  */
 import type { JuteWriter, SessionId } from '@quorate/protocol'
+import { nodesAfter } from '../partition/subtree-order.ts'
 import { type ChildLists, descendantsOf } from './child-lists.ts'
 import { IntField, LongField, type NodeStore } from './node-store.ts'
 import type { CleanableKind, OwnerIndex, PathPage } from './owner-index.ts'
@@ -164,6 +165,18 @@ export class NodeReader {
   /** The nodes below this one, parents first. A stored tree keeps them all in memory until the event-loop iteration ends. */
   descendants(node: number): IterableIterator<number> {
     return descendantsOf(this.#lists, node)
+  }
+
+  /**
+   * The nodes of the subtree at `top` that follow the path `after`: parents first, and siblings by name. They are found as they are taken.
+   * @param descends whether to visit the nodes below this path
+   */
+  nodesAfter(
+    top: Uint8Array,
+    after: Uint8Array | undefined,
+    descends: (path: Uint8Array) => boolean,
+  ): IterableIterator<number> {
+    return nodesAfter({ nodes: this.#nodes, lists: this.#lists }, top, after, descends)
   }
 
   /** The sessions that own at least one ephemeral. */

@@ -15,6 +15,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { ByteSlab } from './byte-slab.ts'
+import { setLong } from './node-digest.ts'
 import { keepPathHash, pathHash } from './path-hash.ts'
 import { PathIndex } from './path-index.ts'
 
@@ -83,6 +84,9 @@ export class NodeStore {
   /** Freed nodes, linked through their parent field. */
   #firstFree = absent
   #contentBytes = 0
+  /** The first node that {@link indexDeferred} has yet to index, or absent if nodes are indexed when they are added. */
+  #firstDeferred = absent
+  #prefetched = 0
 
   constructor(platform: Platform) {
     keepPathHash()
@@ -139,6 +143,44 @@ export class NodeStore {
     const node = this.allocate(pathHash(bytes, start, end), bytes, start, end)
     this.attach(node, parent)
     return node
+  }
+
+  /** Until {@link indexDeferred} ends the deferral, added nodes cannot be found or removed, and are not counted. */
+  deferIndexing(): void {
+    assertInvariant(this.#firstFree === absent, 'deferred nodes have consecutive numbers')
+    this.#firstDeferred = this.#nextUnused
+  }
+
+  /**
+   * Indexes the nodes that were added since {@link deferIndexing}. In a large tree, each of them misses the CPU's caches; reading their
+   * slots together lets the misses overlap.
+   * @returns a node whose path was already taken, or absent
+   */
+  indexDeferred(): number {
+    const first = this.#firstDeferred
+    const end = first === absent ? first : this.#nextUnused
+    this.#firstDeferred = absent
+    let prefetched = this.#prefetched
+    for (let node = first; node < end; node++)
+      prefetched ^= this.#index.prefetch(this.int(node, IntField.hash))
+    this.#prefetched = prefetched
+    for (let node = first; node < end; node++) {
+      const hash = this.int(node, IntField.hash)
+      const at = this.pathOffset(node)
+      const pathEnd = at + this.int(node, IntField.pathLength)
+      if (this.#index.find(hash, this.pathChunk(node), at, pathEnd) !== absent) return node
+      this.#index.add(hash, node)
+    }
+    return absent
+  }
+
+  /** The node, or the ancestor of it, that has this path; absent if there is none. It does not use the index. */
+  findAbove(node: number, bytes: Uint8Array, start: number, end: number): number {
+    if (end === start) return rootNode
+    let at = node
+    while (at !== rootNode && this.int(at, IntField.pathLength) > end - start)
+      at = this.int(at, IntField.parent)
+    return this.#hasPath(at, bytes, start, end) ? at : absent
   }
 
   /** Removes a node without children. */
@@ -235,6 +277,27 @@ export class NodeStore {
     writeLong(bytes, at + 60, longs[l + LongField.pzxid]!)
   }
 
+  /** Like {@link writeStat}. It is faster, for a caller that keeps a view of its buffer. */
+  setStat(node: number, view: DataView, at: number, isPlainOwner: boolean): void {
+    const ints = this.#ints[node >>> pageShift]!
+    const longs = this.#longs[node >>> pageShift]!
+    const i = (node & pageMask) * intCount
+    const l = (node & pageMask) * longCount
+    const childCount = ints[i + IntField.childCount]!
+    setLong(view, at, longs[l + LongField.czxid]!)
+    setLong(view, at + 8, longs[l + LongField.mzxid]!)
+    setLong(view, at + 16, longs[l + LongField.ctime]!)
+    setLong(view, at + 24, longs[l + LongField.mtime]!)
+    view.setInt32(at + 32, ints[i + IntField.version]!)
+    view.setInt32(at + 36, 2 * ints[i + IntField.cversion]! - childCount)
+    view.setInt32(at + 40, ints[i + IntField.aversion]!)
+    view.setInt32(at + 44, isPlainOwner ? ints[i + IntField.ownerHigh]! : 0)
+    view.setInt32(at + 48, isPlainOwner ? ints[i + IntField.ownerLow]! : 0)
+    view.setInt32(at + 52, Math.max(0, ints[i + IntField.dataLength]!))
+    view.setInt32(at + 56, childCount)
+    setLong(view, at + 60, longs[l + LongField.pzxid]!)
+  }
+
   /** Makes a record that can be found by its path but is not yet part of the tree. */
   protected allocate(hash: number, bytes: Uint8Array, start: number, end: number): number {
     const node = this.#takeNumber()
@@ -244,7 +307,7 @@ export class NodeStore {
     this.setInt(node, IntField.dataLength, -1)
     this.setInt(node, IntField.firstChild, absent)
     this.setInt(node, IntField.lastChild, absent)
-    this.#index.add(hash, node)
+    if (this.#firstDeferred === absent) this.#index.add(hash, node)
     this.#contentBytes += end - start
     return node
   }

@@ -62,6 +62,12 @@ export class PathIndex {
     }
   }
 
+  /** Reads the slot of a hash into the CPU's cache. The caller must keep the result, or the compiler drops the read. */
+  prefetch(hash: number): number {
+    const { slots } = this.#segment(hash)
+    return slots[homeOf(hash, slots.length - 1)]!
+  }
+
   add(hash: number, node: number): void {
     let segment = this.#segment(hash)
     while (segment.count >= segment.slotCount * 0.75) {

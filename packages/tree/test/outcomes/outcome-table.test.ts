@@ -304,3 +304,36 @@ test('a session that is closed without having written leaves no outcome', () => 
   tree.apply(bytes, 0, bytes.length)
   assert.deepEqual([tree.endOf(one), tree.outcomes.count], ['closed', 0])
 })
+
+test("a group's refusal is not the outcome of a write that is sent again", () => {
+  const table = new OutcomeTable()
+  record(table, { cxid: 1, zxid: 1, err: -601 })
+  assert.deepEqual([typeOf(table, 1), table.count], ['neverApplied', 0])
+  const stored = { sessionHigh: sessionIdHigh(one), sessionLow: sessionIdLow(one), previousZxid: 0 }
+  table.restore({ ...stored, cxid: 1, zxid: 2, err: -601, seconds: 0, body: undefined })
+  record(table, { cxid: 1, zxid: 3 })
+  assert.equal(typeOf(table, 1), 'applied')
+})
+
+test('a write with a higher cxid than all dropped ones was never applied, however early its zxid', () => {
+  for (const isBuffered of [false, true]) {
+    const table = new OutcomeTable()
+    const compared = (cxid: number): string => table.find(one, cxid, 0, true).type
+    // A new owner of the session numbers its writes from 1 again.
+    const cxids = [999, 1_000, ...Array.from({ length: 2 * outcomesPerSession }, (_, at) => at + 1)]
+    for (const [at, cxid] of cxids.entries()) {
+      record(table, { cxid, zxid: at + 1 })
+      if (at === 0 || !isBuffered) assert.equal(compared(cxid), 'applied')
+    }
+    assert.deepEqual([compared(1_000), compared(1_001)], ['unknown', 'neverApplied'])
+    assert.equal(typeOf(table, 1_001), 'unknown')
+  }
+})
+
+test('the cxids that were dropped before a table was loaded are unknown', () => {
+  const table = new OutcomeTable()
+  const stored = { sessionHigh: sessionIdHigh(one), sessionLow: sessionIdLow(one), previousZxid: 5 }
+  table.restore({ ...stored, cxid: 1, zxid: 6, err: 0, seconds: 0, body: undefined })
+  table.beginWith({ floor: 0, clockMs: 0, stampMs: 0 }, 6)
+  assert.equal(table.find(one, 9, 4, true).type, 'unknown')
+})

@@ -1,74 +1,47 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import {
-  JuteReader,
-  JuteWriter,
-  OpCode,
-  purePlatform,
-  utf8Decode,
-  utf8Encode,
-} from '@quorate/protocol'
-import { Tree, type TreeLoader } from '@quorate/tree'
-import { parseImage } from '../image-parser.ts'
-import { assertSameTree, emptyTree, freshTree, Leader } from '../tree-fixture.ts'
-import { openList } from '../tree-steps.ts'
+import { utf8Encode } from '@quorate/protocol'
+import * as fc from 'fast-check'
+import { absent } from '@quorate/tree'
+import { emptyTree } from '../tree-fixture.ts'
 
-test('a state of before ZooKeeper 3.5 gets the node of the membership', () => {
-  const writer = new JuteWriter()
-  const fresh = freshTree()
-  fresh.openImage().writeNext(writer, Infinity)
+function load(paths: readonly string[]) {
   const tree = emptyTree()
   const loader = tree.loader()
-  const withoutConfig: TreeLoader = {
-    addSession: (id, timeoutMs) => loader.addSession(id, timeoutMs),
-    addAcl: (id, acl) => loader.addAcl(id, acl),
-    addNode(bytes, start, end, ...rest) {
-      if (utf8Decode(bytes, start, end) !== '/zookeeper/config')
-        loader.addNode(bytes, start, end, ...rest)
-    },
-    finish: (zxid) => loader.finish(zxid),
+  for (const path of paths) {
+    const bytes = Uint8Array.of(...new Uint8Array(60), ...utf8Encode(path))
+    loader.addNode(bytes, 60, bytes.length, -1, -1, -1, 0)
   }
-  parseImage(new JuteReader(writer.copy()), withoutConfig)
-  withoutConfig.finish(0)
-  assertSameTree(tree, fresh)
-  const text = utf8Encode('server.1=a:1:2\nversion=0')
-  tree.showMembership(text, 0)
-  assert.deepEqual(tree.membership(), text)
+  loader.finish(1)
+  return tree
+}
+
+/** Each node is a child of any earlier one, so the order is far from pre-order, and spans several batches of the index. */
+const anyOrder = fc.array(fc.nat(), { minLength: 1, maxLength: 200, size: 'max' }).map((picks) => {
+  const paths = ['']
+  for (const pick of picks) paths.push(`${paths[pick % paths.length]}/n${paths.length}`)
+  return paths
 })
 
-test('after a fuzzy snapshot, digest mismatches are reported from the first match or once the tree is served', () => {
-  const leader = new Leader()
-  const txns = [1, 2, 3, 4, 5].map((zxid) => {
-    const context = { session: 1n, zxid, timeMs: zxid, identities: [] }
-    return leader.prepare({ type: OpCode.create, path: `/${zxid}`, acl: openList }, context)
-      .proposed.bytes
+test('nodes load in any order that has each parent before its children', () => {
+  const property = fc.property(anyOrder, (paths) => {
+    const { znodes } = load(paths)
+    for (const path of paths.slice(1)) {
+      const bytes = utf8Encode(path)
+      const node = znodes.find(bytes, 0, bytes.length)
+      assert.notEqual(node, absent, path)
+      const below = paths.filter((other) => other.startsWith(`${path}/`))
+      assert.equal(znodes.descendantCount(node), below.length, path)
+    }
   })
-  leader.apply(3)
-  const writer = new JuteWriter()
-  leader.tree.openImage().writeNext(writer, Infinity)
-  /** As Apache's leader sends it for the zxid 1. */
-  const loaded = (): { readonly tree: Tree; readonly told: number[] } => {
-    const told: number[] = []
-    const digestMismatched = ({ zxid }: { readonly zxid: number }): void => void told.push(zxid)
-    const tree = new Tree({ platform: purePlatform, extendedTypesEnabled: true, digestMismatched })
-    const loader = tree.loader()
-    parseImage(new JuteReader(writer.copy()), loader)
-    loader.finish(1)
-    return { tree, told }
-  }
-  const apply = (tree: Tree, zxid: number, spoils = false): void => {
-    const bytes = txns[zxid - 1].slice()
-    if (spoils) bytes[bytes.length - 1] ^= 1
-    tree.apply(bytes, 0, bytes.length)
-  }
-  const right = loaded()
-  for (const zxid of [2, 3]) apply(right.tree, zxid)
-  assert.deepEqual(right.told, [])
-  apply(right.tree, 4, true)
-  assert.deepEqual(right.told, [4])
-  const wrong = loaded()
-  for (const zxid of [2, 3, 4]) apply(wrong.tree, zxid, true)
-  wrong.tree.showMembership(utf8Encode('version=0'), 0)
-  apply(wrong.tree, 5, true)
-  assert.deepEqual(wrong.told, [5])
+  fc.assert(property, { seed: 1, numRuns: 20 })
+})
+
+test('a repeated node is refused wherever it is', () => {
+  const property = fc.property(anyOrder, fc.nat(), fc.nat(), (paths, pick, gap) => {
+    const first = 1 + (pick % (paths.length - 1))
+    const repeated = paths.toSpliced(first + 1 + (gap % (paths.length - first)), 0, paths[first])
+    assert.throws(() => load(repeated), { message: new RegExp(`"${paths[first]}" appears twice`) })
+  })
+  fc.assert(property, { seed: 1, numRuns: 50 })
 })

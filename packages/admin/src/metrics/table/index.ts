@@ -1,6 +1,9 @@
 /** Every exported metric. To add one, add a row to its group and run `npm run generate`, which writes docs/reference/metrics.md. */
 import type { MetricGroup } from '../metric.ts'
 import { autopilotMetrics } from './autopilot-metrics.ts'
+import { backupMetrics } from './backup-metrics.ts'
+import { groupMetrics } from './group-metrics.ts'
+import { historyMetrics } from './history-metrics.ts'
 import { loadMetrics } from './load-metrics.ts'
 import { partitionMetrics } from './partition-metrics.ts'
 import { processMetrics } from './process-metrics.ts'
@@ -11,9 +14,12 @@ import { leaderGauges, servingGauges, zookeeperCounters } from './zookeeper-metr
 export const metricGroups: readonly MetricGroup[] = [
   quorateMetrics,
   storageMetrics,
+  historyMetrics,
+  backupMetrics,
   autopilotMetrics,
   loadMetrics,
   partitionMetrics,
+  groupMetrics,
   processMetrics,
   servingGauges,
   leaderGauges,

@@ -4,7 +4,7 @@ import { counter, gauge, type MetricGroup } from '../metric.ts'
 export const loadMetrics: MetricGroup = {
   title: 'Autoscaling',
   intro:
-    'The `quorate_autoscale_*` metrics exist only if [autoscaling](../operations/autoscaling.md) is on.',
+    'The `quorate_autoscale_*` metrics exist only if [autoscaling](../operations/membership.md#scale-with-load) is on.',
   metrics: [
     gauge(
       'quorate_autoscale_wanted_observers',

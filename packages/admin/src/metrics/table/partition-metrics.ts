@@ -16,7 +16,7 @@ function total(name: string, help: string): Metric {
 export const partitionMetrics: MetricGroup = {
   title: 'Partitioning',
   intro:
-    'These exist only if `quorate.partitions` is set. `mntr` shows them with the prefix `zk_` and without `_total`. The counts of znodes, ephemerals, watches and data bytes then include the data groups, as of the last tick, and the few znodes in which each group records its units and sessions. Metrics of elections, the log and the store describe the root group.',
+    'These exist only if `quorate.partitions` is set. `mntr` shows them with the prefix `zk_` and without `_total`. [Partition the tree](partitioning.md#what-the-figures-cover) says which groups the other metrics cover.',
   metrics: [
     level('groups', 'Data groups in the ensemble, without the root group.'),
     level(

@@ -145,7 +145,7 @@ export const quorateMetrics: MetricGroup = {
       name: 'quorate_connections_released_total',
       type: 'counter',
       labels: ['reason'],
-      help: 'Client connections that were closed because of a leader change, by [reason](../concepts/sessions.md#leader-changes).',
+      help: 'Client connections that were closed because of a leader change, by [reason](diagnostics.md#released-connections).',
       read: (reading) =>
         releaseReasons.map((reason) => [
           { reason },
@@ -159,6 +159,16 @@ export const quorateMetrics: MetricGroup = {
     ),
     gauge('quorate_long_watch_path_bytes', 'Memory used by long watch paths.', (reading) =>
       reading.figure('long_watch_path_bytes'),
+    ),
+    gauge(
+      'quorate_change_streams_waiting',
+      'Change streams that wait for their next page.',
+      (reading) => reading.figure('change_streams_waiting'),
+    ),
+    counter(
+      'quorate_changes_delivered_total',
+      'Changes and listed nodes sent to change streams.',
+      (reading) => reading.figure('changes_delivered'),
     ),
   ],
 }

@@ -25,7 +25,10 @@ export const storageMetrics: MetricGroup = {
       help: 'Always 1. The mode is the value of quorate.storage.',
       read: ({ config }) => [[{ mode: config.storage?.mode ?? 'memory' }, 1]],
     },
-    level('budget_bytes', 'The memory budget, quorate.storage.cacheMb.'),
+    level(
+      'budget_bytes',
+      'The memory budget: quorate.storage.cacheMb for each group on the server.',
+    ),
     level('cache_bytes', 'Memory used by cached znodes, including unwritten changes.'),
     total('cache_hits', 'Lookups answered from the cache, including those of prefetched znodes.'),
     total('cache_misses', 'Reads of a znode or child list that blocked the event loop.'),

@@ -4,6 +4,10 @@ import { z } from 'zod'
 export const whoAmISchema = z.object({
   identities: z.array(z.object({ scheme: z.string(), id: z.string() })),
   isAdministrator: z.boolean(),
+  isPasswordWrong: z
+    .literal(true)
+    .optional()
+    .describe("Present if the user name is the administrator's, but the password is not"),
   isReadOnly: z.boolean().describe('Whether this server refuses changes over HTTP'),
 })
 export type WhoAmI = z.infer<typeof whoAmISchema>

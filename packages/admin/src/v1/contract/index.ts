@@ -1,6 +1,8 @@
 /** The schemas and types of the JSON API. */
 export type { HttpErrorCode } from '../../http-error.ts'
 export * from './autopilot.ts'
+export * from './backups.ts'
+export * from './changes.ts'
 export * from './ensemble.ts'
 export * from './series.ts'
 export * from './sessions.ts'

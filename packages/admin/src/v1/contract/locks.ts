@@ -12,6 +12,7 @@ export type LocksQuery = z.infer<typeof locksQuerySchema>
 
 export const lockContenderSchema = z.object({
   name: z.string().describe("The name of the contender's node"),
+  path: z.string().describe("The path of that node. A semaphore's nodes are not all its children"),
   mode: z.enum(['exclusive', 'shared']),
   layout: z.enum(['curator', 'kazoo']).describe("Quorate's recipes use either layout"),
   sessionId: sessionIdSchema.nullable().describe('Null if the node is unreadable or persistent'),
@@ -22,10 +23,17 @@ export type LockContender = z.infer<typeof lockContenderSchema>
 
 export const lockSchema = z.object({
   path: z.string(),
+  recipe: z
+    .enum(['mutex', 'read-write-lock', 'semaphore', 'leader-latch', 'unknown'])
+    .describe('Elections other than the leader latch have the layout of a mutex'),
   holderCount: z.int(),
   waiterCount: z.int(),
+  undecidedCount: z.int(),
   holders: z.array(lockContenderSchema).describe('The first 50'),
   waiters: z.array(lockContenderSchema).describe('The first 50, in queue order'),
+  undecided: z
+    .array(lockContenderSchema)
+    .describe('The first 50 whose nodes do not show whether they hold or wait'),
 })
 export type Lock = z.infer<typeof lockSchema>
 

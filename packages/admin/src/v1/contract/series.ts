@@ -1,7 +1,7 @@
 /**
- * This server's load over the last five minutes, for live charts.
+ * The load of this server or of the ensemble over the last five minutes, for live charts.
  *
- *     GET /v1/series?since=TIME
+ *     GET /v1/series?since=TIME&scope=ensemble
  */
 import { z } from 'zod'
 
@@ -18,15 +18,27 @@ export const seriesSampleSchema = z.object({
   latencyP99Ms: latencyMs.describe(
     '99% of the requests took at most this long; null without requests',
   ),
-  connections: z.int().describe('Client connections of this server'),
+  connections: z.int().describe('Client connections'),
   sessions: z.int().nullable().describe('Sessions of the ensemble; null while not serving'),
   nodes: z.int().nullable().describe('Nodes in the tree; null while not serving'),
-  watches: z.int().nullable().describe('Watches on this server; null while not serving'),
+  watches: z.int().nullable().describe('Watches; null while not serving'),
+})
+
+const memberLoadSchema = z.object({
+  id: z.number(),
+  load: seriesSampleSchema.nullable().describe('Its part of the newest sample, if it is known'),
+  problem: z
+    .enum(['unreachable', 'unsupported', 'silent'])
+    .nullable()
+    .describe(
+      'Why the member is left out: its quorum port is closed (as on an Apache ZooKeeper follower), it does not report its load, or it did not answer in time',
+    ),
 })
 
 export const seriesSchema = z.object({
   intervalMs: z.int().describe('The time between samples, unless the server stalls'),
   samples: z.array(seriesSampleSchema).describe('Oldest first'),
+  members: z.array(memberLoadSchema).optional().describe('Present with scope=ensemble'),
 })
 
 export const seriesQuerySchema = z.object({
@@ -36,7 +48,12 @@ export const seriesQuerySchema = z.object({
     .transform(Number)
     .optional()
     .describe('Return only the samples after this time'),
+  scope: z
+    .enum(['server', 'ensemble'])
+    .optional()
+    .describe('`ensemble` adds up all members that answer. Default: `server`'),
 })
 
 export type SeriesSample = z.infer<typeof seriesSampleSchema>
+export type MemberLoad = z.infer<typeof memberLoadSchema>
 export type Series = z.infer<typeof seriesSchema>

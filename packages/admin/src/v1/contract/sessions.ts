@@ -1,9 +1,10 @@
-/** `GET /v1/sessions` and `GET /v1/sessions/{id}`. Times are milliseconds since 1970. Null means that a value is unknown. */
+/** `/v1/sessions` and `/v1/sessions/{id}`. Times are milliseconds since 1970. Null means that a value is unknown. */
 import { z } from 'zod'
 import { electionSchema, stallSchema } from './timeline.ts'
 
 export const sessionEndCauseSchema = z.enum([
   'closed-by-client',
+  'ended-by-administrator',
   'client-silent',
   'client-not-reading',
   'connection-lost',
@@ -32,10 +33,18 @@ export const sessionSchema = z.object({
     .describe('`ended`: the server does not know whether the session expired or was closed.'),
   timeoutMs: z.number(),
   isLocal: z.boolean(),
-  clientAddress: z.string().nullable().describe('Of its last connection to the answering server.'),
+  serverId: z
+    .number()
+    .nullable()
+    .optional()
+    .describe('The member that a live session is connected to, or that an ended one last used.'),
+  clientAddress: z
+    .string()
+    .nullable()
+    .describe('Of its open connection, or else of its last one to the answering server.'),
   lastContactAt: z.number().nullable(),
   ephemeralCount: z.number().nullable().describe('For an ended session, the nodes deleted.'),
-  watchCount: z.number().nullable().describe('Known only to the server with the connection.'),
+  watchCount: z.number().nullable().describe('Known while the session is connected.'),
   end: sessionEndSchema.nullable().describe('Null while the session is live.'),
 })
 export type Session = z.infer<typeof sessionSchema>
@@ -50,12 +59,18 @@ export const sessionsQuerySchema = z.object({
     .describe('The `next` of the previous page.'),
 })
 
+const unaskedServerIds = z
+  .array(z.number())
+  .optional()
+  .describe('The members that did not report their connections.')
+
 /** Live sessions are ordered by ID, and ended ones newest first. */
 export const sessionPageSchema = z.object({
   serverId: z.number().describe('The server that answers.'),
   total: z.number(),
   sessions: z.array(sessionSchema),
   next: z.string().nullable(),
+  unaskedServerIds,
 })
 export type SessionPage = z.infer<typeof sessionPageSchema>
 
@@ -67,13 +82,14 @@ export const sessionWatchSchema = z.object({
 })
 export type SessionWatch = z.infer<typeof sessionWatchSchema>
 
-/** The lists are shorter than the counts if there are more than 1,000 entries, or if the user may not see some paths. */
+/**
+ * The lists are shorter than the counts if there are more than 1,000 entries, or if the user may not see some paths.
+ * Only the server with the connection lists the watches.
+ */
 export const sessionDetailSchema = sessionSchema.extend({
   ephemerals: z.array(z.string()),
   watches: z.array(sessionWatchSchema),
-  isPartitioned: z
-    .boolean()
-    .optional()
-    .describe('If true, watches in the units of data groups are not listed.'),
+  isPartitioned: z.boolean().optional().describe('True on a partitioned server.'),
+  unaskedServerIds,
 })
 export type SessionDetail = z.infer<typeof sessionDetailSchema>

@@ -15,6 +15,10 @@ const watchedNodeSchema = nodeStateSchema.extend({ path: z.string() })
 export const nodeChangeSchema = z.enum(['created', 'deleted', 'value', 'children', 'acl'])
 export type NodeChange = z.infer<typeof nodeChangeSchema>
 
+export const endEventSchema = z
+  .object({ type: z.literal('end'), code: z.string(), message: z.string() })
+  .describe('The last event. Open a new stream to continue.')
+
 export const watchEventSchema = z.discriminatedUnion('type', [
   z
     .object({ type: z.literal('ready'), nodes: z.array(watchedNodeSchema) })
@@ -22,8 +26,6 @@ export const watchEventSchema = z.discriminatedUnion('type', [
   watchedNodeSchema
     .extend({ type: z.literal('change'), changes: z.array(nodeChangeSchema) })
     .describe('The new state of a node. Changes in quick succession are merged.'),
-  z
-    .object({ type: z.literal('end'), code: z.string(), message: z.string() })
-    .describe('The last event. Open a new stream to continue.'),
+  endEventSchema,
 ])
 export type WatchEvent = z.infer<typeof watchEventSchema>

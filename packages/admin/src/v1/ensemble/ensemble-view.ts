@@ -3,13 +3,15 @@ import { formatZxid, type HostPort, type Zxid } from '@quorate/protocol'
 import { type ServerOperations, zxidLag } from '@quorate/server'
 import type { AdminContext } from '../../admin-context.ts'
 import type { Ensemble, EnsembleMember } from '../contract/ensemble.ts'
+import { memberIdsOf } from './member-poll.ts'
 import { clientAddressOf, type MemberProbes } from './member-probes.ts'
 
 export function ensembleView(
   context: AdminContext,
-  { diagnosis, inspection }: ServerOperations,
+  operations: ServerOperations,
   probes: MemberProbes,
 ): Ensemble {
+  const { diagnosis, inspection } = operations
   const { serverId, membership, replica } = diagnosis
   const { leadership } = diagnosis.events
   const { health } = inspection
@@ -56,7 +58,6 @@ export function ensembleView(
     }
   }
 
-  const ids = new Set([serverId, ...(membership?.memberById.keys() ?? [])])
   return {
     serverId,
     engine: membership === undefined ? 'standalone' : (context.config.ensemble?.consensus ?? 'zab'),
@@ -66,7 +67,7 @@ export function ensembleView(
     failureTolerance: health.failureTolerance ?? confirmed?.failureTolerance ?? null,
     unavailableGroups: inspection.unavailableGroupCount ?? 0,
     degradedGroups: health.degradedGroupCount ?? confirmed?.degradedGroupCount ?? null,
-    members: [...ids].toSorted((a, b) => a - b).map(memberOf),
+    members: memberIdsOf(operations).map(memberOf),
   }
 }
 

@@ -1,17 +1,19 @@
-/** Asks the other members for their state, only while somebody is asking this server. Each member has at most one probe in flight. */
-import { setTimeout as delay } from 'node:timers/promises'
+/** Asks the other members for their state with `srvr`, which Apache ZooKeeper answers too. */
 import type { ConnectionOptions } from 'node:tls'
 import type { HostPort, Zxid } from '@quorate/protocol'
 import {
   askWord,
   type Member,
   type ObservedRole,
+  parseSrvr,
   probeMember,
   readTlsClientOptions,
   type ServerConfig,
-  type ServerDiagnosis,
+  type ServerOperations,
   type ServingMember,
 } from '@quorate/server'
+import { askMember } from './ask-member.ts'
+import { MemberPoll } from './member-poll.ts'
 
 export interface ProbeResult extends Pick<
   ServingMember,
@@ -25,17 +27,6 @@ export interface ProbeResult extends Pick<
   readonly problem?: string
 }
 
-interface Probing {
-  startedAtMs: number
-  inFlight: Promise<void> | undefined
-  result: ProbeResult | undefined
-  resultAtMs: number
-}
-
-/** A little under a second, so that a console that polls every second gets fresh values. */
-export const intervalMs = 900
-/** How long a request waits for probes. A slower answer is shown by the next request. */
-const waitMsMax = 500
 const resultAgeMsMax = 3_000
 const tlsAgeMsMax = 60_000
 /** Other failures, such as a refused certificate, say nothing about the member's state. */
@@ -44,7 +35,11 @@ const wildcardPattern = /^(0\.0\.0\.0|[0:]*)$/
 
 export class MemberProbes {
   readonly #config: ServerConfig
-  readonly #probingById = new Map<number, Probing>()
+  readonly #poll = new MemberPoll<ProbeResult>(async (member, operations) => {
+    const result = await this.#probe(member, operations)
+    if (result.role !== 'unknown') operations.diagnosis.memberProbed(member.id, result.role)
+    return { ...result, ownZxid: operations.diagnosis.replica.lastZxid }
+  })
   #tls: { readonly atMs: number; readonly options: Promise<ConnectionOptions> } | undefined
 
   constructor(config: ServerConfig) {
@@ -52,21 +47,13 @@ export class MemberProbes {
   }
 
   /** Probes the members whose result is old, and waits briefly for them. */
-  async refresh(diagnosis: ServerDiagnosis): Promise<void> {
-    const members = diagnosis.membership?.memberById ?? new Map<number, Member>()
-    for (const id of this.#probingById.keys()) if (!members.has(id)) this.#probingById.delete(id)
-    const pending = [...members.values()]
-      .filter(({ id }) => id !== diagnosis.serverId)
-      .flatMap((member) => this.#start(member, diagnosis) ?? [])
-    if (pending.length > 0)
-      await Promise.race([Promise.all(pending), delay(waitMsMax, undefined, { ref: false })])
+  refresh(operations: ServerOperations): Promise<void> {
+    return this.#poll.refresh(operations)
   }
 
   /** Undefined if there is no recent result. */
   resultOf(serverId: number): ProbeResult | undefined {
-    const probing = this.#probingById.get(serverId)
-    if (probing === undefined) return undefined
-    return performance.now() - probing.resultAtMs <= resultAgeMsMax ? probing.result : undefined
+    return this.#poll.resultOf(serverId, resultAgeMsMax)
   }
 
   /** Sends a word to a member's client port. @returns undefined if there is no answer */
@@ -78,34 +65,9 @@ export class MemberProbes {
     return tls && (await askWord(address, word, tls)).text
   }
 
-  /** @returns the probe to wait for, if one began recently */
-  #start(member: Member, diagnosis: ServerDiagnosis): Promise<void> | undefined {
-    const probing = this.#probingById.get(member.id) ?? {
-      startedAtMs: -Infinity,
-      inFlight: undefined,
-      result: undefined,
-      resultAtMs: -Infinity,
-    }
-    this.#probingById.set(member.id, probing)
-    const ageMs = performance.now() - probing.startedAtMs
-    if (probing.inFlight !== undefined) return ageMs < waitMsMax ? probing.inFlight : undefined
-    if (ageMs < intervalMs) return undefined
-    const run = async (): Promise<void> => {
-      const result = await this.#probe(member, diagnosis)
-      Object.assign(probing, { inFlight: undefined, result, resultAtMs: performance.now() })
-      if (result.role !== 'unknown') diagnosis.memberProbed(member.id, result.role)
-    }
-    probing.startedAtMs = performance.now()
-    probing.inFlight = run()
-    return probing.inFlight
-  }
-
-  async #probe(member: Member, diagnosis: ServerDiagnosis): Promise<ProbeResult> {
+  async #probe(member: Member, operations: ServerOperations): Promise<ProbeResult> {
     const address = clientAddressOf(member)
-    if (address === undefined) {
-      const problem = `The line server.${member.id} has no client port, so this member cannot be asked.`
-      return { role: 'unknown', problem }
-    }
+    if (address === undefined) return await probeQuorumPort(member, operations)
     let tls: ConnectionOptions | undefined
     try {
       tls = member.clientAddress === undefined ? await this.#tlsOptions() : undefined
@@ -122,7 +84,7 @@ export class MemberProbes {
     }
     // The probe itself was one of the connections.
     const others = Math.max(0, probe.connectionCount - 1)
-    return { ...probe, ownZxid: diagnosis.replica.lastZxid, connectionCount: others }
+    return { ...probe, connectionCount: others }
   }
 
   /** The stores are read again from time to time, because certificates are renewed. */
@@ -132,6 +94,16 @@ export class MemberProbes {
       this.#tls = { atMs: nowMs, options: tlsOptionsOf(this.#config) }
     return this.#tls.options
   }
+}
+
+/** Only Quorate answers there, so a failure says nothing about the member's state. */
+async function probeQuorumPort({ id }: Member, operations: ServerOperations): Promise<ProbeResult> {
+  const answer = await askMember(operations, id, { type: 'srvr' })
+  const probe = typeof answer === 'string' ? undefined : parseSrvr(answer.text)
+  if (probe?.state === 'serving') return probe
+  if (probe?.state === 'not-serving') return { role: 'looking' }
+  const problem = `It does not answer on its quorum port, and the line server.${id} has no client port.`
+  return { role: 'unknown', problem }
 }
 
 /** A probe is a TLS client with this server's own `ssl.*` settings. */

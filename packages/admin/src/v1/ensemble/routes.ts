@@ -1,22 +1,29 @@
-/** `/v1/ensemble`, `/v1/timeline` and `/v1/autopilot`. They answer without a quorum. */
+/** `/v1/ensemble`, `/v1/timeline`, `/v1/series` and `/v1/autopilot`. They answer without a quorum. */
 import { autopilotReport, type Member, type ServerOperations } from '@quorate/server'
+import { loadIntervalMs } from '@quorate/server/internal'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { type Autopilot, autopilotSchema, parseAutopilot } from '../contract/autopilot.ts'
 import { ensembleSchema } from '../contract/ensemble.ts'
+import { seriesQuerySchema, seriesSchema } from '../contract/series.ts'
 import { timelineSchema } from '../contract/timeline.ts'
+import { MemberRoles } from '../timeline/member-roles.ts'
 import { timelineView } from '../timeline/timeline-view.ts'
+import { EnsembleLoad } from './ensemble-load.ts'
 import { ensembleView } from './ensemble-view.ts'
-import { intervalMs, MemberProbes } from './member-probes.ts'
+import { intervalMs } from './member-poll.ts'
+import { MemberProbes } from './member-probes.ts'
 
 export function registerEnsemble(app: AdminApp, context: AdminContext): void {
   const probes = new MemberProbes(context.config)
+  const roles = new MemberRoles()
+  const load = new EnsembleLoad()
   const autopilot = new AutopilotView(probes)
 
   app.get(
     '/v1/ensemble',
     { schema: { summary: 'The members, with role and lag', response: { 200: ensembleSchema } } },
     async () => {
-      await probes.refresh(context.requireOperations().diagnosis)
+      await probes.refresh(context.requireOperations())
       return ensembleView(context, context.requireOperations(), probes)
     },
   )
@@ -25,9 +32,24 @@ export function registerEnsemble(app: AdminApp, context: AdminContext): void {
     '/v1/timeline',
     { schema: { summary: 'Roles, elections and stalls', response: { 200: timelineSchema } } },
     async () => {
-      await probes.refresh(context.requireOperations().diagnosis)
-      return timelineView(context.requireOperations().diagnosis)
+      const operations = context.requireOperations()
+      await Promise.all([probes.refresh(operations), roles.refresh(operations)])
+      return timelineView(operations.diagnosis, roles)
     },
+  )
+
+  const schema = {
+    summary: 'The load of this server or of the ensemble over the last five minutes',
+    querystring: seriesQuerySchema,
+    response: { 200: seriesSchema },
+  }
+  app.get('/v1/series', { schema }, ({ query: { since, scope } }) =>
+    scope === 'ensemble'
+      ? load.since(context.requireOperations(), since)
+      : {
+          intervalMs: loadIntervalMs,
+          samples: context.operations()?.loadHistory.since(since) ?? [],
+        },
   )
 
   app.get(

@@ -38,6 +38,17 @@ const schemas = {
 
 const config = { access: 'administrator' } as const
 
+/** Logs who has asked for a change. @param description completes "has asked to" */
+export function logRequest(
+  { log }: AdminContext,
+  request: FastifyRequest,
+  description: string,
+): void {
+  const { address, isAdministrator } = authenticate(request)
+  const message = `${isAdministrator ? 'An administrator' : 'A user'} at ${address} has asked to ${description}.`
+  log.write({ level: 'info', code: 'MAINTENANCE_REQUESTED', message })
+}
+
 export function registerMaintenance(app: AdminApp, context: AdminContext): void {
   /** Logs who asked for a change, and makes it. The server logs what follows. */
   async function change<Result>(
@@ -46,9 +57,7 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
     make: (maintenance: Maintenance) => Result | Promise<Result>,
   ): Promise<Result> {
     const { maintenance } = context.requireOperations()
-    const { address } = authenticate(request)
-    const message = `An administrator at ${address} has asked to ${description}.`
-    context.log.write({ level: 'info', code: 'MAINTENANCE_REQUESTED', message })
+    logRequest(context, request, description)
     try {
       return await make(maintenance)
     } catch (cause) {

@@ -12,6 +12,7 @@ import {
   partitionUnitPageSchema,
   partitionUnitsQuerySchema,
 } from '../contract/partitions.ts'
+import { logRequest } from '../maintenance/routes.ts'
 import { hasCode, treeError } from '../tree/tree-error.ts'
 import type { Users } from '../users/users.ts'
 
@@ -80,7 +81,11 @@ export function registerPartitions(app: AdminApp, context: AdminContext, users: 
   app.get('/v1/partitions/units', { schema: schemas.units }, (request) =>
     ask<PartitionUnitPage>(request, { ...request.query, type: 'units' }),
   )
-  app.post('/v1/partitions/moves', { schema: schemas.move }, (request) =>
-    ask<PartitionPlace>(request, { ...request.body, type: 'move' }),
-  )
+  app.post('/v1/partitions/moves', { schema: schemas.move }, async (request) => {
+    const { unit, to } = request.body
+    const place = await ask<PartitionPlace>(request, { ...request.body, type: 'move' })
+    // Anyone may send this request, so only one that the ACLs allow is logged.
+    logRequest(context, request, `move ${JSON.stringify(unit)} to group ${to}`)
+    return place
+  })
 }

@@ -1,24 +1,28 @@
 /** Completes the view of a session on a partitioned server, whose root group has only a part of its ephemeral nodes and watches. */
 import { formatSessionId, type SessionId } from '@quorate/protocol'
 import type { ServerOperations } from '@quorate/server'
-import type { Session } from '../contract/sessions.ts'
+import type { Session, SessionWatch } from '../contract/sessions.ts'
 import { hasCode } from '../tree/tree-error.ts'
 import type { UserClient } from '../users/user-client.ts'
+import { bounded } from './session-paths.ts'
 
 type Partitions = NonNullable<ServerOperations['partitions']>
 
 /** The most nodes whose ACL is checked for one list. */
 const checksMax = 2_000
 
-/** Replaces the counts that the root group cannot know with null. */
-export function withoutPartialCounts(session: Session, { node }: Partitions): Session {
-  const groups = node.placement.session(BigInt(session.id) as SessionId)?.groups ?? []
+/** The count of ephemeral nodes becomes null if the root group cannot know it. */
+export function withPartitionedCounts(session: Session, { node }: Partitions): Session {
+  const id = BigInt(session.id) as SessionId
+  const groups = node.placement.session(id)?.groups ?? []
   const isComplete = session.end === null && groups.length === 0
-  return {
-    ...session,
-    watchCount: null,
-    ephemeralCount: isComplete ? session.ephemeralCount : null,
-  }
+  return { ...session, ephemeralCount: isComplete ? session.ephemeralCount : null }
+}
+
+/** The session's first watches in all groups. */
+export function firstWatches({ node }: Partitions, id: SessionId): SessionWatch[] {
+  const entries = bounded(node.gateway.watchesOf(id)?.entries() ?? [])
+  return Array.from(entries, ([path, kind]) => ({ path, kind }))
 }
 
 /** The session's ephemeral nodes in all groups, or undefined if a group did not answer. */
@@ -54,7 +58,7 @@ export async function browsablePaths(zk: UserClient, paths: readonly string[]): 
     for (let end = 0; end >= 0; end = path.indexOf('/', end + 1)) {
       const ancestor = path.slice(0, end) || '/'
       if (!mayReadByPath.has(ancestor) && mayReadByPath.size < checksMax)
-        mayReadByPath.set(ancestor, await mayRead(zk, ancestor))
+        mayReadByPath.set(ancestor, (await accessTo(zk, ancestor)) === 'readable')
       if (mayReadByPath.get(ancestor) !== true) return false
     }
     return true
@@ -64,11 +68,25 @@ export async function browsablePaths(zk: UserClient, paths: readonly string[]): 
   return visible
 }
 
-async function mayRead(zk: UserClient, path: string): Promise<boolean> {
+/** The watches on existing nodes that the user could find by listing children from the root. */
+export async function browsableWatches(
+  zk: UserClient,
+  watches: readonly SessionWatch[],
+): Promise<SessionWatch[]> {
+  const existing = new Set<string>()
+  for (const path of await browsablePaths(
+    zk,
+    watches.map((watch) => watch.path),
+  ))
+    if ((await accessTo(zk, path)) !== 'absent') existing.add(path)
+  return watches.filter(({ path }) => existing.has(path))
+}
+
+async function accessTo(zk: UserClient, path: string): Promise<'readable' | 'denied' | 'absent'> {
   try {
-    return (await zk.exists(path)) !== null
+    return (await zk.exists(path)) === null ? 'absent' : 'readable'
   } catch (error) {
-    if (hasCode(error, 'NoAuth')) return false
+    if (hasCode(error, 'NoAuth')) return 'denied'
     throw error
   }
 }

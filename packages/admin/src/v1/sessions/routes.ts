@@ -1,6 +1,6 @@
 /** `/v1/sessions` and `/v1/sessions/{id}`. */
 import { formatSessionId, type SessionId } from '@quorate/protocol'
-import type { ServerDiagnosis } from '@quorate/server'
+import type { ServerDiagnosis, ServerOperations } from '@quorate/server'
 import type { FastifyRequest } from 'fastify'
 import { mayUseWord } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
@@ -13,14 +13,24 @@ import {
   sessionParamsSchema,
   sessionsQuerySchema,
 } from '../contract/sessions.ts'
+import { logRequest } from '../maintenance/routes.ts'
 import type { Users } from '../users/users.ts'
-import { allEphemerals, browsablePaths, withoutPartialCounts } from './partitioned-session.ts'
+import { endSession } from './end-session.ts'
+import {
+  allEphemerals,
+  browsablePaths,
+  browsableWatches,
+  firstWatches,
+  withPartitionedCounts,
+} from './partitioned-session.ts'
+import { connectionsAfter } from './session-connections.ts'
 import { bounded, sessionPaths } from './session-paths.ts'
 import { endedSessionView, liveSessionIds, liveSessionView } from './session-view.ts'
 
 type Page = Omit<SessionPage, 'serverId'>
 
 export function registerSessions(app: AdminApp, context: AdminContext, users: Users): void {
+  registerEnd(app, context)
   app.get(
     '/v1/sessions',
     {
@@ -30,14 +40,15 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
         response: { 200: sessionPageSchema },
       },
     },
-    ({ query: { state, limit, after } }) => {
-      const { diagnosis, partitions } = context.requireOperations()
+    async ({ query: { state, limit, after } }) => {
+      const operations = context.requireOperations()
+      const { diagnosis, partitions } = operations
       const page =
         state === 'live'
-          ? livePage(diagnosis, limit, after)
+          ? await livePage(operations, limit, after)
           : endedPage(diagnosis, state, limit, after)
       const sessions = page.sessions.map((it) =>
-        partitions ? withoutPartialCounts(it, partitions) : it,
+        partitions ? withPartitionedCounts(it, partitions) : it,
       )
       return { serverId: diagnosis.serverId, ...page, sessions }
     },
@@ -54,15 +65,22 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
     },
     async (request) => {
       const id = BigInt(request.params.id) as SessionId
-      const detail = sessionDetail(request, context, id)
+      const detail = await sessionDetail(request, context, id)
       const { partitions } = context.requireOperations()
       if (partitions === undefined) return detail
-      const partial = {
+      const counted = {
         ...detail,
-        ...withoutPartialCounts(detail, partitions),
+        ...withPartitionedCounts(detail, partitions),
         isPartitioned: true,
       }
-      const all = detail.end === null ? await allEphemerals(partitions, id) : undefined
+      if (detail.end !== null) return counted
+      const first = firstWatches(partitions, id)
+      const all = await allEphemerals(partitions, id)
+      const watches =
+        first.length === 0 || mayUseWord(request, 'wchc')
+          ? first
+          : await users.use(request, (zk) => browsableWatches(zk, first))
+      const partial = { ...counted, watches }
       if (all === undefined) return partial
       const paths = [...bounded(all.map((path) => [path] as const))].flat()
       const ephemerals = mayUseWord(request, 'dump')
@@ -73,14 +91,32 @@ export function registerSessions(app: AdminApp, context: AdminContext, users: Us
   )
 }
 
-function sessionDetail(
+function registerEnd(app: AdminApp, context: AdminContext): void {
+  const schema = {
+    summary: 'End a session as an expiry does, and wait until its ephemeral nodes are deleted',
+    params: sessionParamsSchema,
+  }
+  const config = { access: 'administrator' } as const
+  app.delete('/v1/sessions/:id', { config, schema }, async (request, reply) => {
+    const id = BigInt(request.params.id) as SessionId
+    const operations = context.requireOperations()
+    logRequest(context, request, `end session ${formatSessionId(id)}`)
+    await endSession(operations, id, context.config.tickTimeMs)
+    return reply.code(204).send()
+  })
+}
+
+async function sessionDetail(
   request: FastifyRequest,
   context: AdminContext,
   id: SessionId,
-): SessionDetail {
-  const { diagnosis } = context.requireOperations()
-  const live = liveSessionView(diagnosis, id)
-  if (live !== undefined) return { ...live, ...sessionPaths(request, context, diagnosis, id) }
+): Promise<SessionDetail> {
+  const operations = context.requireOperations()
+  const { diagnosis } = operations
+  const { bySessionId, unaskedServerIds } = await connectionsAfter(operations, id && id - 1n, 1)
+  const live = liveSessionView(diagnosis, id, bySessionId.get(id))
+  if (live !== undefined)
+    return { ...live, ...sessionPaths(request, context, diagnosis, id), unaskedServerIds }
   const ended = diagnosis.sessions.ended().find((it) => it.id === id)
   if (ended !== undefined)
     return { ...endedSessionView(diagnosis, ended), ephemerals: [], watches: [] }
@@ -88,16 +124,24 @@ function sessionDetail(
   throw new HttpError(404, 'NO_SESSION', message)
 }
 
-function livePage(diagnosis: ServerDiagnosis, limit: number, after = '0'): Page {
-  const ids = liveSessionIds(diagnosis)
+async function livePage(operations: ServerOperations, limit: number, after = '0'): Promise<Page> {
+  const { diagnosis } = operations
   const cursor = BigInt(after)
+  // One more shows whether there is a next page.
+  const connections = await connectionsAfter(operations, cursor, limit + 1)
+  const { bySessionId, otherLocalCount, unaskedServerIds } = connections
+  const otherLocalIds = [...bySessionId]
+    .filter(([, it]) => it.isLocal && it.serverId !== diagnosis.serverId)
+    .map(([id]) => id)
+  const ids = liveSessionIds(diagnosis, otherLocalIds)
   const start = ids.findIndex((id) => id > cursor)
   const rest = ids.subarray(start === -1 ? ids.length : start)
   const sessions = [...rest.subarray(0, limit)].flatMap(
-    (id) => liveSessionView(diagnosis, id as SessionId) ?? [],
+    (id) => liveSessionView(diagnosis, id as SessionId, bySessionId.get(id as SessionId)) ?? [],
   )
   const next = rest.length > limit ? formatSessionId(rest[limit - 1] as SessionId) : null
-  return { total: ids.length, sessions, next }
+  const total = ids.length - otherLocalIds.length + otherLocalCount
+  return { total, sessions, next, unaskedServerIds }
 }
 
 function endedPage(

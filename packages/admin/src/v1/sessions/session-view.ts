@@ -1,50 +1,53 @@
 /** Live and ended sessions, in the form of the API. */
 import { formatSessionId, type SessionId } from '@quorate/protocol'
-import type { ClientConnection } from '@quorate/replica'
-import {
-  type EndedSession,
-  lastConnectionOf,
-  lastContactOf,
-  type ServerDiagnosis,
-} from '@quorate/server'
-import type { WatchTable } from '@quorate/tree'
+import { type EndedSession, lastContactOf, type ServerDiagnosis } from '@quorate/server'
 import type { Session } from '../contract/sessions.ts'
 import { electionView, stallView } from '../timeline/timeline-view.ts'
 import { wallTimeOf } from '../timeline/wall-time.ts'
+import type { Connection } from './session-connections.ts'
 
-/** The most watches that are counted one by one. */
-const countedWatchesMax = 1_000
 /** The most elections, and the most stalls, that are shown with one session. */
 const eventsMax = 16
 
-/** The global sessions and this server's local ones, in ascending order. */
-export function liveSessionIds({ replica, sessions }: ServerDiagnosis): BigUint64Array {
+/** The global sessions, this server's local ones and those in `connected`, in ascending order. */
+export function liveSessionIds(
+  { replica, sessions }: ServerDiagnosis,
+  connected: Iterable<SessionId> = [],
+): BigUint64Array {
   const global = replica.tree.timeoutMsBySession
-  const connected = Array.from(replica.inspection.connections(), (it) =>
+  const own = Array.from(replica.inspection.connections(), (it) =>
     it.isClosed ? (0n as SessionId) : it.sessionId,
   )
-  const local = [...connected, ...sessions.disconnectedIds()].filter(
+  const local = [...own, ...connected, ...sessions.disconnectedIds()].filter(
     (id) => id !== 0n && !global.has(id),
   )
   return BigUint64Array.from([...global.keys(), ...new Set(local)]).toSorted()
 }
 
-/** Undefined if this server knows of no such live session. */
-export function liveSessionView(diagnosis: ServerDiagnosis, id: SessionId): Session | undefined {
-  const { tree, inspection } = diagnosis.replica
-  const open = inspection.connectionOf(id)
-  const last = open ? lastConnectionOf(open, undefined) : diagnosis.sessions.lastConnectionOf(id)
-  const timeoutMs = open?.sessionTimeoutMs ?? tree.timeoutMsBySession.get(id) ?? last?.timeoutMs
+/** Undefined if the session is not live. @param open its connection to any member */
+export function liveSessionView(
+  diagnosis: ServerDiagnosis,
+  id: SessionId,
+  open: Connection | undefined,
+): Session | undefined {
+  const { tree } = diagnosis.replica
+  // The session may have ended since its member answered.
+  if (open?.isLocal === false && tree.endOf(id) !== undefined) return undefined
+  const last = open
+    ? { ...open, lastContactMs: performance.now() - open.silentMs }
+    : diagnosis.sessions.lastConnectionOf(id)
+  const timeoutMs = open?.timeoutMs ?? tree.timeoutMsBySession.get(id) ?? last?.timeoutMs
   if (timeoutMs === undefined) return undefined
   return {
     id: formatSessionId(id),
-    state: open === undefined ? 'not-connected-here' : 'connected',
+    state: open?.serverId === diagnosis.serverId ? 'connected' : 'not-connected-here',
     timeoutMs,
     isLocal: last?.isLocal ?? false,
+    serverId: open?.serverId ?? null,
     clientAddress: last?.address ?? null,
     lastContactAt: last === undefined ? null : wallTimeOf(last.lastContactMs),
     ephemeralCount: tree.znodes.ephemeralCountOf(id),
-    watchCount: open === undefined ? null : watchCountOf(tree.watches, open),
+    watchCount: open?.watchCount ?? null,
     end: null,
   }
 }
@@ -52,11 +55,14 @@ export function liveSessionView(diagnosis: ServerDiagnosis, id: SessionId): Sess
 export function endedSessionView(diagnosis: ServerDiagnosis, ended: EndedSession): Session {
   const { verdict, window } = diagnosis.explain(ended)
   const lastContactMs = lastContactOf(ended)
+  // The cause is unknown if the session may have moved on from here.
+  const ownId = ended.connection && verdict.cause !== 'unknown' ? diagnosis.serverId : null
   return {
     id: formatSessionId(ended.id),
     state: ended.state,
     timeoutMs: ended.timeoutMs,
     isLocal: ended.isLocal,
+    serverId: ended.holder?.kind === 'learner' ? ended.holder.serverId : ownId,
     clientAddress: ended.connection?.address ?? null,
     lastContactAt: lastContactMs === undefined ? null : wallTimeOf(lastContactMs),
     ephemeralCount: ended.ephemeralCount ?? null,
@@ -70,9 +76,4 @@ export function endedSessionView(diagnosis: ServerDiagnosis, ended: EndedSession
       stalls: window.stalls.slice(-eventsMax).map(stallView),
     },
   }
-}
-
-function watchCountOf(watches: WatchTable, connection: ClientConnection): number {
-  const entryCount = watches.watchCountOf(connection)
-  return entryCount > countedWatchesMax ? entryCount : [...watches.watchesOf(connection)].length
 }

@@ -2,12 +2,13 @@
 import { formatZxid } from '@quorate/protocol'
 import type { ElectionEvent, ServerDiagnosis, StallEvent } from '@quorate/server'
 import type { Election, Stall, Timeline } from '../contract/timeline.ts'
+import type { MemberRoles } from './member-roles.ts'
 import { wallTimeOf } from './wall-time.ts'
 
-export function timelineView(diagnosis: ServerDiagnosis): Timeline {
+export function timelineView(diagnosis: ServerDiagnosis, others: MemberRoles): Timeline {
   const { serverId, events, roles, startedAtMs, membership } = diagnosis
   const nowMs = Math.floor(performance.now())
-  const periods = roles.periods(nowMs)
+  const periods = others.complete(roles.periods(nowMs), nowMs)
   const unseen = [...(membership?.memberById.keys() ?? [])]
     .filter((id) => !periods.some((period) => period.serverId === id))
     .map((id) => ({ serverId: id, role: 'unknown' as const, fromMs: startedAtMs, toMs: undefined }))

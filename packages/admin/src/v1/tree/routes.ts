@@ -9,14 +9,15 @@ import {
 } from '../contract/nodes.ts'
 import { searchQuerySchema, searchResultSchema } from '../contract/search.ts'
 import { watchBodySchema, watchEventSchema } from '../contract/watch.ts'
+import { eventResponse } from '../event-stream.ts'
+import { limited } from '../limited.ts'
 import type { Users } from '../users/users.ts'
-import { streamChanges } from './change-stream.ts'
 import { ChildLists } from './child-lists.ts'
 import { childNames, childrenPage } from './children-page.ts'
-import { findLocks } from './locks.ts'
+import { findLocks } from './locks/find-locks.ts'
 import { registerNodeReads, registerNodeWrites } from './node-routes.ts'
 import { search } from './search.ts'
-import { treeError } from './tree-error.ts'
+import { streamStates } from './watch-stream.ts'
 
 const scansMax = 4
 const streamsMax = 32
@@ -43,14 +44,9 @@ const schemas = {
     response: { 200: lockListSchema },
   },
   watch: {
-    summary: 'Stream the changes of some nodes',
+    summary: 'Stream the latest states of some nodes',
     body: watchBodySchema,
-    response: {
-      200: {
-        description: 'Server-sent events. The data of each event has this schema.',
-        content: { 'text/event-stream': { schema: watchEventSchema } },
-      },
-    },
+    response: eventResponse(watchEventSchema),
   },
 }
 
@@ -76,21 +72,7 @@ export function registerTree(app: AdminApp, users: Users): void {
   const watch = { schema: schemas.watch, config: { changesNothing: true } }
   app.post('/v1/watch', watch, async (request, reply) => {
     const paths = new Set(request.body.paths)
-    await users.use(request, (zk) => stream(() => streamChanges(zk, paths, reply)))
+    await users.use(request, (zk) => stream(() => streamStates(zk, paths, reply)))
     return reply
   })
-}
-
-/** Returns a function that runs up to `max` jobs at once, and refuses further ones. */
-function limited(max: number, jobs: string): <T>(job: () => Promise<T>) => Promise<T> {
-  let count = 0
-  return async (job) => {
-    if (count >= max) throw treeError('BUSY', `This server is running ${max} ${jobs}. Retry later.`)
-    count++
-    try {
-      return await job()
-    } finally {
-      count--
-    }
-  }
 }

@@ -25,11 +25,24 @@ const unavailable: Translation = [
 ]
 
 const translations: Partial<Record<ZooKeeperErrorCode, Translation>> = {
+  Aborted: unavailable,
   AuthFailed: ['AUTHENTICATION_FAILED', 'The server rejected the credentials.'],
   BadArguments: ['BAD_ARGUMENTS'],
   BadVersion: ['BAD_VERSION'],
   Closed: unavailable,
   ConnectionLoss: unavailable,
+  CursorExpired: [
+    'CURSOR_EXPIRED',
+    'The changes of % at this cursor are no longer retained, or the ensemble was restored. Start again without a cursor.',
+  ],
+  CursorForeign: [
+    'CURSOR_FOREIGN',
+    'The cursor for % comes from another ensemble, or names changes that were undone. Start again without a cursor.',
+  ],
+  CursorInvalid: [
+    'CURSOR_INVALID',
+    'The cursor is malformed, or does not cover %. Pass it unchanged, with the parameters of the request that returned it.',
+  ],
   InvalidACL: [
     'INVALID_ACL',
     'The ACL for % has an unknown scheme or an invalid ID, or uses the auth scheme without a login.',

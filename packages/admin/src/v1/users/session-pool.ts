@@ -3,6 +3,7 @@
  *
  * 1. Two requests share a session only if their password, certificate name and address are all equal.
  * 2. A session that is in use is never closed to make space for another.
+ * 3. Streams and their sessions do not count against the limits, so they cannot starve requests. The caller limits their number.
  */
 import { createHmac, randomBytes } from 'node:crypto'
 import type { PresentedCredentials } from '../../access/credentials.ts'
@@ -12,10 +13,12 @@ import type { UserClient } from './user-client.ts'
 export interface SessionLimits {
   readonly sessionsMax: number
   readonly sessionsPerAddressMax: number
-  /** Requests and streams in flight in one session. */
+  /** Requests in flight in one session. */
   readonly usesMax: number
   readonly idleMs: number
 }
+
+export type UseKind = 'request' | 'stream'
 
 const defaultLimits: SessionLimits = {
   sessionsMax: 64,
@@ -30,7 +33,7 @@ interface PooledSession {
   readonly address: string
   readonly zk: UserClient
   readonly authenticated: Promise<void> | undefined
-  useCount: number
+  readonly countByKind: Record<UseKind, number>
   idleTimer?: NodeJS.Timeout
 }
 
@@ -48,13 +51,18 @@ export class SessionPool {
   }
 
   /** Runs `job` in the user's session. @throws HttpError BUSY at a limit */
-  async use<T>(user: PresentedCredentials, job: (zk: UserClient) => Promise<T>): Promise<T> {
-    const session = this.#acquire(user)
+  async use<T>(
+    user: PresentedCredentials,
+    job: (zk: UserClient) => Promise<T>,
+    kind: UseKind = 'request',
+  ): Promise<T> {
+    const session = this.#acquire(user, kind)
     try {
       await session.authenticated
       return await job(session.zk)
     } finally {
-      if (--session.useCount === 0 && this.#sessionsByKey.get(session.key) === session)
+      session.countByKind[kind]--
+      if (isIdle(session) && this.#sessionsByKey.get(session.key) === session)
         session.idleTimer = setTimeout(() => void this.#drop(session), this.#limits.idleMs).unref()
     }
   }
@@ -64,16 +72,16 @@ export class SessionPool {
     await Promise.all([...this.#sessionsByKey.values()].map((session) => this.#drop(session)))
   }
 
-  #acquire(user: PresentedCredentials): PooledSession {
+  #acquire(user: PresentedCredentials, kind: UseKind): PooledSession {
     if (this.#isClosed) throw treeError('UNAVAILABLE', 'The server is stopping.')
     const key = createHmac('sha256', this.#secret)
       .update(JSON.stringify([user.address, user.certificateName, user.digest]))
       .digest('base64')
     const session = this.#sessionsByKey.get(key) ?? this.#open(key, user)
     const { usesMax } = this.#limits
-    if (session.useCount >= usesMax)
+    if (kind === 'request' && session.countByKind.request >= usesMax)
       throw treeError('BUSY', `This user has ${usesMax} requests in flight. Retry later.`)
-    session.useCount++
+    session.countByKind[kind]++
     clearTimeout(session.idleTimer)
     this.#sessionsByKey.delete(key)
     this.#sessionsByKey.set(key, session)
@@ -83,12 +91,15 @@ export class SessionPool {
   #open(key: string, user: PresentedCredentials): PooledSession {
     const { address, digest } = user
     const { sessionsMax, sessionsPerAddressMax } = this.#limits
-    const ofAddress = [...this.#sessionsByKey.values()].filter((one) => one.address === address)
+    const counted = [...this.#sessionsByKey.values()].filter((one) => one.countByKind.stream === 0)
+    const ofAddress = counted.filter((one) => one.address === address)
     this.#makeSpace(ofAddress, sessionsPerAddressMax, `from ${address}`)
-    this.#makeSpace([...this.#sessionsByKey.values()], sessionsMax, 'on this server')
+    // Making space for the address may have closed one of them.
+    const open = counted.filter((one) => this.#sessionsByKey.has(one.key))
+    this.#makeSpace(open, sessionsMax, 'on this server')
     const zk = this.#newClient(user)
     const authenticated = digest === undefined ? undefined : zk.addAuth('digest', digest)
-    const session = { key, address, zk, authenticated, useCount: 0 }
+    const session = { key, address, zk, authenticated, countByKind: { request: 0, stream: 0 } }
     authenticated?.catch(() => this.#drop(session))
     zk.on('state', ({ state }) => {
       if (state === 'expired') queueMicrotask(() => void this.#drop(session))
@@ -98,7 +109,7 @@ export class SessionPool {
 
   #makeSpace(sessions: readonly PooledSession[], max: number, where: string): void {
     if (sessions.length < max) return
-    const idle = sessions.find(({ useCount }) => useCount === 0)
+    const idle = sessions.find(isIdle)
     if (idle === undefined)
       throw treeError('BUSY', `${max} other users are active ${where}. Retry later.`)
     void this.#drop(idle)
@@ -109,4 +120,8 @@ export class SessionPool {
     clearTimeout(session.idleTimer)
     await session.zk.close({ deadlineMs: session.zk.state === 'connected' ? closeDeadlineMs : 0 })
   }
+}
+
+function isIdle({ countByKind }: PooledSession): boolean {
+  return countByKind.request + countByKind.stream === 0
 }

@@ -3,7 +3,7 @@ import type { FastifyRequest } from 'fastify'
 import { requireUser } from '../../access/access.ts'
 import type { AdminContext } from '../../admin-context.ts'
 import { translateError, treeError } from '../tree/tree-error.ts'
-import { SessionPool } from './session-pool.ts'
+import { SessionPool, type UseKind } from './session-pool.ts'
 import { type UserClient, userClient } from './user-client.ts'
 
 export class Users {
@@ -16,7 +16,11 @@ export class Users {
   }
 
   /** @throws HttpError, also in place of a ZooKeeperError of `job` */
-  async use<T>(request: FastifyRequest, job: (zk: UserClient) => Promise<T>): Promise<T> {
+  async use<T>(
+    request: FastifyRequest,
+    job: (zk: UserClient) => Promise<T>,
+    kind?: UseKind,
+  ): Promise<T> {
     const user = requireUser(request)
     // An administrator passes requireUser, but the replica would refuse each new session.
     const schemes = this.#context.config.enforceAuthSchemes
@@ -30,7 +34,7 @@ export class Users {
       throw treeError('UNAVAILABLE', message)
     }
     try {
-      return await this.#pool.use(user, job)
+      return await this.#pool.use(user, job, kind)
     } catch (error) {
       throw translateError(error)
     }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, describe, it } from 'node:test'
-import { Mutex, ReadWriteLock } from '@quorate/recipes'
+import { LeaderLatch, Mutex, ReadWriteLock, Semaphore } from '@quorate/recipes'
+import { until } from '../../../../../harness/wait.ts'
 import type * as v1 from '../../../src/v1/contract/index.ts'
 import { search } from '../../../src/v1/tree/search.ts'
 import { startAdminServer } from '../../admin-fixture.ts'
@@ -171,6 +172,24 @@ describe('search', async () => {
 const kinds = (all: v1.LockContender[]): string =>
   all.map(({ layout, mode }) => `${layout} ${mode}`).join()
 
+/** Each lock as its path, its recipe, and the values of its holders, undecided clients and waiters. */
+async function summary(path: string): Promise<string[][]> {
+  const { locks } = await api.ok<v1.LockList>('GET locks', { path })
+  return locks.map((lock) => {
+    const lists = [lock.holders, lock.undecided, lock.waiters]
+    const counts = [lock.holderCount, lock.undecidedCount, lock.waiterCount]
+    assert.deepEqual(
+      counts,
+      lists.map(({ length }) => length),
+    )
+    return [
+      lock.path,
+      lock.recipe,
+      ...lists.map((list) => list.map(({ value }) => value?.data).join()),
+    ]
+  })
+}
+
 describe('locks', () => {
   const options = { ephemeral: true, sequential: true, createParents: true }
 
@@ -200,6 +219,64 @@ describe('locks', () => {
     const [holder, waiter] = [locks[0].holders[0], locks[0].waiters[0]]
     assert.deepEqual([BigInt(holder.sessionId!), holder.value], [zk.sessionId, text('first')])
     assert.deepEqual([waiter.sessionId, waiter.value, deniedCount], [null, null, 2])
+  })
+
+  it("lists a semaphore's blocked client as a waiter, wherever the scan starts", async () => {
+    const other = await server.client()
+    const leaseOf = (client: typeof zk, id: string) =>
+      new Semaphore(client, '/sem', 2, { id }).acquire()
+    const [a, b] = [await leaseOf(zk, 'a'), await leaseOf(other, 'b')]
+    assert.deepEqual(await summary('/sem'), [['/sem', 'semaphore', 'a,b', '', '']])
+    const c = leaseOf(other, 'c')
+    await until(async () => (await zk.children('/sem/leases')).length === 3)
+    const d = leaseOf(zk, 'd')
+    await until(async () => (await zk.children('/sem/locks')).length === 2)
+    for (const root of ['/sem', '/sem/locks', '/sem/leases'])
+      assert.deepEqual(await summary(root), [['/sem', 'semaphore', 'a,b', '', 'c,d']])
+    await a.release()
+    await c
+    await until(async () => (await zk.children('/sem/leases')).length === 3)
+    assert.deepEqual(await summary('/sem'), [['/sem', 'semaphore', 'b,c', '', 'd']])
+    await zk.setAcl('/sem/locks', aliceOnly)
+    assert.deepEqual(await summary('/sem'), [['/sem', 'semaphore', 'b,c', 'd', '']])
+    await b.release()
+    await d
+  })
+
+  it('names a holder only if the layout proves it', async () => {
+    await using latch = new LeaderLatch(zk, '/layouts/latch', { id: 'leader' })
+    await latch.start()
+    await zk.create(`/layouts/pool/${'f'.repeat(32)}`, 'lease', { createParents: true })
+    await zk.create(`/layouts/digests/${'f'.repeat(32)}`, '', { createParents: true })
+    await zk.create('/layouts/empty/leases', '', { createParents: true })
+    const valueByPrefix = {
+      'app/leases/dhcp-': '',
+      'app/locks/_c_0-lock-': 'mutex',
+      'blocks/block-': '',
+      'empty/locks/_c_0-lock-': 'first',
+      'foreign/lock-': 'foreign',
+      'kazoo/a__rlock__': 'reader',
+      'kazoo/b__lock__': 'writer',
+      'latch/_c_0-latch-': 'next',
+      'mixed/a__lock__': 'kazoo 1',
+      'mixed/_c_0-lock-': 'curator',
+      'mixed/b__lock__': 'kazoo 2',
+      'nested/a__WRIT__': 'writer',
+      'nested/b__READ__': 'reader',
+      'pool-__lock__/a__lock__': 'blocked',
+    }
+    for (const [prefix, value] of Object.entries(valueByPrefix))
+      await zk.create(`/layouts/${prefix}`, value, options)
+    assert.deepEqual(await summary('/layouts'), [
+      ['/layouts/app/locks', 'mutex', 'mutex', '', ''],
+      ['/layouts/empty', 'unknown', '', 'first', ''],
+      ['/layouts/foreign', 'unknown', '', 'foreign', ''],
+      ['/layouts/kazoo', 'read-write-lock', '', 'reader', 'writer'],
+      ['/layouts/latch', 'leader-latch', 'leader', '', 'next'],
+      ['/layouts/mixed', 'mutex', 'kazoo 1', 'curator', 'kazoo 2'],
+      ['/layouts/nested', 'read-write-lock', 'writer', 'reader', ''],
+      ['/layouts/pool', 'semaphore', 'lease', '', 'blocked'],
+    ])
   })
 })
 

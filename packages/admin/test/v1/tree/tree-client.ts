@@ -1,6 +1,7 @@
 /** A client of the tree's routes. */
 import assert from 'node:assert/strict'
 import { type Acl, digestId, Perms } from '@quorate/client'
+import { type ChangeEvent, changeEventSchema } from '../../../src/v1/contract/changes.ts'
 import type { NodeValue } from '../../../src/v1/contract/nodes.ts'
 import { type WatchEvent, watchEventSchema } from '../../../src/v1/contract/watch.ts'
 import { type Answer, send } from '../../admin-fixture.ts'
@@ -26,14 +27,17 @@ export class TreeClient {
   }
 
   /** @param route such as `GET node` */
-  send(route: string, query: Query = {}, body?: unknown): Promise<Answer> {
+  send(route: string, query?: Query, body?: unknown): Promise<Answer> {
     const [method, name] = route.split(' ')
+    return send(this.url(name, query), { method, headers: this.#headers, body })
+  }
+
+  url(name: string, query: Query = {}): string {
     const pairs = Object.entries(query).map(([key, value]): [string, string] => [
       key,
       String(value),
     ])
-    const url = `${this.#url}/v1/${name}?${new URLSearchParams(pairs).toString()}`
-    return send(url, { method, headers: this.#headers, body })
+    return `${this.#url}/v1/${name}?${new URLSearchParams(pairs).toString()}`
   }
 
   async ok<T>(route: string, query?: Query, body?: unknown): Promise<T> {
@@ -54,13 +58,34 @@ export class TreeClient {
       headers: { ...this.#headers, 'content-type': 'application/json' },
       body: JSON.stringify({ paths }),
     })
-    assert.equal(response.headers.get('content-type'), 'text/event-stream')
-    let rest = ''
-    for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
-      const events = (rest + chunk).split('\n\n')
-      rest = events.pop()!
-      for (const event of events)
-        if (event.startsWith('data: ')) yield watchEventSchema.parse(JSON.parse(event.slice(6)))
+    for await (const { data } of eventsOf(response)) yield watchEventSchema.parse(data)
+  }
+
+  async *changes(
+    query: Query,
+    headers: Record<string, string> = {},
+  ): AsyncGenerator<ChangeEvent, undefined> {
+    const response = await fetch(this.url('changes', query), {
+      headers: { ...this.#headers, ...headers },
+    })
+    for await (const { id, data } of eventsOf(response)) {
+      const event = changeEventSchema.parse(data)
+      assert.deepEqual(event, data)
+      assert.equal(id, event.type === 'end' ? undefined : event.cursor)
+      yield event
+    }
+  }
+}
+
+async function* eventsOf(response: Response): AsyncGenerator<{ id?: string; data: unknown }> {
+  assert.equal(response.headers.get('content-type'), 'text/event-stream')
+  let rest = ''
+  for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
+    const events = (rest + chunk).split('\n\n')
+    rest = events.pop()!
+    for (const event of events.filter((each) => each !== ':')) {
+      const [, id, data] = /^(?:id: (\S+)\n)?data: ([^\n]*)$/.exec(event)!
+      yield { id, data: JSON.parse(data) }
     }
   }
 }

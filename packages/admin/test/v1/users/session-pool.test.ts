@@ -49,6 +49,18 @@ it('closes an idle session at a limit, and refuses a request if none is idle', a
   await reaches(idle, 'closed')
 })
 
+it('does not count streams and their sessions against the limits of requests', async () => {
+  const pool = newPool({ sessionsMax: 1, sessionsPerAddressMax: 1, usesMax: 1 })
+  const ended = Promise.withResolvers<void>()
+  const streams = [user, user, { address: 'a' }].map((one) =>
+    pool.use(one, (zk) => ended.promise.then(() => zk.exists('/')), 'stream'),
+  )
+  await clientOf(pool, user)
+  await clientOf(pool, { address: 'a', digest: 'other:p' })
+  ended.resolve()
+  await Promise.all(streams)
+})
+
 it('closes a session that stays idle', async () => {
   await reaches(await clientOf(newPool({ idleMs: 1 }), user), 'closed')
 })

@@ -31,6 +31,8 @@ it('applies enforce.auth, ip ACLs, quotas and the audit log', async () => {
       isAdministrator: false,
       isReadOnly: false,
     })
+    const mistaken = await new TreeClient(server, 'super:wrong').ok<v1.WhoAmI>('GET whoami')
+    assert.deepEqual([mistaken.isAdministrator, mistaken.isPasswordWrong], [false, true])
     await using zk = new ZooKeeper(server.connectString)
     await zk.addAuth('digest', alice)
     for (const id of ['127.0.0.1', '127.0.0.2'])

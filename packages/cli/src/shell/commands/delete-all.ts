@@ -23,7 +23,7 @@ export const deleteAll: Command = {
       client.on('state', () => progress.clear()),
     ]
     try {
-      await deleteTree(client, path, batchSize, progress)
+      await deleteTree(client, path, { batchSize }, progress)
     } catch (error) {
       if (error instanceof ZooKeeperError && error.op !== 'multi') throw error
       throw new CommandError(`Failed to delete some node(s) in the subtree!\n${errorText(error)}`)
@@ -35,10 +35,13 @@ export const deleteAll: Command = {
 }
 
 /** A server closes the connection when a transaction exceeds its `jute.maxbuffer`, so a lost batch is retried with smaller ones. */
-async function deleteTree(
+export async function deleteTree(
   client: Client,
   path: string,
-  firstBatchSize: number,
+  {
+    batchSize: firstBatchSize,
+    version = -1,
+  }: { readonly batchSize: number; readonly version?: number },
   progress: Progress,
 ): Promise<void> {
   const onProgress = ({ found, deleted }: DeleteProgress): void =>
@@ -49,7 +52,7 @@ async function deleteTree(
     )
   for (let batchSize = firstBatchSize; ; batchSize = Math.ceil(batchSize / 10)) {
     try {
-      return await client.delete(path, { recursive: true, batchSize, onProgress })
+      return await client.delete(path, { recursive: true, version, batchSize, onProgress })
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error
       // The batch whose reply was lost may have been the last one.

@@ -103,7 +103,7 @@ export async function visitSubtree(
 }
 
 /** Reads in pages, so that a long list does not hold up the server. A watch needs the whole list in one reply. */
-async function sortedChildren(
+export async function sortedChildren(
   client: Client,
   path: string,
   watch: boolean,

@@ -32,7 +32,7 @@ export interface ElectionListener {
   /** The highest epoch that this server knows of; undefined if it has never stored one. */
   knownEpoch(): number | undefined
   asked(from: number, question: Question, answer: (answer: Answer) => void): void
-  /** Called for every request and response from a member, or from a server that has a final cluster ID. */
+  /** Called for every request and response from a member, or from a server that has a final consensus ID. */
   heard(from: number, sender: ServerState): void
 }
 
@@ -182,11 +182,11 @@ export class ElectionNetwork {
     return false
   }
 
-  /** Checks the cluster ID on every message, because either side may have learned its final one since the handshake. */
+  /** Checks the consensus ID on every message, because either side may have learned its final one since the handshake. */
   #hear(channel: PeerChannel, sender: ServerState): boolean {
     const { peerId } = channel
     if (this.#channels.isForeign(peerId, sender)) {
-      channel.fail('it belongs to another cluster')
+      channel.fail('it belongs to another ensemble')
       return false
     }
     if (isMember(this.#ports.memberships, peerId))

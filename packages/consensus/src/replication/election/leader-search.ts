@@ -8,6 +8,7 @@ import type { RoleLife } from '../../parts/role-life.ts'
 import type { Member, Membership } from '../../quorum/membership.ts'
 import { type Answer, hasBetterLog, QuestionKind, type ServerState } from '../network/messages.ts'
 import type { Activity, Server } from '../protocol.ts'
+import { waitingToJoin } from '../../parts/waiting-to-join.ts'
 import type { VotingEligibility } from './voting-eligibility.ts'
 import { Poll } from './poll.ts'
 import { electionStepMs, jittered } from './timing.ts'
@@ -106,7 +107,7 @@ export class LeaderSearch implements Activity {
       if (!this.#parts.isUnreachable(leader)) return this.#parts.found(leader)
       this.#unreachable = leader
     }
-    // A server without a cluster ID waits for all answers: any of them may show that the ensemble already exists.
+    // A server without a consensus ID waits for all answers: any of them may show that the ensemble already exists.
     if (this.#server.state.current.clusterId !== '' && this.#isSupported) this.#parts.supported()
   }
 
@@ -169,13 +170,7 @@ export class LeaderSearch implements Activity {
       ports.clock.nowMs - this.#startedMs < options.tickTimeMs
     )
       return
-    channels.reports.report({
-      level: 'warn',
-      code: 'WAITING_TO_JOIN',
-      message:
-        'This server started with an empty data directory in an existing ensemble, so it cannot vote until it has caught up with a leader. ' +
-        'Start the other voters. If a majority has lost its data, run "quorate recover".',
-    })
+    channels.reports.report(waitingToJoin)
   }
 }
 

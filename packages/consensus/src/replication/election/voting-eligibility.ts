@@ -2,7 +2,7 @@
  * Decides whether this server may vote or be a candidate. Raft and Paxos share these rules.
  *
  * A server with an empty disk cannot tell whether it is new or has lost its votes and acknowledged entries. So it takes part only in
- * the first election of a new ensemble, which it recognises by a candidate without a cluster ID. Otherwise it waits until a leader
+ * the first election of a new ensemble, which it recognises by a candidate without a consensus ID. Otherwise it waits until a leader
  * admits it (see leader/admission.ts).
  */
 import { epochLimit } from '../../engine/hard-state.ts'
@@ -15,7 +15,7 @@ const backoffTicksMax = 2
 export class VotingEligibility {
   readonly #server: Server
   #epochHeard = 0
-  /** A peer has a final cluster ID, so the ensemble already exists. */
+  /** A peer has a final consensus ID, so the ensemble already exists. */
   #hasSeenCluster = false
   #lostCount = 0
   #givesWayUntilMs = Number.NEGATIVE_INFINITY
@@ -57,7 +57,7 @@ export class VotingEligibility {
     return !state.isBlank || candidate.clusterId === ''
   }
 
-  /** Once this server's cluster ID is final, it follows only a leader with that ID. Every legitimate leader has it. */
+  /** Once this server's consensus ID is final, it follows only a leader with that ID. Every legitimate leader has it. */
   mayFollow(leader: ClusterIdentity): boolean {
     const { clusterId, isClusterFinal } = this.#server.state.identity
     return !isClusterFinal || leader.clusterId === clusterId

@@ -1,7 +1,7 @@
 /**
  * A server that follows or observes. Both log and acknowledge every entry; the leader counts only the voters.
  *
- * 1. The leader's epoch and cluster ID are on disk before the log is changed or anything is acknowledged.
+ * 1. The leader's epoch and consensus ID are on disk before the log is changed or anything is acknowledged.
  * 2. Only durable entries are acknowledged, and only when the protocol allows it.
  * 3. The server starts to serve when everything that has been applied is committed.
  */
@@ -21,7 +21,8 @@ import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import { isFollower } from '../../quorum/membership.ts'
 import type { VotingEligibility } from '../election/voting-eligibility.ts'
 import type { FoundLeader } from '../election/leader-search.ts'
-import { includesHeartbeats } from '../network/features.ts'
+import { BacklogExchange } from '../../parts/backlogs.ts'
+import { includesBacklogs, includesHeartbeats } from '../network/features.ts'
 import { dataOf, hex, Message, type Welcome } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Activity, Protocol, Server } from '../protocol.ts'
@@ -42,6 +43,7 @@ export interface FollowerParts {
 export class Follower implements Activity, ReceiverOwner {
   readonly leader: { readonly id: number; readonly epoch: number }
   hasHeartbeats = false
+  readonly #backlog = new BacklogExchange()
   readonly #server: Server
   readonly #parts: FollowerParts
   readonly #receiver: LogReceiver
@@ -102,7 +104,7 @@ export class Follower implements Activity, ReceiverOwner {
     const { state } = this.#server
     const { epoch, clusterId, isClusterFinal } = welcome
     if (!this.#parts.eligibility.mayFollow(welcome) || clusterId === '')
-      return this.failed('LEADER_BROKEN', `server ${this.leader.id} has another cluster ID`)
+      return this.failed('LEADER_BROKEN', `server ${this.leader.id} has another consensus ID`)
     this.#clusterId = clusterId
     this.#startZxid = startZxid
     // The epoch has its leader, so no other server may get this server's vote in it.
@@ -146,6 +148,7 @@ export class Follower implements Activity, ReceiverOwner {
     if (host === undefined)
       return type === Message.ready ? this.#serve(channel, zxid) : channel.unexpected(packet)
     if (type === Message.heartbeat) return
+    if (type === Message.backlog) return this.#takeBacklog(zxid)
     if (type === Message.sync) return host.syncAnswered()
     if (type !== Message.revalidate) return channel.unexpected(packet)
     const { session, isValid } = dataOf(revalidationReply, packet)
@@ -184,7 +187,7 @@ export class Follower implements Activity, ReceiverOwner {
     if (committed !== undefined) configurations.adopt(committed)
     this.#finaliseClusterId()
     this.#leaveIfRoleChanged()
-    // Wait for the final cluster ID to be durable: it must be on disk before any client transaction is logged.
+    // Wait for the final consensus ID to be durable: it must be on disk before any client transaction is logged.
     if (!this.#parts.life.isOver) this.#whenDurable()
   }
 
@@ -192,6 +195,11 @@ export class Follower implements Activity, ReceiverOwner {
     const { state } = this.#server
     state.update({ standing: 'member' })
     state.whenDurable(() => this.#receiver.send(Message.admit, 0))
+  }
+
+  #takeBacklog(state: Zxid): void {
+    this.#backlog.received(state)
+    this.#server.ports.host.requestTurnEnd()
   }
 
   #takeStepDown(successorId: number): void {
@@ -211,6 +219,7 @@ export class Follower implements Activity, ReceiverOwner {
     const { termStarting, turnEnded } = this.#parts
     const { id: leaderId, epoch } = this.leader
     this.hasHeartbeats = includesHeartbeats(features)
+    this.#backlog.isEnabled = includesBacklogs(features)
     channel.send(Message.ready, features)
     termStarting(epoch)
     const term = new FollowingTerm({
@@ -218,6 +227,7 @@ export class Follower implements Activity, ReceiverOwner {
       epoch,
       leaderId,
       packets: channel.packets,
+      backlog: this.#backlog,
       turnEnded,
     })
     this.#host = this.#server.ports.host.learningStarted(term)

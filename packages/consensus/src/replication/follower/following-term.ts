@@ -7,11 +7,13 @@ import {
   writeRequestPacket,
 } from '@quorate/protocol'
 import type { ForwardedRequest, LearnerTerm } from '../../engine/terms.ts'
+import type { BacklogExchange } from '../../parts/backlogs.ts'
 import type { PacketChannel } from '../../parts/packet-channel.ts'
 import { Message } from '../network/messages.ts'
 
 export interface FollowingTermParts extends Pick<LearnerTerm, 'role' | 'epoch' | 'leaderId'> {
   readonly packets: PacketChannel
+  readonly backlog: BacklogExchange
   readonly turnEnded: () => void
 }
 
@@ -24,13 +26,15 @@ export class FollowingTerm implements LearnerTerm {
   readonly fencesMoves = true
   readonly isLeaderBefore35 = false
   readonly #packets: PacketChannel
+  readonly #backlog: BacklogExchange
   readonly #turnEnded: () => void
 
-  constructor({ role, epoch, leaderId, packets, turnEnded }: FollowingTermParts) {
+  constructor({ role, epoch, leaderId, packets, backlog, turnEnded }: FollowingTermParts) {
     this.role = role
     this.epoch = epoch
     this.leaderId = leaderId
     this.#packets = packets
+    this.#backlog = backlog
     this.#turnEnded = turnEnded
   }
 
@@ -44,6 +48,11 @@ export class FollowingTerm implements LearnerTerm {
 
   sync(request: ForwardedRequest): void {
     this.forward({ ...request, type: OpCode.sync })
+  }
+
+  shareBacklog(isBehind: boolean): boolean {
+    this.#backlog.send(this.#packets, isBehind)
+    return this.#backlog.isReported
   }
 
   revalidate(session: SessionId, timeoutMs: number): void {

@@ -14,8 +14,9 @@ import { LeaderSilence } from '../../parts/leader-silence.ts'
 import { establishedLimits, type ReceivedPacket } from '../../parts/packet-channel.ts'
 import { directlyFollows, membershipTextIn, zxidIn } from '../../parts/txn-bytes.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
+import { describeRefusal } from '../../parts/state-transfer.ts'
 import type { Member } from '../../quorum/membership.ts'
-import { featuresOf } from '../network/features.ts'
+import { joinFeaturesOf } from '../network/features.ts'
 import {
   dataOf,
   hex,
@@ -95,7 +96,7 @@ export class LogReceiver implements ChannelHandler {
   }
 
   start(): void {
-    const { channels, log, options } = this.#server
+    const { channels, log, options, ports } = this.#server
     const { life, source, join, owner } = this.#parts
     log.syncs.onDurable = () => {
       this.#unsyncedBytes = 0
@@ -108,7 +109,7 @@ export class LogReceiver implements ChannelHandler {
     this.#dialling = channels.dial('quorum', source, this, (channel) => {
       this.#channel = channel
       this.#silence.heard()
-      channel.send(Message.join, featuresOf(options), encode(joinCodec, join))
+      channel.send(Message.join, joinFeaturesOf(options, ports.snapshots), encode(joinCodec, join))
     })
   }
 
@@ -167,10 +168,7 @@ export class LogReceiver implements ChannelHandler {
       at = snapshot.push(bytes, start, end)
     } catch (error) {
       if (error instanceof InvariantError) throw error
-      this.#parts.owner.failed(
-        'SNAP_UNREADABLE',
-        `cannot read the received snapshot: ${(error as Error).message}`,
-      )
+      this.#parts.owner.failed(...describeRefusal(error as Error))
       return -1
     }
     if (at !== -1) this.#install(snapshot)
@@ -257,16 +255,21 @@ export class LogReceiver implements ChannelHandler {
 
   #install(snapshot: StateReceiver): void {
     this.#snapshot = undefined
+    let refusal: Error | undefined
     this.busy(
       (done) =>
         snapshot.install(
-          () => {
-            this.#server.log.reloaded()
+          (error) => {
+            refusal = error
+            if (refusal === undefined) this.#server.log.reloaded()
             done()
           },
           () => this.#loadProgressed(),
         ),
-      () => this.#streamBegan(),
+      () => {
+        if (refusal === undefined) this.#streamBegan()
+        else this.#parts.owner.failed(...describeRefusal(refusal))
+      },
     )
   }
 

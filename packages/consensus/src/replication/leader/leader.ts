@@ -15,7 +15,7 @@ import { QuorumContact } from '../../parts/quorum-contact.ts'
 import type { RoleEnd, RoleLife } from '../../parts/role-life.ts'
 import { type Membership, staysLeader } from '../../quorum/membership.ts'
 import { connectLimitMs } from '../election/timing.ts'
-import { featuresOf } from '../network/features.ts'
+import { featuresOf, includesStoreFiles } from '../network/features.ts'
 import { type Join, Message, QuestionKind, welcomeCodec } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Activity, CommitRule, Protocol, Server } from '../protocol.ts'
@@ -106,7 +106,7 @@ export class Leader implements Activity, PeerOwner {
 
   accept(channel: PeerChannel, join: Join, features: number): void {
     const { epoch } = this.leader
-    const peer = this.#peers.add(channel, join)
+    const peer = this.#peers.add(channel, join, includesStoreFiles(features))
     if (peer === undefined) return
     peer.features = features & featuresOf(this.#server.options)
     channel.send(
@@ -200,7 +200,7 @@ export class Leader implements Activity, PeerOwner {
     const { life, epoch, termStarting, turnEnded } = this.#parts
     const { startZxid } = this.#rule
     if (!state.isDurable || this.#committedZxid < startZxid) return
-    // A majority has this leader's cluster ID, so every later leader will have it too.
+    // A majority has this leader's consensus ID, so every later leader will have it too.
     state.update({ standing: 'member' })
     if (!state.isDurable) return state.whenDurable(() => ports.host.requestTurnEnd())
     const before = configurations.committed

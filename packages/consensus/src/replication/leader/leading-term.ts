@@ -9,6 +9,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { LeaderTerm, Learner, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
+import { shareBacklogWith } from '../../parts/backlogs.ts'
 import type { RoleLife } from '../../parts/role-life.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'
@@ -70,7 +71,8 @@ export class LeadingTerm implements LeaderTerm {
   }
 
   confirmLeadership(confirmed: () => void): void {
-    if (this.#parts.life.isOver) return
+    // A handover drops proposals, and a confirmation would claim that they have been delivered.
+    if (this.#parts.life.isOver || this.#parts.isHandingOver()) return
     this.#parts.reads.ask(confirmed)
     this.#server.ports.host.requestTurnEnd()
   }
@@ -82,6 +84,14 @@ export class LeadingTerm implements LeaderTerm {
   answerRevalidation(learner: Learner, session: SessionId, isValid: boolean): void {
     this.#answer(learner, Message.revalidate, encode(revalidationReply, { session, isValid }))
   }
+
+  shareBacklog(isBehind: boolean): boolean {
+    const { life, peers } = this.#parts
+    return !life.isOver && shareBacklogWith(peers.all, isBehind, this.#hasPromptQuorum)
+  }
+
+  readonly #hasPromptQuorum = (): boolean =>
+    this.#parts.peers.isQuorum((peer) => peer.isInSync && !peer.backlog.isReported)
 
   planReconfiguration(request: ReconfigurationRequest): string | number {
     const { configurations, options, channels, state } = this.#server

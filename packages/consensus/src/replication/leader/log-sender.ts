@@ -13,6 +13,7 @@ import type { Appointment } from '../../engine/peer-link.ts'
 import { LearnerFeed } from '../../parts/learner-feed.ts'
 import { maySendLog } from '../../parts/log-or-snapshot.ts'
 import { establishedLimits, type ReceivedPacket } from '../../parts/packet-channel.ts'
+import { openImageFor } from '../../parts/state-transfer.ts'
 import { dataOf, hex, Message } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Server } from '../protocol.ts'
@@ -23,6 +24,7 @@ export interface LogSenderParts {
   readonly serverId: number
   /** False if reading the log on disk has failed for this peer before. */
   readonly mayReadDisk: boolean
+  readonly acceptsStoreFiles: boolean
   /** The whole log has been queued. New entries must be sent from now on. */
   readonly streaming: () => void
 }
@@ -95,7 +97,7 @@ export class LogSender {
   #sendSnapshot(peerLast: Zxid): void {
     this.#isMatching = false
     this.#report('snap', peerLast)
-    this.#opening = this.#server.ports.snapshots.openImage((image) => {
+    this.#opening = openImageFor(this.#parts, this.#server.ports.snapshots, (image) => {
       if (this.#parts.channel.packets.isOver) return image.close()
       this.feed.send(Message.snapshot, image.zxid)
       this.feed.awaitBulkTransfer()

@@ -8,10 +8,11 @@ import {
 } from '@quorate/protocol'
 import type { LeaderHost, Learner } from '../../engine/terms.ts'
 import { AckLag } from '../../parts/ack-lag.ts'
+import { BacklogExchange } from '../../parts/backlogs.ts'
 import { disklessIdOf } from '../../parts/diskless-id.ts'
 import type { LearnerFeed } from '../../parts/learner-feed.ts'
 import type { ReceivedPacket } from '../../parts/packet-channel.ts'
-import { includesHeartbeats } from '../network/features.ts'
+import { includesBacklogs, includesHeartbeats } from '../network/features.ts'
 import { dataOf, hex, type Join, Message } from '../network/messages.ts'
 import type { ChannelHandler, PeerChannel } from '../network/peer-channel.ts'
 import type { Server } from '../protocol.ts'
@@ -34,6 +35,7 @@ export interface PeerParts {
   readonly channel: PeerChannel
   readonly join: Join
   readonly mayReadDisk: boolean
+  readonly acceptsStoreFiles: boolean
 }
 
 /** matching (finding the last shared entry) → streaming (gets every new entry) → ready (told to serve) → serving (has confirmed). */
@@ -46,6 +48,7 @@ export class Peer implements Learner, ChannelHandler {
   readonly channel: PeerChannel
   readonly sender: LogSender
   readonly feed: LearnerFeed
+  readonly backlog: BacklogExchange = new BacklogExchange()
   phase: PeerPhase = 'matching'
   /** Whether its acknowledgements and ping answers count towards a quorum, if it is a voter. */
   isCounted: boolean
@@ -62,7 +65,7 @@ export class Peer implements Learner, ChannelHandler {
   #awaitedZxid: Zxid = 0
   #awaitedSinceMs: number
 
-  constructor(server: Server, { owner, channel, join, mayReadDisk }: PeerParts) {
+  constructor(server: Server, { owner, channel, join, ...sending }: PeerParts) {
     this.#server = server
     this.#owner = owner
     this.channel = channel
@@ -75,7 +78,7 @@ export class Peer implements Learner, ChannelHandler {
     this.sender = new LogSender(server, {
       channel,
       serverId: this.serverId,
-      mayReadDisk,
+      ...sending,
       streaming: () => {
         this.phase = 'streaming'
         owner.peerStreaming(this)
@@ -141,6 +144,9 @@ export class Peer implements Learner, ChannelHandler {
         return this.#takePing(packet)
       case Message.heartbeat:
         return
+      case Message.backlog:
+        this.backlog.received(packet.zxid)
+        return this.#server.ports.host.requestTurnEnd()
       case Message.position:
         return this.sender.takePosition(packet)
       case Message.alive:
@@ -151,6 +157,7 @@ export class Peer implements Learner, ChannelHandler {
       case Message.ready:
         if (this.phase !== 'ready') return this.channel.unexpected(packet)
         this.phase = 'serving'
+        this.backlog.isEnabled = includesBacklogs(this.features)
         this.#awaitedSinceMs = this.lastContactMs
         return
       default:

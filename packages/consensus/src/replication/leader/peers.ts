@@ -28,7 +28,7 @@ export class Peers {
   }
 
   /** @returns undefined if the peer was refused */
-  add(channel: PeerChannel, join: Join): Peer | undefined {
+  add(channel: PeerChannel, join: Join, acceptsStoreFiles: boolean): Peer | undefined {
     const { peerId } = channel
     const { memberById } = this.#server.configurations.latest
     this.all
@@ -40,7 +40,13 @@ export class Peers {
       return undefined
     }
     const mayReadDisk = !this.#needingSnapshot.has(peerId)
-    const peer = new Peer(this.#server, { owner: this.#owner, channel, join, mayReadDisk })
+    const peer = new Peer(this.#server, {
+      owner: this.#owner,
+      channel,
+      join,
+      mayReadDisk,
+      acceptsStoreFiles,
+    })
     this.all = [...this.all, peer]
     return peer
   }

@@ -1,14 +1,30 @@
 /** Optional parts of the protocol: bits of the `join` and `ready` messages. A server ignores those that it does not know. */
 import type { EngineOptions } from '../../engine/engine-options.ts'
+import type { SnapshotStore } from '../../engine/engine-ports.ts'
 import { offersHeartbeats } from '../../parts/heartbeats.ts'
 
 const heartbeatsBit = 1
+/** Only in `join`: the sender accepts the files of a key-value store in place of a snapshot. */
+const storeFilesBit = 2
+const backlogsBit = 4
 
 /** The features that this server offers. */
 export function featuresOf(options: EngineOptions): number {
-  return offersHeartbeats(options) ? heartbeatsBit : 0
+  return backlogsBit | (offersHeartbeats(options) ? heartbeatsBit : 0)
+}
+
+export function joinFeaturesOf(options: EngineOptions, snapshots: SnapshotStore): number {
+  return featuresOf(options) | (snapshots.acceptsStoreFiles === true ? storeFilesBit : 0)
+}
+
+export function includesStoreFiles(features: number): boolean {
+  return (features & storeFilesBit) !== 0
 }
 
 export function includesHeartbeats(features: number): boolean {
   return (features & heartbeatsBit) !== 0
+}
+
+export function includesBacklogs(features: number): boolean {
+  return (features & backlogsBit) !== 0
 }

@@ -27,7 +27,7 @@
  *     > alive       -           the follower is still catching up
  *     < stepDown    server ID   the leader ends its term and names a successor, or −1
  *
- * `request`, `sync` and `revalidate` are as in Zab.
+ * `request`, `sync`, `revalidate` and `backlog` are as in Zab. `backlog` is an optional feature.
  */
 import {
   boolean,
@@ -54,6 +54,7 @@ export const Message = {
   ping: 5,
   revalidate: 6,
   sync: 7,
+  backlog: 610,
   question: 700,
   answer: 701,
   join: 702,
@@ -149,7 +150,7 @@ function checked<T>(codec: Codec<T>, what: string, isValid: (value: T) => boolea
 }
 
 const epoch = checked(int, 'epoch', (value) => value >= 0 && value < epochLimit)
-const clusterId = checked(string, 'cluster ID', (value) => value === '' || isClusterId(value))
+const clusterId = checked(string, 'consensus ID', (value) => value === '' || isClusterId(value))
 const serverId = checked(long, 'server ID', (value) => value >= 0 && value < 1e15)
 const identity = { clusterId, isClusterFinal: boolean }
 

@@ -86,7 +86,7 @@ export class PeerChannels implements ChannelManager {
     this.reports.report({
       level: 'error',
       code: 'PEER_CLUSTER_MISMATCH',
-      message: `Refused server ${serverId}: it belongs to cluster ${peer.clusterId}, and this server to cluster ${clusterId}. Check the server.N lines and the data directories of both.`,
+      message: `Refused server ${serverId}: it belongs to another ensemble. Its consensus ID is ${peer.clusterId}, and this server's is ${clusterId}. Check the server.N lines and the data directories of both.`,
       fields: { serverId, clusterId, peerClusterId: peer.clusterId },
     })
     return true
@@ -128,7 +128,7 @@ export class PeerChannels implements ChannelManager {
       )
     const hello = dataOf(helloCodec, packet)
     const { serverId } = hello
-    if (this.isForeign(serverId, hello)) return 'it belongs to another cluster'
+    if (this.isForeign(serverId, hello)) return 'it belongs to another ensemble'
     if (serverId === this.#options.serverId)
       return this.#refuse('it has the same ID as this server; give each server a unique myid')
     if (dialledId !== undefined && serverId !== dialledId)

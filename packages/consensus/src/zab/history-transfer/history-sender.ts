@@ -3,6 +3,7 @@ import { makeZxid, PacketType, purePlatform } from '@quorate/protocol'
 import type { Appointment } from '../../engine/peer-link.ts'
 import { LearnerFeed } from '../../parts/learner-feed.ts'
 import type { PacketChannel } from '../../parts/packet-channel.ts'
+import { openImageFor } from '../../parts/state-transfer.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export class HistorySender {
@@ -12,7 +13,11 @@ export class HistorySender {
   #hasBegun = false
 
   /** The learner has received no transaction in this role, so its state is its whole durable history. */
-  constructor({ ports, options }: RoleParts, channel: PacketChannel) {
+  constructor(
+    { ports, options }: RoleParts,
+    channel: PacketChannel,
+    leader: { readonly acceptsStoreFiles: boolean },
+  ) {
     const { history, memberships, clock } = ports
     this.#channel = channel
     const feed = new LearnerFeed({
@@ -22,7 +27,7 @@ export class HistorySender {
       broken: () => channel.close(),
     })
     this.#feed = feed
-    this.#opening = history.openImage((image) => {
+    this.#opening = openImageFor(leader, history, (image) => {
       this.#hasBegun = true
       feed.send(PacketType.snap, image.zxid)
       feed.awaitBulkTransfer()

@@ -251,6 +251,10 @@ export class Leader implements HandlerOwner {
     this.#parts.ports.host.requestTurnEnd()
   }
 
+  backlogReported(): void {
+    this.#parts.ports.host.requestTurnEnd()
+  }
+
   pingAnswered(): void {
     this.#confirmation.progressed()
   }
@@ -347,9 +351,14 @@ export class Leader implements HandlerOwner {
       this.#epoch,
     )
     const capabilities =
-      PeerCapability.confirmedSync | PeerCapability.steadyPings | PeerCapability.cumulative
+      PeerCapability.confirmedSync |
+      PeerCapability.steadyPings |
+      PeerCapability.cumulative |
+      PeerCapability.backlogs
     const optional = this.#parts.options.reconfigEnabled ? PeerCapability.reconfigurable : 0
-    this.#learners.sendLeaderInfo(handler, this.#epoch, capabilities | optional)
+    const files =
+      this.#parts.ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0
+    this.#learners.sendLeaderInfo(handler, this.#epoch, capabilities | optional | files)
   }
 
   /**
@@ -434,6 +443,7 @@ export class Leader implements HandlerOwner {
         life: this.#life,
         broadcast: this.#broadcast,
         confirmation: this.#confirmation,
+        handlers: this.#learners.handlers,
         isInSync: (serverId) => this.#isInSync(serverId),
         turnEnded: () => this.turnEnded(),
         zxidsExhausted: () => this.#handover.zxidsExhausted(),

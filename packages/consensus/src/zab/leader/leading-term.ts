@@ -10,6 +10,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { Learner, LeaderTerm, Proposal, ReconfigurationRequest } from '../../engine/terms.ts'
+import { shareBacklogWith } from '../../parts/backlogs.ts'
 import type { Membership } from '../../quorum/membership.ts'
 import { planReconfiguration } from '../../quorum/reconfiguration.ts'
 import type { Broadcast } from './broadcast.ts'
@@ -23,6 +24,7 @@ export interface LeadingTermParts {
   readonly life: RoleLife
   readonly broadcast: Broadcast
   readonly confirmation: LeadershipConfirmation
+  readonly handlers: ReadonlySet<LearnerHandler>
   /** Whether a server is in sync with this leader. */
   readonly isInSync: (serverId: number) => boolean
   readonly turnEnded: () => void
@@ -73,7 +75,8 @@ export class LeadingTerm implements LeaderTerm {
   }
 
   confirmLeadership(confirmed: () => void): void {
-    if (this.#parts.life.isOver) return
+    // A handover drops proposals, and a confirmation would claim that they have been delivered.
+    if (this.#parts.life.isOver || this.#parts.isHandingOver()) return
     this.#parts.confirmation.ask(confirmed)
     this.#role.ports.host.requestTurnEnd()
   }
@@ -85,6 +88,18 @@ export class LeadingTerm implements LeaderTerm {
   answerRevalidation(learner: Learner, session: SessionId, isValid: boolean): void {
     const data = encode(revalidationReply, { session, isValid })
     ;(learner as LearnerHandler).feed.send(PacketType.revalidate, -1, data)
+  }
+
+  shareBacklog(isBehind: boolean): boolean {
+    const { life, handlers } = this.#parts
+    return !life.isOver && shareBacklogWith(handlers, isBehind, this.#hasPromptQuorum)
+  }
+
+  readonly #hasPromptQuorum = (): boolean => {
+    const { handlers, isInSync } = this.#parts
+    const slowIds = [...handlers].filter((it) => it.backlog.isReported).map((it) => it.serverId)
+    const { quorums } = this.#role.ports.memberships.committed
+    return quorums.isQuorum((id) => isInSync(id) && !slowIds.includes(id))
   }
 
   planReconfiguration(request: ReconfigurationRequest): string | number {

@@ -26,6 +26,7 @@ import {
 import type { ForwardedRequest, Learner } from '../../engine/terms.ts'
 import type { PeerLink } from '../../engine/peer-link.ts'
 import { AckLag } from '../../parts/ack-lag.ts'
+import { BacklogExchange } from '../../parts/backlogs.ts'
 import { serverOfLearner } from '../../parts/diskless-id.ts'
 import { LearnerFeed } from '../../parts/learner-feed.ts'
 import {
@@ -57,6 +58,7 @@ export interface HandlerOwner {
   newLeaderAcknowledged(handler: LearnerHandler, zxid: Zxid): void
   proposalsAcknowledged(handler: LearnerHandler): void
   pingAnswered(handler: LearnerHandler): void
+  backlogReported?(): void
   requestForwarded(handler: LearnerHandler, request: ForwardedRequest): void
   revalidationAsked(handler: LearnerHandler, session: SessionId, timeoutMs: number): void
   sessionTouched(handler: LearnerHandler, session: SessionId, timeoutMs: number): void
@@ -96,6 +98,8 @@ export class LearnerHandler implements Learner, ChannelOwner {
   #acceptsCumulativeCommits = false
   /** The learner accepts write outcomes after the snapshot of a SNAP. */
   acceptsOutcomes = false
+  /** See `PeerCapability.storeFiles`. */
+  acceptsStoreFiles = false
   /** The learner accepts SESSIONMOVED. */
   #acceptsMoves = false
   /** The learner answers FETCHHISTORY. */
@@ -126,6 +130,7 @@ export class LearnerHandler implements Learner, ChannelOwner {
   readonly channel: PacketChannel
   readonly feed: LearnerFeed
   readonly lag: AckLag = new AckLag()
+  readonly backlog: BacklogExchange = new BacklogExchange()
   readonly #owner: HandlerOwner
   readonly #accepts: AcceptedPeers
   /** An unacknowledged proposal, and since when it has been in flight. */
@@ -327,11 +332,13 @@ export class LearnerHandler implements Learner, ChannelOwner {
     this.#acceptsEarlyPings = (capabilities & PeerCapability.earlyPings) !== 0
     this.#acceptsCumulativeCommits = (capabilities & PeerCapability.cumulative) !== 0
     this.acceptsOutcomes = (capabilities & PeerCapability.outcomes) !== 0
+    this.acceptsStoreFiles = (capabilities & PeerCapability.storeFiles) !== 0
     this.#acceptsMoves = (capabilities & PeerCapability.fencesMoves) !== 0
     this.sendsHistory = (capabilities & PeerCapability.sendsHistory) !== 0
     this.isReconfigurable = (capabilities & PeerCapability.reconfigurable) !== 0
     this.hasHeartbeats = (capabilities & PeerCapability.heartbeats) !== 0
     this.followsSuccessor = (capabilities & PeerCapability.followsSuccessor) !== 0
+    this.backlog.isEnabled = (capabilities & PeerCapability.backlogs) !== 0
     this.acceptedEpoch = epochOf(zxid)
     this.phase = 'awaits-epoch'
     this.#owner.learnerArrived(this, this.acceptedEpoch, info.configVersion ?? 0)
@@ -370,6 +377,9 @@ export class LearnerHandler implements Learner, ChannelOwner {
         return this.#takeAck(zxid)
       case PacketType.heartbeat:
         return
+      case PacketType.backlog:
+        this.backlog.received(zxid)
+        return this.#owner.backlogReported?.()
       case PacketType.ping:
         this.pingsAnswered++
         readTouches(bytes, start, end, (session, timeoutMs) =>

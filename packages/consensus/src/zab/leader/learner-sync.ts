@@ -4,6 +4,7 @@ import type { LearnerHandler } from './learner-handler.ts'
 import { planSync, type SyncPlan } from './sync-plan.ts'
 import type { StateImage } from '../../engine/engine-ports.ts'
 import { maySendLog } from '../../parts/log-or-snapshot.ts'
+import { openImageFor } from '../../parts/state-transfer.ts'
 import type { RoleParts } from '../role-parts.ts'
 
 export class LearnerSync {
@@ -99,7 +100,7 @@ export class LearnerSync {
     if (handler.isGone) return
     // Send nothing until the snapshot is open: it will include everything committed by then.
     handler.phase = 'awaits-sync'
-    const opening = this.#parts.ports.history.openImage((image) => {
+    const opening = openImageFor(handler, this.#parts.ports.history, (image) => {
       handler.cancelSnapshot = undefined
       if (handler.isGone) image.close()
       else this.#sendOpenSnapshot(handler, image)

@@ -8,7 +8,9 @@
  */
 import type { Zxid } from '@quorate/protocol'
 import type { LogCode } from '../../log-codes/log-codes.ts'
+import { describeRefusal } from '../../parts/state-transfer.ts'
 import { alignMembershipWithHistory } from '../history-membership.ts'
+import { awaitsFirstSync } from '../first-sync.ts'
 import type { RoleParts } from '../role-parts.ts'
 import type { StateReceiver } from '../../engine/engine-ports.ts'
 
@@ -42,7 +44,10 @@ export class LearnedState {
 
   /** The leader asked for an impossible truncation or sent a history with a gap, or this server has lost its state. */
   get needsSnapshot(): boolean {
-    return this.#needsSnapshot || this.#parts.ports.history.needsSnapshot === true
+    const { options, ports } = this.#parts
+    return (
+      this.#needsSnapshot || ports.history.needsSnapshot === true || awaitsFirstSync(options, ports)
+    )
   }
 
   /** Handles TRUNC. */
@@ -95,8 +100,7 @@ export class LearnedState {
     try {
       at = receiver.push(bytes, start, end)
     } catch (error) {
-      const { message } = error as Error
-      this.#owner.broken('SNAP_UNREADABLE', `cannot read the received snapshot: ${message}`)
+      this.#owner.broken(...describeRefusal(error as Error))
       return -1
     }
     if (at !== -1) this.#install(receiver)
@@ -116,17 +120,20 @@ export class LearnedState {
   #install(receiver: StateReceiver): void {
     this.#receiver = undefined
     receiver.onDrained = undefined
+    let refusal: Error | undefined
     this.#owner.busy(
       (done) =>
         receiver.install(
-          () => {
-            this.#replaced()
+          (error) => {
+            refusal = error
+            if (refusal === undefined) this.#replaced()
             done()
           },
           () => this.#loadProgressed(),
         ),
       () => {
-        this.#needsSnapshot = false
+        if (refusal === undefined) this.#needsSnapshot = false
+        else this.#owner.broken(...describeRefusal(refusal))
       },
     )
   }

@@ -18,6 +18,7 @@ const capabilities: number =
   PeerCapability.outcomes |
   PeerCapability.fencesMoves |
   PeerCapability.sendsHistory |
+  PeerCapability.backlogs |
   PeerCapability.followsSuccessor
 
 export function introduceLearner(
@@ -33,6 +34,7 @@ export function introduceLearner(
     capabilities:
       capabilities |
       (options.reconfigEnabled ? PeerCapability.reconfigurable : 0) |
+      (ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0) |
       (offersHeartbeats(options) ? PeerCapability.heartbeats : 0),
   })
   const type = isObserver ? PacketType.observerInfo : PacketType.followerInfo

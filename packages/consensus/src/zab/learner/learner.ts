@@ -302,7 +302,8 @@ export class Learner implements ChannelOwner {
     if (type === PacketType.ping) return
     if (this.#sender !== undefined) return this.#unexpected(type)
     if (type === PacketType.fetchHistory) {
-      this.#sender = new HistorySender(this.#parts, this.#connection.channel!)
+      const leader = { acceptsStoreFiles: this.#epoch.leaderHas(PeerCapability.storeFiles) }
+      this.#sender = new HistorySender(this.#parts, this.#connection.channel!, leader)
       return
     }
     this.#phase = 'synchronising'
@@ -387,6 +388,7 @@ export class Learner implements ChannelOwner {
       channel: this.#connection.channel!,
       turnEnded: () => this.turnEnded(),
     })
+    term.backlog.isEnabled = this.#epoch.leaderHas(PeerCapability.backlogs)
     this.#term = term
     this.#masters?.served(this.#connection.isAtMaster)
     if (this.#connection.isAtMaster) this.#reportMaster()
@@ -423,6 +425,9 @@ export class Learner implements ChannelOwner {
         return this.#term?.answerPing(zxid)
       case PacketType.revalidate:
         return this.#term?.takeRevalidation(bytes, start, end)
+      case PacketType.backlog:
+        this.#term?.backlog.received(zxid)
+        return this.#parts.ports.host.requestTurnEnd()
       case PacketType.sessionMoved:
         return this.#term?.takeMove(bytes, start, end)
       case PacketType.sync:

@@ -25,12 +25,13 @@ import {
 import type { ForwardedRequest, LearnerHost, LearnerTerm } from '../../engine/terms.ts'
 import { type RequestOrigin, RequestOrigins } from './request-origins.ts'
 import type { LearnerHandler } from '../leader/learner-handler.ts'
+import { BacklogExchange } from '../../parts/backlogs.ts'
 import type { PacketChannel } from '../../parts/packet-channel.ts'
 import { isTakeoverFence } from '../../parts/takeover-fence.ts'
 
 export interface LearningTermParts extends Omit<
   LearnerTerm,
-  'turnEnded' | 'forward' | 'sync' | 'revalidate'
+  'turnEnded' | 'forward' | 'sync' | 'revalidate' | 'shareBacklog'
 > {
   readonly servesObservers: boolean
   readonly channel: PacketChannel
@@ -45,6 +46,7 @@ export class LearningTerm implements LearnerTerm {
   readonly hasConfirmedSync: boolean
   readonly fencesMoves: boolean
   readonly isLeaderBefore35: boolean
+  readonly backlog: BacklogExchange = new BacklogExchange()
   host: LearnerHost | undefined
   readonly #parts: LearningTermParts
   readonly #origins: RequestOrigins
@@ -79,6 +81,11 @@ export class LearningTerm implements LearnerTerm {
   revalidate(session: SessionId, timeoutMs: number): void {
     this.#origins.revalidationAsked(session, { origin: 'self', timeoutMs })
     this.#revalidate(session, timeoutMs)
+  }
+
+  shareBacklog(isBehind: boolean): boolean {
+    this.backlog.send(this.#parts.channel, isBehind)
+    return this.backlog.isReported
   }
 
   // Requests from observers.

@@ -1,5 +1,6 @@
 /** The locks in a subtree, each with its holders and its queue: `#/locks?path=/app`. */
 import type { Lock, LockContender, LockList } from '@quorate/admin/contract'
+import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useResource } from '../../api/use-resource.ts'
 import { navigate, route } from '../../app/router.ts'
@@ -12,35 +13,40 @@ import { Empty, Loaded } from '../../components/states.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { PathLink, SessionLink, UserText } from '../../components/user-text.tsx'
 import { formatCount, formatDateTime, formatPlural, unknownValue } from '../../format/format.ts'
-import { childPath } from '../tree/paths.ts'
 
 /** A scan costs the server more in a large tree, so it is repeated less often. */
 const smallScan = { nodesMax: 2_000, refreshMs: 2_000 }
 const largeScanRefreshMs = 15_000
-const identifierMax = 60
+/** Leaves room for a host name of 63 characters and a process ID. */
+const identifierMax = 80
 
 interface Entry extends LockContender {
-  readonly path: string
-  /** The place in the queue, or 0 for a holder. */
-  readonly place: number
+  readonly status: ComponentChildren
+}
+
+const recipeNames: Readonly<Record<Lock['recipe'], string>> = {
+  mutex: 'Lock or election',
+  'read-write-lock': 'Read-write lock',
+  semaphore: 'Semaphore',
+  'leader-latch': 'Leader latch',
+  unknown: 'Unknown layout',
 }
 
 const columns: readonly Column<Entry>[] = [
-  {
-    title: 'Status',
-    cell: ({ place }) =>
-      place === 0 ? <Badge tone="good">Holder</Badge> : <Badge>Waiter {place}</Badge>,
-  },
-  { title: 'Mode', cell: ({ mode }) => mode },
+  { title: 'Status', cell: ({ status }) => status },
+  { title: 'Client', cell: ({ value }) => <UserText text={identifierOf(value)} /> },
+  { title: 'Mode', cell: ({ mode }) => (mode === 'shared' ? 'Read' : 'Write') },
   {
     title: 'Session',
     cell: ({ sessionId }) => (sessionId === null ? unknownValue : <SessionLink id={sessionId} />),
   },
-  { title: 'Identifier', cell: ({ value }) => <UserText text={identifierOf(value)} /> },
   {
     title: 'Node',
     cell: ({ path, name }) => (
-      <PathLink path={path} text={name.replace(/^(?:_c_[\da-f-]{36}-|[\da-f]{32})/, '…')} />
+      <PathLink
+        path={path}
+        text={name.replace(/^(?:_c_[\da-f-]{36}-|[\da-f]{32}(?=_)|[\da-f]{24})/, '…')}
+      />
     ),
   },
   {
@@ -49,6 +55,7 @@ const columns: readonly Column<Entry>[] = [
     cell: ({ createdAtMs }) => (createdAtMs === null ? unknownValue : formatDateTime(createdAtMs)),
   },
 ]
+const columnsWithoutMode = columns.filter(({ title }) => title !== 'Mode')
 
 export function LocksPage() {
   const path = route.value.query.get('path') || '/'
@@ -62,20 +69,20 @@ export function LocksPage() {
   return (
     <Page
       title="Locks"
-      description="Who holds each lock, and who waits for it."
+      description="Who holds each lock, semaphore or leadership, and who waits for it."
       actions={<Subtree path={path} reload={resource.reload} />}
     >
       <Loaded resource={resource}>
         {(list) => (
           <>
             {list.locks.map((lock) => (
-              <LockCard key={lock.path} lock={lock} />
+              <LockCard key={`${lock.recipe} ${lock.path}`} lock={lock} />
             ))}
             {list.locks.length === 0 && (
               <Card>
                 <Empty icon="lock" title="No held lock was found">
-                  Locks of Quorate’s recipes, Curator and kazoo appear here while a client holds
-                  them.
+                  Locks, semaphores and elections of Quorate, Curator and kazoo appear here while a
+                  client holds them.
                 </Empty>
               </Card>
             )}
@@ -111,34 +118,46 @@ function Subtree({ path, reload }: { readonly path: string; readonly reload: () 
   )
 }
 
-function LockCard({
-  lock: { path, holders, waiters, holderCount, waiterCount },
-}: {
-  readonly lock: Lock
-}) {
-  const entries = [
-    ...holders.map((holder) => ({ ...holder, place: 0 })),
-    ...waiters.map((waiter, index) => ({ ...waiter, place: index + 1 })),
-  ].map((entry) => ({ ...entry, path: childPath(path, entry.name) }))
+function LockCard({ lock }: { readonly lock: Lock }) {
+  const { path, recipe, holders, waiters, undecided, holderCount, waiterCount, undecidedCount } =
+    lock
+  const holderWord = recipe === 'leader-latch' ? 'Leader' : 'Holder'
+  const entries: readonly Entry[] = [
+    ...holders.map((holder) => ({ ...holder, status: <Badge tone="good">{holderWord}</Badge> })),
+    ...undecided.map((other) => ({ ...other, status: <Badge tone="info">Undecided</Badge> })),
+    ...waiters.map((waiter, index) => ({ ...waiter, status: <Badge>Waiter {index + 1}</Badge> })),
+  ]
   const counts = (
     <>
-      {entries.length < holderCount + waiterCount && (
-        <span class="muted">{formatCount(entries.length)} shown</span>
+      <span class="muted">
+        {recipeNames[recipe]}
+        {entries.length < holderCount + waiterCount + undecidedCount &&
+          `, ${formatCount(entries.length)} shown`}
+      </span>
+      {holderCount > 0 && (
+        <Badge tone="good">{formatPlural(holderCount, holderWord.toLowerCase())}</Badge>
       )}
-      <Badge tone="good">{formatPlural(holderCount, 'holder')}</Badge>
-      <Badge tone={waiterCount > 0 ? 'warning' : 'neutral'}>
-        {formatPlural(waiterCount, 'waiter')}
-      </Badge>
+      {undecidedCount > 0 && <Badge tone="info">{formatCount(undecidedCount)} undecided</Badge>}
+      {waiterCount > 0 && (
+        <Badge tone={recipe === 'leader-latch' ? 'neutral' : 'warning'}>
+          {formatPlural(waiterCount, 'waiter')}
+        </Badge>
+      )}
     </>
   )
   return (
     <Card title={<PathLink path={path} />} actions={counts} isFlush>
       <Table
         label="Holders and waiters"
-        columns={columns}
+        columns={recipe === 'read-write-lock' ? columns : columnsWithoutMode}
         rows={entries}
-        rowKey={({ name }) => name}
+        rowKey={(entry) => entry.path}
       />
+      {undecidedCount > 0 && (
+        <p class="card-body muted">
+          The nodes do not show whether an undecided client holds the lock or waits for it.
+        </p>
+      )}
     </Card>
   )
 }

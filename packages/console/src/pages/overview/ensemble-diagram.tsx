@@ -11,12 +11,12 @@ interface Place {
 }
 
 /** The space around the centre of a server that its circle and label need. */
-const margin = { x: 64, y: 68 }
+const margin = { x: 44, y: 68 }
 
 export function EnsembleDiagram({ state }: { readonly state: Ensemble }) {
   const places = placesOf(state.members)
   const leader = places.find(({ member }) => member.id === state.leaderId)
-  const halfWidth = Math.max(170, ...places.map(({ x }) => Math.abs(x) + margin.x))
+  const halfWidth = Math.max(146, ...places.map(({ x }) => Math.abs(x) + margin.x))
   const top = Math.min(...places.map((place) => place.y - (isLabelAbove(place) ? margin.y : 36)))
   const bottom = Math.max(...places.map(({ y }) => y + margin.y))
   const description = state.members.map(({ id, role }) => `${serverName(id)}: ${role}`).join(', ')

@@ -1,10 +1,27 @@
-/** Live charts of this server's requests, latency and sessions. */
-import type { Series } from '@quorate/admin/contract'
+/** Live charts of the requests, latency and sessions of all members. */
+import type { MemberLoad, Series } from '@quorate/admin/contract'
+import { Notice } from '../../components/states.tsx'
 import { type ChartLine, TimeChart } from '../../components/time-chart.tsx'
 import { formatCompact, formatDuration } from '../../format/format.ts'
 import { type Sample, withGaps } from './samples.ts'
 
 const spanMinMs = 30_000
+
+const problems: Readonly<Record<NonNullable<MemberLoad['problem']>, string>> = {
+  unreachable: 'is unreachable, or runs Apache ZooKeeper',
+  unsupported: 'runs Apache ZooKeeper or an earlier release of Quorate',
+  silent: 'did not answer in time',
+}
+
+/** Names the members whose load is unknown, so that nobody reads it as zero. */
+export function LoadOmissions({ members }: { readonly members: readonly MemberLoad[] }) {
+  const omitted = members.flatMap(({ id, problem }) =>
+    problem === null ? [] : `Server ${id} ${problems[problem]}.`,
+  )
+  if (omitted.length === 0) return null
+  const title = `The totals cover ${members.length - omitted.length} of ${members.length} servers`
+  return <Notice title={title}>{omitted.join(' ')}</Notice>
+}
 
 export function LoadCharts({ series }: { readonly series: Series }) {
   const samples = withGaps(series)

@@ -1,15 +1,14 @@
 /** An administrator's controls for planned maintenance. A server drains only itself, so other servers are drained in their own consoles. */
 import type { Drain, EnsembleMember, Transfer } from '@quorate/admin/contract'
-import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { ensemble } from '../../api/ensemble.ts'
 import { request } from '../../api/request.ts'
 import type { Resource } from '../../api/use-resource.ts'
 import { Button } from '../../components/button.tsx'
-import { Dialog } from '../../components/dialog.tsx'
+import { Confirmation } from '../../components/confirmation.tsx'
 import { Notice } from '../../components/states.tsx'
 import { toast } from '../../components/toast.tsx'
-import { useWrite, type Write, WriteError } from '../../components/use-write.tsx'
+import { useWrite, WriteError } from '../../components/use-write.tsx'
 import { formatPlural } from '../../format/format.ts'
 import { serverName } from '../../format/roles.ts'
 
@@ -126,36 +125,4 @@ export function DrainNotice({ drain: { data, reload }, canUndo }: DrainNoticePro
 async function undo(): Promise<void> {
   await request('v1/drain', { method: 'DELETE' })
   toast('This server accepts clients again')
-}
-
-interface ConfirmationProps {
-  readonly title: string
-  readonly action: string
-  readonly isDangerous?: boolean
-  readonly write: Write
-  readonly change: () => Promise<unknown>
-  readonly onClose: () => void
-  readonly children: ComponentChildren
-}
-
-function Confirmation(props: ConfirmationProps) {
-  const { title, action, isDangerous = false, write, change, onClose, children } = props
-  const confirm = (): void => write.run(() => change().then(onClose))
-  return (
-    <Dialog title={title} onClose={onClose}>
-      <div class="stack">
-        {children}
-        <div class="dialog-actions">
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            variant={isDangerous ? 'danger' : 'primary'}
-            aria-busy={write.isBusy}
-            onClick={confirm}
-          >
-            {action}
-          </Button>
-        </div>
-      </div>
-    </Dialog>
-  )
 }

@@ -1,4 +1,4 @@
-import type { Ensemble, EnsembleMember } from '@quorate/admin/contract'
+import type { Ensemble, EnsembleMember, MemberLoad } from '@quorate/admin/contract'
 import { consoleLink } from '../../api/consoles.ts'
 import { mayAdminister } from '../../api/identity.ts'
 import { Badge } from '../../components/badge.tsx'
@@ -8,7 +8,20 @@ import { formatCount, unknownValue } from '../../format/format.ts'
 import { serverName } from '../../format/roles.ts'
 import { TransferButton } from './maintenance.tsx'
 
-export function MemberTable({ state }: { readonly state: Ensemble }) {
+export interface MemberTableProps {
+  readonly state: Ensemble
+  readonly loads: readonly MemberLoad[]
+}
+
+export function MemberTable({ state, loads }: MemberTableProps) {
+  const rate = (
+    title: string,
+    field: 'readsPerSecond' | 'writesPerSecond',
+  ): Column<EnsembleMember> => ({
+    title,
+    isNumeric: true,
+    cell: ({ id }) => formatCount(loads.find((it) => it.id === id)?.load?.[field]),
+  })
   const isStandalone = state.engine === 'standalone'
   const lag: Column<EnsembleMember> = {
     title: 'Lag',
@@ -18,10 +31,12 @@ export function MemberTable({ state }: { readonly state: Ensemble }) {
   const columns: Column<EnsembleMember>[] = [
     {
       title: 'Server',
+      isWide: true,
       cell: (member) => <MemberName member={member} isStandalone={isStandalone} />,
     },
     {
       title: 'Role',
+      isWide: true,
       cell: (member) => (
         <>
           <div class="row">
@@ -36,6 +51,8 @@ export function MemberTable({ state }: { readonly state: Ensemble }) {
     { title: 'Last zxid', cell: ({ zxid }) => <span class="mono">{zxid ?? unknownValue}</span> },
     ...(isStandalone ? [] : [lag]),
     { title: 'Connections', isNumeric: true, cell: ({ connections }) => formatCount(connections) },
+    rate('Reads/s', 'readsPerSecond'),
+    rate('Writes/s', 'writesPerSecond'),
   ]
   return <Table label="Servers" columns={columns} rows={state.members} rowKey={({ id }) => id} />
 }

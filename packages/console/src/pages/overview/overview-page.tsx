@@ -1,6 +1,6 @@
-/** The ensemble at a glance, and the recent load of this server. */
+/** The ensemble at a glance: its members, their recent load, and the backups. */
 import './overview.css'
-import type { Drain, Ensemble, Series } from '@quorate/admin/contract'
+import type { Drain, Series } from '@quorate/admin/contract'
 import { ensemble } from '../../api/ensemble.ts'
 import { mayAdminister } from '../../api/identity.ts'
 import { type Resource, useResource } from '../../api/use-resource.ts'
@@ -10,19 +10,22 @@ import { Page } from '../../components/page.tsx'
 import { Loaded } from '../../components/states.tsx'
 import { formatCount } from '../../format/format.ts'
 import { engineNames, healthOf } from '../../format/roles.ts'
+import { BackupCard } from './backups.tsx'
 import { EnsembleDiagram } from './ensemble-diagram.tsx'
-import { LoadCharts } from './load-charts.tsx'
+import { LoadCharts, LoadOmissions } from './load-charts.tsx'
 import { DrainButton, DrainNotice } from './maintenance.tsx'
-import { MemberTable } from './member-table.tsx'
+import { MemberTable, type MemberTableProps } from './member-table.tsx'
 import { appendSamples, type Sample } from './samples.ts'
 
 export function OverviewPage() {
   const { data } = ensemble.value
   const series = useResource<Series>('v1/series', {
+    query: { scope: 'ensemble' },
     refreshMs: 1_000,
     increment: { query: (known) => ({ since: known.samples.at(-1)?.time }), merge: appendSamples },
   })
   const drain = useResource<Drain>('v1/drain', { refreshMs: 1_000 })
+  const loads = series.data?.members ?? []
   const latest = series.data?.samples.at(-1)
   return (
     <Page
@@ -34,8 +37,10 @@ export function OverviewPage() {
         {(state) => (
           <>
             <DrainNotice drain={drain} canUndo={mayAdminister.value} />
-            <Members state={state} drain={drain} />
+            <Members state={state} loads={loads} drain={drain} />
+            <LoadOmissions members={loads} />
             <Loaded resource={series}>{(samples) => <LoadCharts series={samples} />}</Loaded>
+            <BackupCard />
           </>
         )}
       </Loaded>
@@ -58,11 +63,11 @@ function Totals({ sample }: { readonly sample: Sample }) {
   )
 }
 
-function Members({ state, drain }: { readonly state: Ensemble; readonly drain: Resource<Drain> }) {
+function Members({ state, loads, drain }: MemberTableProps & { readonly drain: Resource<Drain> }) {
   if (state.engine === 'standalone') {
     return (
       <Card title="Server" isFlush>
-        <MemberTable state={state} />
+        <MemberTable state={state} loads={loads} />
       </Card>
     )
   }
@@ -78,7 +83,7 @@ function Members({ state, drain }: { readonly state: Ensemble; readonly drain: R
         <EnsembleDiagram state={state} />
       </Card>
       <Card title="Servers" actions={mayAdminister.value && <DrainButton drain={drain} />} isFlush>
-        <MemberTable state={state} />
+        <MemberTable state={state} loads={loads} />
       </Card>
     </div>
   )

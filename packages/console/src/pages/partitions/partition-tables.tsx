@@ -5,7 +5,9 @@ import type {
   PartitionPlace,
   PartitionUnit,
 } from '@quorate/admin/contract'
+import { isReadOnly } from '../../api/identity.ts'
 import { Badge, type Tone } from '../../components/badge.tsx'
+import { Button } from '../../components/button.tsx'
 import { Decisions } from '../../components/decisions.tsx'
 import { Empty } from '../../components/states.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -74,8 +76,12 @@ function loadColumn(
 
 export function GroupTable({ groups }: { readonly groups: readonly PartitionGroup[] }) {
   const columns: readonly Column<PartitionGroup>[] = [
-    { title: 'Group', cell: ({ id }) => <strong class="nowrap">{groupName(id)}</strong> },
-    { title: 'State', cell: ({ state }) => <LookBadge name={state} /> },
+    {
+      title: 'Group',
+      isWide: true,
+      cell: ({ id }) => <strong class="nowrap">{groupName(id)}</strong>,
+    },
+    { title: 'State', isWide: true, cell: ({ state }) => <LookBadge name={state} /> },
     {
       title: 'Leader',
       cell: ({ leaderId }) => (
@@ -110,21 +116,36 @@ function Servers({ group: { servers, leaderId, behind } }: { readonly group: Par
 
 const unitColumn: Column<PartitionPlace> = {
   title: 'Unit',
+  isWide: true,
   cell: ({ unit }) => <PathLink path={unit} />,
 }
 
-export function UnitTable({
-  label,
-  units,
-}: {
+export interface UnitTableProps {
   readonly label: string
   readonly units: readonly PartitionUnit[]
-}) {
+  readonly onMove: (unit: PartitionUnit) => void
+}
+
+export function UnitTable({ label, units, onMove }: UnitTableProps) {
+  const action: Column<PartitionUnit> = {
+    title: 'Action',
+    isNumeric: true,
+    cell: (unit) => (
+      <Button
+        aria-label={`Move ${unit.unit}`}
+        disabled={unit.move !== null}
+        onClick={() => onMove(unit)}
+      >
+        Move
+      </Button>
+    ),
+  }
   const columns: readonly Column<PartitionUnit>[] = [
     unitColumn,
     { title: 'Group', cell: (unit) => <Place place={unit} /> },
     loadColumn(units),
     ...sizeColumns,
+    ...(isReadOnly.value ? [] : [action]),
   ]
   return <Table label={label} columns={columns} rows={units} rowKey={({ unit }) => unit} />
 }

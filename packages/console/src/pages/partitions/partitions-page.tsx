@@ -1,6 +1,6 @@
 /** The groups of a partitioned ensemble, their units, and what the balancer has decided. */
 import './partitions.css'
-import type { Partitions, PartitionUnitPage } from '@quorate/admin/contract'
+import type { PartitionPlace, Partitions, PartitionUnitPage } from '@quorate/admin/contract'
 import { useState } from 'preact/hooks'
 import { useResource } from '../../api/use-resource.ts'
 import { Card } from '../../components/card.tsx'
@@ -9,6 +9,7 @@ import { Page } from '../../components/page.tsx'
 import { pageButtons } from '../../components/page-buttons.tsx'
 import { Empty, Loaded, Notice } from '../../components/states.tsx'
 import { UserText } from '../../components/user-text.tsx'
+import { MoveDialog } from './move-unit.tsx'
 import { DecisionList, groupName, GroupTable, MoveTable, UnitTable } from './partition-tables.tsx'
 
 const refreshMs = 2_000
@@ -26,7 +27,13 @@ export function PartitionsPage() {
       description="The consensus groups that share the tree, and the subtrees that each one holds."
     >
       <Loaded resource={resource}>
-        {(partitions) => (partitions.enabled ? <Content partitions={partitions} /> : <Off />)}
+        {(partitions) =>
+          partitions.enabled ? (
+            <Content partitions={partitions} reload={resource.reload} />
+          ) : (
+            <Off />
+          )
+        }
       </Loaded>
     </Page>
   )
@@ -46,7 +53,8 @@ function Off() {
   )
 }
 
-function Content({ partitions }: Props) {
+function Content({ partitions, reload }: Props & { readonly reload: () => void }) {
+  const [moved, setMoved] = useState<PartitionPlace>()
   const { groups, moves, busiestUnits, decisions, patterns } = partitions
   const unavailable = groups.filter(({ state }) => state === 'unavailable')
   return (
@@ -68,13 +76,21 @@ function Content({ partitions }: Props) {
       )}
       {busiestUnits.length > 0 && (
         <Card title="Busiest units" isFlush>
-          <UnitTable label="Busiest units" units={busiestUnits} />
+          <UnitTable label="Busiest units" units={busiestUnits} onMove={setMoved} />
         </Card>
       )}
       <Card title="Last decisions" isFlush>
         <DecisionList decisions={decisions} />
       </Card>
-      <AllUnits patterns={patterns} />
+      <AllUnits patterns={patterns} onMove={setMoved} />
+      {moved && (
+        <MoveDialog
+          place={moved}
+          groups={groups}
+          reload={reload}
+          onClose={() => setMoved(undefined)}
+        />
+      )}
     </>
   )
 }
@@ -109,7 +125,13 @@ function Figures({ partitions: { groups, groupsSetting, moveCount, patterns } }:
   )
 }
 
-function AllUnits({ patterns }: { readonly patterns: readonly string[] }) {
+function AllUnits({
+  patterns,
+  onMove,
+}: {
+  readonly patterns: readonly string[]
+  readonly onMove: (unit: PartitionPlace) => void
+}) {
   const [cursors, setCursors] = useState<readonly string[]>([])
   const query = { limit: unitsPerPage, after: cursors.at(-1) }
   const resource = useResource<PartitionUnitPage>('v1/partitions/units', { query, refreshMs })
@@ -124,7 +146,7 @@ function AllUnits({ patterns }: { readonly patterns: readonly string[] }) {
               Each znode that matches <UserText text={patterns.join(' or ')} /> is a unit.
             </Empty>
           ) : (
-            <UnitTable label="All units" units={units} />
+            <UnitTable label="All units" units={units} onMove={onMove} />
           )
         }
       </Loaded>

@@ -1,5 +1,7 @@
 /** One session: its ephemeral nodes and watches while it is live, and the cause once it has ended. */
 import type { SessionDetail, SessionEnd, SessionWatch } from '@quorate/admin/contract'
+import type { ComponentChildren } from 'preact'
+import { mayAdminister } from '../../api/identity.ts'
 import { useResource } from '../../api/use-resource.ts'
 import { Card } from '../../components/card.tsx'
 import { Facts } from '../../components/facts.tsx'
@@ -7,7 +9,8 @@ import { Empty, Loaded, Notice } from '../../components/states.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { PathLink } from '../../components/user-text.tsx'
 import { formatCount, formatDateTime, formatDuration, unknownValue } from '../../format/format.ts'
-import { causeNames, StateBadge } from './session-words.tsx'
+import { EndSessionButton } from './end-session.tsx'
+import { causeNames, ServerLink, StateBadge, UnaskedNotice } from './session-words.tsx'
 
 const refreshMs = 2_000
 
@@ -18,10 +21,10 @@ interface Disturbance {
 }
 
 const ephemeralColumns: readonly Column<string>[] = [
-  { title: 'Path', cell: (path) => <PathLink path={path} /> },
+  { title: 'Path', isWide: true, cell: (path) => <PathLink path={path} /> },
 ]
 const watchColumns: readonly Column<SessionWatch>[] = [
-  { title: 'Path', cell: ({ path }) => <PathLink path={path} /> },
+  { title: 'Path', isWide: true, cell: ({ path }) => <PathLink path={path} /> },
   { title: 'Kind', cell: ({ kind }) => kind },
 ]
 const disturbanceColumns: readonly Column<Disturbance>[] = [
@@ -50,7 +53,8 @@ export function SessionView({ id }: { readonly id: string }) {
     <Loaded resource={resource}>
       {(session) => (
         <>
-          <Summary session={session} />
+          {session.serverId === null && <UnaskedNotice ids={session.unaskedServerIds} />}
+          <Summary session={session} reload={resource.reload} />
           {session.end === null ? (
             <Holdings session={session} />
           ) : (
@@ -62,7 +66,13 @@ export function SessionView({ id }: { readonly id: string }) {
   )
 }
 
-function Summary({ session }: { readonly session: SessionDetail }) {
+function Summary({
+  session,
+  reload,
+}: {
+  readonly session: SessionDetail
+  readonly reload: () => void
+}) {
   const { id, state, end, lastContactAt } = session
   const ending =
     end &&
@@ -70,8 +80,14 @@ function Summary({ session }: { readonly session: SessionDetail }) {
       ['Ended', formatDateTime(end.at)],
       ['Ephemeral nodes deleted', formatCount(session.ephemeralCount)],
     ] as const)
+  const actions = (
+    <>
+      <StateBadge session={session} unaskedServerIds={session.unaskedServerIds} />
+      {mayAdminister.value && <EndSessionButton session={session} reload={reload} />}
+    </>
+  )
   return (
-    <Card title={<code>{id}</code>} actions={<StateBadge state={state} />}>
+    <Card title={<code>{id}</code>} actions={actions}>
       <div class="stack">
         {end && (
           <Notice tone={state === 'expired' ? 'warning' : 'info'} title={causeNames[end.cause]}>
@@ -80,6 +96,7 @@ function Summary({ session }: { readonly session: SessionDetail }) {
         )}
         <Facts
           items={[
+            ['Server', <ServerLink id={session.serverId} />],
             ['Client', <code>{session.clientAddress ?? unknownValue}</code>],
             ['Timeout', formatDuration(session.timeoutMs)],
             ['Scope', session.isLocal ? 'Local' : 'Global'],
@@ -93,7 +110,7 @@ function Summary({ session }: { readonly session: SessionDetail }) {
 }
 
 function Holdings({
-  session: { ephemerals, ephemeralCount, watches, watchCount, isPartitioned = false },
+  session: { ephemerals, ephemeralCount, watches, watchCount, state, serverId },
 }: {
   readonly session: SessionDetail
 }) {
@@ -101,6 +118,13 @@ function Holdings({
     watchCount === null
       ? 'Only the server that holds the connection knows the watches.'
       : 'This session has no watches.'
+  const isElsewhere = state !== 'connected' && (watchCount ?? 0) > 0
+  const elsewhere = (
+    <>
+      This session has {formatCount(watchCount)}. The console of <ServerLink id={serverId} /> lists
+      them.
+    </>
+  )
   return (
     <>
       <ListCard
@@ -115,13 +139,11 @@ function Holdings({
         }
       />
       <ListCard
-        title={isPartitioned ? 'Watches in the root group' : 'Watches'}
+        title="Watches"
         columns={watchColumns}
         rows={watches}
-        count={watchCount}
-        empty={
-          isPartitioned ? 'None are known here. Watches in data groups are not listed.' : noWatches
-        }
+        count={isElsewhere ? null : watchCount}
+        empty={isElsewhere ? elsewhere : noWatches}
       />
     </>
   )
@@ -132,7 +154,7 @@ interface ListCardProps<Row> {
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
   readonly count: number | null
-  readonly empty: string
+  readonly empty: ComponentChildren
 }
 
 function ListCard<Row>({ title, columns, rows, count, empty }: ListCardProps<Row>) {
@@ -165,7 +187,8 @@ function Disturbances({ end: { elections, stalls, cause } }: { readonly end: Ses
       what: stall.kind === 'fsync' ? 'Slow fsync' : 'Event-loop stall',
     })),
   ].toSorted((left, right) => left.startedAt - right.startedAt)
-  if (rows.length === 0 && cause === 'closed-by-client') return null
+  if (rows.length === 0 && (cause === 'closed-by-client' || cause === 'ended-by-administrator'))
+    return null
   return (
     <ListCard
       title={title}

@@ -1,10 +1,17 @@
-/** How the state of a session and the cause of its end are named. */
+/** How the state of a session, its server and the cause of its end are named. */
 import type { Session, SessionEndCause } from '@quorate/admin/contract'
+import { consoleLink } from '../../api/consoles.ts'
+import { ensemble } from '../../api/ensemble.ts'
 import { Badge, type Tone } from '../../components/badge.tsx'
+import { Notice } from '../../components/states.tsx'
+import { unknownValue } from '../../format/format.ts'
+import { serverName } from '../../format/roles.ts'
 
-const states: Readonly<Record<Session['state'], readonly [string, Tone]>> = {
+type Look = readonly [label: string, tone: Tone]
+
+const states: Readonly<Record<Session['state'], Look>> = {
   connected: ['Connected', 'good'],
-  'not-connected-here': ['Not connected here', 'neutral'],
+  'not-connected-here': ['Disconnected', 'warning'],
   expired: ['Expired', 'danger'],
   closed: ['Closed', 'neutral'],
   ended: ['Ended', 'neutral'],
@@ -12,6 +19,7 @@ const states: Readonly<Record<Session['state'], readonly [string, Tone]>> = {
 
 export const causeNames: Readonly<Record<SessionEndCause, string>> = {
   'closed-by-client': 'Closed by the client',
+  'ended-by-administrator': 'Ended by an administrator',
   'client-silent': 'The client was silent',
   'client-not-reading': 'The client stopped reading',
   'connection-lost': 'Connection lost and never resumed',
@@ -22,7 +30,38 @@ export const causeNames: Readonly<Record<SessionEndCause, string>> = {
   unknown: 'Unknown to this server',
 }
 
-export function StateBadge({ state }: { readonly state: Session['state'] }) {
-  const [label, tone] = states[state]
+export interface SessionProps {
+  readonly session: Session
+  /** The members that did not report their connections. */
+  readonly unaskedServerIds: readonly number[] | undefined
+}
+
+export function StateBadge({ session, unaskedServerIds = [] }: SessionProps) {
+  const [label, tone] = lookOf(session, unaskedServerIds)
   return <Badge tone={tone}>{label}</Badge>
+}
+
+function lookOf({ state, serverId, end }: Session, unasked: readonly number[]): Look {
+  if (end?.cause === 'ended-by-administrator') return states.ended
+  if (state !== 'not-connected-here') return states[state]
+  if (typeof serverId === 'number') return states.connected
+  return unasked.length === 0 ? states[state] : ['Unknown', 'neutral']
+}
+
+/** Names a server, with a link to the current page of its console if that is known. */
+export function ServerLink({ id }: { readonly id: number | null | undefined }) {
+  if (typeof id !== 'number') return <>{unknownValue}</>
+  const link = consoleLink(id)
+  const name = serverName(id, ensemble.value.data?.engine === 'standalone')
+  return <span class="nowrap">{link === undefined ? name : <a href={link}>{name}</a>}</span>
+}
+
+export function UnaskedNotice({ ids = [] }: { readonly ids: readonly number[] | undefined }) {
+  if (ids.length === 0) return null
+  return (
+    <Notice title={`${ids.map((id) => serverName(id)).join(', ')} did not report any connections`}>
+      A session in the state Unknown may be connected to a server that is unreachable, or that runs
+      Apache ZooKeeper or an earlier release of Quorate.
+    </Notice>
+  )
 }

@@ -19,7 +19,7 @@ import {
   unknownValue,
 } from '../../format/format.ts'
 import { SessionView } from './session-view.tsx'
-import { causeNames, StateBadge } from './session-words.tsx'
+import { causeNames, ServerLink, StateBadge, UnaskedNotice } from './session-words.tsx'
 
 const refreshMs = 2_000
 
@@ -44,13 +44,19 @@ const lists = [
   },
 ] as const
 
-const common: readonly Column<Session>[] = [
-  { title: 'Session', cell: ({ id }) => <SessionLink id={id} /> },
-  { title: 'State', cell: ({ state }) => <StateBadge state={state} /> },
-  { title: 'Client', cell: ({ clientAddress }) => <code>{clientAddress ?? unknownValue}</code> },
-]
+function commonColumns({ unaskedServerIds }: SessionPage): readonly Column<Session>[] {
+  return [
+    { title: 'Session', isWide: true, cell: ({ id }) => <SessionLink id={id} /> },
+    {
+      title: 'State',
+      isWide: true,
+      cell: (session) => <StateBadge {...{ session, unaskedServerIds }} />,
+    },
+    { title: 'Server', cell: ({ serverId }) => <ServerLink id={serverId} /> },
+    { title: 'Client', cell: ({ clientAddress }) => <code>{clientAddress ?? unknownValue}</code> },
+  ]
+}
 const liveColumns: readonly Column<Session>[] = [
-  ...common,
   { title: 'Timeout', isNumeric: true, cell: ({ timeoutMs }) => formatDuration(timeoutMs) },
   {
     title: 'Ephemeral nodes',
@@ -60,7 +66,6 @@ const liveColumns: readonly Column<Session>[] = [
   { title: 'Watches', isNumeric: true, cell: ({ watchCount }) => formatCount(watchCount) },
 ]
 const endedColumns: readonly Column<Session>[] = [
-  ...common,
   { title: 'Cause', cell: ({ end }) => end && causeNames[end.cause] },
   { title: 'Ended', isNumeric: true, cell: ({ end }) => end && formatDateTime(end.at) },
 ]
@@ -79,7 +84,7 @@ export function SessionsPage() {
   return (
     <Page
       title="Sessions"
-      description="Client sessions, and why recent ones ended."
+      description="The client sessions on all servers, and why recent ones ended."
       actions={<FindSession />}
     >
       <div>
@@ -125,23 +130,29 @@ function SessionList({ list }: { readonly list: (typeof lists)[number] }) {
   const paging = pageButtons(cursors, next, setCursors)
   const total = resource.data?.total ?? 0
   return (
-    <Card title={total > 0 && formatPlural(total, 'session')} actions={paging} isFlush>
-      <Loaded resource={resource}>
-        {({ sessions }) =>
-          sessions.length === 0 ? (
-            <Empty icon="sessions" title={total > 0 ? 'No more sessions' : list.empty}>
-              {list.hint}
-            </Empty>
-          ) : (
-            <Table
-              label="Sessions"
-              columns={list.value === 'live' ? liveColumns : endedColumns}
-              rows={sessions}
-              rowKey={({ id }) => id}
-            />
-          )
-        }
-      </Loaded>
-    </Card>
+    <>
+      <UnaskedNotice ids={resource.data?.unaskedServerIds} />
+      <Card title={total > 0 && formatPlural(total, 'session')} actions={paging} isFlush>
+        <Loaded resource={resource}>
+          {(page) =>
+            page.sessions.length === 0 ? (
+              <Empty icon="sessions" title={total > 0 ? 'No more sessions' : list.empty}>
+                {list.hint}
+              </Empty>
+            ) : (
+              <Table
+                label="Sessions"
+                columns={[
+                  ...commonColumns(page),
+                  ...(list.value === 'live' ? liveColumns : endedColumns),
+                ]}
+                rows={page.sessions}
+                rowKey={({ id }) => id}
+              />
+            )
+          }
+        </Loaded>
+      </Card>
+    </>
   )
 }

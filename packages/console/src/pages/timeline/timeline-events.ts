@@ -15,12 +15,15 @@ export interface TimelineEvent {
   readonly code?: string
 }
 
+/** The servers of a new ensemble do not start at the same moment. */
+const startupMsMax = 10_000
+
 /** @returns the events, newest first */
 export function eventsOf(timeline: Timeline): readonly TimelineEvent[] {
   return [
     ...timeline.elections.map(electionEvent),
     ...timeline.membershipChanges.map(membershipEvent),
-    ...timeline.roles.filter(({ role }) => role === 'unreachable').map(outageEvent),
+    ...timeline.roles.filter(isOutage).map(outageEvent),
     ...timeline.stalls.map(stallEvent),
   ].toSorted((a, b) => b.at - a.at)
 }
@@ -71,6 +74,18 @@ function membershipEvent({
     title: parts.join('. ') || 'The configuration changed',
     detail: `Configuration version ${version}`,
   }
+}
+
+function isOutage(
+  { serverId, role, from, to }: RoleSpan,
+  _: number,
+  all: readonly RoleSpan[],
+): boolean {
+  if (role !== 'unreachable') return false
+  const hasRun = all.some(
+    (it) => it.serverId === serverId && it.from < from && it.role !== 'unknown',
+  )
+  return hasRun || (to ?? Infinity) - from > startupMsMax
 }
 
 function outageEvent({ serverId, from, to }: RoleSpan): TimelineEvent {

@@ -25,7 +25,8 @@ const ranges = [
 export function TimelinePage() {
   const timeline = useResource<Timeline>('v1/timeline', { refreshMs: 1_000 })
   const description =
-    timeline.data && `What this server has seen since ${formatDateTime(timeline.data.since)}.`
+    timeline.data &&
+    `The roles and outages of all servers, and what happened on this one since ${formatDateTime(timeline.data.since)}.`
   return (
     <Page title="Timeline" description={description}>
       <Loaded resource={timeline}>{(data) => <History timeline={data} />}</Loaded>
@@ -37,6 +38,7 @@ function History({ timeline }: { readonly timeline: Timeline }) {
   const [rangeMs, setRangeMs] = useState(600_000)
   const [zoom, setZoom] = useState<TimeWindow>()
   const events = eventsOf(timeline)
+  const since = Math.min(timeline.since, timeline.roles[0]?.from ?? Infinity)
   const zoomTo = ({ at, durationMs = 0 }: TimelineEvent): void => {
     setZoom(windowAround(at, durationMs ?? timeline.now - at))
     scrollTo(0, 0)
@@ -55,7 +57,7 @@ function History({ timeline }: { readonly timeline: Timeline }) {
         <RoleChart
           timeline={timeline}
           events={events}
-          shown={zoom ?? latestWindow(timeline.since, timeline.now, rangeMs)}
+          shown={zoom ?? latestWindow(since, timeline.now, rangeMs)}
           isStandalone={ensemble.value.data?.engine === 'standalone'}
         />
       </Card>

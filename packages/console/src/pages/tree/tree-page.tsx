@@ -24,7 +24,7 @@ effect(() => {
 })
 
 function select(path: string): void {
-  navigate('tree', { path })
+  navigate('tree', { path, tab: route.peek().query.get('tab') ?? undefined })
 }
 
 function onChanged(parent: string, next: string): void {

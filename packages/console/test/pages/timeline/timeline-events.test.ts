@@ -59,3 +59,14 @@ test('events of all kinds are merged, newest first', () => {
     ],
   )
 })
+
+test('a server that starts a little after the others has had no outage', () => {
+  const roles = [
+    { serverId: 2, role: 'unreachable', from: 0, to: 900 },
+    { serverId: 3, role: 'unreachable', from: 0, to: 60_000 },
+  ] as const
+  assert.deepEqual(
+    eventsOf({ ...empty, roles: [...roles] }).map(({ title }) => title),
+    ['Server 3 was unreachable'],
+  )
+})

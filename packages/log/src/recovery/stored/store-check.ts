@@ -2,9 +2,9 @@
  * Finds damage in a store. A start reads little of the store, so it would miss the damage that stopped the previous process. That
  * process therefore leaves a file, and the next start reads everything.
  */
-import { keyLengthMax, type KeyValueReader } from '@quorate/tree'
+import { keyLengthMax, type KeyValueReader, type KeyValueStore } from '@quorate/tree'
 import { versionDirectory } from '../../disk/data-directories.ts'
-import type { SlicedLoad } from '../sliced-load.ts'
+import { loadSliceBytesDefault, type SlicedLoad } from '../sliced-load.ts'
 import type { StoreLocation } from './open-store.ts'
 
 const requestName = 'checkStore'
@@ -35,10 +35,15 @@ export function clearStoreCheck(location: StoreLocation): void {
  * @param totalBytes an estimate for the progress reports
  */
 export function* readAll(
-  reader: KeyValueReader,
+  reader: KeyValueReader & Pick<KeyValueStore, 'verify'>,
   { file, totalBytes }: { readonly file: string; readonly totalBytes: number },
-  sliceBytes: number,
+  sliceBytes: number = loadSliceBytesDefault,
 ): SlicedLoad<void> {
+  if (reader.verify !== undefined) {
+    for (const fraction of reader.verify())
+      yield { file, doneBytes: Math.floor(fraction * totalBytes), totalBytes }
+    return
+  }
   const end = new Uint8Array(keyLengthMax).fill(0xff)
   let start: Uint8Array = Uint8Array.of(0)
   for (let doneBytes = 0, sliceEnd = sliceBytes; ;) {

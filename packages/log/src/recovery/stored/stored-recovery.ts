@@ -31,6 +31,7 @@ import { adoptStore, markedCheckpoints, restoreCheckpoint } from './checkpoints.
 import { flushingPacing } from './flushing-pacing.ts'
 import { NewStore } from './new-store.ts'
 import { mayBeDamage, OpenStore, storeFailed, type StoreLocation } from './open-store.ts'
+import { finishReceivedStore } from './received-store.ts'
 import { clearStoreCheck, isStoreCheckRequested, readAll } from './store-check.ts'
 
 export interface StoredRecoveryOptions
@@ -44,6 +45,8 @@ export interface StoredRecoveryOptions
   readonly logged?: RecoveryTarget['replay'] | undefined
   /** Receives each replayed transaction. If recovery falls back to a checkpoint, the calls restart at an earlier zxid. */
   readonly replayed?: RecoveryTarget['replay'] | undefined
+  /** Called before replayed transactions are written to the store, which waits for `done`. */
+  readonly flushing?: ((done: () => void) => void) | undefined
 }
 
 /** `snapshotZxid` is that of the newest checkpoint. */
@@ -100,14 +103,23 @@ class StoredRecoveryRun {
       options,
       (written) => {
         const target = this.#open ?? this.#created
-        if (target === undefined) written()
-        else target.writeSlice(written)
+        if (target === undefined) return written()
+        const write = (): void => handOver((next) => target.writeSlice(next), written)
+        if (options.flushing && this.#open?.storage.isFlushDue === true) options.flushing(write)
+        else write()
       },
       (error) => this.#fail(error),
     )
   }
 
   run(): void {
+    handOver(
+      (finished) => finishReceivedStore(this.#options, finished),
+      (error) => (error ? this.#fail(storeFailed('install', error)) : this.#recoverLog()),
+    )
+  }
+
+  #recoverLog(): void {
     const { logged = () => {} } = this.#options
     const target = { newLoader: () => this.#newLoader(), replay: logged }
     recover({ ...this.#options, ...this.#pacing, target, acceptsMarkers: true }, (error, log) => {

@@ -9,7 +9,7 @@
 import { assertInvariant, formatSessionId } from '@quorate/protocol'
 import { moveObstacle } from '../../health/ensemble-health.ts'
 import type { Attempt, CallName, Calls, SessionKey } from '../../model/commands.ts'
-import { type GroupId, type Move, rootGroup } from '../../model/records.ts'
+import { type GroupId, type Move, rootGroup, type StatZxid } from '../../model/records.ts'
 import { ownersPerCommandMax } from '../../rules/commands/arguments.ts'
 import { type RetryOptions, StepFailed } from '../caller.ts'
 import { type ControlParts, defaultRetry } from '../control-parts.ts'
@@ -33,6 +33,8 @@ export class Mover {
   #frozenAtMs: number | undefined
   #pauseMs: number | undefined
   #nodeCount: number | undefined
+  /** What the source reported in the last attempt that froze it. */
+  #lastChange: { readonly attempt: number; readonly at: StatZxid | undefined } | undefined
 
   constructor(parts: ControlParts, unit: string) {
     this.#parts = parts
@@ -154,6 +156,7 @@ export class Mover {
     if (original.digest !== copy.digest || original.nodeCount !== copy.nodeCount)
       throw new StepFailed('stale', 'The copy differs from the original.')
     this.#nodeCount = original.nodeCount
+    this.#lastChange = { attempt: own.attempt, at: original.changedAt }
     for (let at = 0; at < original.owners.length; at += ownersPerCommandMax) {
       const args = { ...own, sessions: original.owners.slice(at, at + ownersPerCommandMax) }
       const { closing } = await this.#step('attachOwners', rootGroup, 'attachOwners', args)
@@ -169,8 +172,9 @@ export class Mover {
     const unit = this.#unit
     const own = { unit, attempt }
     const { releasedAt } = await this.#step('release', from, 'release', { ...own, to })
+    const changedAt = this.#lastChange?.attempt === attempt ? this.#lastChange.at : undefined
     if (releasedAt !== undefined)
-      await this.#step('activate', to, 'activate', { ...own, from, releasedAt })
+      await this.#step('activate', to, 'activate', { ...own, from, releasedAt, changedAt })
     if (this.#frozenAtMs !== undefined)
       this.#pauseMs ??= Math.round(environment.clock.nowMs - this.#frozenAtMs)
     while (!(await this.#step('purge', from, 'purge', own)).isDone) continue

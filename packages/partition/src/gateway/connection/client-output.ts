@@ -1,10 +1,13 @@
 /**
- * Writes replies and events to the client, in one write per event-loop iteration, and applies backpressure in both directions.
+ * Writes replies and events to the client, in batches, and applies backpressure in both directions.
  *
  * 1. The zxid in reply headers only rises. The client passes it back in `setWatches` after a reconnect, so it names a checkpoint up to
  *    which the client has been sent all events of all groups.
+ *    The exception is the reply that restores the watches of a client that `assumesOneOrder`. It carries the zxid of the reconnect,
+ *    which the old connection never reaches. So that client reports a gap after a move.
  * 2. While the client does not read, its socket is not read and its groups stop answering.
  * 3. Nothing is added to the output after the decision to close the connection.
+ * 4. Consecutive frames of a lane's run are copied together, before any other output and before the run ends.
  */
 import {
   assertInvariant,
@@ -13,6 +16,8 @@ import {
   type MoveNotice,
   moveNotice,
   OpCode,
+  type PushedChangePage,
+  pushedChangePage,
   readLong,
   replyHeader,
   writeInt32,
@@ -39,7 +44,8 @@ class OutputStats {
   /** With the handshake. */
   answeredCount = 0
   sentCount = 0
-  lastRequest: Request | undefined
+  lastOperation: number | undefined
+  lastLatencyMs = 0
   lastCxid = -1
   lastZxid: Zxid = -1
   lastResponseAtMs = 0
@@ -51,10 +57,16 @@ export class ClientOutput {
   readonly #shared: SharedResources
   readonly #scheduleFlush: () => void
   readonly #out: JuteWriter
+  /** The buffer of the current run, and the part of it that follows `#out` but has not been copied yet. */
+  #run: Uint8Array | undefined
+  #uncopiedStart = 0
+  #uncopiedEnd = 0
+  #answeredCountBeforeRun = 0
   #stats = new OutputStats()
   #answeredCount = 0
   #lastFlushBytes = 0
   #flushedBytes = 0
+  #isFlushDue = false
   #isLinkGone = false
   #headerZxid: Zxid = 0
   /** The client may have watches from an earlier connection that it has not restored yet. */
@@ -102,6 +114,26 @@ export class ClientOutput {
     return this.#flushedBytes - this.#link.queuedBytes
   }
 
+  get isInRun(): boolean {
+    return this.#run !== undefined
+  }
+
+  /** See `LaneListener.runBegan`. */
+  beginRun(bytes: Uint8Array): void {
+    assertInvariant(this.#run === undefined, 'runs do not overlap')
+    this.#run = bytes
+    this.#answeredCountBeforeRun = this.#answeredCount
+  }
+
+  /** The last reply that the client is waiting for is written at once, while it is still in the processor's cache. */
+  endRun({ expectsReplies }: { readonly expectsReplies: boolean }): void {
+    this.#copyRun()
+    this.#run = undefined
+    const isComplete = !expectsReplies && this.#answeredCount > this.#answeredCountBeforeRun
+    if (isComplete || this.#out.position > gatheredBytesMax) this.flush()
+    else this.#flushLater()
+  }
+
   resetStats(): void {
     this.#stats = new OutputStats()
   }
@@ -117,9 +149,18 @@ export class ClientOutput {
 
   /** A client sends all its setWatches packets before any other request, apart from authentication. */
   requestTaken(request: Request): void {
-    if (request.kind === 'composite' && request.restoresWatches) this.#isRestoring = true
-    else if (this.#isRestoring && !request.isAboutSession)
+    if (request.kind === 'composite' && request.restoresWatches) {
+      const { assumesOneOrder, resumedAt } = this.#session
+      this.#isRestoring = true
+      if (assumesOneOrder) this.#headerZxid = Math.max(this.#headerZxid, resumedAt)
+    } else if (this.#isRestoring && !request.isAboutSession)
       this.#isRestoring = request.restoresWatches
+  }
+
+  /** The least zxid that the next reply carries. @param isUpToDate as for {@link reply} */
+  nextHeaderZxid(isUpToDate: boolean): Zxid {
+    if (isUpToDate) this.#advanceHeaderZxid()
+    return this.#headerZxid
   }
 
   /** A group's reply of this length is about to be written. */
@@ -141,22 +182,21 @@ export class ClientOutput {
     const { environment, traffic } = this.#shared
     writeInt32(bytes, start, request.type === OpCode.ping ? Xid.ping : request.xid)
     // 0 and -1 stand for no zxid, as in the reply to an auth packet.
-    if (readLong(bytes, start + zxidAt) > 0) {
-      if (isUpToDate) this.#advanceHeaderZxid()
-      writeLong(bytes, start + zxidAt, this.#headerZxid)
-    }
+    if (readLong(bytes, start + zxidAt) > 0)
+      writeLong(bytes, start + zxidAt, this.nextHeaderZxid(isUpToDate))
     this.#write(bytes, start, end)
     this.#answeredCount++
     const stats = this.#stats
     stats.answeredCount++
-    stats.lastRequest = request
+    stats.lastOperation = request.type
     if (request.xid >= 0) stats.lastCxid = request.xid
     stats.lastZxid = this.#headerZxid
     stats.lastResponseAtMs = environment.clock.nowMs
     const latencyMs = stats.lastResponseAtMs - request.receivedAtMs
+    stats.lastLatencyMs = latencyMs
     stats.latency.record(latencyMs)
     traffic.answered(request.type, latencyMs)
-    traffic.replyBytes += end - start
+    traffic.replied(end - start)
   }
 
   event(bytes: Uint8Array, start: number, end: number): void {
@@ -173,7 +213,17 @@ export class ClientOutput {
     this.#write(frame.bytes, 0, frame.position)
   }
 
+  pushChanges(pushed: PushedChangePage): void {
+    const frame = new JuteWriter(256, this.#shared.environment.platform)
+    replyHeader.encode(frame, { xid: Xid.changes, zxid: -1, err: ErrorCode.Ok })
+    pushedChangePage.encode(frame, pushed)
+    this.countLargeReply(frame.position)
+    this.#write(frame.bytes, 0, frame.position)
+  }
+
   flush(): void {
+    this.#isFlushDue = false
+    this.#copyRun()
     const { bytes, position } = this.#out
     if (position === 0) return
     this.#out.clear().bytes = noBytes
@@ -227,14 +277,39 @@ export class ClientOutput {
   /** Adds one frame, which is given without its length. */
   #write(bytes: Uint8Array, start: number, end: number): void {
     if (this.#isLinkGone || this.#session.isClosed) return
-    const out = this.#out
-    if (out.position === 0) {
-      out.bytes = this.#shared.buffers.takeFirst(this.#lastFlushBytes)
-      this.#scheduleFlush()
-    }
-    out.writeSpan(bytes, start, end)
     this.#stats.sentCount++
-    if (out.position > gatheredBytesMax) this.flush()
+    if (bytes !== this.#run) {
+      this.#copyRun()
+      this.#writer(4 + end - start).writeSpan(bytes, start, end)
+      if (this.#out.position > gatheredBytesMax) this.flush()
+      else this.#flushLater()
+      return
+    }
+    if (start - 4 !== this.#uncopiedEnd) {
+      this.#copyRun()
+      this.#uncopiedStart = start - 4
+    }
+    this.#uncopiedEnd = end
+  }
+
+  #copyRun(): void {
+    const length = this.#uncopiedEnd - this.#uncopiedStart
+    if (length === 0) return
+    this.#writer(length).writeBytes(this.#run!, this.#uncopiedStart, this.#uncopiedEnd)
+    this.#uncopiedStart = this.#uncopiedEnd = 0
+  }
+
+  #writer(lengthBytes: number): JuteWriter {
+    const out = this.#out
+    if (out.position === 0)
+      out.bytes = this.#shared.buffers.takeFirst(Math.max(lengthBytes, this.#lastFlushBytes))
+    return out
+  }
+
+  #flushLater(): void {
+    if (this.#isFlushDue || this.#out.position === 0) return
+    this.#isFlushDue = true
+    this.#scheduleFlush()
   }
 
   #checkBacklog(): void {
@@ -257,6 +332,8 @@ export class ClientOutput {
 
   #advanceHeaderZxid(): void {
     if (this.#isRestoring) return
+    // The positions do not change during a run.
+    if (this.isInRun && this.#answeredCount > this.#answeredCountBeforeRun) return
     const { checkpoints } = this.#shared.placement
     for (let at = checkpoints.length - 1; at >= 0 && checkpoints[at]!.zxid > this.#headerZxid; at--)
       if (this.#isReached(checkpoints[at]!)) this.#headerZxid = checkpoints[at]!.zxid

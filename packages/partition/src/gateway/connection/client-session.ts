@@ -16,6 +16,7 @@ import {
   connectRequest,
   type ConnectRequest,
   connectResponse,
+  type ConnectResponse,
   decode,
   encode,
   ErrorCode,
@@ -28,7 +29,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import type { ClientLink } from '@quorate/replica'
-import { type Identity, ipIdentity, isAgent } from '@quorate/tree'
+import { type Identity, ipIdentity, isAgent, outcomesPerSession } from '@quorate/tree'
 import { closeSession } from '../../control/close-session.ts'
 import type { CallName, Calls, Outcome, Refusal, SessionKey } from '../../model/commands.ts'
 import { isGroupKnown } from '../../model/owners.ts'
@@ -46,8 +47,12 @@ export interface Handshake {
   readonly reply: Uint8Array
 }
 
-/** Both need one order of all transactions. */
-const maskedCapabilities = Capability.outcomes | Capability.subtreeDeletes
+/** The gateway implements these itself, and the groups do not offer them. */
+const gatewayCapabilities =
+  Capability.outcomes |
+  Capability.outcomeProofs |
+  Capability.subtreeDeletes |
+  Capability.partitioned
 const ping = encode(requestHeader, { xid: Xid.ping, type: OpCode.ping })
 /** A lane discards the reply to a ping, but passes on the reply to this request. */
 const probe = encode(requestHeader, { xid: 0, type: OpCode.whoAmI })
@@ -65,6 +70,8 @@ export class ClientSession {
   #id = 0n as SessionId
   #timeoutMs = 0
   #generation = 0
+  #resumedAt: Zxid = 0
+  /** Those of the groups, and those of the gateway. */
   #capabilities: number | undefined
   #identities: readonly Identity[] = []
   #isAuthenticated = false
@@ -130,6 +137,28 @@ export class ClientSession {
     return this.#isCloseRequested
   }
 
+  /** The root zxid at which this connection took the session over. 0 if it created the session. */
+  get resumedAt(): Zxid {
+    return this.#resumedAt
+  }
+
+  /**
+   * Whether the client is that of release 0.4.0, which assumes that a server with outcome queries has one order of all events. When it
+   * moves, it would switch from the old connection's events to the new one's at a zxid, and lose some without noticing.
+   */
+  get assumesOneOrder(): boolean {
+    return (
+      this.can(Capability.moves) &&
+      this.can(Capability.outcomes) &&
+      !this.can(Capability.partitioned)
+    )
+  }
+
+  /** The data groups in which the session may have written, as of this connection. */
+  get dataGroups(): GroupId[] {
+    return [...this.#attachedGroups].filter((group) => group !== rootGroup)
+  }
+
   can(capability: number): boolean {
     return ((this.#capabilities ?? 0) & capability) !== 0
   }
@@ -157,21 +186,23 @@ export class ClientSession {
     this.#changePhase('new', 'connecting')
     const request = decodeConnectRequest(frame)
     const lane = this.lanes.open(rootGroup)
-    const reply = yield* lane.ask(withoutMaskedCapabilities(request) ?? frame)
+    const reply = yield* lane.ask(frame)
     // The root group closes the lane of a malformed request, and with it the connection.
     if (reply === undefined || request === undefined) return undefined
     const response = decode(connectResponse, reply)
     if (response.timeOut <= 0) return { request, reply }
     this.#id = response.sessionId
     this.#timeoutMs = response.timeOut
-    this.#capabilities = response.capabilities
+    if (response.capabilities !== undefined)
+      this.#capabilities =
+        response.capabilities | ((request.capabilities ?? 0) & gatewayCapabilities)
     if (request.sessionId === 0n) lane.identify(this.#forLane())
     else yield* this.#fenceEarlierConnections()
     if (this.isClosed) return undefined
     // Creating or resuming the session was a write to the root group.
     lane.synced(this.lanes.now())
     this.#changePhase('connecting', 'serving')
-    return { request, reply }
+    return { request, reply: this.#withCapabilities(response) ?? reply }
   }
 
   /**
@@ -296,7 +327,18 @@ export class ClientSession {
     const { id, timeoutMs, identities } = this
     if (id === 0n) return undefined
     const generation = this.#generation
-    return { id, timeoutMs, generation, capabilities: this.#capabilities, identities }
+    const capabilities = this.#capabilities && this.#capabilities & ~gatewayCapabilities
+    return { id, timeoutMs, generation, capabilities, identities }
+  }
+
+  /** Undefined if the client has announced no capabilities. */
+  #withCapabilities(response: ConnectResponse): Uint8Array | undefined {
+    const capabilities = this.#capabilities
+    if (capabilities === undefined) return undefined
+    const zxid = Math.max(this.#resumedAt, this.shared.placement.zxid)
+    const outcomes = { writesMax: outcomesPerSession, zxid }
+    const terms = this.can(Capability.outcomes) && { outcomes }
+    return encode(connectResponse, { ...response, capabilities, ...terms })
   }
 
   /** Raises the session's generation in all its groups, which then refuse the writes of its earlier connections. */
@@ -309,6 +351,7 @@ export class ClientSession {
     }
     const { generation, groups, ticket } = resumed.value
     this.#generation = generation
+    this.#resumedAt = ticket
     for (const lane of lanes.all) lane.identify(this.#forLane())
     yield* tasks.all(groups.map((group) => this.attach(group, ticket)))
   }
@@ -351,12 +394,6 @@ export class ClientSession {
     if (!this.#isAuthenticated) this.close()
     return !this.isClosed && (yield* this.lanes.open(rootGroup).ask(probe)) !== undefined
   }
-}
-
-function withoutMaskedCapabilities(request: ConnectRequest | undefined): Uint8Array | undefined {
-  if (request?.capabilities === undefined) return undefined
-  const capabilities = request.capabilities & ~maskedCapabilities
-  return encode(connectRequest, { ...request, capabilities })
 }
 
 function decodeConnectRequest(frame: Uint8Array): ConnectRequest | undefined {

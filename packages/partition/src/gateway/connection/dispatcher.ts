@@ -5,11 +5,19 @@
  * 2. After a refusal the lane refuses the later requests too. When all have been answered, they are sent again in the same order.
  * 3. The gateway's own reply is written only while no request is in flight.
  */
-import { assertInvariant, ErrorCode, OpCode, readInt32, writeLong } from '@quorate/protocol'
+import {
+  assertInvariant,
+  changesRequest,
+  ErrorCode,
+  OpCode,
+  readInt32,
+  writeLong,
+} from '@quorate/protocol'
 import { LaneError } from '../../model/commands.ts'
 import { ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
-import { answerComposite } from '../fan-out/composite-requests.ts'
+import { ChangeStreams } from '../changes/change-streams.ts'
+import { answerComposite, withRecord } from '../fan-out/composite-requests.ts'
 import { refuseQuota } from '../fan-out/quota-guard.ts'
 import { recallUnit } from '../fan-out/unit-recall.ts'
 import {
@@ -39,6 +47,8 @@ export class Dispatcher {
   readonly #output: ClientOutput
   readonly #session: ClientSession
   readonly #freshness: ReadFreshness
+  /** Undefined until the client opens a stream. */
+  #streams: ChangeStreams | undefined
   #taskCount = 0
   /** The first request that the lane has refused. */
   #refused: { readonly request: Request; readonly err: number } | undefined
@@ -69,8 +79,13 @@ export class Dispatcher {
     this.#requests.append(bytes, start, end, this.#freshness.foreignEventAt)
   }
 
-  /** Starts on the waiting requests, until one has to wait. */
   advance(): void {
+    this.#takeRequests()
+    this.#streams?.advance()
+  }
+
+  /** Starts on the waiting requests, until one has to wait. */
+  #takeRequests(): void {
     const requests = this.#requests
     while (this.#mayTakeRequest()) {
       const request = requests.peek()
@@ -150,6 +165,8 @@ export class Dispatcher {
   #answer(request: Request): void {
     this.#take(request)
     if (request.type === OpCode.ping) {
+      // Otherwise the reply could name a checkpoint that follows the session's reconnect; see `ClientOutput`.
+      if (this.#session.assumesOneOrder) this.#session.closeIfEnded()
       this.#session.touch()
       this.#replyLocally(request, emptyReply())
     } else if (request.type === OpCode.partition) {
@@ -157,11 +174,31 @@ export class Dispatcher {
       writeLong(reply, zxidAt, -1)
       this.#replyLocally(request, reply)
       this.#session.drop('UNKNOWN_OP', `Unknown request type ${request.type}`)
-    } else this.#run(this.#answerComposite(request))
+    } else if (request.type === OpCode.readChanges) this.#run(this.#answerStream(request))
+    else this.#run(this.#answerComposite(request))
+  }
+
+  /** The reply shows no data, so it waits for no event, and the next read needs no barrier. */
+  *#answerStream(request: Request): Task {
+    const streams = (this.#streams ??= new ChangeStreams(
+      this.#session,
+      this.#output,
+      this.#freshness,
+    ))
+    const reply = yield* withRecord(changesRequest, this.#requests.bodyOf(request), (asked) =>
+      streams.answer(request.xid, asked),
+    )
+    this.#replyLocally(request, reply)
   }
 
   *#answerComposite(request: Request): Task {
-    const reply = yield* answerComposite(this.#watches, this.#requests, this.#session, request)
+    const parts = {
+      watches: this.#watches,
+      requests: this.#requests,
+      session: this.#session,
+      nextHeaderZxid: () => this.#output.nextHeaderZxid(this.#order.isIdle),
+    }
+    const reply = yield* answerComposite(parts, request)
     yield* this.#order.awaitEarlierEvents()
     this.#freshness.invalidate()
     this.#replyLocally(request, reply)

@@ -124,7 +124,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
   }
 
   get lastOperation(): number | undefined {
-    return this.#output.stats.lastRequest?.type
+    return this.#output.stats.lastOperation
   }
 
   get lastCxid(): number {
@@ -140,8 +140,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
   }
 
   get lastLatencyMs(): number {
-    const { lastRequest, lastResponseAtMs } = this.#output.stats
-    return lastRequest === undefined ? 0 : lastResponseAtMs - lastRequest.receivedAtMs
+    return this.#output.stats.lastLatencyMs
   }
 
   get latency(): LatencyView {
@@ -169,6 +168,10 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
 
   get takenBytes(): number {
     return this.#output.takenBytes
+  }
+
+  get lanes(): readonly Pick<GroupLane, 'group' | 'watches'>[] {
+    return this.#session.lanes.all
   }
 
   get longWatchPathLength(): number {
@@ -264,10 +267,21 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
 
   // Events from the lanes.
 
+  runBegan(bytes: Uint8Array): void {
+    this.#output.beginRun(bytes)
+  }
+
+  runEnded(): void {
+    this.#advance()
+    this.#output.endRun({ expectsReplies: this.#dispatcher.isBusy })
+    this.#endEvent()
+  }
+
   replied(lane: GroupLane, bytes: Uint8Array, start: number, end: number): void {
     if (this.#order.mustHoldReply(lane)) this.#order.holdReply(lane, bytes, start, end)
     else this.#dispatcher.passReply(lane, bytes, start, end)
-    this.#advance()
+    // The end of the run advances once for all replies that were simply passed on.
+    if (!this.#output.isInRun || !this.#order.isIdle || this.isClosed) this.#advance()
   }
 
   notified(lane: GroupLane, bytes: Uint8Array, start: number, end: number): void {

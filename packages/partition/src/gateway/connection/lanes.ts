@@ -25,6 +25,9 @@ import type { Task, Tasks } from './tasks.ts'
 
 /** Receives the output of a connection's lanes. No method is called from within a call to a lane. */
 export interface LaneEvents {
+  /** See `LaneListener.runBegan`. */
+  runBegan(bytes: Uint8Array): void
+  runEnded(): void
   replied(lane: GroupLane, bytes: Uint8Array, start: number, end: number): void
   notified(lane: GroupLane, bytes: Uint8Array, start: number, end: number): void
   unitReleased(lane: GroupLane, handover: Handover): void
@@ -200,6 +203,14 @@ export class GroupLane implements LaneListener {
     if (!this.#isOpen) return
     this.#isOpen = false
     this.port.close()
+  }
+
+  runBegan(bytes: Uint8Array): void {
+    this.#events.runBegan(bytes)
+  }
+
+  runEnded(): void {
+    this.#events.runEnded()
   }
 
   frame(bytes: Uint8Array, start: number, end: number): void {

@@ -94,7 +94,7 @@ export class RequestQueue {
     const length = end - start
     this.#receivedAtMs = clock.nowMs
     this.#foreignEventAt = foreignEventAt
-    if (this.#end - this.#base + length > this.#bytes.length) this.#grow(length)
+    if (this.#end - this.#base + length > this.#bytes.length) this.#makeRoom(length)
     platform.copy(bytes, start, end, this.#bytes, this.#end - this.#base)
     this.#end += length
   }
@@ -241,8 +241,10 @@ export class RequestQueue {
     if (this.inFlightCount >= inFlightCountMax || this.#inFlightBytes > inFlightBytesMax)
       return true
     const { inFlight, options, placement } = this.#shared
-    const countMax = options.globalOutstandingLimit * (placement.groups.length + 1)
-    return inFlight.count > countMax || inFlight.bytes > options.outstandingBytesMax
+    const countMax = options.globalOutstandingLimit
+    if (inFlight.count > countMax && inFlight.count > countMax * (placement.groups.length + 1))
+      return true
+    return inFlight.bytes > options.outstandingBytesMax
   }
 
   #shift(): Request {
@@ -300,14 +302,18 @@ export class RequestQueue {
     this.#base = offset
   }
 
-  #grow(length: number): void {
+  #makeRoom(length: number): void {
     const { buffers } = this.#shared
     const keptLength = this.#end - this.#released
     const start = this.#released - this.#base
-    const larger = buffers.take(2 * keptLength + length)
-    if (keptLength > 0) larger.set(this.#bytes.subarray(start, start + keptLength))
-    if (this.#bytes !== noBytes) buffers.give(this.#bytes)
-    this.#bytes = larger
+    // The spare half bounds the copying per byte of input. More would take a client with 64 KiB in flight out of the pool's sizes.
+    const lengthMin = keptLength + (keptLength >>> 1) + length
     this.#base = this.#released
+    if (lengthMin <= this.#bytes.length && 4 * lengthMin > this.#bytes.length)
+      return void this.#bytes.copyWithin(0, start, start + keptLength)
+    const next = buffers.take(lengthMin)
+    if (keptLength > 0) next.set(this.#bytes.subarray(start, start + keptLength))
+    if (this.#bytes !== noBytes) buffers.give(this.#bytes)
+    this.#bytes = next
   }
 }

@@ -1,28 +1,41 @@
 /** Answers the requests that no single group can. Each runs alone on its connection. */
 import {
   assertInvariant,
+  type Codec,
+  deleteSubtreeRequest,
   ErrorCode,
+  historyRequest,
   JuteError,
   type JuteReader,
   OpCode,
+  outcomesRequest,
   string,
+  type Zxid,
 } from '@quorate/protocol'
+import { answerHistory } from '../changes/node-history.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { RequestQueue } from '../connection/request-queue.ts'
 import type { Task } from '../connection/tasks.ts'
 import type { WatchRouter } from '../connection/watch-router.ts'
-import { emptyReply, failedMultiReply, replyFrame } from '../routing/frames.ts'
+import { copyOf, emptyReply, failedMultiReply, replyFrame } from '../routing/frames.ts'
 import { firstCrossing, type MultiOperation } from '../routing/multi-operations.ts'
 import type { Request } from '../routing/request.ts'
 import { decodeRestoredWatches } from '../watches/watch-restoration.ts'
 import { readAcrossUnits } from './multi-read.ts'
+import { answerOutcomes } from './outcome-query.ts'
+import { deleteSubtreeStep } from './subtree-step.ts'
 import { countAllChildren, listEphemerals } from './tree-queries.ts'
+
+export interface CompositeParts {
+  readonly watches: WatchRouter
+  readonly requests: RequestQueue
+  readonly session: ClientSession
+  readonly nextHeaderZxid: () => Zxid
+}
 
 /** @returns the reply */
 export function* answerComposite(
-  watches: WatchRouter,
-  requests: RequestQueue,
-  session: ClientSession,
+  { watches, requests, session, nextHeaderZxid }: CompositeParts,
   request: Request,
 ): Task<Uint8Array> {
   if (request.isMalformedRead) return emptyReply(ErrorCode.MarshallingError)
@@ -37,6 +50,16 @@ export function* answerComposite(
       return yield* countAllChildren(session, body.readString() || '/', frame)
     case OpCode.getEphemerals:
       return yield* listEphemerals(session, body.readString() ?? '', frame)
+    case OpCode.outcomes:
+      return yield* withRecord(outcomesRequest, body, (asked) =>
+        answerOutcomes(session, asked, nextHeaderZxid),
+      )
+    case OpCode.deleteSubtree:
+      return yield* withRecord(deleteSubtreeRequest, body, (step) =>
+        deleteSubtreeStep(session, request.xid, step),
+      )
+    case OpCode.getHistory:
+      return yield* withRecord(historyRequest, body, (asked) => answerHistory(session, asked))
     case OpCode.addWatch:
       return yield* watches.addRecursive(request.watch!, frame)
     case OpCode.removeWatches:
@@ -53,7 +76,7 @@ export function* answerComposite(
         'every composite request is known',
         request.type,
       )
-      return yield* askAdmin(session, body)
+      return yield* withRecord(string, body, (text) => askAdmin(session, text))
   }
 }
 
@@ -66,17 +89,26 @@ function refuseMulti(session: ClientSession, operations: readonly MultiOperation
   )
 }
 
-function* askAdmin(
-  { shared, tasks, identities }: ClientSession,
+/** Answers a malformed record with MarshallingError. */
+export function* withRecord<Body>(
+  codec: Codec<Body>,
   body: JuteReader,
+  answer: (record: Body) => Task<Uint8Array>,
 ): Task<Uint8Array> {
-  let text: string
+  let record: Body
   try {
-    text = string.decode(body)
+    // The connection reuses its input buffer.
+    record = codec.decode(
+      body.reset(copyOf(body.bytes, body.position, body.end), 0, body.remaining),
+    )
   } catch (error) {
     if (error instanceof JuteError) return emptyReply(ErrorCode.MarshallingError)
     throw error
   }
+  return yield* answer(record)
+}
+
+function* askAdmin({ shared, tasks, identities }: ClientSession, text: string): Task<Uint8Array> {
   const reply = yield* tasks.wait<string | number>((done) =>
     shared.admin!({ text, identities }, done),
   )

@@ -1,4 +1,6 @@
 /** Sends the parts of a composite request. Each part follows a barrier, so it sees everything that was committed before. */
+import { refused } from '../../channel/call-codec.ts'
+import type { CallName, Calls, Outcome } from '../../model/commands.ts'
 import { ownerOf } from '../../model/owners.ts'
 import { type GroupId, rootGroup } from '../../model/records.ts'
 import type { ClientSession } from '../connection/client-session.ts'
@@ -39,6 +41,33 @@ export function* askOwner(
   for (let failureCount = 0; ; failureCount++) {
     const reply = yield* tryAsk(session, ownerOf(session.shared.placement, unit), request)
     if (reply !== undefined) return reply
+    yield* session.tasks.backOff(failureCount)
+    yield* session.lanes.catchUp(rootGroup)
+  }
+}
+
+/** Makes one attempt at a query. */
+export function* tryQuery<Name extends CallName>(
+  { lanes, tasks, shared }: ClientSession,
+  group: GroupId,
+  name: Name,
+  args: Calls[Name]['args'],
+): Task<Outcome<Name>> {
+  if (!(yield* lanes.barrier(group))) return refused('unavailable', 'The group has no leader.')
+  return yield* tasks.wait<Outcome<Name>>((done) => shared.groups.call(group, name, args, done))
+}
+
+/** Repeats a query until the group that serves its path answers it. The only refusal is `invalid`, as from an earlier release. */
+export function* queryOwner<Name extends 'permits' | 'planDelete'>(
+  session: ClientSession,
+  name: Name,
+  args: Calls[Name]['args'],
+): Task<{ readonly group: GroupId; readonly outcome: Outcome<Name> }> {
+  const { placement, patterns } = session.shared
+  for (let failureCount = 0; ; failureCount++) {
+    const group = ownerOf(placement, patterns.unitOf(args.path))
+    const outcome = yield* tryQuery(session, group, name, args)
+    if (outcome.ok || outcome.refusal === 'invalid') return { group, outcome }
     yield* session.tasks.backOff(failureCount)
     yield* session.lanes.catchUp(rootGroup)
   }

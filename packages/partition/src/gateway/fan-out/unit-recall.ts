@@ -17,11 +17,16 @@ export function* recallUnit(
   session: ClientSession,
   request: Request,
 ): Task<Uint8Array | undefined> {
-  const { shared, lanes, tasks } = session
   const { unit } = request
-  if (unit === undefined) return undefined
+  if (unit === undefined || (yield* recall(session, unit))) return undefined
+  return refusal(requests, request)
+}
+
+/** @returns false, without moving the unit, if the client may not delete its top node */
+export function* recall(session: ClientSession, unit: string): Task<boolean> {
+  const { shared, lanes, tasks } = session
   yield* lanes.catchUp(rootGroup)
-  if (!mayDelete(session, unit)) return refusal(requests, request)
+  if (!mayDelete(session, unit)) return false
   const reason = 'A client is deleting its top node.'
   yield* session.call(rootGroup, 'beginMove', { unit, to: rootGroup, reason, restMs })
   const isReturning = (): boolean => {
@@ -29,7 +34,7 @@ export function* recallUnit(
     return move?.to === rootGroup && move.phase === 'copying'
   }
   for (let pollCount = 0; isReturning(); pollCount++) yield* tasks.backOff(pollCount >> 1)
-  return undefined
+  return true
 }
 
 /** In a data group, the parent is only a placeholder without an ACL. */

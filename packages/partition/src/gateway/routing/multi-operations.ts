@@ -1,6 +1,6 @@
 /** Locates the operations of a multi or a multiRead, without decoding their data. */
 import { isCreateMode, isSequential, JuteError, type JuteReader, OpCode } from '@quorate/protocol'
-import type { UnitFinder } from './unit-finder.ts'
+import type { UnitFinder } from '../../model/unit-finder.ts'
 
 export interface MultiOperation {
   readonly type: number

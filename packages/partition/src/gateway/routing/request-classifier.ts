@@ -17,7 +17,7 @@ import type { SharedResources } from '../shared-resources.ts'
 import { kindsOfWatcherType, watchBit, type WatchKinds } from '../watches/lane-watches.ts'
 import { firstCrossing, type MultiOperation, multiOperations } from './multi-operations.ts'
 import { Request } from './request.ts'
-import { UnitFinder } from './unit-finder.ts'
+import { UnitFinder } from '../../model/unit-finder.ts'
 
 export class RequestClassifier {
   readonly #shared: SharedResources
@@ -98,6 +98,16 @@ export class RequestClassifier {
         break
       case OpCode.partitionAdmin:
         if (this.#shared.admin !== undefined) request.kind = 'composite'
+        break
+      case OpCode.outcomes:
+        if (this.#session.can(Capability.outcomes)) request.kind = 'composite'
+        break
+      case OpCode.deleteSubtree:
+        if (this.#session.can(Capability.subtreeDeletes)) request.kind = 'composite'
+        break
+      case OpCode.readChanges:
+      case OpCode.getHistory:
+        if (this.#session.can(Capability.changes)) request.kind = 'composite'
         break
       case OpCode.getNodeType:
         if (this.#session.can(Capability.nodeTypes)) this.#route(request, reader, 'read')

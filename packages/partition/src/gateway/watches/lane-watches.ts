@@ -16,6 +16,10 @@ export const watchBit: Readonly<Record<WatchKind, WatchKinds>> = {
   recursive: 8,
 }
 
+/** The kinds in a replica's table of data watches, and in its table of child watches. */
+const dataKinds = watchBit.data | watchBit.persistent | watchBit.recursive
+const childKinds = watchBit.child | watchBit.persistent
+
 const allKinds = Object.keys(watchBit) as WatchKind[]
 
 export function kindsFiredBy(eventType: number): WatchKinds {
@@ -59,6 +63,22 @@ function excessLength(path: string): number {
 export class LaneWatches {
   readonly #pathsByUnit = new Map<string | undefined, Map<string, WatchKinds>>()
   #longPathLength = 0
+  #dataCount = 0
+  #childCount = 0
+
+  /** The paths with a data, persistent or recursive watch. */
+  get dataCount(): number {
+    return this.#dataCount
+  }
+
+  /** The paths with a child or persistent watch. */
+  get childCount(): number {
+    return this.#childCount
+  }
+
+  get outsideUnitsCount(): number {
+    return this.#pathsByUnit.get(undefined)?.size ?? 0
+  }
 
   /** The characters of the paths beyond the first 1,024 of each. */
   get longPathLength(): number {
@@ -85,6 +105,25 @@ export class LaneWatches {
     }
   }
 
+  *entries({
+    isInUnitsOnly,
+  }: {
+    readonly isInUnitsOnly: boolean
+  }): Iterable<readonly [path: string, kind: WatchKind]> {
+    for (const [unit, kindsByPath] of this.#pathsByUnit) {
+      if (isInUnitsOnly && unit === undefined) continue
+      for (const [path, kinds] of kindsByPath)
+        for (const kind of allKinds) if ((watchBit[kind] & kinds) !== 0) yield [path, kind]
+    }
+  }
+
+  *dataPaths({ isInUnitsOnly }: { readonly isInUnitsOnly: boolean }): Iterable<string> {
+    for (const [unit, kindsByPath] of this.#pathsByUnit) {
+      if (isInUnitsOnly && unit === undefined) continue
+      for (const [path, kinds] of kindsByPath) if ((kinds & dataKinds) !== 0) yield path
+    }
+  }
+
   has({ unit, path, kinds }: Watch): boolean {
     return ((this.#pathsByUnit.get(unit)?.get(path) ?? 0) & kinds) !== 0
   }
@@ -92,14 +131,18 @@ export class LaneWatches {
   add({ unit, path, kinds }: Watch): void {
     let kindsByPath = this.#pathsByUnit.get(unit)
     if (kindsByPath === undefined) this.#pathsByUnit.set(unit, (kindsByPath = new Map()))
-    if (!kindsByPath.has(path)) this.#longPathLength += excessLength(path)
-    kindsByPath.set(path, (kindsByPath.get(path) ?? 0) | kinds)
+    const before = kindsByPath.get(path)
+    kindsByPath.set(path, (before ?? 0) | kinds)
+    if (before === undefined) this.#longPathLength += excessLength(path)
+    this.#recount(before ?? 0, (before ?? 0) | kinds)
   }
 
   remove({ unit, path, kinds }: Watch): void {
     const kindsByPath = this.#pathsByUnit.get(unit)
     if (kindsByPath === undefined) return
-    const left = (kindsByPath.get(path) ?? 0) & ~kinds
+    const before = kindsByPath.get(path) ?? 0
+    const left = before & ~kinds
+    this.#recount(before, left)
     if (left !== 0) kindsByPath.set(path, left)
     else if (kindsByPath.delete(path)) this.#longPathLength -= excessLength(path)
     if (kindsByPath.size === 0) this.#pathsByUnit.delete(unit)
@@ -115,8 +158,15 @@ export class LaneWatches {
   }
 
   removeUnit(unit: string): void {
-    for (const path of this.#pathsByUnit.get(unit)?.keys() ?? [])
+    for (const [path, kinds] of this.#pathsByUnit.get(unit) ?? []) {
       this.#longPathLength -= excessLength(path)
+      this.#recount(kinds, 0)
+    }
     this.#pathsByUnit.delete(unit)
+  }
+
+  #recount(before: WatchKinds, after: WatchKinds): void {
+    this.#dataCount += Math.sign(after & dataKinds) - Math.sign(before & dataKinds)
+    this.#childCount += Math.sign(after & childKinds) - Math.sign(before & childKinds)
   }
 }

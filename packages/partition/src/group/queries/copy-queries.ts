@@ -13,6 +13,7 @@ import { findNode } from '../../rules/unit-pins.ts'
 import { UnitDigest } from '../../transfer/unit-digest.ts'
 import { UnitExporter } from '../../transfer/unit-exporter.ts'
 import { unitSize } from '../../transfer/unit-size.ts'
+import type { ChangedUnits } from '../changes/changed-units.ts'
 import { isWithin, type ServedUnits } from '../served-units.ts'
 import { type QueryTable, succeeded } from './query-table.ts'
 
@@ -28,14 +29,16 @@ interface Export {
 export class CopyQueries {
   readonly table: QueryTable<keyof Queries>
   readonly #units: ServedUnits
+  readonly #changed: ChangedUnits
   readonly #clock: Clock
   readonly #pageBytesMax: number
   readonly #exportsByUnit = new Map<string, Export>()
   readonly #digestsByUnit = new Map<string, UnitDigest>()
   #isClosed = false
 
-  constructor(units: ServedUnits, clock: Clock, pageBytesMax: number) {
+  constructor(units: ServedUnits, changed: ChangedUnits, clock: Clock, pageBytesMax: number) {
     this.#units = units
+    this.#changed = changed
     this.#clock = clock
     this.#pageBytesMax = pageBytesMax
     this.table = {
@@ -129,7 +132,8 @@ export class CopyQueries {
     const digest = this.#exportsByUnit.get(unit)?.exporter.digest ?? this.#digestOf(unit).advance()
     if (digest === undefined) return void this.#clock.after(0, () => this.#digest(args, answer))
     const { nodeCount } = unitSize(tree, unit)
-    answer(succeeded({ digest, nodeCount, owners: [...this.#owners(unit)].map(formatSessionId) }))
+    const owners = [...this.#owners(unit)].map(formatSessionId)
+    answer(succeeded({ digest, nodeCount, owners, changedAt: this.#changed.changedAt(unit) }))
   }
 
   /** The owners of the unit's ephemerals. It visits the unit's nodes or all ephemerals, whichever are fewer. */

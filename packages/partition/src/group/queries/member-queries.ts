@@ -1,4 +1,4 @@
-/** The queries about a replica's role and its group's members. They are also answered during an election. */
+/** The queries about a replica's role, its log and its group's members. They are also answered during an election. */
 import type { Membership } from '@quorate/consensus'
 import { ErrorCode } from '@quorate/protocol'
 import type { GroupService, ServerReplica } from '@quorate/replica'
@@ -22,7 +22,7 @@ export interface MemberQueryParts {
 
 export function memberQueries(
   parts: MemberQueryParts,
-): QueryTable<'status' | 'health' | 'changeMember' | 'giveWay' | 'transferLeadership'> {
+): QueryTable<'status' | 'health' | 'changeMember' | 'giveWay' | 'transferLeadership' | 'readLog'> {
   const { replica, serverId } = parts
   return {
     status: { takes: {}, run: () => succeeded(statusOf(parts)) },
@@ -33,6 +33,20 @@ export function memberQueries(
         return health
           ? succeeded(health)
           : refused('unavailable', `Server ${serverId} does not lead the root group.`)
+      },
+    },
+    readLog: {
+      takes: { after: 'object' },
+      run({ after }, answer) {
+        if (!Number.isSafeInteger(after?.zxid)) return refused('invalid', 'The zxid is missing.')
+        replica.inspection.readLog(after, (page) =>
+          answer(
+            page === undefined
+              ? refused('unavailable', 'The group has no leader.')
+              : { ...succeeded(page.head), payload: page.records },
+          ),
+        )
+        return undefined
       },
     },
     changeMember: {
@@ -74,6 +88,7 @@ function statusOf(parts: MemberQueryParts): GroupStatus {
     epoch: engine?.epoch ?? 0,
     // Between terms the tree may hold transactions that are not committed.
     position: isServing ? tree.position : 0,
+    zxid: isServing ? tree.lastZxid : 0,
     voters: members.filter(({ isVoter }) => isVoter).map(({ id }) => id),
     observers: members.filter(({ isVoter }) => !isVoter).map(({ id }) => id),
     caughtUp: isLeading ? [serverId, ...caughtUp.map((learner) => learner.serverId)] : [],

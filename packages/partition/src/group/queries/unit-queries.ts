@@ -1,6 +1,6 @@
 /** The queries about the units that a replica serves. */
 import { refused } from '../../channel/call-codec.ts'
-import { sessionIdOfKey } from '../../rules/control-keys.ts'
+import { isSessionKey, sessionIdOfKey } from '../../rules/control-keys.ts'
 import { unitSize } from '../../transfer/unit-size.ts'
 import { LastUnit, type ServedUnits } from '../served-units.ts'
 import { type QueryTable, succeeded } from './query-table.ts'
@@ -35,7 +35,7 @@ export function unitQueries(
     ephemeralsOf: {
       takes: { session: 'string' },
       run({ session }) {
-        if (!/^0x[0-9a-f]{1,16}$/.test(session))
+        if (!isSessionKey(session))
           return refused('invalid', 'The session must be a hexadecimal ID such as 0x1f.')
         const last = new LastUnit()
         const paths = tree.znodes

@@ -19,7 +19,7 @@ export interface LinkTarget {
 export interface LinkDiallerParts {
   readonly environment: Pick<Environment, 'clock' | 'report' | 'serverId'>
   /** The root group's driver, which finds a server's quorum port in the root's membership. Undefined on a standalone server. */
-  readonly peers: Pick<PeerDriver, 'dial'> | undefined
+  readonly peers: Pick<PeerDriver, 'dial' | 'dialChanges'> | undefined
   /** How long a peer may take to answer the preamble. */
   readonly timeoutMs: number
 }
@@ -47,7 +47,10 @@ export class LinkDialler {
         environment,
         timeoutMs,
         preamble: { kind, group, serverId: environment.serverId, layoutId },
-        connect: (connecting) => peers.dial('quorum', serverId, connecting, addresses),
+        connect: (connecting) =>
+          kind === 'changes' && peers.dialChanges !== undefined
+            ? peers.dialChanges(serverId, connecting)
+            : peers.dial('quorum', serverId, connecting, addresses),
         ignored: () => {
           if (kind === 'quorum' && group === rootGroup) this.#ignored(serverId)
         },

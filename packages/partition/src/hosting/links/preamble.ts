@@ -23,7 +23,7 @@ export const Answer = { accepted: 0, groupAbsent: 1, versionUnknown: 2 } as cons
 
 const signature = Uint8Array.from('quorate-groups/1', (char) => char.codePointAt(0)!)
 const versionOffset = signature.length - 1
-const kinds: readonly LinkKind[] = ['quorum', 'election', 'channel']
+const kinds: readonly LinkKind[] = ['quorum', 'election', 'channel', 'changes']
 
 export const preambleLength: number = signature.length + 21
 

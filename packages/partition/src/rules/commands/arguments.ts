@@ -50,7 +50,12 @@ const shapes: { readonly [Name in CommandName]: Record<keyof Commands[Name]['arg
   recordDecision: {
     decision: objectOf({ atMs: durationMs, action: text, group: count, reason: text }),
   },
-  checkpoint: { mapZxid: count, positions },
+  checkpoint: {
+    mapZxid: count,
+    positions,
+    zxids: optional(positions),
+    removedGroupCount: optional(count),
+  },
   resumeSession: { session },
   recordAttachment: { session, generation: count, group: positive },
   beginClose: { session, generation: count },
@@ -78,7 +83,7 @@ const shapes: { readonly [Name in CommandName]: Record<keyof Commands[Name]['arg
   seal: { ...attempt, pageCount: count },
   unseal: { ...attempt, previous: positive },
   release: { ...attempt, to: count },
-  activate: { ...attempt, from: count, releasedAt: count },
+  activate: { ...attempt, from: count, releasedAt: count, changedAt: optional(count) },
   purge: attempt,
 }
 

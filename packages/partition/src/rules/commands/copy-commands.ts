@@ -106,13 +106,14 @@ export const copyCommands: Deciders<keyof CopyCommands> = {
   },
 
   activate(draft, args) {
-    const { unit, attempt, from, releasedAt } = args
+    const { unit, attempt, from, releasedAt, changedAt } = args
     const copy = copyIn(draft, unit)
     if (copy?.attempt !== attempt) return staleAttempt(args)
     if (copy.state === 'active') return {}
     if (copy.state !== 'sealed') return staleAttempt(args)
     draft.effects = { zxidOffset: Math.max(0, releasedAt + 1 - draft.zxid) }
-    setCopy(draft, unit, { state: 'active', attempt, origin: { group: from, releasedAt } })
+    const origin = { group: from, releasedAt, ...(changedAt !== undefined && { changedAt }) }
+    setCopy(draft, unit, { state: 'active', attempt, origin })
     return {}
   },
 

@@ -90,7 +90,7 @@ export const layoutCommands: Deciders<
     return {}
   },
 
-  checkpoint(draft, { mapZxid, positions }) {
+  checkpoint(draft, { mapZxid, positions, zxids, removedGroupCount }) {
     if (mapZxid >= draft.zxid || positions[rootGroup] === undefined)
       return new Refused(
         'invalid',
@@ -98,11 +98,15 @@ export const layoutCommands: Deciders<
       )
     const count = draft.get(checkpointCountKey) ?? 0
     const last = count === 0 ? undefined : draft.get(checkpointKey(count - 1))
-    const isBehind = ([id, position]: [string, number]): boolean =>
-      position < (last?.positions[Number(id)] ?? 0)
-    if (mapZxid < (last?.mapZxid ?? 0) || Object.entries(positions).some(isBehind))
+    // Only a group that has been removed may lose its position.
+    const isAhead = ([key, position]: [string, number]): boolean => {
+      const id = Number(key)
+      return position > (positions[id] ?? (draft.get(groupKey(id)) === undefined ? Infinity : 0))
+    }
+    if (mapZxid < (last?.mapZxid ?? 0) || Object.entries(last?.positions ?? {}).some(isAhead))
       return new Refused('stale', 'A later checkpoint has been logged.')
-    draft.set(checkpointKey(count), { zxid: draft.zxid, mapZxid, positions })
+    const checkpoint = { zxid: draft.zxid, mapZxid, positions, zxids, removedGroupCount }
+    draft.set(checkpointKey(count), checkpoint)
     draft.set(checkpointCountKey, count + 1)
     return {}
   },

@@ -4,7 +4,7 @@
  * 1. The store holds only transactions that are durable in this server's log.
  * 2. A checkpoint holds only committed transactions. So does the store, unless the changes outgrow the cache while the server has no
  *    leader. A truncation then restores a checkpoint.
- * 3. One flush or checkpoint is in flight at a time.
+ * 3. One flush, checkpoint or export of the store's files is in flight at a time.
  */
 import {
   type Done,
@@ -24,6 +24,8 @@ export interface FlusherHost {
   requestSync(): void
   /** Starts a new log file with the next append. */
   roll(): void
+  /** See `ChangeJournal.flush`. */
+  flushJournal(done: () => void): void
   /** Whether the state is being sent to a peer, which then needs the log after it. */
   isTransferring(): boolean
   /** A flush has ended, so clean nodes can be evicted and another flush may start. */
@@ -55,6 +57,11 @@ interface Flush {
 
 /** How often delayed fsync acknowledgements may be released during one store write. Each release admits more changes to a full cache. */
 const releasesPerWriteMax = 60
+/**
+ * The number of transactions causes at most one flush of this size or more per half tick. Under a heavy load the same nodes change again
+ * and again, and a flush writes each only once.
+ */
+const pacedBytesMin = 1_048_576
 
 export class StoreFlusher {
   readonly #parts: FlusherParts
@@ -64,10 +71,12 @@ export class StoreFlusher {
   #isWriting = false
   #unflushedCount: number
   #isCheckpointDue = false
+  #hasFlushedSinceTick = false
   #isStopped = false
   #releasesLeft = 0
   /** Called in order when the write in flight has ended. */
   #afterWrite: (() => void)[] = []
+  readonly #tasks: ((resume: () => void) => void)[] = []
 
   constructor(parts: FlusherParts) {
     this.#parts = parts
@@ -95,6 +104,8 @@ export class StoreFlusher {
     storage.endTurn()
     if (this.#isWriting || this.#waiting !== undefined) return
     const { host, flushTxnCount } = this.#parts
+    const isEarly = this.#hasFlushedSinceTick && storage.dirtyBytes >= pacedBytesMin
+    if (isEarly && !storage.isFlushDue) return
     const isCheckpoint = isCommitted && this.#isCheckpointDue && !host.isTransferring()
     const isDue = isCommitted
       ? storage.isFlushDue || this.#unflushedCount >= flushTxnCount
@@ -103,6 +114,7 @@ export class StoreFlusher {
     const frozen = storage.freeze()
     this.#waiting = { frozen, isCheckpoint }
     this.#unflushedCount = 0
+    this.#hasFlushedSinceTick = true
     if (isCheckpoint) {
       this.#isCheckpointDue = false
       host.roll()
@@ -116,9 +128,8 @@ export class StoreFlusher {
    * this slows writes down as a slow disk would.
    */
   logSynced(acknowledge: () => void): void {
-    const { host, counters } = this.#parts
-    const waiting = this.#waiting
-    if (waiting !== undefined && waiting.frozen.zxid <= host.durableZxid()) this.#write(waiting)
+    const { counters } = this.#parts
+    this.#proceed()
     if (!this.#isWriting || (this.#afterWrite.length === 0 && !this.#storage.isFull))
       return acknowledge()
     counters.stallCount++
@@ -130,9 +141,16 @@ export class StoreFlusher {
    * leader would disconnect a follower that was silent throughout. The number of releases is limited, in case the store stays stalled.
    */
   ticked(): void {
+    this.#hasFlushedSinceTick = false
     if (this.#isStopped || this.#afterWrite.length === 0 || this.#releasesLeft === 0) return
     this.#releasesLeft--
     for (const acknowledge of this.#afterWrite.splice(0)) acknowledge()
+  }
+
+  /** Runs the task when no write is in flight, unless the flusher stops first. No write starts before the task calls `resume`. */
+  betweenWrites(task: (resume: () => void) => void): void {
+    this.#tasks.push(task)
+    this.#proceed()
   }
 
   /** Starts nothing more, and calls `idle` when no write is in flight. The log holds whatever was not written. */
@@ -149,6 +167,25 @@ export class StoreFlusher {
     this.stop(() => {})
   }
 
+  /** Starts the next task, or else the waiting flush if the log has its transactions. */
+  #proceed(): void {
+    if (this.#isWriting || this.#isStopped) return
+    const [task, waiting] = [this.#tasks.shift(), this.#waiting]
+    if (task !== undefined) {
+      this.#isWriting = true
+      this.#releasesLeft = releasesPerWriteMax
+      task(() => this.#ended(undefined))
+    } else if (waiting !== undefined && waiting.frozen.zxid <= this.#parts.host.durableZxid())
+      this.#write(waiting)
+  }
+
+  #ended(checkpointZxid: Zxid | undefined): void {
+    this.#isWriting = false
+    for (const run of this.#afterWrite.splice(0)) run()
+    this.#proceed()
+    if (!this.#isStopped) this.#parts.host.flushed(checkpointZxid)
+  }
+
   #write({ frozen, isCheckpoint }: Flush): void {
     const { host, counters, location, open } = this.#parts
     const { zxid, bytes } = frozen
@@ -159,13 +196,14 @@ export class StoreFlusher {
     this.#releasesLeft = releasesPerWriteMax
     const ended: Done = (error) => {
       if (error !== undefined) return host.failed(storeFailed('write', error))
-      this.#isWriting = false
       if (isCheckpoint && !this.#isStopped) counters.checkpointCount++
-      for (const run of this.#afterWrite.splice(0)) run()
-      if (!this.#isStopped) host.flushed(isCheckpoint ? zxid : undefined)
+      this.#ended(isCheckpoint ? zxid : undefined)
     }
     handOver(
-      (written) => frozen.write({ isDurable: true }, written),
+      (written) =>
+        host.flushJournal(() =>
+          handOver((done) => frozen.write({ isDurable: true }, done), written),
+        ),
       (error) => {
         if (error !== undefined) return ended(error)
         counters.flushCount++

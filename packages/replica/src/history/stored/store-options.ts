@@ -8,7 +8,7 @@ export interface StoreOptions {
   readonly cacheBytes: number
   /** Converts a stored directory back to snapshots, removes the store, and then keeps the tree in memory. Default false. */
   readonly migratesToMemory?: boolean | undefined
-  /** Transactions after which the store is flushed at the latest. This bounds the replay at startup. Default 20,000. */
+  /** Transactions after which the store is flushed, at the latest at the next half tick. This bounds the replay at startup. Default 20,000. */
   readonly flushTxnCount?: number | undefined
 }
 

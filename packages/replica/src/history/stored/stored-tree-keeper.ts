@@ -20,6 +20,7 @@ import {
   type StoreLocation,
   truncateLog,
 } from '@quorate/log'
+import { adoptReceivedStore } from '@quorate/log/internal'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Tree } from '@quorate/tree'
 import { type DiskHistoryOptions, loaderOptionsOf } from '../disk-history-options.ts'
@@ -27,6 +28,8 @@ import { HistoryLoadPacer, type ReceivedSnapshot } from '../history-load-pacer.t
 import type { HistoryLogOptions } from '../history-log-reader.ts'
 import { RecentProposals } from '../recent-proposals.ts'
 import type { LoadedTree, TreeKeeper } from '../tree-keeper.ts'
+import type { FileSpool } from './files/file-spool.ts'
+import { FileTransfers } from './files/file-transfers.ts'
 import { type FlushCounters, type FlusherHost, StoreFlusher } from './store-flusher.ts'
 import type { StoreOptions, StoreStatus } from './store-options.ts'
 
@@ -37,6 +40,8 @@ type StoredOptions = DiskHistoryOptions & StoreLocation & { readonly store: Stor
 export class StoredTreeKeeper implements TreeKeeper {
   readonly isTreeKept = false
   flusher: StoreFlusher | undefined
+  /** Undefined if the store's files cannot be copied. */
+  readonly files: FileTransfers | undefined
   readonly #options: StoredOptions
   readonly #directories: HistoryLogOptions
   readonly #host: FlusherHost
@@ -49,6 +54,8 @@ export class StoredTreeKeeper implements TreeKeeper {
   }
   #open: OpenStore | undefined
   #created: NewStore | undefined
+  /** Set from `loadFiles` until its store is the open one. */
+  #spool: FileSpool | undefined
   /** The store's zxid when it was last closed. */
   #releasedZxid: Zxid = 0
   #isAbandoned = false
@@ -63,6 +70,7 @@ export class StoredTreeKeeper implements TreeKeeper {
     this.#loads = new HistoryLoadPacer(options)
     this.#host = {
       ...host,
+      isTransferring: () => host.isTransferring() || this.files?.isSending === true,
       flushed: (checkpointZxid) => this.#flushed(checkpointZxid),
       failed: (error) => {
         if (this.#isAbandoned) return
@@ -70,6 +78,11 @@ export class StoredTreeKeeper implements TreeKeeper {
         host.failed(error)
       },
     }
+    if (options.store.directory.importFiles === undefined) return
+    this.files = new FileTransfers(options, {
+      source: () => this.flusher && { open: this.#open!, flusher: this.flusher },
+      failed: (error) => this.#host.failed(error),
+    })
   }
 
   status(): StoreStatus | undefined {
@@ -93,6 +106,7 @@ export class StoredTreeKeeper implements TreeKeeper {
       ...this.#loads.pacing(progressed),
       logged: recentCountMax > 0 ? keepRecent : undefined,
       replayed: keepsAll ? keepReplayed : undefined,
+      flushing: (flushed: () => void) => this.#host.flushJournal(flushed),
     }
     recoverStored(options, (error, recovery) => {
       if (this.#isAbandoned) return recovery?.open.close()
@@ -139,9 +153,37 @@ export class StoredTreeKeeper implements TreeKeeper {
 
   adoptReceived(done: Done): void {
     const open = this.#open!
+    if (this.files !== undefined) this.files.isAccepting = true
     adoptStore(this.#options, open, (error) => {
       if (error === undefined && !this.#isAbandoned) this.#startFlushing(open, 0)
       done(error)
+    })
+  }
+
+  /** Opens and verifies a received store. The current store stays open, and an error changes nothing. */
+  loadFiles(
+    spool: FileSpool,
+    progressed: (() => void) | undefined,
+    done: (result: OpenStore | Error) => void,
+  ): void {
+    this.#spool = spool
+    spool.load(this.#loads.pacing(progressed), (result) => {
+      if (result instanceof Error) this.#spool = undefined
+      done(result)
+    })
+  }
+
+  /** Replaces the history with the store from {@link loadFiles}. The previous tree has been released. */
+  adoptFiles(open: OpenStore, done: Done): void {
+    this.#spool = undefined
+    this.#open = open
+    adoptReceivedStore(this.#options, open, (error) => {
+      if (error !== undefined || this.#isAbandoned) return done(error)
+      const zxid = open.tree.lastZxid
+      const message = `Installed a copy of another server's store at zxid 0x${formatZxid(zxid)}.`
+      this.#options.report?.({ level: 'info', code: 'STORE_COPIED', message, fields: { zxid } })
+      this.#startFlushing(open, 0)
+      done()
     })
   }
 
@@ -171,6 +213,7 @@ export class StoredTreeKeeper implements TreeKeeper {
     this.#loads.abandon()
     this.flusher?.abandon()
     this.#created?.store.close()
+    this.#spool?.abort()
     this.#close()
   }
 

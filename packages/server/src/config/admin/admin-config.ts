@@ -16,6 +16,8 @@ export interface AdminConfig {
   readonly address: string
   /** 0: any free port. */
   readonly port: number
+  /** The port on which the admin server is listening. The program that starts both servers sets it, for the word `admn`. */
+  readonly boundPort?: number | undefined
   /** False if `port` is the default. */
   readonly isPortConfigured: boolean
   /** Starts with a slash and does not end with one. */

@@ -13,7 +13,7 @@ const rows: readonly KeyRow[] = [
   {
     name: 'quorate.autoscale.observers',
     kind: text('a range such as 0..4'),
-    doc: 'Turns on [autoscaling](../operations/autoscaling.md): the leader publishes the number of observers that the load needs, within this range. Use the same `quorate.autoscale.*` values on all members.',
+    doc: 'Turns on [autoscaling](../operations/membership.md#scale-with-load): the leader publishes the number of observers that the load needs, within this range. Use the same `quorate.autoscale.*` values on all members.',
   },
   {
     name: 'quorate.autoscale.targetUtilization',

@@ -1,4 +1,4 @@
-/** Keys of servers that join a cluster without server lines, and of the members that admit them. */
+/** Keys of servers that join an ensemble without server lines, and of the members that admit them. */
 import { type ConfigKey, keysOf, onOff, text } from '../config-key.ts'
 import { ofEnsembles } from './quorum-keys.ts'
 
@@ -9,14 +9,14 @@ export const joinKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.join',
       kind: text('host:clientPort, separated by commas'),
       property: 'none',
-      doc: 'Members of the cluster to join, instead of `myid` and `server.N` lines. The list may include this server.',
+      doc: 'Members of the ensemble to join, instead of `myid` and `server.N` lines. The list may include this server.',
     },
     {
       name: 'quorate.bootstrap',
       kind: onOff,
       default: 'false',
       property: 'none',
-      doc: 'Whether a server with an empty data directory creates a new cluster. With `quorate.join`, it does so only if every listed server answers that it has no data either.',
+      doc: 'Whether a server with an empty data directory creates a new ensemble. With `quorate.join`, it does so only if every listed server answers that it has no data either.',
     },
     {
       name: 'quorate.joinSecretFile',

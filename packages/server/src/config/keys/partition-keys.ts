@@ -36,6 +36,12 @@ const rows: readonly KeyRow[] = [
     doc: 'The number of voters in each data group, if the ensemble has as many.',
   },
   {
+    name: 'quorate.partitions.threads',
+    kind: text('auto, true or false'),
+    default: 'auto',
+    doc: 'Whether each data group runs on a [thread of its own](partitioning.md#threads). With `auto`, it does if the server may use more than two cores. Members may differ.',
+  },
+  {
     name: 'quorate.partitions.groupWritesPerSecond',
     kind: integer(1),
     default: String(partitionDefaults.groupWritesPerSecond),

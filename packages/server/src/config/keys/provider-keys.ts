@@ -14,6 +14,12 @@ export const providerKeys: readonly ConfigKey[] = keysOf('security', [
     doc: 'Digest identity of the superuser, who bypasses all ACLs. The value is never logged.',
   },
   {
+    name: 'quorate.adminPasswordFile',
+    kind: text('a file'),
+    property: 'quorate.adminPasswordFile',
+    doc: 'A file whose first line is the password of the [administrator](../operations/deploy.md#the-administrator) `admin`, who bypasses all ACLs. `superDigest` takes precedence. Default: `admin-password` in `dataDir` on a server that bootstraps or joins, unless another superuser is configured.',
+  },
+  {
     name: 'DigestAuthenticationProvider.digestAlg',
     kind: text('a Java hash name, such as SHA1, SHA-256 or SHA3-256'),
     default: 'SHA1',

@@ -42,7 +42,7 @@ export const quorumKeys: readonly ConfigKey[] = keysOf(
       name: 'quorate.clusterId',
       kind: text('16 hexadecimal digits'),
       property: 'quorate.clusterId',
-      doc: 'With `raft` or `paxos`, refuse to start on the data of any other cluster. The first leader generates the ID, and `mntr` shows it as `zk_quorate_cluster_id`.',
+      doc: 'With `raft` or `paxos`, refuse to start on the data of any other ensemble. The first leader generates this consensus ID, and `mntr` shows it as `zk_quorate_cluster_id`.',
     },
     {
       name: 'syncEnabled',

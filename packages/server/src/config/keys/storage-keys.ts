@@ -9,6 +9,7 @@ import {
   milliseconds,
   onOff,
   optionalInteger,
+  text,
 } from '../config-key.ts'
 
 export const storageModes = ['memory', 'rocksdb'] as const
@@ -31,6 +32,40 @@ export const storageKeys: readonly ConfigKey[] = keysOf('storage', [
     default: '256',
     property: 'quorate.storage.cacheMb',
     doc: "Memory budget of `rocksdb` storage. It covers cached znodes, changes that are not yet written, and RocksDB's own memory.",
+  },
+  {
+    name: 'quorate.history.maxAge',
+    kind: { type: 'interval', bareUnitMs: hourMs },
+    default: '7d',
+    property: 'quorate.history.maxAge',
+    doc: 'How long [changes are retained](../operations/storage.md#retained-changes) for change streams and the history of nodes, at least `1s`. A number without a unit means hours.',
+  },
+  {
+    name: 'quorate.history.maxSizeMb',
+    kind: integer(0, 16_384, 'MiB'),
+    default: '256',
+    property: 'quorate.history.maxSizeMb',
+    doc: 'Disk space for retained changes, for each group on the server. Beyond it, the oldest changes expire early. 0 turns off change streams and the history of nodes, and removes what was retained.',
+  },
+  {
+    name: 'quorate.backup.dir',
+    kind: text('a directory'),
+    property: 'quorate.backup.dir',
+    doc: 'Turns on [scheduled backups](../operations/backup.md) into this directory, with the transaction logs that follow them. The members may share it, or each have their own.',
+  },
+  {
+    name: 'quorate.backup.interval',
+    kind: { type: 'interval', bareUnitMs: hourMs },
+    default: '6h',
+    property: 'quorate.backup.interval',
+    doc: 'Interval between scheduled backups, at least `1s`. A number without a unit means hours. Logs are archived every 10 seconds, or 30 times per interval if that is more often.',
+  },
+  {
+    name: 'quorate.backup.retainCount',
+    kind: integer(1, 10_000),
+    default: '12',
+    property: 'quorate.backup.retainCount',
+    doc: 'Number of scheduled backups to keep, each with its logs.',
   },
   {
     name: 'snapCount',

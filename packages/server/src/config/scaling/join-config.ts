@@ -39,12 +39,12 @@ export function findEnrolment(
   if (line !== undefined && request !== undefined) {
     throw new ConfigError(
       'CONFIG_CONTRADICTION',
-      `${describeSetting(request)} cannot be combined with ${line.name}. A server that joins gets its membership from the cluster. Remove one of the two.`,
+      `${describeSetting(request)} cannot be combined with ${line.name}. A server that joins gets its membership from the ensemble. Remove one of the two.`,
     )
   }
   if (line !== undefined) return undefined
   const { dataDir } = directoriesOf(settings, bytes)
-  // A server that has joined stays a member even without its join flags. It must not run standalone on the cluster's data.
+  // A server that has joined stays a member even without its join flags. It must not run standalone on the ensemble's data.
   if (request === undefined && (dataDir === '' || !existsSync(join(dataDir, identityFileName))))
     return undefined
   const membershipFile = resolve(dataDir, membershipFileName)

@@ -1,4 +1,4 @@
-/** The resolved settings for joining a cluster. */
+/** The resolved settings for joining an ensemble. */
 import type { HostPort } from '@quorate/protocol'
 
 export interface JoinConfig {

@@ -17,6 +17,8 @@ import { warnInert } from '../source-notices.ts'
 export interface PartitionConfig extends Omit<PartitionSettings, 'patterns'> {
   /** Sorted, without duplicates. */
   readonly patterns: readonly string[]
+  /** Whether each data group runs on a thread of its own. Default: if there are more than two cores. */
+  readonly hasThreads?: boolean | undefined
 }
 
 const patternsKey = 'quorate.partitions'
@@ -49,6 +51,7 @@ export function partitionsOf(
     partitions: {
       patterns,
       groups: groupsOf(settings),
+      ...threadsOf(settings),
       groupsMax: settings.integer('quorate.partitions.groupsMax'),
       replicas: settings.integer('quorate.partitions.replicas'),
       groupWritesPerSecond: settings.integer('quorate.partitions.groupWritesPerSecond'),
@@ -80,6 +83,17 @@ function groupsOf(settings: Settings): number | 'auto' {
   throw new ConfigError(
     'CONFIG_VALUE_INVALID',
     `${describeSetting(settings.raw(name)[0]!)} is not valid. Expected auto, or a number from 0 to ${groupCountMax}.`,
+  )
+}
+
+function threadsOf(settings: Settings): Pick<PartitionConfig, 'hasThreads'> {
+  const name = 'quorate.partitions.threads'
+  const text = bareText(settings, name).toLowerCase()
+  if (text === 'auto') return {}
+  if (text === 'true' || text === 'false') return { hasThreads: text === 'true' }
+  throw new ConfigError(
+    'CONFIG_VALUE_INVALID',
+    `${describeSetting(settings.raw(name)[0]!)} is not valid. Expected auto, true or false.`,
   )
 }
 

@@ -16,6 +16,7 @@ export interface SecurityConfig {
   readonly isDigestAuthEnabled: boolean
   readonly digestAlgorithm: string
   readonly superDigest: string | undefined
+  readonly adminPasswordFile?: string
   readonly enforceAuthSchemes: readonly string[]
   readonly aclSchemes: ReadonlySet<string>
   readonly x509SuperUser: string | undefined
@@ -40,11 +41,13 @@ export function securityOf(
   // Without client certificates, an ACL may still name x509, but no client has that identity.
   const asksForCertificates = clientTls !== undefined && clientTls.clientAuth !== 'none'
   const attainable = identifying.filter((scheme) => scheme !== 'x509' || asksForCertificates)
+  const superDigest = superDigestOf(settings)
   return {
     skipAcl,
     isDigestAuthEnabled,
     digestAlgorithm: isDigestAuthEnabled ? digestAlgorithmOf(settings) : 'sha1',
-    superDigest: superDigestOf(settings),
+    superDigest,
+    ...adminPasswordFileOf(settings, superDigest, isDigestAuthEnabled),
     enforceAuthSchemes: enforcedSchemesOf(settings, attainable),
     aclSchemes: new Set(['digest', ...identifying]),
     x509SuperUser: x509SuperUserOf(
@@ -126,6 +129,20 @@ function superDigestOf(settings: Settings): string | undefined {
     `${describeSource(settings.raw(superDigestKey)[0]!.source)}: ${superDigestKey} does not have the form user:base64(hash), so no client can log in as the superuser.${decoration === undefined ? '' : ` Remove ${decoration}.`}`,
   )
   return superDigest
+}
+
+function adminPasswordFileOf(
+  settings: Settings,
+  superDigest: string | undefined,
+  isDigestAuthEnabled: boolean,
+): Pick<SecurityConfig, 'adminPasswordFile'> {
+  const key = 'quorate.adminPasswordFile'
+  const file = settings.optional(key) as string | undefined
+  if (file === undefined) return {}
+  if (superDigest === undefined && isDigestAuthEnabled) return { adminPasswordFile: resolve(file) }
+  const reason = isDigestAuthEnabled ? `${superDigestKey} is set` : 'the digest scheme is off'
+  settings.warn('CONFIG_KEY_INERT', `${key} has no effect, because ${reason}.`)
+  return {}
 }
 
 function enforcedSchemesOf(settings: Settings, offered: readonly string[]): readonly string[] {

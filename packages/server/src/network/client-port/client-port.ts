@@ -75,7 +75,7 @@ export interface ClientPortHandler<C> {
   drained(connection: C): void
   disconnected(connection: C): void
   hasSession(connection: C): boolean
-  answer(word: FourLetterWord, argument: Uint8Array): string
+  answer(word: FourLetterWord, argument: Uint8Array): string | Promise<string>
   report(level: 'info' | 'warn', code: LogCode, message: string): void
 }
 
@@ -322,7 +322,7 @@ export class ClientPort<C> implements LinkOwner<C> {
     this.#handler.drained(connection)
   }
 
-  answer(word: FourLetterWord, argument: Uint8Array): string {
+  answer(word: FourLetterWord, argument: Uint8Array): string | Promise<string> {
     return this.#handler.answer(word, argument)
   }
 

@@ -27,7 +27,7 @@ export interface LinkOwner<C> {
   connected(link: SocketLink<C>): C | undefined
   received(connection: C, bytes: Uint8Array, start: number, end: number): void
   isWhitelisted(word: FourLetterWord): boolean
-  answer(word: FourLetterWord, argument: Uint8Array): string
+  answer(word: FourLetterWord, argument: Uint8Array): string | Promise<string>
   reportWrongProtocol(link: SocketLink<C>, protocol: WrongProtocol): void
   drained(connection: C): void
   closing(link: SocketLink<C>): void
@@ -170,11 +170,17 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     if (this.#openingLength < end) return
     this.isWord = true
     this.pause()
+    const answer = this.#owner.answer(word, this.#opening.subarray(4, end))
+    if (typeof answer === 'string') return this.#sendAnswer(answer)
+    // Netcat ends its output after the word, and then waits for the answer.
+    this.#socket.allowHalfOpen?.()
+    void answer.then((text) => this.isClosing || this.#sendAnswer(text))
+  }
+
+  #sendAnswer(text: string): void {
     // Close only after the answer is sent, so that a long list is not truncated. The sessionless timeout closes the connection of a client
     // that does not read it.
-    this.#socket.writeText(this.#owner.answer(word, this.#opening.subarray(4, end)), () =>
-      this.close(),
-    )
+    this.#socket.writeText(text, () => this.close())
   }
 
   write(bytes: Uint8Array, start: number, end: number): boolean {

@@ -103,6 +103,10 @@ export class TlsClientSocket implements ClientSocket, Handshake {
     this.#stream!.writeText(text, sent)
   }
 
+  allowHalfOpen(): void {
+    this.#stream?.allowHalfOpen()
+  }
+
   pause(): void {
     this.#stream?.pause()
   }

@@ -192,12 +192,7 @@ export class PeerPort {
   }
 
   async #listenOnce(host: string | undefined, port: number): Promise<Server> {
-    const server = createServer({ pauseOnConnect: true })
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject)
-      server.listen({ host, port }, resolve)
-    })
-    server.removeAllListeners('error')
+    const server = await bind(host, port)
     const { sockets, enter, accepted, acceptFailed, name: portName } = this.#options
     const { upgrade } = sockets
     if (upgrade === undefined) {
@@ -226,6 +221,42 @@ export class PeerPort {
   }
 }
 
+/**
+ * Opens a port and closes it again.
+ * @param options `setting` is what the error advises to change. Default: the server's line.
+ * @throws ServerError PEER_PORT_UNAVAILABLE
+ */
+export async function checkPeerPort(
+  { host, port }: HostPort,
+  options: Pick<PeerPortOptions, 'name' | 'listensOnAllIps' | 'bindAttemptsMax'> & {
+    readonly setting: string | undefined
+  },
+): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const server = await bind(
+        options.listensOnAllIps ? undefined : await listeningHost(host),
+        port,
+      )
+      server.on('connection', (socket) => socket.destroy()).close()
+      return
+    } catch (error) {
+      if (attempt >= options.bindAttemptsMax)
+        throw unavailable(options.name, `${host}:${port}`, error as BindFailure, options.setting)
+    }
+    await pause(bindRetryMs, { keepsProcess: true })
+  }
+}
+
+async function bind(host: string | undefined, port: number): Promise<Server> {
+  const server = createServer({ pauseOnConnect: true })
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject)
+    server.listen({ host, port }, resolve)
+  })
+  return server.removeAllListeners('error')
+}
+
 function boundTo(server: Server): string {
   return (server.address() as AddressInfo | null)?.address ?? ''
 }
@@ -240,17 +271,22 @@ async function pause(
   })
 }
 
-function unavailable(name: string, where: string, error: BindFailure): ServerError {
-  const message = `Cannot open the ${name} port ${where}: ${error.message}. ${remedyFor(name, error)}`
+function unavailable(
+  name: string,
+  where: string,
+  error: BindFailure,
+  setting = "this server's server.N line",
+): ServerError {
+  const message = `Cannot open the ${name} port ${where}: ${error.message}. ${remedyFor(name, error, setting)}`
   return new ServerError('PEER_PORT_UNAVAILABLE', ExitCode.unexpectedError, message, {
     cause: error,
   })
 }
 
-function remedyFor(name: string, { code }: BindFailure): string {
+function remedyFor(name: string, { code }: BindFailure, setting: string): string {
   if (code !== 'EADDRINUSE')
-    return "Use an address of this machine in this server's server.N line, or set quorumListenOnAllIPs=true."
+    return `Use an address of this machine in ${setting}, or set quorumListenOnAllIPs=true.`
   return name === 'observer master'
     ? 'Another process uses it, possibly another voter on this host. This server serves no observers there until the port is free.'
-    : "Another process uses it. Stop that process, or choose another port in this server's server.N line."
+    : `Another process uses it. Stop that process, or choose another port in ${setting}.`
 }

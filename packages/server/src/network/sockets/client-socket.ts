@@ -32,6 +32,8 @@ export interface ClientSocket {
   write(bytes: Uint8Array, start: number, end: number): boolean
   /** Calls `sent` when the kernel has accepted all of the text, or the write has failed. */
   writeText(text: string, sent: () => void): void
+  /** Keeps a paused socket writable after the peer has ended its output. Absent if pausing already does that. */
+  allowHalfOpen?(): void
   pause(): void
   resume(): void
   /** Closes the connection gracefully, after the kernel has accepted all output. */

@@ -66,6 +66,10 @@ export class StreamSocket implements ClientSocket {
     this.#socket.write(text, sent)
   }
 
+  allowHalfOpen(): void {
+    this.#socket.allowHalfOpen = true
+  }
+
   pause(): void {
     this.#socket.pause()
   }

@@ -7,7 +7,7 @@ const queuedBytesMax = 262_144
 
 /** @returns the listener for `outer` */
 export function bridge(outer: PeerLink, inner: ThreadLink): PeerLinkListener {
-  const outward = new Forwarder(inner, outer)
+  const outward = new Forwarder(inner, outer, () => inner.keepReceived())
   const inward = new Forwarder(outer, inner)
   inner.attach(listenerOf(outward, inward))
   return listenerOf(inward, outward)
@@ -21,19 +21,22 @@ function listenerOf(from: Forwarder, to: Forwarder): PeerLinkListener {
   }
 }
 
-/** Forwards one direction without copying. A socket may retain the bytes, which is safe because a thread link never reuses them. */
+/** Forwards one direction without copying. */
 class Forwarder {
   readonly #source: PeerLink
   readonly #target: PeerLink
+  readonly #kept: (() => void) | undefined
   #isPaused = false
 
-  constructor(source: PeerLink, target: PeerLink) {
+  /** @param kept is called when the target keeps the bytes. A socket may, and a thread link never does. */
+  constructor(source: PeerLink, target: PeerLink, kept?: () => void) {
     this.#source = source
     this.#target = target
+    this.#kept = kept
   }
 
   forward(bytes: Uint8Array, start: number, end: number): void {
-    this.#target.write(bytes, start, end)
+    if (!this.#target.write(bytes, start, end)) this.#kept?.()
     if (this.#isPaused || this.#target.queuedBytes <= queuedBytesMax) return
     this.#isPaused = true
     this.#source.pause()

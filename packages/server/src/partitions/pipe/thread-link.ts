@@ -10,6 +10,8 @@ export interface LinkWire {
   sendData(bytes: Uint8Array, start: number, end: number): void
   sendTaken(count: number): void
   sendClosed(): void
+  /** The bytes that are being delivered must never be reused. */
+  keep(): void
   /** No more frames are to be delivered to this link. */
   forget(): void
 }
@@ -60,6 +62,11 @@ export class ThreadLink implements PeerLink {
     return true
   }
 
+  /** Call it within the listener's `received` to use the bytes afterwards. */
+  keepReceived(): void {
+    this.#wire.keep()
+  }
+
   pause(): void {
     this.#isPaused = true
   }
@@ -83,10 +90,10 @@ export class ThreadLink implements PeerLink {
 
   // Frames from the other end.
 
-  /** @param bytes are never reused */
   peerWrote(bytes: Uint8Array): void {
-    if (this.#isPaused || this.#held.length > 0) this.#held.push(bytes)
-    else this.#take(bytes)
+    if (!this.#isPaused && this.#held.length === 0) return this.#take(bytes)
+    this.keepReceived()
+    this.#held.push(bytes)
   }
 
   peerTook(count: number): void {

@@ -4,8 +4,12 @@
  *
  *     batch = frame*
  *     frame = linkId:uint32 operation:uint8 count:uint32 [bytes]
+ *
+ * A long batch moves with its buffer, which returns with a later batch. A new buffer for each would cause a full garbage collection
+ * several times a second.
  */
 import type { MessagePort } from 'node:worker_threads'
+import { readUint32, writeInt32 } from '@quorate/protocol'
 import { type LinkWire, ThreadLink } from './thread-link.ts'
 
 const Operation = { data: 0, taken: 1, closed: 2 } as const
@@ -13,11 +17,16 @@ const headerBytes = 9
 const batchBytesMax = 131_072
 /** Copying a shorter batch is cheaper than transferring its buffer. */
 const transferBytesMin = 16_384
+/** At each end, for its own buffers and for those of the other end. Further ones are left to the garbage collector. */
+const spareCountMax = 16
+
+/** A batch, and the buffers of earlier batches in the other direction. */
+type Delivery = [batch: Uint8Array<ArrayBuffer>, ...returned: ArrayBuffer[]]
 
 export interface ThreadPipeOptions<In> {
   /** A `MessagePort` or a `Worker`. */
   readonly port: Pick<MessagePort, 'postMessage'> & {
-    on(event: 'message', listener: (message: In | Uint8Array) => void): unknown
+    on(event: 'message', listener: (message: In | Delivery) => void): unknown
   }
   /** Runs each event of a link. */
   readonly enter: (event: () => void) => void
@@ -27,15 +36,21 @@ export interface ThreadPipeOptions<In> {
 export class ThreadPipe<In extends object, Out extends object> {
   readonly #options: ThreadPipeOptions<In>
   readonly #linkById = new Map<number, ThreadLink>()
-  readonly #batch = new Uint8Array(batchBytesMax)
-  readonly #view = new DataView(this.#batch.buffer)
+  readonly #spares: ArrayBuffer[] = []
+  readonly #borrowed: ArrayBuffer[] = []
+  #batch = new Uint8Array(batchBytesMax)
+  /** Whether a link has kept bytes of the batch that is being delivered. */
+  #isBatchKept = false
   #length = 0
   #isFlushDue = false
 
   constructor(options: ThreadPipeOptions<In>) {
     this.#options = options
+    // The first transfer of a buffer makes V8 discard the thread's optimised code, so it should not happen under load. Typed arrays are
+    // slightly slower from then on, so only a thread with a pipe does this.
+    new ArrayBuffer(1).transfer()
     options.port.on('message', (message) => {
-      if (message instanceof Uint8Array) this.#deliver(message)
+      if (Array.isArray(message)) this.#deliver(message)
       else options.received(message)
     })
   }
@@ -52,6 +67,7 @@ export class ThreadPipe<In extends object, Out extends object> {
       sendData: (bytes, start, end) => this.#appendData(id, bytes, start, end),
       sendTaken: (count) => this.#append(id, Operation.taken, count),
       sendClosed: () => this.#append(id, Operation.closed, 0),
+      keep: () => (this.#isBatchKept = true),
       forget: () => this.#linkById.delete(id),
     }
     const link = new ThreadLink(wire)
@@ -77,9 +93,9 @@ export class ThreadPipe<In extends object, Out extends object> {
 
   #append(id: number, operation: number, count: number): void {
     if (this.#length + headerBytes > batchBytesMax) this.#flush()
-    this.#view.setUint32(this.#length, id)
-    this.#view.setUint8(this.#length + 4, operation)
-    this.#view.setUint32(this.#length + 5, count)
+    writeInt32(this.#batch, this.#length, id)
+    this.#batch[this.#length + 4] = operation
+    writeInt32(this.#batch, this.#length + 5, count)
     this.#length += headerBytes
     if (this.#isFlushDue) return
     this.#isFlushDue = true
@@ -93,18 +109,24 @@ export class ThreadPipe<In extends object, Out extends object> {
 
   #flush(): void {
     if (this.#length === 0) return
-    const batch = this.#batch.slice(0, this.#length)
+    const { port } = this.#options
+    const batch = this.#batch.subarray(0, this.#length)
+    const returned = this.#borrowed.splice(0)
     this.#length = 0
-    this.#options.port.postMessage(batch, batch.length < transferBytesMin ? [] : [batch.buffer])
+    if (batch.length < transferBytesMin)
+      return port.postMessage([batch.slice(), ...returned] satisfies Delivery, returned)
+    this.#batch = new Uint8Array(this.#spares.pop() ?? new ArrayBuffer(batchBytesMax))
+    port.postMessage([batch, ...returned] satisfies Delivery, [batch.buffer, ...returned])
   }
 
-  #deliver(batch: Uint8Array): void {
-    const view = new DataView(batch.buffer, batch.byteOffset)
+  #deliver([batch, ...returned]: Delivery): void {
+    this.#spares.push(...returned.slice(0, spareCountMax - this.#spares.length))
+    this.#isBatchKept = false
     for (let at = 0; at < batch.length;) {
       // A link that this end has closed may still be written to by the other.
-      const link = this.#linkById.get(view.getUint32(at))
-      const operation = view.getUint8(at + 4)
-      const count = view.getUint32(at + 5)
+      const link = this.#linkById.get(readUint32(batch, at))
+      const operation = batch[at + 4]
+      const count = readUint32(batch, at + 5)
       at += headerBytes
       if (operation === Operation.taken) link?.peerTook(count)
       else if (operation === Operation.closed) link?.peerClosed()
@@ -113,5 +135,7 @@ export class ThreadPipe<In extends object, Out extends object> {
         at += count
       }
     }
+    const isReusable = batch.length >= transferBytesMin && !this.#isBatchKept
+    if (isReusable && this.#borrowed.length < spareCountMax) this.#borrowed.push(batch.buffer)
   }
 }

@@ -35,11 +35,14 @@ export interface PeerLogins {
 
 /** Unfinished handshakes of accepted connections. The oldest is closed when there are more. */
 export const handshakesMax = 256
+/** The successes that are remembered. Beyond this, all are forgotten, and are logged again. */
+const successesMax = 1_024
 
 export class SaslAuthentication implements PeerAuthentication {
   readonly #logins: PeerLogins
   readonly #parts: PeerAuthenticationOptions
   readonly #accepted = new Set<HandshakeStream>()
+  readonly #loggedSuccesses = new Set<string>()
 
   constructor(logins: PeerLogins, parts: PeerAuthenticationOptions) {
     this.#logins = logins
@@ -168,6 +171,10 @@ export class SaslAuthentication implements PeerAuthentication {
     const fields = { port, address }
     if (verdict.kind === 'authenticated') {
       const message = `The ${who} authenticated as ${JSON.stringify(verdict.name)}.`
+      // Each question of another member opens a connection to the quorum port, and a console causes several in a second.
+      if (port === 'quorum' && this.#loggedSuccesses.has(message)) return
+      if (this.#loggedSuccesses.size === successesMax) this.#loggedSuccesses.clear()
+      this.#loggedSuccesses.add(message)
       this.#log('info', 'PEER_SASL_AUTHENTICATED', message, fields)
     } else if (verdict.kind === 'refused') {
       this.#log('warn', 'PEER_SASL_REFUSED', `Refused a ${who}: ${verdict.reason}.`, fields)

@@ -36,6 +36,11 @@ export class CertificateHosts {
     return isCommonName || this.#certificate.checkIP(address) !== undefined
   }
 
+  /** The first few host names that have no wildcard. */
+  get hostNames(): readonly string[] {
+    return this.#patterns.filter((name) => !name.includes('*') && isIP(name) === 0).slice(0, 8)
+  }
+
   toString(): string {
     return this.#names.slice(0, 8).join(', ').slice(0, 400) || 'no host'
   }

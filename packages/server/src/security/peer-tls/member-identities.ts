@@ -37,7 +37,11 @@ export class MemberIdentities {
     const names = hostsOf(this.#members).filter(
       (host) => isIP(host) === 0 && certificate.includes(host),
     )
-    // A wildcard names many members. The first match decides, because the lookup for another member may hang.
+    return await this.anyResolvesTo(names, address)
+  }
+
+  /** The first match decides, because the lookup of another name may hang. */
+  async anyResolvesTo(names: readonly string[], address: string): Promise<boolean> {
     const match = Promise.withResolvers<boolean>()
     const lookups = names.map(async (name) => {
       if ((await this.#aliases.of(name)).includes(address)) match.resolve(true)

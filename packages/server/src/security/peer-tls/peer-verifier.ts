@@ -70,6 +70,18 @@ export class PeerVerifier {
     )
   }
 
+  /**
+   * Like {@link verifyIncoming}, for a server that may not be a member yet. Where a reverse lookup is allowed, it is enough that a name
+   * in the certificate resolves to the address. A reverse entry would prove no more, and many networks have none for their servers' names.
+   */
+  async verifyJoining(peer: IncomingPeer): Promise<void> {
+    const { certificate, address } = peer
+    const mayResolve =
+      certificate.isForServers && this.#aliases.allowsReverseDns && !certificate.includes(address)
+    if (mayResolve && (await this.#identities.anyResolvesTo(certificate.hostNames, address))) return
+    await this.verifyIncoming(peer)
+  }
+
   /** Whether the peer's certificate allows it to claim this server ID. A refusal is logged. */
   mayClaim(peer: IncomingPeer, serverId: number): boolean {
     const { certificate, address, portName } = peer

@@ -67,7 +67,8 @@ export async function openClientSasl(
     )
   }
   const { superUsers, allowsFailedClients } = sasl
-  return { newExchange, superUsers, allowsFailedClients }
+  // If the refusal arrives before kazoo's `start` has seen the connection, kazoo reports a timeout instead of the wrong password.
+  return { newExchange, superUsers, allowsFailedClients, refusalDelayMs: 100 }
 }
 
 /**

@@ -1,7 +1,12 @@
 /** Opens, reads and closes one RocksDB database, and translates its errors. */
 import { existsSync } from 'node:fs'
 import type { KeyRange, KeyValue } from '@quorate/tree'
-import { loadBinding, type NativeDatabase, type NativeReader } from './binding.ts'
+import {
+  type FlushOptions,
+  loadBinding,
+  type NativeDatabase,
+  type NativeReader,
+} from './binding.ts'
 
 export interface DatabaseOptions {
   readonly writeBufferBytes: number
@@ -19,6 +24,12 @@ const keyEncoder = {
     return start + key.length
   },
 }
+
+/** By default, a flush waits for a whole compaction rather than let RocksDB slow writes down gradually. */
+export const flushAtOnce: FlushOptions = { allowWriteStall: true }
+
+/** The binding's defaults make a scan of uncached files several times slower. */
+const plainReadAhead = { asyncIO: false, adaptiveReadahead: false, autoReadaheadSize: false }
 
 const warningLevel = 2
 
@@ -49,8 +60,9 @@ export function createDatabase(path: string, options: DatabaseOptions): NativeDa
       // By default, flushed write buffers stay in memory to detect conflicts between writers. There is only one writer.
       maxWriteBufferSizeToMaintain: 1,
       maxOpenFiles: options.openFilesMax ?? 0,
-      // One thread flushes while the other compacts.
-      parallelismThreads: 2,
+      // One thread flushes. A compaction that rewrites blob files takes many seconds, so another thread must merge the new level 0 files
+      // meanwhile, or their number stops all writes. RocksDB uses more than one only while it is behind.
+      parallelismThreads: 4,
       compression: 'lz4',
       infoLogLevel: warningLevel,
       maxLogFileSize: 1_048_576,
@@ -90,7 +102,7 @@ export function releaseDatabase(path: string): void {
 
 function resumeAndClose(database: NativeDatabase): void {
   if (database.getLastError() !== null) database.resume()
-  database.flushSync()
+  database.flushSync(flushAtOnce)
   database.close()
 }
 
@@ -103,7 +115,8 @@ export function getValue(reader: NativeReader, key: Uint8Array): Uint8Array | un
 }
 
 export function scanRange(reader: NativeReader, range: KeyRange, limit: number): KeyValue[] {
-  return withStoreErrors(() => [...reader.getRange({ start: range.start, end: range.end, limit })])
+  const options = { start: range.start, end: range.end, limit, ...plainReadAhead }
+  return withStoreErrors(() => [...reader.getRange(options)])
 }
 
 export function withStoreErrors<T>(action: () => T): T {

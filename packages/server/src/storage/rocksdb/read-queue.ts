@@ -1,6 +1,6 @@
 /**
- * Reads keys on Node's thread pool. The transaction log's fsyncs use the same four threads, so reads get at most two of them, and the
- * requests that wait meanwhile are combined.
+ * Reads keys on Node's thread pool. The transaction log's fsyncs use the same four threads, so reads get at most two of them. A
+ * hand-over to a thread costs more than a cached read, so the requests of one event-loop iteration are combined, as are those that wait.
  */
 import type { KeyValueStore } from '@quorate/tree'
 
@@ -14,7 +14,7 @@ interface Request {
 
 const readsInFlightMax = 2
 /** Further requests join a read until it has this many keys. */
-const combinedKeysMax = 64
+const combinedKeysMax = 32
 
 export class ReadQueue {
   readonly #read: (keys: readonly Uint8Array[]) => Promise<Values>
@@ -26,12 +26,14 @@ export class ReadQueue {
   }
 
   add(keys: readonly Uint8Array[], done: ReadDone): void {
-    this.#waiting.push({ keys, done })
-    this.#startNext()
+    if (this.#waiting.push({ keys, done }) === 1) setImmediate(this.#startWaiting)
+  }
+
+  readonly #startWaiting = (): void => {
+    while (this.#inFlightCount < readsInFlightMax && this.#waiting.length > 0) this.#startNext()
   }
 
   #startNext(): void {
-    if (this.#inFlightCount === readsInFlightMax || this.#waiting.length === 0) return
     let count = 0
     for (let keyCount = 0; count < this.#waiting.length && keyCount < combinedKeysMax; count++)
       keyCount += this.#waiting[count]!.keys.length
@@ -45,7 +47,7 @@ export class ReadQueue {
 
   #finish(requests: readonly Request[], error: Error | undefined, values: Values): void {
     this.#inFlightCount--
-    this.#startNext()
+    this.#startWaiting()
     let start = 0
     for (const { keys, done } of requests) done(error, values.slice(start, (start += keys.length)))
   }

@@ -1,6 +1,14 @@
 /** A {@link StoreDirectory} of RocksDB databases in a data directory. The binding is loaded when the first one is opened. */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
-import type { KeyValueStore, KeyValueView, StoreDirectory, StoreDone } from '@quorate/tree'
+import type {
+  ImportedFiles,
+  KeyValueStore,
+  KeyValueView,
+  StoreDirectory,
+  StoreDone,
+} from '@quorate/tree'
+import { bindingVersion } from './binding.ts'
+import { exportedFiles, PieceWriter } from './database-copy.ts'
 import { createDatabase, getValue, openDatabase, scanRange } from './database.ts'
 import { defaultBudgetBytes, type MemoryShares, memorySharesOf } from './memory-shares.ts'
 import { RocksStore } from './rocks-store.ts'
@@ -17,11 +25,15 @@ export interface RocksDirectoryOptions {
 }
 
 export class RocksDirectory implements StoreDirectory {
+  /** Another version of the binding may write tables that this one cannot read. */
+  readonly fileFormat: string = `RocksDB binding ${bindingVersion}`
   readonly #files: StoreFiles
   readonly #shares: MemoryShares
   readonly #isReadOnly: boolean
   readonly #openFilesMax: number | undefined
   readonly #openStoreByNumber = new Map<number, RocksStore>()
+  /** The stores whose files are arriving. */
+  readonly #importByNumber = new Map<number, ImportedFiles>()
   readonly #checkpointViews = new Set<KeyValueView>()
   readonly #operations = new Set<Promise<void>>()
   #isTrashEmptied = false
@@ -61,6 +73,44 @@ export class RocksDirectory implements StoreDirectory {
     return this.#openStore(this.#files.create(), createDatabase)
   }
 
+  importFiles(): ImportedFiles {
+    this.#requireWritable()
+    this.#removeLeftovers()
+    const number = this.#files.create()
+    const writer = new PieceWriter(this.#files.databasePath(number))
+    let isDiscarded = false
+    const files: ImportedFiles = {
+      write: (piece, done) => this.#run(done, () => writer.write(piece)),
+      open: (done) => {
+        let store: RocksStore | undefined
+        this.#run(
+          (error) => done(error, store),
+          async () => {
+            await writer.sync()
+            if (isDiscarded) throw new Error('The new store is discarded.')
+            store = this.#openStore(number, openDatabase)
+            this.#importByNumber.delete(number)
+          },
+        )
+      },
+      // The number stays taken while a write is in flight, which could otherwise reach the next store. The next start repeats a failed removal.
+      discard: () => {
+        if (isDiscarded || this.#importByNumber.get(number) !== files) return
+        isDiscarded = true
+        this.#run(
+          () => {},
+          async () => {
+            await writer.whenIdle()
+            this.#importByNumber.delete(number)
+            this.#removeLeftovers()
+          },
+        )
+      },
+    }
+    this.#importByNumber.set(number, files)
+    return files
+  }
+
   replace(store: KeyValueStore, done: StoreDone): void {
     const previous = this.#files.current()
     const [number, created] = [...this.#openStoreByNumber].find(([, each]) => each === store) ?? []
@@ -72,7 +122,7 @@ export class RocksDirectory implements StoreDirectory {
       await this.#files.markComplete(number)
       if (!created.isOpen) throw new Error('The new store is closed.')
       if (previous !== undefined) this.#openStoreByNumber.get(previous)?.close()
-      this.#files.removeStores(new Set(this.#openStoreByNumber.keys()))
+      this.#files.removeStores(this.#usedNumbers())
     })
   }
 
@@ -80,8 +130,8 @@ export class RocksDirectory implements StoreDirectory {
     this.#run(done, async () => {
       const current = this.#files.current()
       if (current !== undefined) this.#openStoreByNumber.get(current)?.close()
-      this.#files.removeStores(new Set(this.#openStoreByNumber.keys()))
-      if (this.#openStoreByNumber.size === 0) await this.#files.removeRoot()
+      this.#files.removeStores(this.#usedNumbers())
+      if (this.#usedNumbers().size === 0) await this.#files.removeRoot()
     })
   }
 
@@ -129,9 +179,10 @@ export class RocksDirectory implements StoreDirectory {
   /** Closes every store and checkpoint that is still open. */
   close(): void {
     for (const each of [...this.#checkpointViews, ...this.#openStoreByNumber.values()]) each.close()
+    for (const files of this.#importByNumber.values()) files.discard()
   }
 
-  /** Resolves when no `replace`, `remove` or `restoreCheckpoint` is in flight. */
+  /** Resolves when no import, `replace`, `remove` or `restoreCheckpoint` is in flight. */
   async whenIdle(): Promise<void> {
     while (this.#operations.size > 0) await Promise.allSettled(this.#operations)
   }
@@ -151,6 +202,7 @@ export class RocksDirectory implements StoreDirectory {
           isReadOnly: this.#isReadOnly,
         }),
       saveCheckpoint: (zxid, create) => files.install(files.checkpointPath(number, zxid), create),
+      exportCopy: async (create) => exportedFiles(await files.createTemporary(create)),
       closed: () => {
         this.#openStoreByNumber.delete(number)
         try {
@@ -164,14 +216,16 @@ export class RocksDirectory implements StoreDirectory {
     return store
   }
 
-  /** Removes the stores that are neither current nor open. */
+  /** Removes the stores that are neither current nor in use. */
   #removeLeftovers(): void {
     if (this.#isReadOnly) return
     if (!this.#isTrashEmptied) this.#files.emptyTrash()
     this.#isTrashEmptied = true
-    this.#files.removeStores(
-      new Set([this.#files.current() ?? 0, ...this.#openStoreByNumber.keys()]),
-    )
+    this.#files.removeStores(this.#usedNumbers().add(this.#files.current() ?? 0))
+  }
+
+  #usedNumbers(): Set<number> {
+    return new Set([...this.#openStoreByNumber.keys(), ...this.#importByNumber.keys()])
   }
 
   #checkpointPath(zxid: Zxid): string {

@@ -5,6 +5,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import {
+  type ExportedFiles,
   keyLengthMax,
   type KeyRange,
   type KeyValue,
@@ -16,7 +17,15 @@ import {
   type WriteBatch,
 } from '@quorate/tree'
 import { loadBinding, type NativeDatabase, type NativeTransaction } from './binding.ts'
-import { closeDatabase, getValue, scanRange, storeError, withStoreErrors } from './database.ts'
+import { BlobReadAhead } from './blob-read-ahead.ts'
+import {
+  closeDatabase,
+  flushAtOnce,
+  getValue,
+  scanRange,
+  storeError,
+  withStoreErrors,
+} from './database.ts'
 import { claimBlockCache, type MemoryShares, releaseBlockCache } from './memory-shares.ts'
 import { ReadQueue } from './read-queue.ts'
 
@@ -27,12 +36,17 @@ export interface RocksStoreOptions {
   readonly open: () => NativeDatabase
   /** Calls `create` with a path that does not exist, and then makes the result the checkpoint at `zxid`. */
   readonly saveCheckpoint: (zxid: Zxid, create: (path: string) => Promise<void>) => Promise<void>
+  /** Likewise, for a copy that is sent to another server. */
+  readonly exportCopy: (create: (path: string) => Promise<void>) => Promise<ExportedFiles>
   readonly closed: () => void
 }
 
 /** A batch is copied to RocksDB on the event loop, in slices of about this cost in bytes. A slice takes a few milliseconds. */
 const sliceCostMax = 2_097_152
 const costPerKey = 1_024
+const verifySliceMs = 10
+/** The binding's default, asynchronous read-ahead, makes a long scan several times slower. */
+const sequentialRead = { readaheadSize: 1_048_576, asyncIO: false }
 
 export class RocksStore implements KeyValueStore {
   readonly #parts: RocksStoreOptions
@@ -80,10 +94,6 @@ export class RocksStore implements KeyValueStore {
   }
 
   write(batch: WriteBatch, { isDurable }: StoreWriteOptions, done: StoreDone): void {
-    assertInvariant(
-      batch.keys.every(({ length }) => length > 0 && length <= keyLengthMax),
-      'a key is neither empty nor too long',
-    )
     this.#runExclusively(done, async () => {
       this.#hasUnflushedWrites = true
       await this.#commit(batch)
@@ -110,13 +120,34 @@ export class RocksStore implements KeyValueStore {
   }
 
   checkpoint(zxid: Zxid, done: StoreDone): void {
-    this.#runExclusively(done, async () => {
-      await this.#flush()
-      await this.#parts.saveCheckpoint(zxid, async (path) => {
-        await this.#run(() => this.#database.createCheckpoint(path))
+    this.#runExclusively(done, () => this.#parts.saveCheckpoint(zxid, (path) => this.#copyTo(path)))
+  }
+
+  exportFiles(done: (error: Error | undefined, files?: ExportedFiles) => void): void {
+    let files: ExportedFiles | undefined
+    this.#runExclusively(
+      (error) => done(error, files),
+      async () => void (files = await this.#parts.exportCopy((path) => this.#copyTo(path))),
+    )
+  }
+
+  /** To find the keys, RocksDB reads and checks every block and every blob. */
+  *verify(): Generator<number, void> {
+    this.#requireOpen()
+    const keyCount = this.#property('estimate-num-keys')
+    let [count, sliceEndMs] = [0, performance.now() + verifySliceMs]
+    try {
+      const blobs = new BlobReadAhead(this.#parts.path)
+      for (const key of this.#database.getKeys(sequentialRead)) {
+        blobs.reached(key)
+        if (++count % 16 !== 0 || performance.now() < sliceEndMs) continue
+        yield count / Math.max(count, keyCount)
         this.#requireOpen()
-      })
-    })
+        sliceEndMs = performance.now() + verifySliceMs
+      }
+    } catch (error) {
+      throw storeError(error)
+    }
   }
 
   statistics(): StoreStatistics {
@@ -140,10 +171,16 @@ export class RocksStore implements KeyValueStore {
     this.#parts.closed()
   }
 
+  async #copyTo(path: string): Promise<void> {
+    await this.#flush()
+    await this.#run(() => this.#database.createCheckpoint(path))
+    this.#requireOpen()
+  }
+
   async #commit(batch: WriteBatch): Promise<void> {
     const transaction = this.#begin({ disableSnapshot: true })
     try {
-      for (let next = 0; (next = copySlice(batch, next, transaction)) < batch.keys.length;) {
+      for (const changes = batch.changes(); copySlice(changes, transaction);) {
         await setImmediate()
         this.#requireOpen()
       }
@@ -155,7 +192,7 @@ export class RocksStore implements KeyValueStore {
   }
 
   async #flush(): Promise<void> {
-    await this.#run(() => this.#database.flush())
+    await this.#run(() => this.#database.flush(flushAtOnce))
     this.#hasUnflushedWrites = false
   }
 
@@ -205,14 +242,19 @@ export class RocksStore implements KeyValueStore {
   }
 }
 
-/** @returns the index of the first change that remains to be copied */
-function copySlice({ keys, values }: WriteBatch, start: number, target: NativeTransaction): number {
-  let index = start
-  for (let cost = 0; index < keys.length && cost < sliceCostMax; index++) {
-    const value = values[index]
-    if (value === undefined) target.removeSync(keys[index]!)
-    else target.putSync(keys[index]!, value)
+/** @returns whether changes may remain */
+function copySlice(changes: ReturnType<WriteBatch['changes']>, target: NativeTransaction): boolean {
+  for (let cost = 0; cost < sliceCostMax;) {
+    const next = changes.next()
+    if (next.done === true) return false
+    const { key, value } = next.value
+    assertInvariant(
+      key.length > 0 && key.length <= keyLengthMax,
+      'a key is neither empty nor too long',
+    )
+    if (value === undefined) target.removeSync(key)
+    else target.putSync(key, value)
     cost += costPerKey + (value?.length ?? 0)
   }
-  return index
+  return true
 }

@@ -7,7 +7,7 @@
  *         checkpoint.1000a3f/   a copy of it at this zxid, whose table files are hard links
  *       tree.3/                 a store that is still being filled
  *       tree.3.new              its marker, which is durable before the directory is created
- *       trash.5c1e…/            renamed in order to be removed, or not yet complete
+ *       trash.5c1e…/            renamed in order to be removed, not yet complete, or being sent to another server
  */
 import { randomUUID } from 'node:crypto'
 import { closeSync, existsSync, openSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
@@ -116,11 +116,22 @@ export class StoreFiles {
     void removeQuietly(trash)
   }
 
+  /** Has `create` build a directory that the next start removes. @returns its path */
+  async createTemporary(create: (path: string) => Promise<void>): Promise<string> {
+    const path = this.#newTrashPath()
+    try {
+      await create(path)
+      return path
+    } catch (error) {
+      void removeQuietly(path)
+      throw error
+    }
+  }
+
   /** Has `create` build a durable directory elsewhere, and then moves it to `path`, replacing what is there. */
   async install(path: string, create: (path: string) => Promise<void>): Promise<void> {
-    const temporary = this.#newTrashPath()
+    const temporary = await this.createTemporary(create)
     try {
-      await create(temporary)
       releaseDatabase(path)
       this.discard(path)
       renameSync(temporary, path)
@@ -140,13 +151,18 @@ export class StoreFiles {
   }
 }
 
+/** Whether a copy of a database needs the file. It needs no lock, no information log and no write-ahead log, which is always empty. */
+export function isDatabaseFile(name: string): boolean {
+  return /^(CURRENT|IDENTITY|(MANIFEST|OPTIONS)-\d+|\d+\.(sst|blob))$/.test(name)
+}
+
 /** Makes a durable copy of a closed database. RocksDB never modifies table and blob files, so the copy shares them. */
 export async function copyDatabase(from: string, to: string): Promise<void> {
   await mkdir(to)
   for (const name of await readdir(from)) {
     const [source, target] = [`${from}/${name}`, `${to}/${name}`]
     if (/\.(sst|blob)$/.test(name)) await link(source, target).catch(() => copy(source, target))
-    else if (/^(CURRENT|MANIFEST-\d+|OPTIONS-\d+|IDENTITY)$/.test(name)) await copy(source, target)
+    else if (isDatabaseFile(name)) await copy(source, target)
   }
   await syncDirectory(to)
 }
@@ -161,14 +177,14 @@ async function copy(source: string, target: string): Promise<void> {
   }
 }
 
-function syncDirectory(path: string): Promise<void> {
+export function syncDirectory(path: string): Promise<void> {
   return new Promise((resolve, reject) =>
     syncNames(path, 'threaded', (error) => (error === undefined ? resolve() : reject(error))),
   )
 }
 
 /** Ignores errors, because the next start retries the removal. */
-async function removeQuietly(path: string): Promise<void> {
+export async function removeQuietly(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 3 }).catch(() => {})
 }
 

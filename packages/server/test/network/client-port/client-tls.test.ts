@@ -3,8 +3,10 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { Duplex } from 'node:stream'
+import { text as textOf } from 'node:stream/consumers'
 import { describe, it, type TestContext } from 'node:test'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
+import { ZooKeeper } from '@quorate/client'
 import {
   authPacket,
   createRequest,
@@ -22,7 +24,7 @@ import { DevelopmentCa } from '../../../src/security/development-ca.ts'
 import { LineLog } from '../../line-log.ts'
 import { noBody, temporaryDirectory, temporaryFile, untilClosed } from '../../server-fixture.ts'
 import { RawSession } from '../../../../../harness/raw-session.ts'
-import { RawClient } from '../../../../../harness/raw-client.ts'
+import { dial, RawClient } from '../../../../../harness/raw-client.ts'
 import { fourLetterWord } from '../../../../../harness/four-letter-words.ts'
 
 const ca = await DevelopmentCa.create()
@@ -114,6 +116,19 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     )
   })
 
+  it('streams the changes that a certificate may read', async (t) => {
+    const { secure } = await start(t, securePort)
+    await using owner = new ZooKeeper(`127.0.0.1:${secure}`, { tls: alice })
+    await using other = new ZooKeeper(`127.0.0.1:${secure}`, { tls: bob })
+    const streams = [owner.changes('/a'), other.changes('/a')]
+    await Promise.all(streams.map((stream) => stream.opened()))
+    assert.equal(await createFor(await open(secure, alice), '/a', 'auth', ''), ErrorCode.Ok)
+    const [seen, withheld] = await Promise.all(
+      streams.map(async (each) => (await each.next()).value!),
+    )
+    assert.deepEqual([seen.value, withheld.value, withheld.error?.code], ['x', undefined, 'NoAuth'])
+  })
+
   it('serves without a plaintext port, and keeps large pipelined replies intact', async (t) => {
     const { port, secure } = await start(t, securePort)
     assert.equal(port, secure)
@@ -187,6 +202,15 @@ describe('TLS for clients', { timeout: 60_000 }, () => {
     )
     assert.equal(await (await open(port, bob)).get('/missing'), ErrorCode.NoNode)
     assert.equal(await (await open(port)).get('/'), ErrorCode.SessionClosedRequireSaslAuth)
+  })
+
+  it("sends a partitioned server's dump to a client that has ended its output", async (t) => {
+    const { port } = await start(
+      t,
+      `${plainPort}client.portUnification=true\nquorate.partitions=/t/*`,
+    )
+    for (const tls of [alice, undefined])
+      assert.match(await textOf(dial(port, { tls }).end('dump')), /^Connections dump/m)
   })
 
   it('logs plaintext on the TLS port, and TLS on the plaintext port', async (t) => {

@@ -56,6 +56,29 @@ describe('the pipe between two threads', () => {
     for (const { reader, bytes } of links) assert.ok(bytes.equals(await reader.closed))
   })
 
+  for (const isKept of [false, true])
+    it(`takes back the buffer of a long batch ${isKept ? 'unless a socket keeps its bytes' : 'with the next answer'}`, async (t) => {
+      const { near, far, settled } = connect(t)
+      const [from, to] = [near.open(1), far.open(1)]
+      const written: Uint8Array[] = []
+      const socket = { queuedBytes: 0, pause() {}, resume() {}, close() {} }
+      const write = (bytes: Uint8Array): boolean => written.push(bytes) > 0 && !isKept
+      const input = bridge({ ...socket, write }, to)
+      const sent = [1, 2, 3].map(() => randomBytes(50_000))
+      for (const bytes of sent) {
+        from.write(bytes, 0, bytes.length)
+        await settled()
+        input.received(bytes, 0, 1)
+        await settled()
+      }
+      // A buffer that has gone back to the other end is empty here.
+      const expected = sent.map((bytes) => (isKept ? bytes.toString('hex') : ''))
+      const seen = written.map((bytes) =>
+        bytes.length === 0 ? '' : Buffer.from(bytes).toString('hex'),
+      )
+      assert.deepEqual(seen, expected)
+    })
+
   it('counts bytes beyond the window as queued until a paused reader resumes', async (t) => {
     const { near, far, settled } = connect(t)
     const [from, to] = [near.open(1), far.open(1)]

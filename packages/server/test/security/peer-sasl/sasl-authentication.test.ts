@@ -160,6 +160,16 @@ describe('accepting a peer', () => {
     assert.match(client.lastLine, /^PEER_SASL_FAILED .*refused this server's credentials/)
   })
 
+  it('logs only the first success of a peer on the quorum port', async () => {
+    const server = new Member()
+    for (const port of ['quorum', 'election', 'quorum', 'election'] as const)
+      await converse(new Member().dial(port), server.accept(port))
+    assert.deepEqual(
+      server.log.lines.map(({ message }) => /(\w+) port authenticated/.exec(message)?.[1]),
+      ['quorum', 'election', 'election'],
+    )
+  })
+
   it('refuses a recorded handshake', async () => {
     const server = new Member()
     const recorded = await converse(new Member().dial(), server.accept())

@@ -13,7 +13,9 @@ import { PeerDial } from '../../../src/network/peer-ports/peer-dial.ts'
 import { PeerSockets } from '../../../src/network/peer-ports/peer-sockets.ts'
 import { DevelopmentCa, type IssuedCertificate } from '../../../src/security/development-ca.ts'
 import { CertificateHosts } from '../../../src/security/peer-tls/certificate-hosts.ts'
+import { HostAliases } from '../../../src/security/peer-tls/host-aliases.ts'
 import { handshakesMax, PeerTls } from '../../../src/security/peer-tls/peer-tls.ts'
+import { PeerVerifier } from '../../../src/security/peer-tls/peer-verifier.ts'
 import { LineLog } from '../../line-log.ts'
 import { freePort } from '../../../../../harness/ports.ts'
 import { idleListener, testPeerPort } from '../../network/peer-ports/test-peer-port.ts'
@@ -339,4 +341,30 @@ describe('the hosts of a certificate', () => {
       )
     })
   }
+})
+
+describe('a server that joins from an address without a reverse DNS entry', () => {
+  const address = '192.0.2.4'
+  const verify = ({ cert }: IssuedCertificate, allowsReverseDns = true): Promise<void> => {
+    const members = membershipOf(['zk1'])
+    const names = namesOf('none', { zk4: address, zk5: '192.0.2.5' })
+    const verifier = new PeerVerifier(
+      { committed: members, lastSeen: members },
+      new HostAliases({ allowsReverseDns }, names),
+      new LineLog(),
+    )
+    const certificate = new CertificateHosts(new X509Certificate(cert))
+    return verifier.verifyJoining({ certificate, address, portName: 'client', disconnect() {} })
+  }
+
+  it('is accepted if a name in its certificate resolves to that address', async () => {
+    await assert.doesNotReject(verify(await issue('zk5', 'zk4')))
+  })
+
+  it('is refused with the certificate of another host or of a client, or if DNS is not trusted', async () => {
+    await assert.rejects(verify(await issue('zk5')), /not for 192\.0\.2\.4/)
+    const client = await ca.issue({ name: 'zk4', hosts: ['zk4'], usage: ['client'] })
+    await assert.rejects(verify(client), /is a client certificate/)
+    await assert.rejects(verify(await issue('zk4'), false), /not for 192\.0\.2\.4/)
+  })
 })

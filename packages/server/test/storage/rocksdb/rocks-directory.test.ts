@@ -12,7 +12,9 @@ import { RocksDirectory } from '../../../src/storage/rocksdb/rocks-directory.ts'
 import {
   bytes,
   contents,
+  exportPieces,
   finished,
+  importPieces,
   install,
   manyEntries,
   prefetch,
@@ -26,6 +28,27 @@ const source = (path: string): string => JSON.stringify(import.meta.resolve(path
 function randomEntries(count: number, prefix = 'key'): Record<string, string> {
   return Object.fromEntries(Array.from({ length: count }, (_, i) => [`${prefix}${i}`, value()]))
 }
+
+test('verification finds a damaged table or blob in imported files, and closing removes them', async (t) => {
+  const entries = { ...randomEntries(200), large: randomBytes(9_000).toString('latin1') }
+  const pieces = await exportPieces(await install(temporaryRocks(t).directory, entries))
+  const { dataDir, directory } = temporaryRocks(t)
+  for (const kind of ['.sst', '.blob', 'none']) {
+    const damaged = pieces.map((piece) =>
+      piece.name.endsWith(kind)
+        ? { ...piece, bytes: piece.bytes.slice().fill(7, 5_000, 5_009) }
+        : piece,
+    )
+    const store = await importPieces(directory, damaged)
+    if (kind === 'none') Array.from(store.verify!())
+    else assert.throws(() => Array.from(store.verify!()), /Corruption/, kind)
+    store.close()
+    assert.deepEqual(
+      readdirSync(`${dataDir}/store`).filter((name) => name.startsWith('tree.')),
+      [],
+    )
+  }
+})
 
 test('a killed process keeps its durable batches, whole, and loses its unfinished store', async (t) => {
   const { dataDir, directory } = temporaryRocks(t)

@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import {
+  type ExportedFiles,
+  type FilePiece,
   type KeyValueReader,
   type KeyValueStore,
   type StoreDirectory,
@@ -55,6 +57,37 @@ export async function install(directory: StoreDirectory, entries: Entries): Prom
   await write(store, entries)
   await finished((done) => directory.replace(store, done))
   return store
+}
+
+function resultOf<T>(
+  start: (done: (error: Error | undefined, result?: T) => void) => void,
+): Promise<T> {
+  return new Promise((resolve, reject) =>
+    start((error, result) => (error ? reject(error) : resolve(result!))),
+  )
+}
+
+export async function exportPieces(store: KeyValueStore): Promise<FilePiece[]> {
+  const files = await resultOf<ExportedFiles>((done) => store.exportFiles!(done))
+  store.close()
+  const pieces: FilePiece[] = []
+  for (let piece; (piece = await resultOf<FilePiece | undefined>((done) => files.read(done)));)
+    pieces.push({ ...piece, bytes: piece.bytes.slice() })
+  files.close()
+  return pieces
+}
+
+export async function importPieces(
+  directory: StoreDirectory,
+  pieces: readonly FilePiece[],
+): Promise<KeyValueStore> {
+  const files = directory.importFiles!()
+  try {
+    await Promise.all(pieces.map((piece) => finished((done) => files.write(piece, done))))
+    return await resultOf<KeyValueStore>((done) => files.open(done))
+  } finally {
+    files.discard()
+  }
 }
 
 export function temporaryRocks(t: TestContext): { dataDir: string; directory: RocksDirectory } {

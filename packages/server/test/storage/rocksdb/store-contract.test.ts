@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { describe, test, type TestContext } from 'node:test'
 import { keyLengthMax, MemoryStoreDirectory, type StoreDirectory, WriteBatch } from '@quorate/tree'
 import {
   bytes,
   contents,
+  exportPieces,
   finished,
+  importPieces,
   install,
   manyEntries,
   prefetch,
@@ -55,6 +58,20 @@ for (const [name, newDirectory] of Object.entries(directories)) {
       assert.deepEqual(scan('a', 'c', 0), [])
       assert.deepEqual(scan('b', 'b', 10), [])
       assert.deepEqual(scan('c', 'a', 10), [])
+    })
+
+    test('exported files hold every write, and become a store of another directory', async (t) => {
+      const source = await install(newDirectory(t), { a: '1' })
+      const large = randomBytes(2_200_000).toString('latin1')
+      await write(source, { large }, false)
+      const directory = newDirectory(t)
+      await install(directory, { old: '' })
+      const pieces = await exportPieces(source)
+      await assert.rejects(importPieces(directory, [{ ...pieces[0], name: 'LOG' }]), /no file/)
+      const store = await importPieces(directory, pieces)
+      await finished((done) => directory.replace(store, done))
+      store.close()
+      assert.deepEqual(contents(directory.open()!), { a: '1', large })
     })
 
     test('the later change of a key in a batch wins', async (t) => {

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { test, type TestContext } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
+import { Perms } from '@quorate/protocol'
 import { JoinDirectory } from '../../../src/join/data-directory.ts'
 import { Server } from '../../../src/server.ts'
 import { defaultBudgetBytes } from '../../../src/storage/rocksdb/memory-shares.ts'
@@ -53,6 +54,42 @@ test('the data survives a change to RocksDB, a restart and the change back', lim
     assert.equal(await figure(running.server, 'mntr', 'zk_quorate_storage'), mode)
     assert.equal(existsSync(`${dataDir}/store`), mode === 'rocksdb')
   }
+})
+
+test('a stream lists a stored tree, and applies ACLs after a restart', limits, async (t) => {
+  const dataDir = await filledDirectory(t, rocksdb)
+  let from: string | undefined
+  {
+    await using running = await start(dataDir, rocksdb)
+    const { zk } = running
+    using stream = zk.changes('/', { children: true, initial: true })
+    const valueByPath = new Map<string, unknown>()
+    for await (const { type, path, value } of stream) {
+      if (type === 'ready') break
+      valueByPath.set(path, value)
+    }
+    assert.deepEqual(
+      paths.map((path) => valueByPath.get(path)),
+      values,
+    )
+    from = stream.cursor
+    for (const path of paths.slice(0, 3)) await zk.set(path, 'new')
+    const acl = [{ perms: Perms.all, id: { scheme: 'ip', id: '192.0.2.1' } }]
+    for (const path of paths.slice(0, 2)) await zk.setAcl(path, acl)
+    await zk.delete(paths[0])
+  }
+  await using restarted = await start(dataDir, rocksdb)
+  const lines: string[] = []
+  for await (const { type, path, value } of restarted.zk.changes('/', { children: true, from })) {
+    lines.push(`${type} ${path} ${value ?? '?'}`)
+    if (type === 'deleted') break
+  }
+  assert.deepEqual(lines, [
+    'changed /node2 new',
+    'acl /node0 ?',
+    'acl /node1 ?',
+    'deleted /node0 ?',
+  ])
 })
 
 test('mntr and dirs report the cache and the store', limits, async (t) => {

@@ -21,6 +21,7 @@ import { ZxidOrder } from '../../checkers/consensus/zxid-order.ts'
 import { MultiAtomicity } from '../../checkers/multi-atomicity.ts'
 import { ReplyOrder } from '../../checkers/reply-order.ts'
 import { durabilityCheckers } from '../../checkers/standard-checkers.ts'
+import { HistoryRetention } from '../../checkers/streams/history-retention.ts'
 import { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation } from '../../history/observation.ts'
 import { CommittedCursor, formatZxid, TxnHistory } from '../../history/txn-history.ts'
@@ -30,6 +31,7 @@ import { CombinedHistory, describeCommit } from '../model/combined-history.ts'
 import { CommitText, milestonesOf } from '../model/commit-milestones.ts'
 import { CrossGroupOrder } from './clients/cross-group-order.ts'
 import { GroupIsolation } from './clients/group-isolation.ts'
+import { GroupOutcomes } from './clients/group-outcomes.ts'
 import { HeldGateways } from './clients/held-gateways.ts'
 import { SessionFencing } from './clients/session-fencing.ts'
 import { SessionViews } from './clients/session-views.ts'
@@ -70,7 +72,8 @@ export class PartitionCheckers {
       new WatchEvents(history, views),
       ...(options.isQuiet ? [this.#isolation] : []),
       this.#gateways,
-      new ClientPromises(false),
+      new GroupOutcomes(history, views),
+      new ClientPromises(),
       new ZxidOrder(),
       this.singleLog,
     ])
@@ -88,6 +91,8 @@ export class PartitionCheckers {
       if (seen === undefined) return
       runner.observe(seen, checkers)
       if (group === 0) this.#observeRoot(seen)
+      if (seen.type === 'retained')
+        this.singleLog.observe({ ...seen, server: `${seen.server}/g${group}` })
       for (let next = cursor.next(); next !== undefined; next = cursor.next())
         this.commit(group, next.txn)
     }
@@ -131,6 +136,7 @@ export class PartitionCheckers {
       storedCopies(this.history, group),
       new RecoveredState(new CommittedTree(history), false),
       new MultiAtomicity(),
+      new HistoryRetention(),
       tolerance,
     ])
   }

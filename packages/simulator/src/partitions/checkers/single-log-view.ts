@@ -18,29 +18,37 @@ import { EphemeralOwners } from '../../checkers/sessions/ephemeral-owners.ts'
 import { SessionLifetimes } from '../../checkers/sessions/session-lifetimes.ts'
 import { SessionRefusals } from '../../checkers/sessions/session-refusals.ts'
 import { recipeCheckers } from '../../checkers/standard-checkers.ts'
+import { ChangeStreams } from '../../checkers/streams/change-streams.ts'
+import type { Operation } from '../../client/operation.ts'
 import { CommittedTree } from '../../history/committed-tree.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { TxnHistory } from '../../history/txn-history.ts'
 import type { Runner } from '../../runner.ts'
 import type { CombinedHistory, Commit } from '../model/combined-history.ts'
+import { unitOf } from '../model/units.ts'
 import type { SessionViews } from './clients/session-views.ts'
 
 const noBytes = new Uint8Array(0)
 
 export class SingleLogView implements Checker {
   readonly name = 'single-log-view'
-  /** The latest session of each client. */
+  /** The session in which each client last heard from a server. */
   readonly sessionByClient: Map<string, SessionId> = new Map()
+  /** Leaves out the temporary sessions that only ask about an ended one. */
+  readonly #workingSessionByClient = new Map<string, SessionId>()
   readonly #runner: Runner
   readonly #history: CombinedHistory
   readonly #views: SessionViews
   readonly #log = new TxnHistory()
   readonly #tree = new CommittedTree(this.#log)
+  readonly #lifetimes = new SessionLifetimes(this.#log)
   readonly #checkers: CheckerSet
   /** Checkers that see only successful writes. `cross-group-order` checks failed writes, which need not have a transaction. */
   readonly #acknowledged: CheckerSet
   /** By client and reply zxid, the commit index that the client had reached when a reply first carried that zxid. */
   readonly #indexByCheckpoint = new Map<string, number>()
+  /** By commit index. */
+  readonly #statZxids: Zxid[] = [0]
 
   constructor(runner: Runner, history: CombinedHistory, views: SessionViews) {
     const violate = runner.violate.bind(runner)
@@ -51,16 +59,27 @@ export class SingleLogView implements Checker {
     this.#checkers = new CheckerSet(violate).add([
       new AppliedOnce(this.#log),
       new EphemeralOwners(this.#log),
-      new SessionLifetimes(this.#log),
+      this.#lifetimes,
       new SessionRefusals(),
       new MultiAtomicity(),
       new NodeRemovals(this.#tree),
       ...recipeCheckers(this.#tree),
+      new ChangeStreams(this.#tree, {
+        laneOf: (path) => unitOf(path) ?? '/',
+        shownZxid: (index) => this.#statZxids[index]!,
+      }),
       new Linearizability(this.#log),
     ])
   }
 
-  append({ index: zxid, group, cause, writes }: Commit, { header, body }: Txn): void {
+  append(
+    { index: zxid, statZxid, group, cause, writes, control }: Commit,
+    { header, body }: Txn,
+  ): void {
+    this.#statZxids[zxid] = statZxid
+    // A group's history is removed with it.
+    if (control?.groups.some(([, record]) => record === undefined) === true)
+      this.#pass({ type: 'retained', server: 'a group', beginZxid: Infinity, isBounded: true })
     const isCleanUp = cause === 'close' && (group !== 0 || body.type !== OpCode.closeSession)
     // Keep the xid only if the request took effect: a request that one group refuses is sent to another with the same xid.
     const cxid = cause === 'request' && writes.length > 0 ? header.cxid : 0
@@ -87,6 +106,9 @@ export class SingleLogView implements Checker {
     const { type } = observation
     if (type === 'termStarted' || type === 'termEnded' || type === 'serverEnded')
       this.#pass(observation)
+    // A standalone server restarts all timeouts. The other checkers would mistake the root group's tree for the whole one.
+    else if (type === 'recovered')
+      this.#lifetimes.observe(observation, this.#runner.scheduler.nowUs)
     else if (type === 'proposed' && observation.txn.body.type === OpCode.createSession)
       this.#pass(observation)
     else if (type === 'proposed' && observation.txn.body.type === OpCode.closeSession)
@@ -128,6 +150,9 @@ export class SingleLogView implements Checker {
   }
 
   #replied(reply: Replied): void {
+    const { client, session, operation } = reply
+    this.sessionByClient.set(client, session)
+    if (isWork(operation)) this.#workingSessionByClient.set(client, session)
     const key = `${reply.client} ${reply.zxid}`
     if (!this.#indexByCheckpoint.has(key))
       this.#indexByCheckpoint.set(key, this.#indexOf(reply.client))
@@ -137,11 +162,16 @@ export class SingleLogView implements Checker {
   }
 
   #indexOf(client: string): Zxid {
-    const session = this.sessionByClient.get(client)
+    const session = this.#workingSessionByClient.get(client)
     return session === undefined ? 0 : this.#views.of(session).floor
   }
 
   #pass(observation: Observation): undefined {
     this.#checkers.observe(observation, this.#runner.scheduler.nowUs)
   }
+}
+
+function isWork(operation: Operation | undefined): boolean {
+  if (operation?.type === 'outcomes') return operation.ended === undefined
+  return operation !== undefined && operation.type !== 'ping' && operation.type !== 'closeSession'
 }

@@ -100,6 +100,8 @@ export class CombinedTree {
         return this.#delete(body.path, moment)
       case OpCode.setData:
         return this.#setData(body, moment)
+      case OpCode.setACL:
+        return this.#setAcl(body.path, moment)
       default:
         return undefined
     }
@@ -150,6 +152,14 @@ export class CombinedTree {
     const data = charsOf(body.data)
     this.#put(path, index, { ...node, data, version, mzxid: statZxid, mtime: header.time })
     this.#note(path, EventType.nodeDataChanged, index)
+    return undefined
+  }
+
+  /** Only the checker of streams knows who may read a node. */
+  #setAcl(path: string, { index }: Moment): string | undefined {
+    const node = this.#nodes.get(path)
+    if (node === undefined) return `sets the ACL of ${path}, which does not exist`
+    this.#put(path, index, { ...node, aversion: node.aversion + 1 })
     return undefined
   }
 

@@ -7,6 +7,7 @@ export const workloadUnits: readonly string[] = [
   '/recipes',
   '/data-recipes',
   '/member-recipes',
+  '/guarded',
 ]
 
 export const unitPatternTexts: readonly string[] = ['/units/*', '/apps/*/shard-*', ...workloadUnits]

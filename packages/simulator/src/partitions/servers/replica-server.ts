@@ -47,6 +47,11 @@ export abstract class ReplicaServer extends EnsembleServer {
 
   protected abstract dial(driver: SimulatedMemberDriver): PeerDriver['dial']
 
+  /** Undefined for the root group, whose node opens these links with `dial`. */
+  protected dialChanges(): PeerDriver['dialChanges'] {
+    return undefined
+  }
+
   /** Takes a connection to the quorum port. */
   protected acceptLearner(link: PeerLink): PeerLinkListener {
     return this.#replica!.accept('quorum', link)
@@ -73,6 +78,7 @@ export abstract class ReplicaServer extends EnsembleServer {
         membershipWrites,
         // A promise of a process that has ended may still run its continuation.
         dial: (...target) => (thread.isRunning ? dial(...target) : { cancel() {} }),
+        dialChanges: this.dialChanges(),
       },
     }
     this.replicaParts = {
@@ -143,6 +149,8 @@ export class DataGroupServer extends ReplicaServer {
   override failed(error: Error): void {
     super.failed(error)
     this.#parent.end(false)
+    // This replica has ended before the process, so its disk still has the operations that were in flight.
+    this.disk.endProcess()
   }
 
   protected override boot(): void {
@@ -158,6 +166,11 @@ export class DataGroupServer extends ReplicaServer {
     const { dial } = this.#start
     return (port, serverId, listener) =>
       dial(port === 'election' ? port : 'quorum', serverId, listener)
+  }
+
+  protected override dialChanges(): PeerDriver['dialChanges'] {
+    const { dial } = this.#start
+    return (serverId, listener) => dial('changes', serverId, listener)
   }
 
   protected override serve(driver: SimulatedMemberDriver): void {

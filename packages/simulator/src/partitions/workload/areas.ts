@@ -12,6 +12,17 @@ export const lastingUnits: readonly string[] = [
 /** Movable subtrees that clients create and delete. */
 export const passingUnits: readonly string[] = ['/units/p', '/apps/web/shard-2']
 
+/** A subtree above two movable subtrees, parents first. Clients create it and delete it recursively. */
+export const passingTree: readonly string[] = [
+  '',
+  '/note',
+  '/shard-1',
+  '/shard-1/dir',
+  '/shard-1/dir/x',
+  '/shard-1/dir/y',
+  '/shard-2',
+].map((name) => `/apps/temporary${name}`)
+
 export const areas: readonly string[] = [...lastingUnits, '/shared']
 
 /** The ancestors of the movable subtrees. */

@@ -1,11 +1,11 @@
 /** The requests of one client of a partitioned ensemble. In each burst of load it takes a role, and repeats that role's requests. */
-import { CreateMode, ErrorCode, WatcherType } from '@quorate/protocol'
+import { CreateMode, ErrorCode, OpCode, WatcherType } from '@quorate/protocol'
 import type { Operation, WriteOperation } from '../../client/operation.ts'
 import { parentOf } from '../../history/txn-steps.ts'
 import type { Prng } from '../../prng.ts'
 import type { Reply, ScriptedClient } from '../bed/scripted-client.ts'
 import { quotaAboveUnits } from '../model/units.ts'
-import { ancestors, create, passingUnits } from './areas.ts'
+import { ancestors, create, passingTree, passingUnits } from './areas.ts'
 import type { Bursts } from './bursts.ts'
 
 /**
@@ -74,7 +74,8 @@ export class UnitTraffic {
       ...writes.slice(0, 2),
     ]
     if (this.#profile === 'single-area') return [...local, ...reads]
-    return [...local, () => this.#changeUnit(), () => this.#changeUnit(), () => this.#spanUnits()]
+    const changes = [() => this.#changeUnit(), () => this.#deleteRecursively()]
+    return [...local, ...changes, ...changes, () => this.#spanUnits()]
   }
 
   /** The writer's side of the ready-node pattern. The data may be in a different group from the node that announces it. */
@@ -182,6 +183,17 @@ export class UnitTraffic {
       [create('/units/ephemeral', ephemeral), create(quotaAboveUnits)],
     ])
     return this.#send(...operations)
+  }
+
+  /** Deletes a subtree within a movable subtree, a whole one or one above two of them, and then creates it again. */
+  async #deleteRecursively(): Promise<void> {
+    const path = this.#random.pick([passingTree[0]!, ...passingTree.slice(0, 4)])
+    const limit = this.#random.pick([1, 2, 100])
+    for (let left = passingTree.length; left > 0; left--) {
+      const [step] = await this.#send({ type: 'deleteSubtree', path, version: -1, limit })
+      if (step!.answer.results?.[0]?.type !== OpCode.check) break
+    }
+    await this.#send(...passingTree.map((each) => create(each)))
   }
 
   #spanUnits(): Promise<unknown> {

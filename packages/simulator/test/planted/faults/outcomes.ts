@@ -40,12 +40,13 @@ export const outcomeFaults: readonly PlantedFault[] = [
       // Of itself a confirmation waits for what was proposed before it, and would be as good a fence.
       {
         file: 'consensus/src/zab/leader/leading-term.ts',
-        original: `confirmLeadership(confirmed: () => void): void {
-    if (this.#parts.life.isOver) return
-    this.#parts.confirmation.ask(confirmed)`,
-        planted: `confirmLeadership(confirmed: () => void, after?: Zxid): void {
-    if (this.#parts.life.isOver) return
-    this.#parts.confirmation.ask(confirmed, after)`,
+        original: 'confirmLeadership(confirmed: () => void): void {',
+        planted: 'confirmLeadership(confirmed: () => void, after?: Zxid): void {',
+      },
+      {
+        file: 'consensus/src/zab/leader/leading-term.ts',
+        original: 'this.#parts.confirmation.ask(confirmed)',
+        planted: 'this.#parts.confirmation.ask(confirmed, after)',
       },
       {
         file: 'consensus/src/zab/leader/leadership-confirmation.ts',

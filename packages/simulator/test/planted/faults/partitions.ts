@@ -35,6 +35,9 @@ const raceByBug = new Map<string, Race>([
   ['restored-despite-move', 'reconnect after a move'],
   ['header-advances-in-restoration', 'reconnect during a restoration'],
   ['reconnect-not-fenced', 'write of an old connection'],
+  ['refusal-reported-as-outcome', 'lost refusal of a write'],
+  ['outcomes-of-root-only', 'lost reply to a retried write'],
+  ['delete-planned-in-old-group', 'recursive delete by an old map'],
   ['late-attachment-accepted', 'attachment after the close'],
   ['events-of-hidden-copies', 'closes during moves'],
   ['clean-up-in-frozen-unit', 'closes during moves'],
@@ -246,6 +249,25 @@ const sessionBugs = [
     'reconnect-not-fenced',
     "A reconnect does not raise the session's generation in its data groups.",
     edit('gateway/connection/client-session', 'tasks.all(groups.map(', 'tasks.all([].map('),
+  ),
+  bug(
+    'outcomes-of-root-only',
+    "An outcome query does not reach the session's data groups.",
+    edit('gateway/fan-out/outcome-query', 'isOfEnded || session.isAttachedTo(id)', 'isOfEnded'),
+  ),
+  bug(
+    'refusal-reported-as-outcome',
+    "A group's refusal counts as the outcome of a retried write.",
+    {
+      file: 'tree/src/outcomes/outcome-table.ts',
+      original: 'err > refusalErrMax &&',
+      planted: '',
+    },
+  ),
+  bug(
+    'delete-planned-in-old-group',
+    'A group plans a recursive delete in a unit that it has released.',
+    edit('group/queries/extension-queries', 'if (!units.serves(step.path)) return notServed', ''),
   ),
   bug(
     'clean-up-without-block',

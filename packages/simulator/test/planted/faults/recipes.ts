@@ -157,7 +157,7 @@ const dataFaults: readonly PlantedFault[] = [
     explanation: 'A cache reports itself as exact while some of its nodes are still being read.',
     edits: [
       {
-        file: 'recipes/src/cache/cache.ts',
+        file: 'recipes/src/cache/watch-source.ts',
         original: 'if (isIdle) {',
         planted: 'if (isIdle || readBelow !== undefined) {',
       },
@@ -180,10 +180,21 @@ const dataFaults: readonly PlantedFault[] = [
     explanation: 'A cache does not reread what may have changed while it was disconnected.',
     edits: [
       {
-        file: 'recipes/src/cache/cache.ts',
-        original: `case 'gap':
-        this.#reload()`,
-        planted: `case 'gap':`,
+        file: 'recipes/src/cache/watch-source.ts',
+        original: 'else this.#reload()',
+        planted: '',
+      },
+    ],
+  },
+  {
+    name: 'cache-takes-first-change',
+    explanation:
+      'A cache applies the first of the streamed changes of a node that arrive together.',
+    edits: [
+      {
+        file: 'recipes/src/cache/stream-source.ts',
+        original: 'else lastByPath.set(change.path, change)',
+        planted: 'else if (!lastByPath.has(change.path)) lastByPath.set(change.path, change)',
       },
     ],
   },

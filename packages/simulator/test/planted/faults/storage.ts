@@ -25,6 +25,30 @@ export const storageFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'copy-lacks-changes',
+    storage: 'stored',
+    explanation: 'A copy of a store has the zxid of the tree, but lacks its unwritten changes.',
+    edits: [
+      {
+        file: 'replica/src/history/stored/files/file-image.ts',
+        original: '.toReversed()',
+        planted: '.filter(({ key }) => key[0] === 0x54).toReversed()',
+      },
+    ],
+  },
+  {
+    name: 'copy-not-made-current',
+    storage: 'stored',
+    explanation: 'A server discards its log for a copied store that a restart would not find.',
+    edits: [
+      {
+        file: 'log/src/recovery/stored/received-store.ts',
+        original: '(next) => store.directory.replace(received.store, next),',
+        planted: '',
+      },
+    ],
+  },
+  {
     name: 'read-error-is-no-node',
     storage: 'stored',
     explanation: 'A failed read of the store is treated as a missing node.',

@@ -198,7 +198,7 @@ export class StoreBuilder implements TreeLoader {
 
   #nextStep(): Step | undefined {
     const batch = this.#batch
-    if (batch.keys.length > 0) {
+    if (batch.count > 0) {
       this.#batch = new WriteBatch()
       return batch
     }

@@ -256,7 +256,8 @@ export class NodeCache extends NodeStore {
   /** Adds the changes of the open generation to a batch, and opens the next generation. */
   freeze(batch: WriteBatch): void {
     const { states } = this
-    for (const slot of this.#dirty) {
+    // Records with close numbers are close in memory, and often have close keys, which the store inserts faster.
+    for (const slot of new Int32Array(this.#dirty).toSorted()) {
       const exists = !this.isMissing(slot)
       const hadDataEntry = states.has(slot, SlotFlag.hasDataEntry)
       const isLong = this.int(slot, IntField.dataLength) > inlineDataMax

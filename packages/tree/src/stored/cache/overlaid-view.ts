@@ -17,7 +17,7 @@ export class OverlaidView implements KeyValueView {
     this.#base = base
     // The sort is stable, so the last change of a key is the latest.
     this.#changes = batches
-      .flatMap(({ keys, values }) => keys.map((key, i) => ({ key, value: values[i] })))
+      .flatMap((batch) => [...batch.changes()])
       .toSorted((a, b) => compareKeys(a.key, b.key))
       .filter(({ key }, i, all) => i + 1 === all.length || compareKeys(key, all[i + 1]!.key) !== 0)
   }

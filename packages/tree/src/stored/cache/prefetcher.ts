@@ -33,7 +33,7 @@ interface Request {
   readonly paths: readonly Uint8Array[]
   readonly done: StoreDone
   readonly allowance: DataAllowance
-  pinned: number[]
+  readonly pinned: PinnedSlots
   isReleased: boolean
   rounds: number
 }
@@ -61,34 +61,47 @@ export class Prefetcher {
   }
 
   prefetch(paths: readonly Uint8Array[], done: StoreDone, allowance: DataAllowance): Pin {
-    const request: Request = { paths, done, allowance, pinned: [], isReleased: false, rounds: 0 }
+    const pinned = new PinnedSlots(this.#cache)
+    const request: Request = { paths, done, allowance, pinned, isReleased: false, rounds: 0 }
     this.#advance(request)
     return {
       release: () => {
         request.isReleased = true
-        this.#unpin(request)
+        pinned.release()
       },
     }
   }
 
+  /** Pins as much of the paths as is cached, and reads nothing. */
+  pin(paths: readonly Uint8Array[]): Pin {
+    const pinned = new PinnedSlots(this.#cache)
+    for (const path of paths) this.#gatherWithParent(pinned, path, undefined)
+    return pinned
+  }
+
   /** Pins what is cached, and starts a round for the rest. */
   #advance(request: Request): void {
-    const cache = this.#cache
     const levels: Level[] = []
-    this.#unpin(request)
+    request.pinned.release()
     for (const path of request.isReleased ? [] : request.paths) {
-      const slot = this.#gather(request, path, levels)
-      // Caching a missing path does not keep its ancestors cached, so pin the parent too: creating the node needs it.
-      if (slot !== absent && cache.isMissing(slot))
-        this.#gather(request, path.subarray(0, lastSlash(path, 0, path.length)), levels)
-      else if (slot !== absent) this.#addData(request, slot, path, levels)
+      const node = this.#gatherWithParent(request.pinned, path, levels)
+      if (node !== absent) this.#addData(request, node, path, levels)
     }
     if (levels.length === 0 || request.rounds++ === roundsMax) request.done(this.#guard.failure)
     else this.#readRound(request, levels)
   }
 
+  /** Like {@link #gather}, but returns only the record of a node that exists. */
+  #gatherWithParent(pinned: PinnedSlots, path: Uint8Array, levels: Level[] | undefined): number {
+    const slot = this.#gather(pinned, path, levels)
+    if (slot === absent || !this.#cache.isMissing(slot)) return slot
+    // Caching a missing path does not keep its ancestors cached, so pin the parent too: creating the node needs it.
+    this.#gather(pinned, path.subarray(0, lastSlash(path, 0, path.length)), levels)
+    return absent
+  }
+
   /** Pins the nearest record of a path and returns it. Adds what must be read to `levels`. */
-  #gather(request: Request, path: Uint8Array, levels: Level[]): number {
+  #gather(pinned: PinnedSlots, path: Uint8Array, levels: Level[] | undefined): number {
     const cache = this.#cache
     let slot = cache.nearest(path, 0, path.length)
     if (slot === absent) return slot
@@ -98,9 +111,8 @@ export class Prefetcher {
       const child = path.subarray(0, cache.childLength(slot, path, 0, path.length))
       slot = cache.peek(child, 0, child.length)
       if (slot === absent) slot = cache.insertMissing(child)
-    } else if (isAncestor) this.#addLevels(levels, slot, path)
-    cache.states.add(slot, SlotField.pins, 1)
-    request.pinned.push(slot)
+    } else if (isAncestor && levels !== undefined) this.#addLevels(levels, slot, path)
+    pinned.add(slot)
     return slot
   }
 
@@ -165,9 +177,30 @@ export class Prefetcher {
       else cache.insert(parent, decodeNode(key, value))
     }
   }
+}
 
-  #unpin(request: Request): void {
-    for (const slot of request.pinned) this.#cache.states.add(slot, SlotField.pins, -1)
-    request.pinned = []
+class PinnedSlots implements Pin {
+  readonly #cache: NodeCache
+  /** Nearly every transaction pins one record, which needs no array. */
+  #first = absent
+  #others: number[] | undefined
+
+  constructor(cache: NodeCache) {
+    this.#cache = cache
+  }
+
+  add(slot: number): void {
+    this.#cache.states.add(slot, SlotField.pins, 1)
+    if (this.#first === absent) this.#first = slot
+    else (this.#others ??= []).push(slot)
+  }
+
+  release(): void {
+    const { states } = this.#cache
+    if (this.#first !== absent) states.add(this.#first, SlotField.pins, -1)
+    if (this.#others !== undefined)
+      for (const slot of this.#others) states.add(slot, SlotField.pins, -1)
+    this.#first = absent
+    this.#others = undefined
   }
 }

@@ -6,6 +6,7 @@
  */
 import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
 import type { OutcomeTable } from '../../outcomes/outcome-table.ts'
+import { absent, rootNode } from '../../store/node-store.ts'
 import { TreeState } from '../../store/tree-state.ts'
 import { addCount, emptyStoredCounts, StoredHead } from '../format/stored-head.ts'
 import {
@@ -28,7 +29,7 @@ export interface TreeStorageOptions {
   readonly store: KeyValueStore
   /** The budget for cached nodes, including changed ones and the batch being written. The store's own memory is not part of it. */
   readonly cacheBytes: number
-  /** The size of unwritten changes at which a flush is due. Default: an eighth of `cacheBytes`, at most 8 MiB. */
+  /** The size of unwritten changes at which a flush is due. Default: an eighth of `cacheBytes`, at most 16 MiB. */
   readonly flushBytes?: number | undefined
 }
 
@@ -60,9 +61,9 @@ export interface CacheCounters {
 }
 
 /** Freezing encodes all changes in one event-loop iteration, so this bounds that pause. */
-const flushBytesMax = 8 << 20
-/** An encoded batch, with an array for each key and value, takes about this many times the memory of its records. */
-const batchMemoryFactor = 3
+const flushBytesMax = 16 << 20
+/** An encoded batch and the store's copy of it take about this many times the memory of its records. */
+const batchMemoryFactor = 2
 const allKeys = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) }
 
 export class TreeStorage {
@@ -174,6 +175,12 @@ export class TreeStorage {
     return this.#cache.settles(this.#cache.nearest(bytes, start, end), end - start)
   }
 
+  /** The node at a path if it is cached. Otherwise absent, whether it exists or not. This is no lookup: it counts no hit or miss. */
+  cachedNode(bytes: Uint8Array, start: number, end: number): number {
+    const slot = end === start ? rootNode : this.#cache.peek(bytes, start, end)
+    return slot === absent || this.#cache.isMissing(slot) ? absent : slot
+  }
+
   /** Whether reading the node's data avoids the store. */
   dataIsCached(node: number): boolean {
     return !this.#cache.lacksData(node)
@@ -212,6 +219,11 @@ export class TreeStorage {
     return this.#prefetcher.prefetch(paths, done, allowance)
   }
 
+  /** Keeps what is cached of these paths until the pin is released. It reads nothing, and the paths may change afterwards. */
+  pin(paths: readonly Uint8Array[]): Pin {
+    return this.#prefetcher.pin(paths)
+  }
+
   /**
    * Collects all changes so far. Call it between two transactions, after the previous frozen changes have been written.
    * @throws TreeError if a read has failed
@@ -235,9 +247,16 @@ export class TreeStorage {
 
   /** The store as it would be with every change so far written. Later changes and writes do not affect it. The caller closes it. */
   openView(): KeyValueView {
+    const batches = this.unstoredBatches()
+    // RocksDB reads a key to open a view.
+    const view = this.#guard.guard(() => this.#store.openView())
+    return new OverlaidView(view, batches)
+  }
+
+  /** Every change after {@link storedZxid}, oldest first. Later changes may be added to the last batch. */
+  unstoredBatches(): readonly WriteBatch[] {
     const encoded = this.#encodeChanges()
-    const batches = this.#frozen === undefined ? [encoded] : [this.#frozen, encoded]
-    return new OverlaidView(this.#store.openView(), batches)
+    return this.#frozen === undefined ? [encoded] : [this.#frozen, encoded]
   }
 
   #encodeChanges(): WriteBatch {

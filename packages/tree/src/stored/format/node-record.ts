@@ -74,10 +74,10 @@ export function blankRecord(): MutableNodeRecord {
  */
 export function putNode(batch: WriteBatch, node: NodeRecord, hadLongData: boolean): void {
   const key = nodeKey(node.path)
-  batch.put(key, encodeNode(node))
+  encodeNode(node, batch.reserve(key, encodedLengthOf(node)))
   if (node.dataLength <= inlineDataMax) {
     if (hadLongData) batch.delete(dataKey(key))
-  } else if (node.data !== undefined) batch.put(dataKey(key), new Uint8Array(node.data))
+  } else if (node.data !== undefined) batch.put(dataKey(key), node.data)
 }
 
 export function deleteNode(batch: WriteBatch, path: Uint8Array, hadLongData: boolean): void {
@@ -111,10 +111,16 @@ export function checkedData(
   throw storeCorruption(`the data of ${path} is missing or has the wrong length`)
 }
 
-export function encodeNode(node: NodeRecord): Uint8Array {
+function encodedLengthOf({ dataLength, path }: NodeRecord): number {
+  return headLength + inlineLengthOf(dataLength) + (isAbbreviated(path) ? path.length : 0)
+}
+
+/** @returns `value`, which must have the record's length */
+export function encodeNode(
+  node: NodeRecord,
+  value: Uint8Array = new Uint8Array(encodedLengthOf(node)),
+): Uint8Array {
   const inlineLength = inlineLengthOf(node.dataLength)
-  const pathLength = isAbbreviated(node.path) ? node.path.length : 0
-  const value = new Uint8Array(headLength + inlineLength + pathLength)
   writeLong(value, 0, node.czxid)
   writeLong(value, 8, node.mzxid)
   writeLong(value, 16, node.ctime)
@@ -133,7 +139,7 @@ export function encodeNode(node: NodeRecord): Uint8Array {
   writeInt32(value, 84, node.dataLength)
   value[88] = node.isEphemeral ? ephemeralFlag : 0
   if (inlineLength > 0) value.set(node.data!, headLength)
-  if (pathLength > 0) value.set(node.path, headLength + inlineLength)
+  if (isAbbreviated(node.path)) value.set(node.path, headLength + inlineLength)
   return value
 }
 

@@ -8,6 +8,9 @@
  * 4. A callback is called exactly once, possibly before the method returns.
  */
 import type { Zxid } from '@quorate/protocol'
+import type { WriteBatch } from './write-batch.ts'
+
+export { WriteBatch } from './write-batch.ts'
 
 export const keyLengthMax = 1_024
 
@@ -36,28 +39,6 @@ export interface KeyValueView extends KeyValueReader {
   close(): void
 }
 
-/** Changes that take effect together. If a key appears twice, the later change wins. */
-export class WriteBatch {
-  readonly keys: Uint8Array[] = []
-  /** One for each key; undefined deletes the key. */
-  readonly values: (Uint8Array | undefined)[] = []
-  /** The size of all keys and values. */
-  bytes = 0
-
-  /** The batch keeps both arrays, so the caller must not modify them afterwards. */
-  put(key: Uint8Array, value: Uint8Array): void {
-    this.keys.push(key)
-    this.values.push(value)
-    this.bytes += key.length + value.length
-  }
-
-  delete(key: Uint8Array): void {
-    this.keys.push(key)
-    this.values.push(undefined)
-    this.bytes += key.length
-  }
-}
-
 export interface StoreWriteOptions {
   /** Whether the callback waits until this batch and all earlier ones survive a crash. Otherwise it waits only until reads see the batch. */
   readonly isDurable: boolean
@@ -70,6 +51,26 @@ export interface StoreStatistics {
   readonly memoryBytes: number
   /** Whether the store is delaying writes until its compaction catches up. */
   readonly isWriteStalled: boolean
+}
+
+/** A part of one file. An empty file has one piece without bytes. */
+export interface FilePiece {
+  /** Without a directory. */
+  readonly name: string
+  /** The size of the whole file. */
+  readonly sizeBytes: number
+  readonly position: number
+  readonly bytes: Uint8Array
+}
+
+/** The files of a store at one moment. They stay readable after the store has changed or closed. */
+export interface ExportedFiles {
+  /**
+   * Reads the next piece, file after file and each from its start. One call is in flight at a time.
+   * @param done may be called before this returns. There is no piece after the last file. A piece is valid until the next call.
+   */
+  read(done: (error: Error | undefined, piece?: FilePiece) => void): void
+  close(): void
 }
 
 export interface KeyValueStore extends KeyValueReader {
@@ -91,6 +92,13 @@ export interface KeyValueStore extends KeyValueReader {
    * @param zxid the zxid of the stored tree
    */
   checkpoint(zxid: Zxid, done: StoreDone): void
+  /**
+   * Captures the files that hold every completed write, for `StoreDirectory.importFiles` on another server. No write may be in flight
+   * until the callback. The caller closes the files.
+   */
+  exportFiles?(done: (error: Error | undefined, files?: ExportedFiles) => void): void
+  /** Checks all data against its checksums, faster than a scan would. After each short step it yields the fraction that is done. */
+  verify?(): Generator<number, void>
   statistics(): StoreStatistics
   /** Operations in flight still call their callbacks, possibly with an error. Closing twice has no effect. */
   close(): void

@@ -1,6 +1,7 @@
 /** A {@link StoreDirectory} in memory, with delays, failures and crashes for tests and the simulator. */
 import { assertInvariant, InvariantError, type Zxid } from '@quorate/protocol'
 import type { KeyValueStore, KeyValueView, StoreDone } from './key-value-store.ts'
+import { importEntries } from './memory-files.ts'
 import {
   MemoryStore,
   StoreFiles,
@@ -9,7 +10,7 @@ import {
   viewOf,
 } from './memory-store.ts'
 import type { SortedEntries } from './sorted-entries.ts'
-import type { StoreDirectory } from './store-directory.ts'
+import type { ImportedFiles, StoreDirectory } from './store-directory.ts'
 
 export interface MemoryStoreOptions {
   /**
@@ -22,6 +23,7 @@ export interface MemoryStoreOptions {
 }
 
 export class MemoryStoreDirectory implements StoreDirectory {
+  readonly fileFormat: string = 'memory'
   readonly #options: MemoryStoreOptions
   readonly #medium: StoreMedium = {
     check: (operation) => this.#check(operation),
@@ -55,6 +57,12 @@ export class MemoryStoreDirectory implements StoreDirectory {
   create(): KeyValueStore {
     this.#check('create')
     return this.#openFiles(new StoreFiles())
+  }
+
+  importFiles(): ImportedFiles {
+    return importEntries(this.#medium, (entries) =>
+      this.#openFiles(Object.assign(new StoreFiles(), { entries })),
+    )
   }
 
   replace(store: KeyValueStore, done: StoreDone): void {

@@ -1,6 +1,7 @@
 /** A {@link KeyValueStore} in memory, for tests and the simulator. `MemoryStoreDirectory` creates it. */
 import { assertInvariant, type Zxid } from '@quorate/protocol'
 import {
+  type ExportedFiles,
   keyLengthMax,
   type KeyRange,
   type KeyValue,
@@ -11,6 +12,7 @@ import {
   type StoreWriteOptions,
   type WriteBatch,
 } from './key-value-store.ts'
+import { exportEntries } from './memory-files.ts'
 import { SortedEntries } from './sorted-entries.ts'
 
 export type StoreOperation =
@@ -25,6 +27,9 @@ export type StoreOperation =
   | 'remove'
   | 'openCheckpoint'
   | 'restoreCheckpoint'
+  | 'exportFiles'
+  | 'readFile'
+  | 'writeFile'
 
 /** What survives a crash. */
 export class StoreFiles {
@@ -107,6 +112,12 @@ export class MemoryStore implements KeyValueStore {
       this.files.checkpoints.set(zxid, this.#entries)
     }
     this.#runExclusively('checkpoint', effect, done)
+  }
+
+  exportFiles(done: (error: Error | undefined, files?: ExportedFiles) => void): void {
+    let files: ExportedFiles | undefined
+    const effect = (): void => void (files = exportEntries(this.#entries, this.#medium))
+    this.#runExclusively('exportFiles', effect, (error) => done(error, files))
   }
 
   statistics(): StoreStatistics {

@@ -202,3 +202,11 @@ test('the paths of a transaction are those of its operations, or its session’s
   const paths = leader.inFlight.map(({ bytes }) => Tree.pathsOf(bytes, 0, bytes.length).map(textOf))
   assert.deepEqual(paths, [['/a', '/b'], ['/a', '/b'], []])
 })
+
+test('a view that cannot be opened is a failure of the store', (t) => {
+  const stored = coldTree(['/a'])
+  t.mock.method(stored.store, 'openView', () => {
+    throw new Error('EIO')
+  })
+  assert.throws(() => stored.tree.openImage(), failed)
+})

@@ -95,7 +95,7 @@ export function CreateDialog({ parent, parentAcl, onCreated, onClose }: CreateDi
 }
 
 /** The first choice is the default, so that a node below a protected parent is not open by accident. */
-function aclChoices(parentAcl: AclEntry[] | undefined): Map<string, AclEntry[]> {
+export function aclChoices(parentAcl: AclEntry[] | undefined): Map<string, AclEntry[]> {
   const all = [...permissions]
   const choices = new Map<string, AclEntry[]>()
   if (parentAcl !== undefined && !parentAcl.some(isMasked))

@@ -49,7 +49,7 @@ export function DeleteDialog({ node, reload, onDeleted, onClose }: DeleteDialogP
             <UserText text={path} />
           </code>
           {recursive && <strong> and {formatPlural(descendantCount, 'descendant')}</strong>}. It
-          cannot be undone.
+          cannot be undone, but a node’s History tab can restore a retained value.
         </p>
         {stat.ephemeralOwner !== null && (
           <Notice tone="warning">

@@ -1,16 +1,19 @@
-/** The selected node: its path, value, Stat and ACL. */
+/** The selected node: its path, value, Stat and ACL, or its history. */
 import type { NodeAcl, NodeStat, TreeNode } from '@quorate/admin/contract'
 import { useState } from 'preact/hooks'
 import { isReadOnly } from '../../../api/identity.ts'
 import { request } from '../../../api/request.ts'
 import { type Resource, useResource } from '../../../api/use-resource.ts'
+import { href, navigate, route } from '../../../app/router.ts'
 import { Button } from '../../../components/button.tsx'
 import { Card } from '../../../components/card.tsx'
 import { Facts } from '../../../components/facts.tsx'
 import { Empty, ErrorState, Loading } from '../../../components/states.tsx'
+import { Tabs } from '../../../components/tabs.tsx'
 import { PathLink, SessionLink, UserText } from '../../../components/user-text.tsx'
 import { formatBytes, formatCount, formatDateTime, unknownValue } from '../../../format/format.ts'
 import { AclCard } from '../acl/acl-card.tsx'
+import { HistoryTab } from '../history/history-tab.tsx'
 import { ancestorsOf, nameOf, parentOf } from '../paths.ts'
 import { setDraft } from '../value/drafts.ts'
 import { ValueCard } from '../value/value-card.tsx'
@@ -24,17 +27,17 @@ export interface NodePanelProps {
   readonly onChanged: (parent: string, next: string) => void
 }
 
+const tabs = [
+  { value: 'details', label: 'Details' },
+  { value: 'history', label: 'History' },
+] as const
+
 export function NodePanel(props: NodePanelProps) {
   const { path, resource } = props
-  const { data: node, error, isLoading } = resource
-  // A user with the admin permission can see and repair the ACL of a node that is not readable.
-  const aclOnly = useResource<NodeAcl>(error?.status === 403 ? 'v1/acl' : undefined, {
-    query: { path },
-  })
-  const reload = (): void => {
-    resource.reload()
-    aclOnly.reload()
-  }
+  const { query } = route.value
+  const tab = query.get('tab') === 'history' ? 'history' : 'details'
+  const showTab = (next: string): void =>
+    navigate('tree', { ...Object.fromEntries(query), tab: next === 'history' ? next : undefined })
   return (
     <section class="stack" aria-label="Selected node">
       <div class="node-head">
@@ -49,11 +52,37 @@ export function NodePanel(props: NodePanelProps) {
         </h2>
         {!isReadOnly.value && <NodeActions {...props} />}
       </div>
+      <Tabs label="Views of the node" tabs={tabs} value={tab} onChange={showTab}>
+        {tab === 'details' ? (
+          <Details {...props} />
+        ) : resource.isLoading ? (
+          <Loading />
+        ) : (
+          <HistoryTab path={path} node={resource} />
+        )}
+      </Tabs>
+    </section>
+  )
+}
+
+function Details({ path, resource }: NodePanelProps) {
+  const { data: node, error, isLoading } = resource
+  // A user with the admin permission can see and repair the ACL of a node that is not readable.
+  const aclOnly = useResource<NodeAcl>(error?.status === 403 ? 'v1/acl' : undefined, {
+    query: { path },
+  })
+  const reload = (): void => {
+    resource.reload()
+    aclOnly.reload()
+  }
+  return (
+    <>
       {node === undefined && (
         <Card>
           {error?.code === 'NO_NODE' ? (
             <Empty icon="search" title="This node does not exist">
-              It appears here as soon as a client creates it.
+              It appears here as soon as a client creates it. If it was deleted, see{' '}
+              <a href={href('tree', { path, tab: 'history' })}>its earlier values</a>.
             </Empty>
           ) : error ? (
             <ErrorState error={error} onRetry={reload} />
@@ -65,7 +94,7 @@ export function NodePanel(props: NodePanelProps) {
       {!isLoading && <ValueCard path={path} node={node} reload={reload} />}
       {node && <StatCard stat={node.stat} />}
       <AclCard current={node ?? aclOnly.data} reload={reload} />
-    </section>
+    </>
   )
 }
 

@@ -59,10 +59,10 @@ export function parseValueText({ format, text, lineEnding }: ValueText): Parsed 
   return { bytes: new TextEncoder().encode(text.replaceAll('\n', lineEnding)) }
 }
 
-/** Offsets, bytes and printable ASCII characters. */
-export function hexDump(bytes: Uint8Array): string {
+/** Offsets, bytes and printable ASCII characters. @param start the offset of the first byte */
+export function hexDump(bytes: Uint8Array, start = 0): string {
   const lines = linesOf(bytes).map((line, index) => {
-    const offset = (index * bytesPerLine).toString(16).padStart(6, '0')
+    const offset = (start + index * bytesPerLine).toString(16).padStart(6, '0')
     const ascii = String.fromCharCode(...line).replaceAll(/[^ -~]/g, '·')
     return `${offset}  ${hexOf(line).padEnd(bytesPerLine * 3)} ${ascii}`
   })

@@ -7,6 +7,7 @@ import { fanOutProblem } from './fan-out-replies.ts'
 import {
   crossesUnits,
   differenceOf,
+  failureOf,
   firstFailure,
   readsIn,
   spansShowing,
@@ -33,6 +34,7 @@ type Answered = Replied & { readonly operation: Operation }
  * 4. A linearizable read, and a read of the same unit (movable subtree) after `sync`, show everything that was committed before the
  *    request.
  * 5. BadArguments is the result of a multi that crosses the boundary of a unit, of a quota above units, and of nothing else.
+ * 6. A step of a recursive delete is a write within its subtree. It reports a missing root only if the root was missing.
  */
 export class CrossGroupOrder implements Checker {
   readonly name = 'cross-group-order'
@@ -86,6 +88,7 @@ export class CrossGroupOrder implements Checker {
     view.floor = Math.max(view.floor, request.eventFloor)
     if (isLinearizable(operation) || (operation.type === 'sync' && err === ErrorCode.Ok))
       view.floor = Math.max(view.floor, request.sentAt)
+    if (operation.type === 'deleteSubtree') return this.#stepped(reply, operation.path, view)
     return writesIn(operation).length > 0 ? this.#wrote(reply, view) : this.#read(reply, view)
   }
 
@@ -95,7 +98,7 @@ export class CrossGroupOrder implements Checker {
     const { floor } = view
     const reads = readsIn(operation, err, answer)
     if (reads.length === 0 && err === ErrorCode.Ok) return fanOutProblem(tree, reply, floor)
-    if (operation.type === 'reconfig') return undefined
+    if (operation.type === 'reconfig' || operation.type === 'setAcl') return undefined
     if (reads.length === 0) {
       const isAbsent = operation.type === 'getAllChildrenNumber' && err === ErrorCode.NoNode
       return isAbsent || err === ErrorCode.NoWatcher ? undefined : 'it cannot fail'
@@ -115,12 +118,10 @@ export class CrossGroupOrder implements Checker {
   }
 
   #wrote(reply: Answered, view: SessionView): string | undefined {
-    const { session, xid, operation, answer } = reply
+    const { session, xid, operation } = reply
     const writes = writesIn(operation)
     const commit = this.#history.commitOf(session, xid)
-    const errors = (answer.results ?? []).map((it) => (it.type === -1 ? it.err : ErrorCode.Ok))
-    const failedAt = errors.findIndex((each) => each !== ErrorCode.Ok)
-    const err = errors[failedAt] ?? reply.err
+    const { err, failedAt } = failureOf(reply)
     if (crossesUnits(writes) !== (err === ErrorCode.BadArguments))
       return 'a write must fail with BadArguments exactly if it spans several units'
     if (err === ErrorCode.Ok)
@@ -134,6 +135,20 @@ export class CrossGroupOrder implements Checker {
     view.floor = index
     view.shown = { earliest: index, latest: this.#history.index }
     return undefined
+  }
+
+  #stepped(reply: Answered, path: string, view: SessionView): string | undefined {
+    const { session, xid } = reply
+    const commit = this.#history.commitOf(session, xid)
+    const { err } = failureOf(reply)
+    if (err === ErrorCode.Ok)
+      return commit === undefined ? 'no group committed it' : this.#succeeded(reply, commit, view)
+    if (commit !== undefined) return `${describeCommit(commit)} applied it`
+    this.#failedWrites.add(`${session} ${xid}`)
+    if (reply.err !== ErrorCode.Ok)
+      return this.#read({ ...reply, operation: { type: 'exists', path, watch: false } }, view)
+    // Another client has changed the subtree since the step was planned.
+    return err === ErrorCode.NoNode || err === ErrorCode.NotEmpty ? undefined : 'it cannot fail so'
   }
 
   #succeeded(reply: Answered, commit: Commit, view: SessionView): string | undefined {

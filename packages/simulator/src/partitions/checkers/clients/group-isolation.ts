@@ -17,6 +17,11 @@ interface Connection {
 
 /** A client notices within this time that a replica has lost its state. */
 const noticeUs = 2_000 * usPerMs
+const fanOutTypes: ReadonlySet<string> = new Set([
+  'getEphemerals',
+  'getAllChildrenNumber',
+  'deleteSubtree',
+])
 
 /**
  * For runs whose only disturbances are moves and orderly changes of a group's leader.
@@ -40,6 +45,9 @@ export class GroupIsolation implements Checker {
 
   observeReplica(group: GroupId, observation: Observation, atUs: number): void {
     const { type } = observation
+    // A replica gives up its tree before it loads the next one, and a client may notice that first.
+    if (type === 'synchronised' && observation.kind !== 'DIFF')
+      this.#resetAtUsByGroup.set(group, atUs)
     if (type !== 'loaded' && type !== 'serverEnded' && type !== 'termStarted') return
     const replica = `${group} ${observation.server}`
     if (type === 'loaded') this.#loaded.add(replica)
@@ -83,8 +91,7 @@ export class GroupIsolation implements Checker {
     const isRecursive =
       (operation.type === 'addWatch' && operation.isRecursive) ||
       (operation.type === 'setWatches' && operation.watches.recursive.length > 0)
-    if (operation.type === 'getEphemerals' || operation.type === 'getAllChildrenNumber')
-      connection.usesAllGroups = true
+    if (fanOutTypes.has(operation.type)) connection.usesAllGroups = true
     for (const path of paths) {
       const unit = unitOf(path)
       const move = this.#history.unitRecords.get(unit ?? '/')?.move

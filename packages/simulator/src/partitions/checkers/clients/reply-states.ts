@@ -1,12 +1,17 @@
 /** Which states of the combined tree can explain a reply. */
-import { ErrorCode, isSequential as isSequentialMode, OpCode } from '@quorate/protocol'
+import {
+  type DeleteSubtreeRequest,
+  ErrorCode,
+  isSequential as isSequentialMode,
+  OpCode,
+} from '@quorate/protocol'
 import { statProblem } from '../../../checkers/read-state.ts'
 import type { Answer, Operation, WriteOperation } from '../../../client/operation.ts'
 import { textOf } from '../../../client/operation-codec.ts'
 import { parentOf } from '../../../history/txn-steps.ts'
 import type { Commit } from '../../model/combined-history.ts'
 import type { CombinedNode, CombinedTree, NodeSpan } from '../../model/combined-tree.ts'
-import { quotaAboveUnits, unitOf } from '../../model/units.ts'
+import { isAtOrBelow, quotaAboveUnits, unitOf } from '../../model/units.ts'
 
 /** What a reply says about one node. */
 export interface Shown {
@@ -69,12 +74,23 @@ export function crossesUnits(writes: readonly WriteOperation[]): boolean {
   )
 }
 
+/** The error of a write, or of the first operation of a multi that failed, with that operation's index or else -1. */
+export function failureOf({ err, answer }: Pick<Shown, 'err' | 'answer'>): {
+  readonly err: number
+  readonly failedAt: number
+} {
+  const errors = (answer.results ?? []).map((it) => (it.type === -1 ? it.err : ErrorCode.Ok))
+  const failedAt = errors.findIndex((each) => each !== ErrorCode.Ok)
+  return { err: errors[failedAt] ?? err, failedAt }
+}
+
 /** Whether the reply to a successful write describes the transaction that carried it out. */
 export function writeProblem(
   tree: CombinedTree,
   { operation, answer }: { readonly operation: Operation; readonly answer: Answer },
   commit: Commit,
 ): string | undefined {
+  if (operation.type === 'deleteSubtree') return stepProblem(operation, answer, commit)
   const asked = writesIn(operation)
   const first = asked[0]!
   const err = errorAt(tree, first, commit.index - 1)
@@ -92,6 +108,24 @@ export function writeProblem(
   }
   const data = 'data' in first ? first.data : ''
   return differenceOf({ path, err, answer: { ...answer, data } }, tree.nodeAt(path, commit.index))
+}
+
+/** A client counts the deleted nodes of a recursive delete by the results of each step, and goes on if the first is a check. */
+function stepProblem(
+  { path, limit }: DeleteSubtreeRequest,
+  { results = [] }: Answer,
+  commit: Commit,
+): string | undefined {
+  const done = commit.writes.filter(({ type }) => type !== OpCode.check)
+  const paths = done.map((write) => write.path)
+  const isLast = results[0]?.type !== OpCode.check
+  const isInside = done.every((it) => it.type === OpCode.delete && isAtOrBelow(it.path, path))
+  const isCounted = done.length === results.length - (isLast ? 0 : 1)
+  // Only a subtree above the units may take more steps than its size requires.
+  const isFull = isLast || done.length === limit || unitOf(path) === undefined
+  if (isInside && isCounted && isFull && done.length <= limit && isLast === paths.includes(path))
+    return undefined
+  return `its transaction changes ${paths.join(', ')}, and the step is ${isLast ? '' : 'not '}the last`
 }
 
 /** The first commit index, at or after `floor`, at which the write would fail with `err`. */

@@ -1,0 +1,28 @@
+/** The metrics of scheduled backups. */
+import { gauge, type MetricGroup, secondsOf } from '../metric.ts'
+
+export const backupMetrics: MetricGroup = {
+  title: 'Backups',
+  intro:
+    'These exist only on servers with [`quorate.backup.dir`](../operations/backup.md). Each reports the ages for the whole ensemble, whichever member takes the backups. Before the first backup, the ages count from the start of the schedule.',
+  metrics: [
+    gauge('quorate_backup_age_seconds', 'The age of the last verified backup.', ({ inspection }) =>
+      secondsOf(inspection?.backups?.ageMs),
+    ),
+    gauge(
+      'quorate_backup_log_age_seconds',
+      'The age of the latest state that can be restored from the backups and their archived logs.',
+      ({ inspection }) => secondsOf(inspection?.backups?.logAgeMs),
+    ),
+    gauge(
+      'quorate_backup_interval_seconds',
+      'The value of quorate.backup.interval.',
+      ({ config }) => secondsOf(config.backup?.intervalMs),
+    ),
+    gauge(
+      'quorate_backup_active',
+      '1 on the member that takes the backups, otherwise 0.',
+      ({ inspection }) => inspection?.backups && Number(inspection.backups.isActive),
+    ),
+  ],
+}

@@ -1,0 +1,30 @@
+/** `/v1/backups`: the scheduled backups of the whole ensemble. */
+import { z } from 'zod'
+import { zxidSchema } from './scalars.ts'
+
+export const backupsSchema = z.object({
+  schedule: z
+    .object({ directory: z.string(), intervalMs: z.number(), retainCount: z.number() })
+    .nullable()
+    .describe('Null unless this server has `quorate.backup.dir`.'),
+  serverId: z
+    .number()
+    .nullable()
+    .describe('The member that takes the backups; 0 for a standalone server.'),
+  isRunning: z.boolean().describe('Whether a backup is being taken.'),
+  isOverdue: z.boolean().describe('No backup has succeeded for two intervals and ten minutes.'),
+  last: z
+    .object({
+      timeMs: z.number(),
+      ageMs: z.number(),
+      zxid: zxidSchema,
+      bytes: z.number(),
+      serverId: z.number(),
+      path: z.string().describe("The backup's folder on that server."),
+    })
+    .nullable()
+    .describe('The last verified backup.'),
+  archivedUntilMs: z.number().nullable().describe('The latest time that can be restored.'),
+  problem: z.string().nullable().describe('Why the last attempt failed.'),
+})
+export type Backups = z.infer<typeof backupsSchema>

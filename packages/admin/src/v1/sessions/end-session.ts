@@ -1,0 +1,66 @@
+/**
+ * Ends a session as an expiry does. The leader expires a global session, and its own server a local one. Every member is notified, and
+ * the leader last, so that each one knows the cause when the session ends.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { formatSessionId, type SessionId } from '@quorate/protocol'
+import type { ServerOperations } from '@quorate/server'
+import { HttpError } from '../../http-error.ts'
+import { askMember } from '../ensemble/ask-member.ts'
+import { isUnreachable, memberIdsOf } from '../ensemble/member-poll.ts'
+import { treeError } from '../tree/tree-error.ts'
+
+const pollMs = 100
+const waitMsMin = 10_000
+
+/** Resolves when the session has ended and its ephemeral nodes are deleted. @throws HttpError */
+export async function endSession(
+  operations: ServerOperations,
+  id: SessionId,
+  tickTimeMs: number,
+): Promise<void> {
+  const { diagnosis } = operations
+  const name = `session ${formatSessionId(id)}`
+  const isGlobal = (): boolean => diagnosis.replica.tree.timeoutMsBySession.has(id)
+  const wasGlobal = isGlobal()
+  const leaderId = diagnosis.membership ? diagnosis.events.leadership?.leaderId : diagnosis.serverId
+  const noLeader = new HttpError(
+    503,
+    'NO_LEADER',
+    `Cannot end ${name}, because no leader accepts writes now. Run "quorate status", and try again.`,
+  )
+  if (wasGlobal && leaderId === undefined) throw noLeader
+
+  const ask = async (serverId: number) => {
+    const answer = await askMember(operations, serverId, { type: 'end-session', id: String(id) })
+    if (typeof answer === 'string') return answer
+    return answer.isEnding ? 'ending' : 'absent'
+  }
+  const others = memberIdsOf(operations).filter((it) => it !== leaderId)
+  const answers = others.map(ask)
+  // A member that counts as unreachable may still answer, for example if only its client port is blocked, but must not delay the leader.
+  await Promise.all(answers.filter((_, at) => !isUnreachable(operations, others[at]!)))
+  const leaderAnswer = leaderId === undefined ? undefined : await ask(leaderId)
+  const endingId =
+    leaderAnswer === 'ending' ? leaderId : others[(await Promise.all(answers)).indexOf('ending')]
+
+  if (endingId === undefined && !wasGlobal)
+    throw new HttpError(404, 'NO_SESSION', `No member that answers has the live ${name}.`)
+  if (leaderAnswer === 'unsupported' && wasGlobal) {
+    const message = `The leader, server ${leaderId}, cannot end ${name}: it runs Apache ZooKeeper or an earlier release of Quorate. Stop the client instead.`
+    throw new HttpError(409, 'END_SESSION_UNSUPPORTED', message)
+  }
+  // A leader that was silent may still have received the request.
+  if (endingId === undefined && leaderAnswer !== 'silent' && isGlobal()) throw noLeader
+
+  const deadlineMs = performance.now() + Math.max(waitMsMin, 3 * tickTimeMs)
+  const isLive = async (): Promise<boolean> =>
+    isGlobal() || (!wasGlobal && (await ask(endingId!)) !== 'absent')
+  while (await isLive()) {
+    if (performance.now() > deadlineMs) {
+      const message = `The ${name} has not ended yet. A leader may have changed, or a partition group may be unavailable. Check the session, and try again.`
+      throw treeError('OUTCOME_UNKNOWN', message)
+    }
+    await delay(pollMs, undefined, { ref: false })
+  }
+}

@@ -1,0 +1,124 @@
+/** Sends a request to an admin server. Redirects are not followed, because the request carries a password. */
+import { request as httpRequest, type IncomingMessage } from 'node:http'
+import { request as httpsRequest, type RequestOptions } from 'node:https'
+import { TLSSocket } from 'node:tls'
+import { sniName, verifyServerAgain } from '@quorate/client/internal-tls'
+import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
+import type { ConnectionSecurity } from './security-options.ts'
+
+export interface AdminRequest {
+  readonly url: URL
+  readonly credentials: ConnectionSecurity
+  /** The longest time without any bytes from the server. */
+  readonly timeoutMs: number
+  /** Default: GET. */
+  readonly method?: 'POST' | 'DELETE'
+  /** Sent as JSON. */
+  readonly body?: object
+}
+
+export interface AdminAnswer {
+  readonly status: number
+  /** Empty unless the body is a short JSON object, or the demand for HTTPS. */
+  readonly json: Readonly<Record<string, unknown>>
+}
+
+const answerBytesMax = 4_096
+
+/** The plain text with which a port that has `admin.forceHttps` answers HTTP. */
+const httpsOnly = 'This port accepts only HTTPS.'
+
+const tlsAdvice =
+  "Pass --tls-ca and --tls-cert, and name the server's secure client port in --server, as in zk1:2281."
+
+export const addressAdvice =
+  'Check that --server names the client port or the admin port of a running server, and whether it uses TLS. A private CA needs --tls-ca.'
+
+export const loginAdvice = "Pass an administrator's credentials with --digest-user or --tls-cert."
+
+export const denialAdvice = "The credentials are wrong, or are not an administrator's."
+
+/**
+ * Sends a request that has a short answer.
+ * @throws DataToolError SERVER_UNREACHABLE
+ */
+export async function ask(request: AdminRequest): Promise<AdminAnswer> {
+  try {
+    return await readAnswer(await send(request))
+  } catch (cause) {
+    const message = `Cannot reach ${request.url.href}: ${reasonOf(cause)}. ${addressAdvice}`
+    throw new DataToolError('SERVER_UNREACHABLE', message, cause)
+  }
+}
+
+export function send({
+  url,
+  credentials,
+  timeoutMs,
+  method,
+  body,
+}: AdminRequest): Promise<IncomingMessage> {
+  const { verifyHostname = true, ...tls } = credentials.tls ?? {}
+  const name = sniName(tls.servername ?? url.hostname.replaceAll(/[[\]]/g, ''))
+  const authorization = authorizationOf(credentials)
+  const options: RequestOptions = {
+    ...tls,
+    ...(name !== undefined && { servername: name }),
+    ...(!verifyHostname && { checkServerIdentity: () => undefined }),
+    headers: {
+      ...(authorization !== undefined && { authorization }),
+      ...(body !== undefined && { 'content-type': 'application/json' }),
+    },
+    method,
+    agent: false,
+    timeout: timeoutMs,
+  }
+  return new Promise((resolve, reject) => {
+    let response: IncomingMessage | undefined
+    const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(
+      url,
+      options,
+      (begun) => resolve((response = begun)),
+    )
+    request.on('socket', (socket) => {
+      if (socket instanceof TLSSocket) verifyServerAgain(socket, tls)
+    })
+    request.on('timeout', () =>
+      (response ?? request).destroy(new Error(`no reply for ${timeoutMs} ms (--timeout)`)),
+    )
+    request.on('error', reject).end(body && JSON.stringify(body))
+  })
+}
+
+function authorizationOf({ digest, tls }: ConnectionSecurity): string | undefined {
+  if (digest === undefined) return tls?.cert === undefined ? undefined : 'x509'
+  // Apache ZooKeeper's header format, which both servers accept, allows only printable ASCII without spaces.
+  return /^[!-~]+$/.test(digest)
+    ? `digest ${digest}`
+    : `Basic ${Buffer.from(digest).toString('base64')}`
+}
+
+export async function readAnswer(response: IncomingMessage): Promise<AdminAnswer> {
+  let body = ''
+  for await (const chunk of response.setEncoding('utf8') as AsyncIterable<string>) {
+    body += chunk
+    if (body.length > answerBytesMax) break
+  }
+  const status = response.statusCode ?? 0
+  if (body.startsWith(httpsOnly)) return { status, json: { message: `${httpsOnly} ${tlsAdvice}` } }
+  try {
+    return { status, json: { ...(JSON.parse(body) as object) } }
+  } catch {
+    return { status, json: {} }
+  }
+}
+
+/** The server's explanation of a failure, as a sentence. */
+export function errorIn({ json }: AdminAnswer): string | undefined {
+  const { error, message } = json as {
+    readonly error?: { readonly message?: unknown } | string
+    readonly message?: unknown
+  }
+  const text = message ?? (typeof error === 'string' ? error : error?.message)
+  return typeof text === 'string' ? `${text.replace(/\.$/, '')}.` : undefined
+}

@@ -1,0 +1,106 @@
+/** The options with which a command reaches an admin server. */
+import { parseConnectString } from '@quorate/client'
+import type { HostPort } from '@quorate/protocol'
+import type { Given, Values } from '../arguments/syntax.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { type AdminAddress, findAdminServers } from './admin-discovery.ts'
+import type { AdminRequest } from './admin-request.ts'
+import { invalidOptions } from './connection-error.ts'
+import {
+  type ConnectionFlags,
+  connectionFlagsOf,
+  hasFlag,
+  isGiven,
+  onlyFlags,
+  securityOptions,
+  serverOption,
+} from './connection-flags.ts'
+import { loadConnectionSecurity } from './connection-security.ts'
+import { type SessionOptions, sessionOptions } from './tool-session.ts'
+
+export const adminOptions: SessionOptions = {
+  server: serverOption("client addresses, or an admin server's URL"),
+  timeout: {
+    ...sessionOptions.timeout,
+    default: '600000',
+    help: 'the longest wait for the server',
+  },
+  ...securityOptions(/^(?:sasl|kerberos)/),
+}
+
+export interface AdminTarget {
+  /** Empty if `--server` is a URL. */
+  readonly addresses: readonly HostPort[]
+  /** What `--server` means as the address of an admin server. Undefined if it lists several hosts. */
+  readonly direct: URL | undefined
+  readonly command: string
+  readonly timeoutMs: number
+  readonly flags: ConnectionFlags
+  /** Whether a --tls option is on the command line, and not only in the environment. */
+  readonly demandsTls: boolean
+}
+
+/**
+ * @param command the name of an admin command, or an absolute path
+ * @throws Error that says which option is wrong
+ */
+export function adminTargetOf(
+  values: Values<SessionOptions>,
+  given: Given,
+  command: string,
+): AdminTarget {
+  if (isGiven(given, 'sasl') || isGiven(given, 'kerberos'))
+    throw new Error('SASL is not available over HTTP. Use --digest-user or --tls-cert')
+  const { server = '127.0.0.1', timeout: timeoutMs } = values
+  if (server.includes('@'))
+    throw new Error('--server must not contain credentials. Use --digest-user')
+  const flags = onlyFlags(connectionFlagsOf(values, given), 'digest', 'tls')
+  const addresses = server.includes('://')
+    ? []
+    : parseConnectString(server.replace(/\/.*/s, '')).servers
+  const direct = addresses.length > 1 ? undefined : directUrl(server, hasFlag(flags, 'tls'))
+  return { addresses, direct, command, timeoutMs, flags, demandsTls: isGiven(given, 'tls') }
+}
+
+/** A path in the address replaces `/commands`, for a server that sets `admin.commandURL`. */
+function directUrl(server: string, isSecure: boolean): URL {
+  const hasScheme = server.includes('://')
+  const url = URL.parse(hasScheme ? server : `${isSecure ? 'https' : 'http'}://${server}`)
+  if (url === null || !/^https?:$/.test(url.protocol))
+    throw new Error(
+      `Invalid --server "${server}": expected client addresses such as zk1:2181, or a URL such as http://zk1:8080`,
+    )
+  if (!hasScheme && !/:\d+(\/|$)/.test(server)) url.port = '8080'
+  url.pathname = url.pathname.replace(/(\/snapshot)?\/*$/, '') || '/commands'
+  url.search = ''
+  return url
+}
+
+/** A request to the first of the listed servers that can take it. */
+export async function requestTo(target: AdminTarget, messages: Messages): Promise<AdminRequest> {
+  return (await requestsTo(target, messages))[0]!
+}
+
+/**
+ * Reads the credentials, and finds the admin servers.
+ * @returns a request for each listed server whose admin server is known, and at least one
+ * @throws DataToolError; ConnectionOptionError
+ */
+export async function requestsTo(
+  { addresses, direct, command, timeoutMs, flags, demandsTls }: AdminTarget,
+  { warn }: Messages,
+): Promise<readonly AdminRequest[]> {
+  if (direct?.protocol === 'http:' && demandsTls)
+    throw invalidOptions('The --tls options need an https:// address in --server.')
+  const credentials = await loadConnectionSecurity(flags, process.env, warn)
+  const { tls } = credentials
+  const found: readonly AdminAddress[] =
+    addresses.length === 0
+      ? [{ url: direct! }]
+      : await findAdminServers(addresses, { direct, tls, timeoutMs, warn })
+  return found.map(({ url, servername }) => ({
+    url: new URL(command.startsWith('/') ? command : `${url.pathname}/${command}`, url),
+    timeoutMs,
+    credentials: { ...credentials, ...(tls && servername && { tls: { servername, ...tls } }) },
+  }))
+}

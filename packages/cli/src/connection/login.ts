@@ -1,0 +1,18 @@
+/** Recognises and explains a refused login or request. */
+import { ZooKeeperError } from '@quorate/client'
+import type { ConnectionSecurity } from './security-options.ts'
+
+/** The client's error behind this one, if it has that code. */
+export function causeWithCode(error: unknown, code: string): ZooKeeperError | undefined {
+  if (!(error instanceof Error)) return undefined
+  const deeper = causeWithCode(error.cause, code)
+  return deeper ?? (error instanceof ZooKeeperError && error.code === code ? error : undefined)
+}
+
+/** A server accepts any digest password, so a wrong one first shows as a missing permission. */
+export function denialAdvice({ digest, sasl, tls }: ConnectionSecurity): string {
+  if (digest !== undefined)
+    return `The password of the user "${digest.split(':')[0]}" is wrong, or that user lacks the permission.`
+  if ((sasl ?? tls?.cert) !== undefined) return 'The user who is logged in lacks the permission.'
+  return 'No login was given: pass --digest-user, --sasl-user, --kerberos or --tls-cert.'
+}

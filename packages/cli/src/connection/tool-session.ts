@@ -1,0 +1,144 @@
+/** The client session of a command. */
+import { parseConnectString, ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
+import { durationOr } from '../arguments/duration.ts'
+import type { Given, TextOption, Values } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
+import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
+import type { Messages } from '../terminal/messages.ts'
+import {
+  type ConnectionFlags,
+  connectionFlagsOf,
+  securityOptions,
+  type SecurityOptions,
+  serverOption,
+} from './connection-flags.ts'
+import { loadConnectionSecurity } from './connection-security.ts'
+import { causeWithCode, denialAdvice } from './login.ts'
+import type { ConnectionSecurity } from './security-options.ts'
+
+export type Client = ZooKeeper<'bytes'>
+
+export type SessionOptions = SecurityOptions & {
+  readonly server: TextOption
+  readonly timeout: TextOption & {
+    readonly default: string
+    readonly read: ReturnType<typeof whole>
+  }
+}
+
+export const sessionOptions: SessionOptions = {
+  server: serverOption(),
+  timeout: {
+    value: 'MS',
+    read: durationOr(whole()),
+    default: '30000',
+    help: 'the longest wait for a reply',
+  },
+  ...securityOptions(),
+}
+
+export interface SessionArguments {
+  readonly servers: string
+  /** Empty if there is none. */
+  readonly chroot: string
+  readonly timeoutMs: number
+  readonly flags: ConnectionFlags
+}
+
+/** @throws Error that says which argument is wrong */
+export function sessionArgumentsOf(values: Values<SessionOptions>, given: Given): SessionArguments {
+  const { server: servers = 'localhost:2181', timeout: timeoutMs } = values
+  const { chroot } = parseConnectString(servers)
+  return { servers, chroot, timeoutMs, flags: connectionFlagsOf(values, given) }
+}
+
+/** Whether the server keeps this node for itself. */
+export function isSystemPath({ chroot }: SessionArguments, path: string): boolean {
+  return /^\/zookeeper(\/|$)/.test(chroot + path)
+}
+
+/**
+ * Opens a session for `work`, and closes it afterwards. An error that a NoAuth has caused gets a sentence about the login.
+ * @throws DataToolError SERVER_UNREACHABLE or LOGIN_FAILED; ConnectionOptionError
+ */
+export async function withSession<Result>(
+  { servers, timeoutMs, flags }: SessionArguments,
+  { warn }: Messages,
+  work: (zk: Client, credentials: ConnectionSecurity) => Promise<Result>,
+  options: Omit<ZooKeeperOptions<'bytes'>, 'codec'> = {},
+): Promise<Result> {
+  const credentials = await loadConnectionSecurity(flags, process.env, warn)
+  const { digest: _, ...security } = credentials
+  const limits = { deadlineMs: timeoutMs, requestBytesMax: 2 ** 31 - 1, replyBytesMax: 2 ** 31 - 1 }
+  const zk = new ZooKeeper(servers, { ...security, ...limits, ...options, codec: 'bytes' })
+  try {
+    await openSession(zk, servers, credentials, warn)
+    return await work(zk, credentials)
+  } catch (error) {
+    if (error instanceof Error && causeWithCode(error, 'NoAuth'))
+      error.message += ` ${denialAdvice(credentials)}`
+    throw error
+  } finally {
+    await zk.close({ deadlineMs: zk.sessionId === undefined ? 0 : timeoutMs })
+  }
+}
+
+/** Waits for servers that are down, but not for those that all refuse the TLS settings. */
+async function openSession(
+  zk: Client,
+  servers: string,
+  credentials: ConnectionSecurity,
+  warn: Messages['warn'],
+): Promise<void> {
+  const { digest, tls } = credentials
+  let isWaiting = true
+  let refusal: string | undefined
+  const explain = async ({ message }: Error): Promise<void> => {
+    const { diagnoseTls, isLasting } = await import('./tls-diagnosis.ts')
+    const addresses = parseConnectString(servers).servers
+    const findings = await diagnoseTls(addresses, tls)
+    if (!isWaiting || zk.sessionId !== undefined) return
+    if (findings.filter(isLasting).length < addresses.length)
+      return warn(findings[0] ?? message.replace(/^ConnectionLoss: /, ''))
+    refusal = findings[0]
+    await zk.close({ deadlineMs: 0 })
+  }
+  zk.on('unreachable', (error) => void explain(error))
+  try {
+    if (digest !== undefined) await zk.addAuth('digest', digest)
+    await zk.sync()
+  } catch (cause) {
+    isWaiting = false
+    if (refusal !== undefined) throw unreachable(servers, refusal, cause)
+    throw await sessionFailure(zk, servers, credentials, cause)
+  }
+}
+
+function unreachable(servers: string, reason: string, cause: unknown): DataToolError {
+  const message = `Cannot open a session on ${servers}: ${reason}`
+  return new DataToolError('SERVER_UNREACHABLE', message, cause)
+}
+
+async function sessionFailure(
+  zk: Client,
+  servers: string,
+  { tls }: ConnectionSecurity,
+  cause: unknown,
+): Promise<DataToolError> {
+  const refused = causeWithCode(cause, 'AuthFailed')
+  if (refused !== undefined)
+    return new DataToolError('LOGIN_FAILED', `Cannot log in: ${reasonOf(refused)}.`, cause)
+  if (causeWithCode(cause, 'SessionClosedRequireSaslAuth')) {
+    const message = `${servers} requires a login. Pass --sasl-user, --kerberos or the kind of login that it enforces.`
+    return new DataToolError('LOGIN_FAILED', message, cause)
+  }
+  const { diagnoseTls } = await import('./tls-diagnosis.ts')
+  const [finding] =
+    zk.sessionId === undefined ? await diagnoseTls(parseConnectString(servers).servers, tls) : []
+  // The client's sentence is about a call that the user did not make.
+  const reason = reasonOf(cause).replace(
+    /^OperationTimeout: [^.]*/,
+    'no server answered within --timeout. Check the address and the port',
+  )
+  return unreachable(servers, finding ?? `${reason}.`, cause)
+}

@@ -1,0 +1,67 @@
+/**
+ * Carries out the plan for a partitioned ensemble.
+ *
+ * 1. No survivor can start from before the first change until after the last.
+ * 2. Each step is taken in all groups before the next. So a repeated command either sees that the same groups have lost their majority,
+ *    or finds all repairs written.
+ * 3. The root group's log is written last. Until then, a repeated command reports the same lost units.
+ */
+import { isPartitioned, rethrow, versionDirectory, writePartitionMarker } from '@quorate/log'
+import { encode, makeZxid, type SessionId, txn, type TxnBody } from '@quorate/protocol'
+import { makeDurableDirectory, memberHardState } from '@quorate/server'
+import { toolDisk } from '../../offline/tool-disk.ts'
+import { Commit, raiseEpoch, writeHardState, writing } from '../commit.ts'
+import { extendLog, type LoggedTransaction } from './log-extension.ts'
+import type { GroupPlan, PartitionedPlan } from './partitioned-plan.ts'
+import { allowStart, blockStart } from './start-guard.ts'
+
+/**
+ * The survivors must be locked.
+ * @throws RecoverError RECOVER_WRITE_FAILED
+ */
+export function commitPartitioned(partitioned: PartitionedPlan): Promise<void> {
+  const { patterns, root, groups, repairs } = partitioned
+  return writing(async () => {
+    blockStart(root.survivors)
+    // A server that has lost only the root group's files would refuse to start with its data groups.
+    for (const server of root.survivors.filter(({ dataDir }) => !isPartitioned(toolDisk, dataDir)))
+      writePartitionMarker(toolDisk, server, { patterns, serverId: server.serverId }, rethrow)
+    const lost = groups.filter(({ hasQuorum }) => !hasQuorum)
+    // A server may have stopped while it created a replica.
+    for (const { dataDir } of lost.flatMap(({ survivors }) => survivors))
+      makeDurableDirectory(versionDirectory(dataDir))
+    const commits = lost.map((plan) => new Commit(plan))
+    for (const commit of commits) commit.begin()
+    for (const commit of commits) await commit.raiseEpochs()
+    for (const plan of groups.toReversed()) {
+      const logged = numbered(plan, repairs.transactionsByGroup.get(plan.group) ?? [])
+      // The others read the best replica's log.
+      for (const replica of plan.recipients.toReversed())
+        await extendLog(replica, plan.start, logged)
+      if (plan.hasQuorum) await enterEpoch(plan)
+    }
+    for (const commit of commits) commit.writeMemberships()
+    for (const commit of commits) commit.finish()
+    allowStart(root.survivors)
+  })
+}
+
+function numbered({ epoch }: GroupPlan, bodies: readonly TxnBody[]): readonly LoggedTransaction[] {
+  const time = Date.now()
+  return bodies.map((body, index) => {
+    const zxid = makeZxid(epoch, index + 1)
+    const header = { clientId: 0n as SessionId, cxid: 0, zxid, time, type: body.type }
+    return { zxid, bytes: encode(txn, { header, body, digest: undefined }) }
+  })
+}
+
+/** Leaves the recipients as a leader of that epoch would have. The group keeps its membership and its consensus ID. */
+async function enterEpoch({ recipients, epoch }: GroupPlan): Promise<void> {
+  for (const replica of recipients) {
+    const { hardState } = replica.history
+    if (hardState !== undefined) writeHardState(replica, memberHardState({ ...hardState, epoch }))
+    else
+      for (const name of ['acceptedEpoch', 'currentEpoch'] as const)
+        await raiseEpoch(replica, name, epoch)
+  }
+}

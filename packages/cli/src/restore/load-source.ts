@@ -1,0 +1,175 @@
+/** Loads the state to restore: the backup, advanced by the logs if there are any. */
+import { existsSync } from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+import {
+  BackupError,
+  type BackupState,
+  replayLogsInSteps,
+  runSettling,
+  type ScratchTree,
+  snapshotName,
+  versionDirectory,
+} from '@quorate/log'
+import {
+  backupFolderPattern,
+  findBackups,
+  type GroupZxids,
+  type StoredBackup,
+} from '@quorate/log/internal'
+import { PointInTime, type ReplayedGroup } from '@quorate/partition/internal'
+import { formatZxid, type Zxid } from '@quorate/protocol'
+import { counted } from '../terminal/counted.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { backupPorts, loadBackup } from '../backup/load-backup.ts'
+import { dataDirectoryOf } from '../offline/data-directory.ts'
+import { withDiskProgress } from '../offline/tool-disk.ts'
+import type { RestoreArguments } from './restore-arguments.ts'
+import {
+  chooseBackup,
+  describeRanges,
+  endOf,
+  explainGap,
+  formatTime,
+  highestZxidOf,
+} from './scheduled-backups.ts'
+
+const replayLabel = 'Replaying the logs'
+
+export interface Source {
+  readonly state: BackupState
+  /** The highest zxid in the backup and the logs. */
+  readonly sourceZxid: Zxid
+}
+
+/** A snapshot file or a data directory, and the logs to replay on it. */
+interface Input extends Pick<RestoreArguments, 'backup' | 'logs' | 'toZxid' | 'toTimeMs'> {
+  /** For archived logs: how far each group's log must reach. */
+  readonly completeZxids?: GroupZxids
+}
+
+/** @throws BackupError, or the error of the scratch store */
+export async function loadSource(
+  options: RestoreArguments,
+  scratch: ScratchTree | undefined,
+  messages: Messages,
+): Promise<Source> {
+  const { backup, logs } = options
+  if (!existsSync(`${backup}/.`)) return await load(options, scratch, messages)
+  const { backups, problems } = findBackups(backupPorts.disk, resolve(backup))
+  for (const problem of problems) messages.warn(problem)
+  if (backups.length > 0) return await loadScheduled(backups, options, scratch, messages)
+  if (logs.length > 0) return await load(options, scratch, messages)
+  if (!existsSync(versionDirectory(backup)) || backupFolderPattern.test(basename(backup)))
+    throw new BackupError(
+      'BACKUP_DAMAGED',
+      `${backup} holds no complete scheduled backup. Name a quorate.backup.dir, a backup file or a server's data directory. If each member has its own backup directory, the backups may be on another one.`,
+    )
+  const { dataLogDir } = dataDirectoryOf(backup, 'read')
+  return await load({ ...options, logs: [dataLogDir] }, scratch, messages)
+}
+
+async function loadScheduled(
+  backups: readonly StoredBackup[],
+  options: RestoreArguments,
+  scratch: ScratchTree | undefined,
+  messages: Messages,
+): Promise<Source> {
+  if (options.logs.length > 0)
+    throw new BackupError(
+      'BACKUP_AMBIGUOUS',
+      'Scheduled backups have their own logs. Omit --logs, or name one snapshot file in place of the directory.',
+    )
+  const chosen = chooseBackup(backups, options)
+  const { path, manifest } = chosen
+  const { isPartitioned, zxid, ends } = manifest
+  messages.say(`The backups can restore ${describeRanges(backups)}. Using ${path}.`)
+  const input = {
+    backup: join(path, snapshotName(zxid)),
+    logs: isPartitioned || ends[0]! > zxid ? [path] : [],
+    toZxid: options.toZxid,
+    // The groups' logs were archived one after the other, so they end at different moments.
+    toTimeMs: options.toTimeMs ?? (isPartitioned ? endOf(chosen) : undefined),
+    completeZxids: ends,
+  }
+  try {
+    const { state, sourceZxid } = await load(input, scratch, messages)
+    return { state, sourceZxid: Math.max(sourceZxid, highestZxidOf(backups)) }
+  } catch (error) {
+    throw explainGap(error, chosen, backups)
+  }
+}
+
+async function load(
+  options: Input,
+  scratch: ScratchTree | undefined,
+  messages: Messages,
+): Promise<Source> {
+  const { backup, logs } = options
+  const isDirectory = existsSync(`${backup}/.`)
+  const point = logs.length === 0 ? undefined : pointInTime(options, isDirectory)
+  const path = isDirectory ? point!.newestSnapshot() : backup
+  const state = await loadBackup(path, scratch, point?.read)
+  const { lastZxid, znodes } = state.tree
+  const name = isDirectory ? `Snapshot ${path}` : 'Backup'
+  messages.say(`${name}: zxid 0x${formatZxid(lastZxid)}, ${counted(znodes.count, 'node')}.`)
+  if (point === undefined) return { state, sourceZxid: lastZxid }
+  const replay = await withDiskProgress(replayLabel, () =>
+    runSettling(point.replay(state), scratch),
+  )
+  if (replay === undefined)
+    return { state, sourceZxid: await replayOneLog(state, scratch, options, messages) }
+  for (const group of replay.groups) reportGroup(group, messages)
+  return { state, sourceZxid: replay.highestZxid }
+}
+
+function pointInTime(options: Input, isDirectory: boolean): PointInTime {
+  const { backup, logs, toZxid, toTimeMs, completeZxids } = options
+  const folder = dirname(resolve(backup))
+  // The snapshots of the data groups are beside that of the root group.
+  const snapshots = isDirectory ? [backup] : basename(folder) === 'version-2' ? [folder] : []
+  const directories = [...logs, ...snapshots].map((directory) => resolve(directory))
+  return new PointInTime({
+    ...backupPorts,
+    directories,
+    toZxid,
+    toTimeMs,
+    completeZxids,
+    formatTime,
+  })
+}
+
+/** @returns the highest zxid in the backup and the logs */
+async function replayOneLog(
+  state: BackupState,
+  scratch: ScratchTree | undefined,
+  { logs: [logs = '', other], toZxid, toTimeMs, completeZxids }: Input,
+  { say }: Messages,
+): Promise<Zxid> {
+  if (other !== undefined)
+    throw new BackupError(
+      'BACKUP_LOG_GAP',
+      'The backup records no groups of a partitioned ensemble, so it takes the logs of only one server. Pass --logs once.',
+    )
+  const directory = existsSync(versionDirectory(logs)) ? versionDirectory(logs) : logs
+  const limits = { toZxid, toTimeMs, completeZxid: completeZxids?.[0] }
+  const steps = replayLogsInSteps(state, { ...backupPorts, directory, ...limits })
+  const { count, lastTimeMs, highestZxid } = await withDiskProgress(replayLabel, () =>
+    runSettling(steps, scratch),
+  )
+  const time = lastTimeMs === undefined ? '' : ` of ${formatTime(lastTimeMs)}`
+  say(
+    `Replayed ${counted(count, 'transaction')}, up to zxid 0x${formatZxid(state.tree.lastZxid)}${time}.`,
+  )
+  return highestZxid
+}
+
+function reportGroup(replayed: ReplayedGroup, { say, warn }: Messages): void {
+  const { group, folder, count, lastTimeMs, stoppedBy } = replayed
+  const name = group === 0 ? 'Root group' : `Group ${group}`
+  const time = lastTimeMs === undefined ? '' : `, up to ${formatTime(lastTimeMs)}`
+  say(`${name}: replayed ${counted(count, 'transaction')} from ${folder}${time}.`)
+  if (stoppedBy !== undefined)
+    warn(
+      `${name} stops before the requested time. By another group's clock, a move of ${JSON.stringify(stoppedBy)} had not got that far. To include the move, pass a later time.`,
+    )
+}

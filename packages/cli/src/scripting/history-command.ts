@@ -1,0 +1,250 @@
+/** `quorate history`: lists the retained changes of a node, or puts an earlier value back. */
+import { isUtf8 } from 'node:buffer'
+import type { Acl, HistoryEntry, NodeHistory, Stat, ZooKeeperError, Zxid } from '@quorate/client'
+import { hex, historyFields, statFields } from '@quorate/client/internal'
+import { printableJson } from '@quorate/log'
+import type { Command } from '../arguments/command.ts'
+import { defineSyntax } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
+import type { Client } from '../connection/tool-session.ts'
+import { readZxid } from '../log/log-arguments.ts'
+import { readAclOption } from '../shell/acl-text.ts'
+import { dataText } from '../shell/data-text.ts'
+import { alignedLines, type Cell } from '../status/columns.ts'
+import type { Messages } from '../terminal/messages.ts'
+import type { TextOutput } from '../terminal/text-output.ts'
+import {
+  defineScript,
+  inSession,
+  type ScriptArguments,
+  scriptArgumentsOf,
+  scriptOptions,
+} from './script-command.ts'
+import { exitCodesWith, ScriptError } from './script-error.ts'
+import { written } from './write-outcome.ts'
+
+interface HistoryArguments extends ScriptArguments {
+  readonly limit: number
+  readonly restored: Zxid | undefined
+  readonly version: number | undefined
+  readonly acl: readonly Acl[] | undefined
+}
+
+type Entry = HistoryEntry<Uint8Array | null>
+type Page = NodeHistory<Uint8Array | null>
+
+const pageEntries = 1000
+const shownValueLength = 80
+const aclAdvice = 'The history does not show the old ACL; world:anyone:cdrwa is open to all.'
+const heading = ['TIME', 'ZXID', 'TYPE', 'VERSION', 'SESSION', 'ADDRESS', 'IDENTITY', 'VALUE']
+
+export const run: Command = defineScript(
+  defineSyntax({
+    name: 'history',
+    usage: ['PATH [options]', 'PATH --restore ZXID [--if-version N | --acl ACL] [options]'],
+    description: `Lists the retained changes of a node, newest first, and says where the retained
+history begins. The node need not exist any more. The type "existing" is the
+state from before that point. Session, address and identity need the ADMIN
+permission on the node. Long values are shortened, except with --json. Its last
+line has "beginsAt", and "hasMore" if --limit has ended the list.
+Apache ZooKeeper keeps no history.`,
+    operandsMax: 1,
+    options: {
+      limit: { value: 'N', short: 'n', read: whole(), help: 'list only the newest N changes' },
+      restore: {
+        value: 'ZXID',
+        read: readZxid,
+        help: 'set the node to the value that it had after this change',
+      },
+      'if-version': {
+        value: 'N',
+        short: 'v',
+        read: whole({ min: 0 }),
+        help: 'restore only if the node has this version (default: its version when the command starts)',
+      },
+      acl: {
+        value: 'ACL',
+        read: readAclOption,
+        help: 'restore a deleted node, as a persistent node with these entries of the form scheme:id:cdrwa',
+      },
+      ...scriptOptions,
+    },
+    examples: [
+      '/app/config',
+      '/app/config --restore 0x10000002a --if-version 3',
+      '/app/deleted --restore 0x10000002a --acl world:anyone:cdrwa',
+    ],
+    exitCodes: exitCodesWith(101, 103, 110, 121),
+    parse(values, operands, { given }): HistoryArguments {
+      const { limit = Infinity, restore: restored, 'if-version': version, acl } = values
+      for (const name of ['if-version', 'acl'] as const)
+        if (restored === undefined && given.has(name)) throw new Error(`--${name} needs --restore`)
+      if (version !== undefined && acl !== undefined)
+        throw new Error('--acl is for a deleted node, so it cannot be combined with --if-version')
+      if (restored !== undefined && given.has('limit'))
+        throw new Error('--limit cannot be combined with --restore')
+      return { ...scriptArgumentsOf(values, operands, given), limit, restored, version, acl }
+    },
+  }),
+  (options, messages, output) =>
+    inSession(options, messages, async (zk) => {
+      if (options.restored !== undefined)
+        return restore(zk, options, options.restored, messages, output)
+      const isEmpty = await (options.isJson
+        ? listJson(zk, options, output)
+        : listTable(zk, options, messages, output))
+      // A readable node has at least one entry, so this fails with NoNode or NoAuth.
+      if (isEmpty) await zk.get(options.path)
+    }),
+)
+
+async function* pagesOf(zk: Client, { path, limit }: HistoryArguments): AsyncGenerator<Page> {
+  let before: string | undefined
+  let left = limit
+  do {
+    const page = await zk.history(path, { before, limit: Math.min(left, pageEntries) })
+    yield page
+    before = page.next
+    left -= page.entries.length
+  } while (before !== undefined && left > 0)
+}
+
+/**
+ * Each line is one change. Without any, the only line has just the path and the beginning.
+ * @returns whether there is no change
+ */
+async function listJson(
+  zk: Client,
+  options: HistoryArguments,
+  output: TextOutput,
+): Promise<boolean> {
+  const { path } = options
+  let held: object | undefined
+  let last: Page | undefined
+  for await (last of pagesOf(zk, options))
+    for (const entry of last.entries) {
+      if (held !== undefined) output.line(printableJson({ path, ...held }))
+      held = historyFields(entry)
+    }
+  const { zxid, timeMs } = last!.beginsAt
+  const more = last!.next === undefined ? {} : { hasMore: true }
+  output.line(printableJson({ path, ...held, beginsAt: { zxid: hex(zxid), timeMs }, ...more }))
+  return held === undefined
+}
+
+/** @returns whether there is no change */
+async function listTable(
+  zk: Client,
+  options: HistoryArguments,
+  { say }: Messages,
+  output: TextOutput,
+): Promise<boolean> {
+  const newest: Entry[] = []
+  let last: Page | undefined
+  for await (last of pagesOf(zk, options)) {
+    const { entries } = last
+    if (entries.length === 0) continue
+    const lines = alignedLines([heading, ...entries.map(rowOf)])
+    for (const line of lines.slice(newest.length === 0 ? 0 : 1)) output.line(line)
+    newest.push(...entries.slice(0, 2 - newest.length))
+  }
+  const more = last!.next === undefined ? '' : ' Raise --limit to look for older changes.'
+  say(beginning(last!) + more)
+  const [latest, before] = newest
+  if (latest?.type === 'deleted' && before?.value !== undefined && !isEphemeral(before)) {
+    say(`To undo the deletion, run this command with --restore ${hex(before.zxid)} --acl ACL.`)
+    say(aclAdvice)
+  }
+  return latest === undefined
+}
+
+async function restore(
+  zk: Client,
+  options: HistoryArguments,
+  zxid: Zxid,
+  { say }: Messages,
+  output: TextOutput,
+): Promise<void> {
+  const { path, acl } = options
+  const present = await zk.exists(path)
+  const entry = await entryAt(zk, options, zxid)
+  const version = options.version ?? present?.version
+  const stat =
+    present === null || acl !== undefined
+      ? await recreate(zk, options, entry)
+      : await written(zk.set(path, entry.value!, { version: version! }))
+  if (options.isJson) output.line(printableJson({ path, ...statFields(stat) }))
+  else say(`Restored the value of ${path} from ${hex(zxid)} as version ${stat.version}.`)
+}
+
+/** The node gets its value in the same write, so that no reader sees it empty. Its ACL is not guessed, since that could expose the value. */
+async function recreate(zk: Client, { path, acl }: HistoryArguments, entry: Entry): Promise<Stat> {
+  if (isEphemeral(entry)) {
+    const message = `${path} was ephemeral, and would become permanent. Its owner must create it again.`
+    throw new ScriptError('NoNode', message)
+  }
+  if (acl === undefined) {
+    const message = `${path} does not exist. To create it with this value, add --acl ACL. ${aclAdvice}`
+    throw new ScriptError('NoNode', message)
+  }
+  try {
+    return (await written(zk.createWithStat(path, entry.value, { acl }))).stat
+  } catch (cause) {
+    const { code } = cause as ZooKeeperError
+    if (code === 'NoNode')
+      throw new ScriptError(code, `The parent of ${path} does not exist. Restore it first.`, {
+        cause,
+      })
+    if (code === 'NodeExists')
+      throw new ScriptError(code, `${path} exists. To replace its value, omit --acl.`, { cause })
+    throw cause
+  }
+}
+
+function isEphemeral({ stat }: Entry): boolean {
+  return stat !== undefined && stat.ephemeralOwner !== 0n
+}
+
+/** Returns the transaction's last change that has a value. The same transaction may have deleted the node afterwards. */
+async function entryAt(zk: Client, options: HistoryArguments, zxid: Zxid): Promise<Entry> {
+  const change = `change ${hex(zxid)} of ${options.path}`
+  let isDeletion = false
+  let last: Page | undefined
+  for await (last of pagesOf(zk, options))
+    for (const entry of last.entries) {
+      if (entry.zxid !== zxid) continue
+      if (entry.error !== undefined) throw entry.error
+      if (entry.value !== undefined) return entry
+      isDeletion = entry.type === 'deleted'
+      if (!isDeletion)
+        throw new ScriptError('VALUE_NOT_RETAINED', `The ${change} was retained without its value.`)
+    }
+  const message = isDeletion
+    ? `The ${change} is a deletion. To undo it, pass the zxid of the change before it.`
+    : `There is no ${change} that you may read. ${beginning(last!)}`
+  throw new ScriptError('VALUE_NOT_RETAINED', message)
+}
+
+function beginning({ beginsAt: { zxid, timeMs } }: Page): string {
+  const time = timeMs > 0 ? ` (${new Date(timeMs).toISOString()})` : ''
+  return `The retained history begins after zxid ${hex(zxid)}${time}.`
+}
+
+function rowOf(entry: Entry): readonly Cell[] {
+  const { timeMs, zxid, type, stat, sessionId, address, identities } = entry
+  const time = timeMs > 0 ? new Date(timeMs).toISOString() : undefined
+  const session = sessionId === undefined ? undefined : hex(sessionId)
+  const identity = identities.length === 0 ? undefined : identities.join(',')
+  return [time, hex(zxid), type, stat?.version, session, address, identity, valueText(entry)]
+}
+
+/** The table escapes control characters. Quotes tell a value from a remark in parentheses. */
+function valueText({ value, error, isValueMissing }: Entry): Cell {
+  if (error !== undefined) return '(no permission)'
+  if (isValueMissing) return '(not retained)'
+  if (value === undefined || value === null) return value
+  if (!isUtf8(value) || value.includes(0)) return `(binary, ${value.length} bytes)`
+  const text = dataText(value)
+  if (text.length <= shownValueLength) return `"${text}"`
+  return `"${text.slice(0, shownValueLength).toWellFormed()}"... (${value.length} bytes)`
+}

@@ -1,0 +1,178 @@
+/** `quorate lock` and `elect`. Both hold a `Mutex`, as `runAsLeader` and Curator's LeaderSelector do. */
+import { hostname } from 'node:os'
+import { printableJson, printableText } from '@quorate/log'
+import { type Contender, LeaderLatch, Mutex } from '@quorate/recipes'
+import type { Command } from '../../arguments/command.ts'
+import { duration } from '../../arguments/duration.ts'
+import { defineSyntax } from '../../arguments/syntax.ts'
+import type { Client } from '../../connection/tool-session.ts'
+import type { Messages } from '../../terminal/messages.ts'
+import { printLines, type TextOutput } from '../../terminal/text-output.ts'
+import { answered, follow } from '../follow.ts'
+import {
+  defineScript,
+  inSession,
+  type ScriptArguments,
+  scriptArgumentsOf,
+  scriptOptions,
+} from '../script-command.ts'
+import { exitCodesWith, ScriptError } from '../script-error.ts'
+import { Holder, type HolderOptions } from './holder.ts'
+
+interface HoldArguments extends ScriptArguments, HolderOptions {
+  readonly sessionTimeoutMs: number
+}
+
+const holdOptions = {
+  wait: {
+    value: 'DURATION',
+    read: duration({ minMs: 0 }),
+    help: 'give up after this long, such as 30s, or at once with 0 (default: no limit)',
+  },
+  'session-timeout': {
+    value: 'DURATION',
+    read: duration(),
+    default: '30s',
+    help: 'how long a holder that has crashed or is unreachable blocks the others',
+  },
+  ...scriptOptions,
+}
+
+const holdExitCodes = {
+  ...exitCodesWith(124, 125, 126, 127),
+  0: 'success; once COMMAND has run, its exit code is returned',
+}
+
+const defaultId = `${hostname()}:${process.pid}`
+
+export const lock: Command = defineScript(
+  defineSyntax({
+    name: 'lock',
+    usage: ['PATH [options] -- COMMAND [ARGUMENT...]', 'PATH [options]'],
+    description: `Waits for a lock, runs COMMAND and releases the lock. COMMAND finds the fencing
+token in QUORATE_FENCING_TOKEN. If the lock is lost, or cannot be renewed in
+time, COMMAND and its children receive SIGTERM and then SIGKILL. Without COMMAND,
+this prints the token and holds the lock until it is interrupted.`,
+    operandsMax: Infinity,
+    options: {
+      id: { value: 'NAME', help: 'the name that others see for this holder (default: HOST:PID)' },
+      ...holdOptions,
+    },
+    examples: ['/locks/migrate -- ./migrate.sh', '/locks/report --wait 0 -- make report'],
+    exitCodes: holdExitCodes,
+    normalize: withCommandChecked,
+    parse: (values, operands, { given, trailing }): HoldArguments => ({
+      ...scriptArgumentsOf(values, ownOperands(operands, trailing, 1), given),
+      subject: 'lock',
+      id: values.id ?? defaultId,
+      waitMs: values.wait,
+      sessionTimeoutMs: values['session-timeout'],
+      command: trailing,
+    }),
+  }),
+  hold,
+)
+
+export const elect: Command = defineScript(
+  defineSyntax({
+    name: 'elect',
+    usage: [
+      'PATH [NAME] [options] [-- COMMAND [ARGUMENT...]]',
+      'PATH --leader | --observe [options]',
+    ],
+    description: `Campaigns under NAME (default: HOST:PID). Once elected, it runs COMMAND as
+"quorate lock" does, and resigns when COMMAND exits. Without COMMAND, it prints
+NAME and leads until it is interrupted.`,
+    operandsMax: Infinity,
+    options: {
+      leader: { help: "print the leader's name and exit" },
+      observe: { help: "print each leader's name, and an empty line while there is none" },
+      ...holdOptions,
+    },
+    examples: ['/leaders/scheduler host-7 -- ./scheduler', '/leaders/scheduler --observe'],
+    exitCodes: { ...holdExitCodes, 101: '--leader found no leader' },
+    normalize: withCommandChecked,
+    parse(values, operands, { given, trailing }) {
+      const own = ownOperands(operands, trailing, 2)
+      const { leader, observe, wait } = values
+      if (leader && observe) throw new Error('Use only one of --leader and --observe')
+      if ((leader || observe) && (operands.length > 1 || wait !== undefined))
+        throw new Error('--leader and --observe take no name, command or --wait')
+      return {
+        ...scriptArgumentsOf(values, own, given),
+        work: leader ? printLeader : observe ? observeLeader : hold,
+        subject: 'leadership' as const,
+        id: own[1] ?? defaultId,
+        waitMs: wait,
+        sessionTimeoutMs: values['session-timeout'],
+        command: trailing,
+      }
+    },
+  }),
+  (options, messages, output) => options.work(options, messages, output),
+)
+
+/** The operands before `--`. @throws Error if there are too many */
+function ownOperands(
+  operands: readonly string[],
+  command: readonly string[],
+  countMax: number,
+): readonly string[] {
+  const own = operands.slice(0, operands.length - command.length)
+  if (own.length > countMax)
+    throw new Error(`Unexpected argument "${own[countMax]}". Put -- before the command`)
+  return own
+}
+
+/** Otherwise `-- $UNSET` would hold the lock for ever. */
+function withCommandChecked(args: readonly string[]): readonly string[] {
+  if (args.includes('--') && !args[args.indexOf('--') + 1])
+    throw new Error('The command after -- is empty')
+  return args
+}
+
+function hold(options: HoldArguments, messages: Messages, output: TextOutput): Promise<number> {
+  const { path, id, subject, command, isJson } = options
+  const work = (zk: Client): Promise<number> =>
+    new Holder(zk, options, messages).run(({ token, path: node }) => {
+      if (isJson) printLines(output, [printableJson({ path, id, node, token })])
+      else if (command.length === 0) messages.say(subject === 'lock' ? String(token) : id)
+    })
+  // A waiter whose session expires joins the queue again.
+  const client = { timeout: options.sessionTimeoutMs, onExpired: 'renew' } as const
+  return inSession(options, messages, work, client)
+}
+
+function printLeader(options: HoldArguments, messages: Messages, output: TextOutput) {
+  return inSession(options, messages, async (zk) => {
+    await zk.sync(options.path)
+    const leader = await leaderOf(zk, options.path)
+    if (leader === undefined) throw new ScriptError('NoNode', `${options.path} has no leader.`)
+    output.line(leaderLine(options, leader))
+  })
+}
+
+function observeLeader(options: HoldArguments, messages: Messages, output: TextOutput) {
+  const work = async (zk: Client): Promise<void> => {
+    let printed: string | undefined
+    for await (const _ of follow(zk, options, messages)) {
+      const leader = await answered(() => leaderOf(zk, options.path))
+      const node = leader?.path ?? ''
+      if (node === printed) continue
+      printed = node
+      output.line(leaderLine(options, leader))
+      output.flush()
+    }
+  }
+  return inSession(options, messages, work, { onExpired: 'renew' })
+}
+
+/** Also finds the leader of a `LeaderLatch`. */
+async function leaderOf(zk: Client, path: string): Promise<Contender | undefined> {
+  return (await new Mutex(zk, path).contenders())[0] ?? new LeaderLatch(zk, path).leader()
+}
+
+function leaderLine({ path, isJson }: ScriptArguments, leader: Contender | undefined): string {
+  if (!isJson) return printableText(leader?.id ?? '')
+  return printableJson({ path, id: leader?.id ?? null, node: leader?.path ?? null })
+}

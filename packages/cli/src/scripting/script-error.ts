@@ -1,0 +1,64 @@
+/** The failures of the commands for scripts, and their exit codes. */
+import type { ZooKeeperErrorCode } from '@quorate/client'
+import { CodedError } from '../terminal/coded-error.ts'
+
+/** Why a command such as `quorate set` or `quorate lock` failed. It reports the codes of `ZooKeeperError` too. */
+export type ScriptErrorCode =
+  /** Standard input cannot be read, or is too large for a value. Nothing was written. */
+  | 'VALUE_UNREADABLE'
+  /** The node's retained history has no value for the zxid of `--restore`. `quorate history` lists those that it has. */
+  | 'VALUE_NOT_RETAINED'
+  /** The reply to a write was lost, so the write may have been applied. Read the node before retrying. */
+  | 'OUTCOME_UNKNOWN'
+  /** The lock or the leadership was not granted within `--wait`. The command was not run. */
+  | 'LOCK_TIMEOUT'
+  /** The lock or the leadership was lost, or could not be renewed in time. The command was stopped. */
+  | 'LOCK_LOST'
+  /** The command after `--` was not found. */
+  | 'COMMAND_NOT_FOUND'
+  /** The command after `--` cannot be executed. */
+  | 'COMMAND_NOT_EXECUTABLE'
+
+export class ScriptError extends CodedError<ScriptErrorCode | ZooKeeperErrorCode> {
+  override readonly name = 'ScriptError'
+}
+
+type ExitCode = 101 | 102 | 103 | 110 | 111 | 120 | 121 | 122 | 124 | 125 | 126 | 127
+
+/** 101 to 111 are ZooKeeper's error numbers, and 124, 126 and 127 are those of timeout(1). Few commands under a lock use them. */
+const exits: Readonly<
+  Record<ExitCode, { readonly meaning: string; readonly codes: readonly string[] }>
+> = {
+  101: { meaning: 'the node does not exist', codes: ['NoNode'] },
+  102: {
+    meaning: 'permission denied, or the login failed',
+    codes: ['NoAuth', 'AuthFailed', 'SessionClosedRequireSaslAuth', 'LOGIN_FAILED'],
+  },
+  103: { meaning: 'the node has another version', codes: ['BadVersion'] },
+  110: { meaning: 'the node exists', codes: ['NodeExists'] },
+  111: { meaning: 'the node has children', codes: ['NotEmpty'] },
+  120: {
+    meaning: 'no server answered',
+    codes: ['SERVER_UNREACHABLE', 'ConnectionLoss', 'OperationTimeout', 'SessionExpired'],
+  },
+  121: { meaning: 'the write may have been applied', codes: ['OUTCOME_UNKNOWN'] },
+  122: {
+    meaning: 'the cursor has expired, or is not valid here',
+    codes: ['CursorExpired', 'CursorForeign', 'CursorInvalid'],
+  },
+  124: { meaning: '--wait has passed', codes: ['LOCK_TIMEOUT'] },
+  125: { meaning: 'the lock or leadership was lost', codes: ['LOCK_LOST'] },
+  126: { meaning: 'COMMAND cannot be executed', codes: ['COMMAND_NOT_EXECUTABLE'] },
+  127: { meaning: 'COMMAND was not found', codes: ['COMMAND_NOT_FOUND'] },
+}
+
+export function exitCodeOf({ code }: { readonly code: string }): number | undefined {
+  const found = Object.entries(exits).find(([, { codes }]) => codes.includes(code))
+  return found === undefined ? undefined : Number(found[0])
+}
+
+/** The exit codes for a command's help: those of all commands, and the given ones. */
+export function exitCodesWith(...own: readonly ExitCode[]): Record<number, string> {
+  const entries = ([102, 120, ...own] as const).map((code) => [code, exits[code].meaning])
+  return { 0: 'success', 1: 'another failure', ...Object.fromEntries(entries) }
+}

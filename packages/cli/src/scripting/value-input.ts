@@ -1,0 +1,54 @@
+/** The value that `quorate set` or `create` writes: an argument, or standard input. */
+import { fstatSync } from 'node:fs'
+import { reasonOf } from '../backup/data-tool-error.ts'
+import { dataBytes } from '../shell/data-text.ts'
+import type { Messages } from '../terminal/messages.ts'
+import { ScriptError } from './script-error.ts'
+
+export type ValueSource = Uint8Array | 'standardInput'
+
+/** The largest reply that a client accepts by default. */
+const valueBytesMax = 128 * 2 ** 20
+const noticeAfterMs = 3_000
+
+/**
+ * @returns undefined if there is no argument and standard input is a terminal
+ * @throws Error for an argument that is not UTF-8
+ */
+export function valueSourceOf(argument: string | undefined): ValueSource | undefined {
+  if (argument === undefined) return process.stdin.isTTY ? undefined : 'standardInput'
+  // Node has already replaced the invalid bytes.
+  if (argument.includes('\uFFFD'))
+    throw new Error('The value is not valid UTF-8. Pass it on standard input')
+  return argument === '-' ? 'standardInput' : dataBytes(argument)
+}
+
+/** @throws ScriptError VALUE_UNREADABLE */
+export async function readValue(source: ValueSource, { warn }: Messages): Promise<Uint8Array> {
+  if (source !== 'standardInput') return source
+  // Under ssh or a CI runner, standard input may be a pipe that nothing writes to.
+  const text = `Waiting for the value on standard input. For an empty value, pass '' instead.`
+  const notice = setTimeout(warn, noticeAfterMs, text)
+  if (process.stdin.isTTY) clearTimeout(notice)
+  try {
+    return await readAll()
+  } catch (cause) {
+    const message = `Cannot read the value from standard input: ${reasonOf(cause)}.`
+    throw new ScriptError('VALUE_UNREADABLE', message, { cause })
+  } finally {
+    clearTimeout(notice)
+  }
+}
+
+async function readAll(): Promise<Uint8Array> {
+  // Node would present a directory as empty input.
+  if (fstatSync(0).isDirectory()) throw new Error('it is a directory')
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+    chunks.push(chunk)
+    size += chunk.length
+    if (size > valueBytesMax) throw new Error(`it has more than ${valueBytesMax} bytes`)
+  }
+  return Buffer.concat(chunks)
+}

@@ -1,0 +1,18 @@
+/** Looks into the directory of scheduled backups. */
+import { findBackups, type StoredBackup } from '@quorate/log/internal'
+import { until } from '../../../../harness/wait.ts'
+import { toolDisk } from '../../src/offline/tool-disk.ts'
+
+export function backupsIn(directory: string): readonly StoredBackup[] {
+  return findBackups(toolDisk, directory).backups
+}
+
+/** Waits until the present moment can be restored. */
+export function untilArchived(directory: string): Promise<void> {
+  const nowMs = Date.now()
+  const isArchived = (): boolean =>
+    backupsIn(directory).some(
+      ({ manifest }) => manifest.untilMs >= Math.max(nowMs, manifest.fromMs),
+    )
+  return until(isArchived, { what: 'the log to be archived', timeoutMs: 90_000 })
+}

@@ -1,0 +1,114 @@
+/** `quorate restore` on a directory of scheduled backups, as the first release with that format wrote it. */
+import assert from 'node:assert/strict'
+import * as fs from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import type { BackupManifest } from '@quorate/log/internal'
+import { epochOf, makeZxid, utf8Decode, utf8Encode } from '@quorate/protocol'
+import { loadBackup } from '../../src/backup/load-backup.ts'
+import { run } from '../../src/restore/restore-command.ts'
+import { scratchFolder } from '../scratch-folder.ts'
+import { fixturePath, runTool } from '../tool-run.ts'
+import { backupsIn } from './archive.ts'
+
+const scratch = scratchFolder()
+/** `/v` is set to 1 and 2, the second backup is taken, and `/v` is set to 3, 4 and 5. */
+const fixture = fixturePath('scheduled-v1')
+const at = (seconds: string): string => `2026-12-27T09:45:${seconds}Z`
+const whole = `${at('55.516')} to ${at('56.589')}`
+
+/** @returns the value of `/v` and the epoch, or the error */
+async function restore(directory: string, ...args: string[]): Promise<string> {
+  const dataDir = fs.mkdtempSync(join(scratch, 'data-'))
+  const { code, notices } = await runTool(run, [directory, dataDir, ...args])
+  if (code !== 0) return notices.join('\n')
+  const folder = join(dataDir, 'version-2')
+  const name = fs.readdirSync(folder).find((each) => each.startsWith('snapshot.'))!
+  const { znodes, lastZxid } = (await loadBackup(join(folder, name), undefined)).tree
+  const value = utf8Decode(znodes.dataCopy(znodes.find(utf8Encode('/v'), 0, 2))!)
+  return `${value} in ${epochOf(lastZxid)}`
+}
+
+function copy(): { directory: string; newest: string } {
+  const directory = fs.mkdtempSync(join(scratch, 'backups-'))
+  fs.cpSync(fixture, directory, { recursive: true })
+  return { directory, newest: backupsIn(directory).at(-1)!.path }
+}
+
+/** A copy with one more backup, in another history. */
+function withHistory(changes: Partial<BackupManifest>): string {
+  const { directory, newest } = copy()
+  const history = 'history-20270101T000000000Z-abcdef'
+  const path = join(directory, history, '20270101T000000000Z-server0')
+  fs.cpSync(newest, path, { recursive: true })
+  const manifest = { ...backupsIn(newest)[0].manifest, history, ...changes }
+  fs.writeFileSync(join(path, 'backup.json'), JSON.stringify(manifest))
+  return directory
+}
+
+test('each time, each zxid and the latest state are restored without other input', async () => {
+  assert.equal(await restore(fixture), '5 in 1000')
+  assert.equal(await restore(fixture, '--to-zxid', '0x3'), '1 in 1000')
+  assert.equal(await restore(backupsIn(fixture)[0].path), '2 in 1000')
+  // Nothing was logged between the last transaction and the last of these times.
+  for (const [i, time] of ['55.746', '56.006', '56.178', '56.361', '56.589'].entries())
+    assert.equal(await restore(fixture, '--to-time', at(time)), `${i + 1} in 1000`)
+})
+
+test('the latest state is restored although an older backup is dated in the future', async () => {
+  const { directory } = copy()
+  const [{ path, manifest }] = backupsIn(directory)
+  const future = { fromMs: manifest.fromMs + 60_000, untilMs: manifest.untilMs + 60_000 }
+  fs.writeFileSync(join(path, 'backup.json'), JSON.stringify({ ...manifest, ...future }))
+  assert.equal(await restore(directory), '5 in 1000')
+})
+
+test('a point outside the archive is refused with the range that it covers', async () => {
+  for (const time of ['55.515', '56.590'])
+    assert.ok((await restore(fixture, '--to-time', at(time))).includes(`can restore ${whole}.`))
+  assert.match(await restore(fixture, '--to-zxid', '0x8'), /can restore 0x0 to 0x7\./)
+})
+
+test('a missing or damaged log is refused with the range that is left', async () => {
+  const cases: readonly (readonly [damage: (logs: string) => void, value: number])[] = [
+    [(logs) => fs.rmSync(`${logs}/log.6`), 2],
+    [(logs) => fs.rmSync(`${logs}/log.7`), 3],
+    [(logs) => fs.truncateSync(`${logs}/log.7`, 50), 3],
+    [(logs) => fs.rmSync(logs, { recursive: true }), 2],
+  ]
+  for (const [damage, value] of cases) {
+    const { directory, newest } = copy()
+    damage(join(newest, 'version-2'))
+    const refusal = await restore(directory)
+    assert.match(refusal, /missing or damaged after zxid.*BACKUP_LOG_GAP/)
+    assert.equal(await restore(directory, '--to-time', at('56.589')), refusal)
+    const [, end] = /can restore \S+ to (\S+Z)\./.exec(refusal)!
+    assert.equal(await restore(directory, '--to-time', end), `${value} in 1000`)
+  }
+})
+
+test('a backup that is incomplete or of a newer format is not used', async () => {
+  const { directory, newest } = copy()
+  fs.writeFileSync(join(newest, 'backup.json'), '{"format":2}')
+  const { notices } = await runTool(run, [directory, join(scratch, 'unused'), '--dry-run'])
+  assert.match(notices.join(), /newer version of Quorate/)
+  fs.rmSync(join(newest, 'backup.json'))
+  assert.equal(await restore(directory), '2 in 1000')
+  assert.match(await restore(newest), /holds no complete scheduled backup/)
+})
+
+test('the backups of another ensemble are never chosen by mistake', async () => {
+  const ambiguous = /more than one ensemble.*history-2026.*history-2027.*BACKUP_AMBIGUOUS/
+  assert.match(await restore(withHistory({}), '--to-time', at('55.746')), ambiguous)
+  const later = { fromMs: Date.parse(at('58.000')), untilMs: Date.parse(at('59.000')) }
+  const replaced = withHistory(later)
+  assert.match(await restore(replaced), ambiguous)
+  assert.equal(await restore(replaced, '--to-time', at('55.746')), '1 in 1000')
+})
+
+test('a second restore continues above the epoch of the first', async () => {
+  const zxids = { 0: makeZxid(1_001, 1) }
+  const later = { fromMs: Date.parse(at('58.000')), untilMs: Date.parse(at('59.000')) }
+  const directory = withHistory({ ...later, starts: zxids, ends: zxids })
+  assert.equal(await restore(directory, '--to-time', at('55.746')), '1 in 2001')
+})

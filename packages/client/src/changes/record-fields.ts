@@ -1,0 +1,54 @@
+/** Interprets the fields that pages of changes and pages of a node's history have in common. */
+import { ChangeStatus, ChangeType } from '@quorate/protocol'
+import { withoutStack } from '../calls/error-stack.ts'
+import { ZooKeeperError } from '../zookeeper-error.ts'
+
+export type RecordType = keyof typeof ChangeType
+
+const typesByNumber: RecordType[] = []
+for (const [name, number] of Object.entries(ChangeType)) typesByNumber[number] = name as RecordType
+
+export function recordType(number: number): RecordType {
+  const type = typesByNumber[number]
+  if (type === undefined) throw new Error(`the server sent the unknown change type ${number}`)
+  return type
+}
+
+/** Stands for a value that the server withheld. */
+export function unreadable(path: string): ZooKeeperError {
+  return withoutStack(() => new ZooKeeperError('NoAuth', { path }))
+}
+
+/** The error for a page whose status is not `ok`. */
+export function statusError(
+  status: number,
+  call: { readonly op: string; readonly path: string },
+): ZooKeeperError {
+  switch (status) {
+    case ChangeStatus.later:
+      return new ZooKeeperError('ThrottledOp', call)
+    case ChangeStatus.expired:
+      return new ZooKeeperError('CursorExpired', call)
+    case ChangeStatus.foreign:
+      return new ZooKeeperError('CursorForeign', call)
+    case ChangeStatus.invalid:
+      return new ZooKeeperError('CursorInvalid', call)
+    case ChangeStatus.tooManyStreams: {
+      const message = `Cannot stream the changes of ${call.path}, because the connection or the server has too many streams. End some, or use one recursive stream.`
+      return new ZooKeeperError('Overloaded', { ...call, message })
+    }
+    default: {
+      const message = `The server answered the call on ${call.path} with the unknown status ${status}. Upgrade the client.`
+      return new ZooKeeperError('SystemError', { ...call, message })
+    }
+  }
+}
+
+/** Says which servers have the feature, if the error is `Unimplemented`. */
+export function explained(error: ZooKeeperError): ZooKeeperError {
+  const { code, op, path } = error
+  if (code !== 'Unimplemented') return error
+  const message =
+    'The server keeps no history of changes. It is Apache ZooKeeper or an earlier Quorate release, is read-only, or has history turned off.'
+  return new ZooKeeperError(code, { op, path, message })
+}

@@ -1,0 +1,121 @@
+/**
+ * The directory of scheduled backups. Each backup is a folder that can be restored by itself:
+ *
+ *     history-ID/                    one ensemble, between two restores
+ *       TIME-serverN/
+ *         backup.json                the manifest; a folder without it is incomplete
+ *         snapshot.ZXID
+ *         version-2/log.ZXID         the committed transactions after the snapshot
+ *         groups/N/version-2/log.ZXID
+ */
+import { utf8Decode, type Zxid } from '@quorate/protocol'
+import { versionDirectory } from '../disk/data-directories.ts'
+import type { Disk } from '../disk/disk.ts'
+import { groupsDirectory } from '../disk/partition-marker.ts'
+import { readFile } from '../disk/read-file.ts'
+import { asError } from '../log-error.ts'
+
+/** By group. An unpartitioned ensemble has only group 0. */
+export type GroupZxids = Readonly<Record<number, Zxid>>
+
+export interface BackupManifest {
+  readonly format: 1
+  /** The name of the history's folder. */
+  readonly history: string
+  /** The server that took the snapshot. */
+  readonly serverId: number
+  readonly isPartitioned: boolean
+  /** The snapshot's zxid and size. */
+  readonly zxid: Zxid
+  readonly bytes: number
+  /** When the snapshot was complete. It holds no later transaction. */
+  readonly fromMs: number
+  /** The logs hold every transaction that was committed by this time. It is before `fromMs` until logs have been archived. */
+  readonly untilMs: number
+  /** The logs begin after these zxids. That of a later group begins after 0. */
+  readonly starts: GroupZxids
+  /** How far the logs reached at `untilMs`, for the groups that existed then. */
+  readonly ends: GroupZxids
+}
+
+export interface StoredBackup {
+  readonly path: string
+  readonly manifest: BackupManifest
+}
+
+export interface FoundBackups {
+  /** Oldest first. */
+  readonly backups: readonly StoredBackup[]
+  /** A sentence for each manifest that is damaged, unreadable or of a newer format. */
+  readonly problems: readonly string[]
+}
+
+export const manifestName = 'backup.json'
+/** In a server's `version-2`: which history its data belongs to. */
+export const backupRecordName = 'backups.json'
+export const historyPattern: RegExp = /^history-\d{8}T\d{9}Z-[\da-f]{6}$/
+export const backupFolderPattern: RegExp = /^\d{8}T\d{9}Z-server\d+$/
+const manifestBytesMax = 1_048_576
+
+export function archivedLogDirectory(backupPath: string, group: number): string {
+  return versionDirectory(group === 0 ? backupPath : `${groupsDirectory(backupPath)}/${group}`)
+}
+
+/** @param directory the backup directory, one history in it, or one backup */
+export function findBackups(disk: Disk, directory: string): FoundBackups {
+  const backups: StoredBackup[] = []
+  const problems: string[] = []
+  const visit = (path: string, names: readonly string[]): void => {
+    if (names.includes(manifestName))
+      return void backups.push({ path, manifest: readManifest(disk, `${path}/${manifestName}`) })
+    for (const name of names) {
+      if (!historyPattern.test(name) && !backupFolderPattern.test(name)) continue
+      attempt(`${path}/${name}`, () => visit(`${path}/${name}`, disk.list(`${path}/${name}`)))
+    }
+  }
+  const attempt = (path: string, work: () => void): void => {
+    try {
+      work()
+    } catch (error) {
+      problems.push(`Cannot use ${path}: ${asError(error).message}.`)
+    }
+  }
+  const names = disk.list(directory)
+  attempt(directory, () => visit(directory, names))
+  return { backups: backups.toSorted((a, b) => a.manifest.fromMs - b.manifest.fromMs), problems }
+}
+
+function readManifest(disk: Disk, path: string): BackupManifest {
+  // A running server replaces the file every few seconds, so it is opened only once.
+  const manifest = readFile(disk, path, (file) => {
+    const bytes = new Uint8Array(Math.min(file.size(), manifestBytesMax))
+    return parseManifest(utf8Decode(bytes.subarray(0, file.read(bytes, 0, bytes.length, 0))))
+  })
+  if (manifest !== undefined) return manifest
+  throw new Error(`its ${manifestName} is damaged, or was written by a newer version of Quorate`)
+}
+
+/** Undefined unless the text is a valid manifest of format 1. */
+export function parseManifest(text: string): BackupManifest | undefined {
+  try {
+    const found = JSON.parse(text) as BackupManifest
+    const { serverId, zxid, bytes, fromMs, untilMs, starts, ends } = found
+    const zxids = [starts, ends].flatMap((each) => [each[0], ...Object.values(each)])
+    const isValid =
+      found.format === 1 &&
+      typeof found.history === 'string' &&
+      typeof found.isPartitioned === 'boolean' &&
+      [serverId, zxid, bytes, ...zxids].every((each) => isWhole(each, Number.MAX_SAFE_INTEGER)) &&
+      [fromMs, untilMs].every((each) => isWhole(each, timeMsMax))
+    return isValid ? found : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** The largest timestamp that a Date can represent. */
+const timeMsMax = 8.64e15
+
+function isWhole(value: unknown, max: number): boolean {
+  return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max
+}

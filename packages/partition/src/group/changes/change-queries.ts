@@ -1,0 +1,156 @@
+/** Answers a gateway's queries about changes with the replica's own pages. */
+import {
+  type Acl,
+  ChangePageFlag,
+  ChangeStatus,
+  buffer,
+  byte,
+  JuteReader,
+  record,
+  zxid,
+} from '@quorate/protocol'
+import type { GroupService } from '@quorate/replica'
+import {
+  type ChangeService,
+  cursorAt,
+  encodeCursor,
+  encodeHistoryCursor,
+  listingOf,
+  readCursor,
+  readHistoryCursor,
+} from '@quorate/replica/internal'
+import { absent } from '@quorate/tree'
+import { refused } from '../../channel/call-codec.ts'
+import { type ChangeQueries, nodeKey } from '../../model/change-queries.ts'
+import type { Outcome } from '../../model/commands.ts'
+import { copyOf } from '../../rules/control-keys.ts'
+import { findNode } from '../../rules/unit-pins.ts'
+import { type QueryTable, succeeded } from '../queries/query-table.ts'
+import { HistoryView, StreamView, type ViewParts } from './group-views.ts'
+import { markersAfter } from './markers.ts'
+
+export interface ChangeQueryParts extends ViewParts {
+  readonly service: GroupService
+  readonly changes: ChangeService
+}
+
+type Answer<Name extends keyof ChangeQueries> = (outcome: Outcome<Name>) => void
+
+const notServed = refused('stale', 'This replica does not serve the path.')
+/** The start of a `ChangePage`. */
+const changePageHead = record({ status: byte, flags: byte, zxid, cursor: buffer })
+const readerArgs = { path: 'string', identities: 'object', acls: 'object' } as const
+
+export function changeQueries(
+  parts: ChangeQueryParts,
+): QueryTable<Exclude<keyof ChangeQueries, 'awaitChanges'>> {
+  const { units, journal, service } = parts
+  return {
+    changePosition: {
+      takes: { path: 'string' },
+      run: ({ path }) =>
+        units.patterns.unitOf(path) === undefined || units.serves(path)
+          ? succeeded({ position: { ...journal.end, index: 0 } })
+          : notServed,
+    },
+    readChanges: {
+      takes: {
+        ...readerArgs,
+        scope: 'number',
+        from: 'object',
+        listing: 'object',
+        passed: 'object',
+        removed: 'object',
+      },
+      run: (args, answer) => {
+        readChanges(parts, args, answer)
+        return undefined
+      },
+    },
+    readHistory: {
+      takes: { ...readerArgs, before: 'object', limit: 'number', stateBefore: 'number' },
+      run: (args, answer) => {
+        if (args.before === null && args.stateBefore === 0 && !units.serves(args.path))
+          return notServed
+        readHistory(parts, args, answer)
+        return undefined
+      },
+    },
+    traceUnit: {
+      takes: { unit: 'string', after: 'number', nodes: 'object' },
+      run: (args, answer) => {
+        service.barrier(() => answer(succeeded(trace(parts, args))))
+        return undefined
+      },
+    },
+  }
+}
+
+function readChanges(
+  parts: ChangeQueryParts,
+  args: ChangeQueries['readChanges']['args'],
+  answer: Answer<'readChanges'>,
+): void {
+  const { platform } = parts.units
+  const { begin } = parts.journal
+  const { from, identities } = args
+  const scope = { path: platform.utf8Encode(args.path), scope: args.scope }
+  const listing = args.listing && listingOf(scope, platform.utf8Encode(args.listing.listed))
+  const position = from.zxid === 0 && begin.zxid === 0 ? begin : from
+  const cursor = encodeCursor(cursorAt(position, listing ?? undefined, from.index))
+  const view = new StreamView(parts, args)
+  const push = (payload: Uint8Array): void => {
+    const head = changePageHead.decode(new JuteReader(payload))
+    if ((head.flags & ChangePageFlag.pending) !== 0) return
+    const value =
+      head.status === ChangeStatus.ok
+        ? view.describe(readCursor(head.cursor!)!, (head.flags & ChangePageFlag.endsListing) !== 0)
+        : { departed: [], isCaughtUp: false }
+    answer({ ...succeeded(value), payload })
+  }
+  const request = { ...scope, reader: { identities }, lists: false, waits: false, cursor, view }
+  push(parts.changes.read({ ...request, push }))
+}
+
+function readHistory(
+  parts: ChangeQueryParts,
+  args: ChangeQueries['readHistory']['args'],
+  answer: Answer<'readHistory'>,
+): void {
+  const { journal, units } = parts
+  const { identities, limit, stateBefore } = args
+  // The first page starts at the present even if it has to wait, because the unit may leave meanwhile.
+  const position = stateBefore === 0 ? journal.end : journal.begin
+  const before =
+    args.before === null
+      ? encodeHistoryCursor({ ...position, index: 0, oldestZxid: stateBefore })
+      : Uint8Array.from(args.before)
+  const beforeZxid = stateBefore === 0 ? (readHistoryCursor(before)?.zxid ?? 0) : undefined
+  const view = new HistoryView(parts, args, beforeZxid)
+  const path = units.platform.utf8Encode(args.path)
+  parts.changes.history({ reader: { identities }, path, before, limit, view }, (payload) =>
+    answer({ ...succeeded({ departed: view.departed, stop: view.stop }), payload }),
+  )
+}
+
+function trace(
+  { units, journal, changes }: ChangeQueryParts,
+  { unit, after, nodes }: ChangeQueries['traceUnit']['args'],
+): ChangeQueries['traceUnit']['result'] {
+  const { tree, platform } = units
+  const acls: Record<string, readonly Acl[]> = {}
+  for (const id of nodes) {
+    const node = units.has(unit) ? findNode(tree, id.path) : absent
+    const path = platform.utf8Encode(id.path)
+    const acl =
+      node !== absent && tree.znodes.czxid(node) === id.czxid && tree.znodes.aversion(node) !== 0
+        ? tree.acl(node)
+        : journal.deletedAclOf(path, 0, path.length, id.czxid)
+    if (acl !== undefined) acls[nodeKey(id)] = acl
+  }
+  const markers = markersAfter(journal.markers, after).filter(
+    (it) => it.unit === unit || it.type === 'recovery',
+  )
+  // The seal precedes the release, so a copy that is not sealed has been activated.
+  return { markers, acls, mayGrow: copyOf(tree, unit)?.state === 'sealed' || changes.mayFillGap }
+}

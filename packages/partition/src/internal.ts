@@ -1,0 +1,4 @@
+/** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export * from './restore/point-in-time.ts'
+export * from './recovery/group-outline.ts'
+export * from './recovery/repair-plan.ts'

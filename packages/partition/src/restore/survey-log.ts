@@ -1,0 +1,29 @@
+/** Reads all log files of one replica, and divides them into spans at each gap, damage or recovery. */
+import { type Disk, listLogs, LogError, TxnLogReader } from '@quorate/log'
+import { JuteError } from '@quorate/protocol'
+import { isRecoveredBetween, LogSpan, type SpanOptions } from './log-span.ts'
+
+export function surveyLog(disk: Disk, folder: string, options: SpanOptions): LogSpan[] {
+  const { platform } = options
+  const spans: LogSpan[] = []
+  for (const file of listLogs(disk, folder)) {
+    if (file.zxid <= (spans.at(-1)?.last ?? -1)) continue
+    const reader = new TxnLogReader({ disk, platform, directory: folder, after: file.zxid - 1 })
+    let span: LogSpan | undefined
+    try {
+      while (reader.next()) {
+        if (span === undefined || isRecoveredBetween(span.last, reader.zxid))
+          spans.push((span = new LogSpan(folder, options)))
+        span.add(reader.bytes, reader.start, reader.end)
+      }
+      break
+    } catch (error) {
+      if (!(error instanceof LogError || error instanceof JuteError)) throw error
+      // The rest of a LogError is advice for a server's own data directory.
+      if (span !== undefined) span.problem = error.message.split(/\. (?=[A-Z])/)[0]
+    } finally {
+      reader.close()
+    }
+  }
+  return spans.filter(({ count }) => count > 0)
+}

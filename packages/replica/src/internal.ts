@@ -1,0 +1,27 @@
+/** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export { disclosureOf, parentOf } from './requests/outcome-access.ts'
+export { answerOf } from './requests/outcome-handler.ts'
+export { planStep, type StepRefusal, stepRefusalBody } from './requests/subtree-plan.ts'
+export { computedPasswords } from './sessions/session-passwords.ts'
+export type { LogCursor, LogPage, LogPageHead } from './history/log-page.ts'
+export type { ChangeJournal, JournalStatus, PositionCheck } from './journal/change-journal.ts'
+export { isSamePosition, type JournalMarker, type JournalPosition } from './journal/chunk.ts'
+export type { JournalReader } from './journal/journal-reader.ts'
+export { journalDirectory } from './journal/segment-files.ts'
+export type { ChangeService, StreamRequest } from './changes/serving/change-service.ts'
+export {
+  changeLimitDefaults,
+  type ChangeLimits,
+  type GroupView,
+} from './changes/serving/change-source.ts'
+export {
+  type Cursor,
+  cursorAt,
+  encodeCursor,
+  encodeHistoryCursor,
+  listingOf,
+  readCursor,
+  readHistoryCursor,
+} from './changes/serving/cursor.ts'
+export type { HistoryQuery } from './changes/serving/history-builder.ts'
+export { type Waiter, WaitLimits } from './changes/serving/wait-limits.ts'

@@ -1,0 +1,429 @@
+/**
+ * The changes of a replica's tree, with the Stats, ACLs and earlier values that the log lacks. It is derived data: it is recorded while
+ * transactions are applied, and no failure of it affects the replica (docs/internals/changes.md).
+ *
+ * 1. While it records, it has one entry for each transaction after {@link ChangeJournal.begin} that changed a node or the digest.
+ * 2. After a load, it records only once the tree is exact. Its entries stay as far as the tree has passed through them.
+ * 3. Like the tree, it may hold uncommitted transactions between terms.
+ */
+import { type Acl, counterOf, type Zxid } from '@quorate/protocol'
+import type { ControlChange, Tree, TxnMoment, TxnRecorder } from '@quorate/tree'
+import {
+  type Chunk,
+  chunkHeadLength,
+  chunkOf,
+  hasEntries,
+  hasSameDigest,
+  type JournalMarker,
+  type JournalPosition,
+} from './chunk.ts'
+import { ChunkKeeper, type ChunkKeeperParts } from './chunk-keeper.ts'
+import type { ChunkList } from './chunk-list.ts'
+import { ChunkWriter } from './chunk-writer.ts'
+import type { JournalHooks } from './journal-hooks.ts'
+import { JournalReader } from './journal-reader.ts'
+import { ReplayCheck } from './replay-check.ts'
+
+export interface ChangeJournalParts extends ChunkKeeperParts {
+  readonly group?: JournalHooks | undefined
+}
+
+/** `gap`: the changes after the position are missing, but may still be copied from another server. */
+export type PositionCheck = 'ok' | 'ahead' | 'expired' | 'foreign' | 'gap'
+
+export interface JournalStatus {
+  readonly memoryBytes: number
+  readonly diskBytes: number
+  /** The time of the oldest retained change, if there is one. */
+  readonly oldestMs: number | undefined
+  /** Totals since the start. */
+  readonly readChunkCount: number
+  readonly removedSegmentCount: number
+}
+
+export class ChangeJournal {
+  /** For the options of every tree that the replica loads. */
+  readonly recorder: TxnRecorder
+  /** Whether someone fills or closes each {@link gap}. If not, the changes before a gap are dropped at the next tick. */
+  keepsGaps = false
+  /** Changes whenever a new chunk is opened. */
+  chunkNumber = 0
+  readonly #parts: ChangeJournalParts
+  readonly #keeper: ChunkKeeper
+  readonly #chunks: ChunkList
+  readonly #writer: ChunkWriter
+  readonly #chunkBytes: number
+  /** The tree's position. It is updated in place, and is the open chunk's `to`. */
+  readonly #position = { zxid: 0, digestHigh: 0, digestLow: 0 }
+  #tree: Tree | undefined
+  /** Undefined unless the journal records. */
+  #open: Chunk | undefined
+  #replay: ReplayCheck | undefined
+  #isTreeExact = false
+  /** Whether the open chunk has entries or notes that have not been written. */
+  #isDirty = false
+  #sealedZxid: Zxid = 0
+  #flushedMs = -Infinity
+  #segmentBytes = 0
+  /** The time of the segment's first entry. */
+  #segmentMs = Infinity
+
+  constructor(parts: ChangeJournalParts) {
+    const { group } = parts
+    this.#parts = parts
+    this.#keeper = new ChunkKeeper(parts, () => this.#writeOpenChunk())
+    this.#chunks = this.#keeper.chunks
+    this.#chunkBytes = parts.settings.chunkBytes
+    this.#writer = new ChunkWriter(
+      parts.platform,
+      group && ((tree, bytes, start, end) => group.isRecorded?.(tree, bytes, start, end) ?? true),
+    )
+    this.recorder = {
+      changes: this.#writer,
+      txnStarting: (tree, moment) => this.#txnStarting(tree, moment),
+      txnApplied: (controlChanges) => this.#txnApplied(controlChanges),
+    }
+  }
+
+  /** Every change after this position can be read. */
+  get begin(): JournalPosition {
+    return this.#chunks.begin
+  }
+
+  /** Every change after this time can be read. */
+  get beginMs(): number {
+    return this.#chunks.all[this.#chunks.firstLiveIndex]?.fromMs ?? 0
+  }
+
+  /** The position of the tree. */
+  get end(): JournalPosition {
+    return { ...this.#position }
+  }
+
+  /** Rises with each entry. */
+  get lastEntryZxid(): Zxid {
+    return this.#open?.lastZxid ?? 0
+  }
+
+  /** The total that has been read from the files. */
+  get readBytes(): number {
+    return this.#chunks.readBytes
+  }
+
+  /** Whether the last transaction has an entry. */
+  get hasNewEntry(): boolean {
+    return this.lastEntryZxid === this.#position.zxid
+  }
+
+  /** Whether there are changes from before a gap. */
+  get hasOlderRun(): boolean {
+    return this.#chunks.firstLiveIndex > 0
+  }
+
+  /** The markers after {@link begin}, oldest first. */
+  get markers(): readonly JournalMarker[] {
+    return this.#keeper.index.markers
+  }
+
+  /** {@link begin}, if the changes before it should be copied from another server. */
+  get gap(): JournalPosition | undefined {
+    const { isGapOpen, writableFiles } = this.#keeper
+    if (!this.keepsGaps || !isGapOpen || this.#open === undefined) return undefined
+    return this.begin.zxid > 0 && writableFiles !== undefined ? this.begin : undefined
+  }
+
+  /** Whether the changes after a position can be read. */
+  check(position: JournalPosition): PositionCheck {
+    const { zxid } = position
+    const chunks = this.#chunks
+    if (this.#open === undefined) return 'gap'
+    // No transaction has the counter 0. A tree has such a zxid only from a snapshot, so other servers may never reach it.
+    if (zxid > this.#position.zxid)
+      return counterOf(zxid) === 0 && hasSameDigest(position, this.#position) ? 'ok' : 'ahead'
+    const last = zxid < chunks.begin.zxid ? undefined : chunks.lastPosition(chunks.at(zxid)!, zxid)
+    if (last !== undefined) return hasSameDigest(last, position) ? 'ok' : 'foreign'
+    return this.gap === undefined ? 'expired' : 'gap'
+  }
+
+  /** The entries after a zxid that {@link check} has accepted, oldest first. */
+  readAfter(zxid: Zxid): JournalReader {
+    return new JournalReader(this.#chunks, zxid, 1)
+  }
+
+  /** The entries between {@link begin} and a zxid, excluding both, newest first. */
+  readBefore(zxid: Zxid): JournalReader {
+    return new JournalReader(this.#chunks, zxid - 1, -1)
+  }
+
+  /** The last ACL of the node that was created at this path and zxid. Undefined unless it is deleted and its ACL had been changed. */
+  deletedAclOf(
+    bytes: Uint8Array,
+    pathStart: number,
+    pathEnd: number,
+    czxid: Zxid,
+  ): readonly Acl[] | undefined {
+    const { index } = this.#keeper
+    if (!index.hasDeletions) return undefined
+    return index.aclOf(this.#parts.platform.utf8Decode(bytes, pathStart, pathEnd), czxid)
+  }
+
+  /** Keeps opaque bytes with the chunk of the transaction that has just been applied. They may change only while {@link chunkNumber} does not. */
+  addNote(note: Uint8Array): void {
+    if (this.#open === undefined) return
+    this.#writer.addNote(note)
+    this.#isDirty = true
+  }
+
+  /** The notes of the chunk that has the entry with this zxid, oldest first. */
+  notesAt(zxid: Zxid): readonly Uint8Array[] {
+    const chunk = this.#chunks.leadingTo(zxid)
+    return (chunk && this.#chunks.contentOf(chunk))?.notes ?? []
+  }
+
+  /** A copy of the chunk that leads to a position, for {@link importChunk}. Undefined if this journal has none. */
+  exportChunk(until: JournalPosition): Uint8Array | undefined {
+    const chunks = this.#chunks
+    const chunk = chunks.leadingTo(until.zxid)
+    if (chunk === undefined || chunks.match(chunk, until) === undefined) return undefined
+    if (chunk === this.#open) return this.#writer.encode(chunk).slice()
+    return chunks.contentOf(chunk)?.bytes.slice(0, chunk.length)
+  }
+
+  /**
+   * Narrows the {@link gap}, or closes it if the chunk is beyond the retention limits.
+   * @returns false if there is no gap, or if the bytes are damaged or do not lead to it
+   */
+  importChunk(exported: Uint8Array): boolean {
+    return this.gap !== undefined && this.#keeper.import(exported)
+  }
+
+  /** Gives up the {@link gap}, and drops the changes before it. */
+  closeGap(): void {
+    if (this.#open !== undefined) this.#keeper.closeGap()
+  }
+
+  status(): JournalStatus {
+    const { files, index } = this.#keeper
+    const { cachedBytes, live, readCount } = this.#chunks
+    return {
+      memoryBytes: cachedBytes + index.bytes + this.#writer.content.bytes.length,
+      diskBytes: files?.bytes ?? 0,
+      oldestMs: live.find(hasEntries)?.firstMs,
+      readChunkCount: readCount,
+      removedSegmentCount: files?.removedCount ?? 0,
+    }
+  }
+
+  // Calls from the history.
+
+  /** Reads the files. Call it before the first tree is loaded. */
+  start(): void {
+    this.#keeper.load()
+  }
+
+  /** The tree is about to be replaced. */
+  leaveTree(): void {
+    if (this.#open === undefined) this.#writer.clear(this.#reusedBytesMax)
+    else this.#seal()
+    this.#tree = undefined
+    this.#writer.leaveTree()
+  }
+
+  treeLoaded(tree: Tree): void {
+    this.#follow(tree)
+    if (this.#isTreeExact || this.#chunks.has(this.#position)) this.termStarting(tree)
+  }
+
+  /** The tree of a term is exact, even if no digest has shown that. */
+  termStarting(tree: Tree): void {
+    this.#follow(tree)
+    if (this.#open === undefined) this.#resume(this.#parts.driver.wallMs)
+  }
+
+  /**
+   * Writes everything so far, because a recovery is about to be able to start here. `done` is called, possibly at once, when the end of
+   * the process would no longer lose it.
+   */
+  flush(done: () => void = () => {}): void {
+    const { driver, settings } = this.#parts
+    const files = this.#keeper.writableFiles
+    if (files === undefined) return done()
+    if (this.#isUnsealed) this.#nextChunk()
+    const isSynced = driver.monotonicMs - this.#flushedMs >= settings.syncIntervalMs
+    this.#flushedMs = driver.monotonicMs
+    files.whenWritten(() => {
+      if (files.isAbandoned) return
+      if (isSynced) files.sync()
+      done()
+    })
+  }
+
+  ticked(): void {
+    const keeper = this.#keeper
+    if (this.#open === undefined) return
+    keeper.measureDisk()
+    const isOld = this.#parts.driver.wallMs - this.#segmentMs >= keeper.segmentMs
+    const isFull =
+      this.#writer.length >= this.#chunkBytes || this.#segmentBytes >= keeper.segmentBytes
+    if (isOld || isFull) this.#nextChunk(isOld)
+    else if (this.#isDirty) this.#writeOpenChunk()
+    keeper.retain()
+    if (this.#chunks.firstLiveIndex > 0 && this.gap === undefined) keeper.closeGap()
+  }
+
+  /** Starts the last write. It need not complete, because the next start replays what the files lack. */
+  close(): void {
+    if (this.#isUnsealed) this.#nextChunk()
+    this.abandon()
+  }
+
+  /** Nothing more is written or called. */
+  abandon(): void {
+    this.#keeper.abandon()
+  }
+
+  /** Whether the open chunk has entries, or has passed transactions that changed nothing. */
+  get #isUnsealed(): boolean {
+    const open = this.#open
+    return open !== undefined && this.#sealedZxid < open.to.zxid
+  }
+
+  #follow(tree: Tree): void {
+    if (tree === this.#tree) return
+    this.leaveTree()
+    this.#tree = tree
+    this.#replay = new ReplayCheck(this.#chunks)
+    this.#takePosition(tree)
+    // A snapshot at zxid 0 has no digest, but was taken before any transaction.
+    this.#isTreeExact = tree.isExact || tree.position === 0
+    this.#writer.segmentZxid = tree.position
+  }
+
+  #takePosition({ position, digest }: Tree): void {
+    this.#position.zxid = position
+    this.#position.digestHigh = digest.high
+    this.#position.digestLow = digest.low
+  }
+
+  #txnStarting(tree: Tree, moment: TxnMoment): void {
+    this.#follow(tree)
+    if (this.#writer.length >= this.#chunkBytes && this.#open !== undefined) this.#nextChunk()
+    this.#writer.beginEntry(tree, moment)
+  }
+
+  #txnApplied(controlChanges: readonly ControlChange[] | undefined): void {
+    const tree = this.#tree!
+    const writer = this.#writer
+    const position = this.#position
+    const marker = controlChanges && this.#parts.group?.markerOf?.(tree, controlChanges)
+    if (marker !== undefined) writer.addMarker(positionOf(tree), marker)
+    const { high, low } = tree.digest
+    const hasEntry = writer.hasChanges || high !== position.digestHigh || low !== position.digestLow
+    const open = this.#open ?? this.#replayed(tree, hasEntry)
+    this.#takePosition(tree)
+    if (open === undefined || !hasEntry) return
+    const { timeMs } = writer
+    if (open.entriesEnd === chunkHeadLength) {
+      open.firstMs = timeMs
+      this.#segmentMs = Math.min(this.#segmentMs, timeMs)
+    }
+    if (writer.isEntryIndexed) {
+      open.isIndexed = true
+      this.#keeper.index.add(writer.content, { after: open.lastZxid, until: position.zxid })
+    }
+    open.entriesEnd = writer.endEntry(position)
+    open.lastZxid = position.zxid
+    open.lastMs = timeMs
+    this.#isDirty = true
+  }
+
+  /** A transaction has been applied while the journal did not record. Returns the open chunk if recording resumes with it. */
+  #replayed(tree: Tree, hasEntry: boolean): Chunk | undefined {
+    const { timeMs, isEntryIndexed, length } = this.#writer
+    const [before, after, wasExact] = [this.#position, positionOf(tree), this.#isTreeExact]
+    this.#isTreeExact = tree.isExact
+    if (!this.#replay!.skips({ before, after, wasExact, timeMs, hasEntry })) this.#resume(timeMs)
+    // A few unused ACLs may stay in the trailer, because encoding them again for each transaction would slow down the replay.
+    else if (isEntryIndexed || length >= this.#chunkBytes / 16)
+      this.#writer.clear(this.#reusedBytesMax)
+    return this.#open
+  }
+
+  /** Starts to record at the tree's position. */
+  #resume(nowMs: number): void {
+    const position = this.#position
+    const before = this.#chunks.at(position.zxid)
+    const last = this.#chunks.match(before, position)
+    this.#startSegment()
+    // Begin at the last entry, so that a cursor from there stays valid when that entry has expired.
+    const open = this.#openChunk(last ?? { ...position }, last ? before!.lastMs : nowMs)
+    this.#sealedZxid = last === undefined ? 0 : position.zxid
+    this.#replay = undefined
+    this.#keeper.resume(open)
+  }
+
+  #openChunk(from: JournalPosition, fromMs: number): Chunk {
+    const head = {
+      length: 0,
+      entriesEnd: chunkHeadLength,
+      bodyCrc: 0,
+      isImported: false,
+      isIndexed: false,
+      startsSegment: this.#segmentMs === Infinity,
+      from,
+      to: this.#position,
+      lastZxid: from.zxid,
+      fromMs,
+      firstMs: fromMs,
+      lastMs: fromMs,
+    }
+    this.chunkNumber++
+    return (this.#open = chunkOf(head, this.#writer.content))
+  }
+
+  #nextChunk(endsSegment = false): void {
+    const { to, lastZxid, lastMs } = this.#seal()
+    if (endsSegment || this.#segmentBytes >= this.#keeper.segmentBytes) this.#startSegment()
+    this.#chunks.insert(this.#openChunk({ ...to, zxid: lastZxid }, lastMs))
+    if (this.#segmentBytes === 0) this.#keeper.retain()
+    else this.#keeper.evict()
+  }
+
+  #startSegment(): void {
+    this.#keeper.files?.roll('own')
+    this.#writer.segmentZxid = this.#position.zxid
+    this.#segmentBytes = 0
+    this.#segmentMs = Infinity
+  }
+
+  #seal(): Chunk {
+    const chunk = this.#open!
+    const bytes = this.#writer.encode(chunk)
+    this.#open = undefined
+    this.#isDirty = false
+    this.#sealedZxid = chunk.to.zxid
+    this.#segmentBytes += bytes.length
+    chunk.to = this.end
+    this.#keeper.writableFiles?.append(chunk, bytes)
+    // Reusing one buffer keeps it in the CPU's cache. A reader finds the chunk in the operating system's.
+    const isWritten = chunk.place?.isWritten === true
+    if (isWritten) chunk.content = undefined
+    else this.#chunks.cache(chunk)
+    this.#writer.clear(isWritten ? this.#reusedBytesMax : 0)
+    return chunk
+  }
+
+  get #reusedBytesMax(): number {
+    return 4 * this.#chunkBytes
+  }
+
+  #writeOpenChunk(): void {
+    if (this.#open === undefined) return
+    this.#isDirty = false
+    this.#keeper.writableFiles?.writeOpenChunk(this.#writer.encode(this.#open).slice())
+  }
+}
+
+function positionOf({ position, digest }: Tree): JournalPosition {
+  return { zxid: position, digestHigh: digest.high, digestLow: digest.low }
+}

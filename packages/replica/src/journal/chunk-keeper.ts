@@ -1,0 +1,298 @@
+/**
+ * Decides which chunks of the change journal are kept, and where: retention, gaps, and what a disk error costs.
+ *
+ * 1. The oldest chunks go first, a segment at a time. The open chunk stays, so the newest position never expires.
+ * 2. The open chunk is written before a segment is removed, so that the files also keep that position.
+ * 3. A loss of changes that the limits would have retained is reported.
+ */
+import type { LogCode } from '@quorate/consensus'
+import type { Disk } from '@quorate/log'
+import { formatZxid, type Platform } from '@quorate/protocol'
+import type { ReplicaReport } from '../driver-port.ts'
+import {
+  addNotes,
+  type Chunk,
+  hasEntries,
+  hasSameDigest,
+  type JournalPosition,
+  lastPositionIn,
+  readChunkContent,
+  readChunkHead,
+  truncateChunk,
+  writeHead,
+} from './chunk.ts'
+import { ChunkList } from './chunk-list.ts'
+import { JournalIndex } from './journal-index.ts'
+import type { JournalSettings } from './journal-settings.ts'
+import { SegmentFiles } from './segment-files.ts'
+
+export interface JournalDriver {
+  readonly monotonicMs: number
+  readonly wallMs: number
+  report(report: ReplicaReport<LogCode>): void
+}
+
+export interface ChunkKeeperParts {
+  readonly settings: JournalSettings
+  /** Undefined if the chunks are kept only in memory. */
+  readonly disk: Disk | undefined
+  readonly dataDirectory: string
+  readonly platform: Platform
+  readonly driver: JournalDriver
+}
+
+/** A segment has this fraction of the size and of the age that are retained. */
+const segmentCount = 16
+/** Removing a file blocks for a time that grows with its size. */
+const segmentBytesMax = 16 * 1_048_576
+const indexBytesMax = 32 * 1_048_576
+/** The journal takes at most this share of its own size plus the free disk space, but is not limited to less than the minimum. */
+const diskShareMax = 1 / 4
+const limitedBytesMin = 1_048_576
+const diskFullPauseMs = 60_000
+const failureReportIntervalMs = 60_000
+
+export class ChunkKeeper {
+  readonly chunks: ChunkList
+  readonly files: SegmentFiles | undefined
+  index: JournalIndex = new JournalIndex()
+  /** Whether the changes before the live chunks are missing for a reason other than retention. */
+  isGapOpen = false
+  readonly #parts: ChunkKeeperParts
+  readonly #writeOpenChunk: () => void
+  #bytesMax: number
+  /** Whether files may hold only entries of a history that has been undone. */
+  #hasReplacedEntries = false
+  #isSpaceReported = false
+  #pausedUntilMs = -Infinity
+  #failureReportedMs = -Infinity
+
+  constructor(parts: ChunkKeeperParts, writeOpenChunk: () => void) {
+    const { settings, disk, dataDirectory, platform } = parts
+    const failed = (error: Error): void => this.#diskFailed(error)
+    this.#parts = parts
+    this.#writeOpenChunk = writeOpenChunk
+    this.#bytesMax = settings.bytesMax
+    this.files = disk && new SegmentFiles({ disk, dataDirectory, platform, failed })
+    this.chunks = new ChunkList({
+      files: this.files,
+      platform,
+      cacheBytes: Math.min(settings.cacheBytes, settings.bytesMax),
+      lost: (chunk, reason) => {
+        this.isGapOpen = true
+        this.#reportDropped(chunk, reason)
+      },
+    })
+  }
+
+  /** Undefined while nothing may be written. */
+  get writableFiles(): SegmentFiles | undefined {
+    return this.#parts.driver.monotonicMs >= this.#pausedUntilMs ? this.files : undefined
+  }
+
+  get segmentBytes(): number {
+    return Math.min(this.#bytesMax / segmentCount, segmentBytesMax)
+  }
+
+  get segmentMs(): number {
+    return this.#parts.settings.ageMsMax / segmentCount
+  }
+
+  load(): void {
+    for (const chunk of this.files?.scan() ?? []) this.chunks.insert(chunk)
+    this.#removeUnusedFiles()
+  }
+
+  /** Recording resumes with this chunk, which replaces all later entries. */
+  resume(open: Chunk): void {
+    this.files?.roll('imported')
+    this.#hasReplacedEntries ||= this.chunks.all.some(
+      (chunk) => hasEntries(chunk) && chunk.from.zxid >= open.from.zxid,
+    )
+    this.chunks.insert(open)
+    this.isGapOpen = true
+    this.index = new JournalIndex()
+    this.index.cover(this.chunks)
+  }
+
+  /** Writes nothing more. */
+  abandon(): void {
+    this.#pausedUntilMs = Infinity
+    this.files?.abandon()
+  }
+
+  /** Adapts the size limit to the free disk space. */
+  measureDisk(): void {
+    const { bytesMax, freeBytes } = this.#parts.settings
+    if (freeBytes === undefined || this.files === undefined) return
+    const share = (this.files.bytes + freeBytes()) * diskShareMax
+    this.#bytesMax = Math.min(bytesMax, Math.max(share, limitedBytesMin))
+    if (this.#bytesMax === bytesMax) this.#isSpaceReported = false
+  }
+
+  /** Applies the limit of memory. */
+  evict(): void {
+    this.chunks.evict()
+    this.index.cover(this.chunks)
+  }
+
+  /** Applies all limits. The last chunk must be the open one. */
+  retain(): void {
+    const { chunks } = this
+    const oldestMs = this.#oldestMs
+    chunks.evict()
+    for (;;) {
+      this.index.cover(chunks)
+      if (this.#hasReplacedEntries || this.#isLarge) this.#removeUnusedFiles()
+      const count = this.#oldestSegmentCount()
+      if (count === 0) return
+      const last = chunks.all[count - 1]!
+      const isLarge = this.#isLarge
+      if (!isLarge && last.lastMs >= oldestMs) {
+        if (this.index.bytes <= indexBytesMax) return
+        this.#reportDropped(last, 'too many nodes have been deleted after a change of their ACL')
+      }
+      if (isLarge && this.#bytesMax < this.#parts.settings.bytesMax && !this.#isSpaceReported) {
+        this.#isSpaceReported = true
+        this.#reportDropped(last, 'the disk is nearly full')
+      }
+      if (count > chunks.firstLiveIndex) this.isGapOpen = false
+      chunks.removeFirst(count)
+      this.#removeUnusedFiles()
+    }
+  }
+
+  /** Gives up the changes before the live chunks. */
+  closeGap(): void {
+    const count = this.chunks.firstLiveIndex
+    this.isGapOpen = false
+    this.files?.roll('imported')
+    if (count === 0) return
+    const last = this.chunks.all.slice(0, count).findLast(hasEntries)
+    if (last !== undefined) this.#reportDropped(last, 'the changes after them are missing')
+    this.chunks.removeFirst(count)
+    this.#removeUnusedFiles()
+  }
+
+  /** Adds another server's chunk before the live ones. Returns false if it is damaged or does not lead to them. */
+  import(exported: Uint8Array): boolean {
+    const { chunks } = this
+    const { platform } = this.#parts
+    const files = this.files!
+    const chunk = this.#chunkLeadingTo(chunks.begin, new Uint8Array(exported))
+    if (chunk === undefined) return false
+    const liveBytes = chunks.live.reduce((sum, { length }) => sum + length, chunk.length)
+    const isFull = liveBytes > this.#fullBytesMax || this.index.bytes > indexBytesMax
+    if (isFull || chunk.lastMs < this.#oldestMs) {
+      this.isGapOpen = false
+      chunks.removeFirst(chunks.firstLiveIndex)
+      this.#removeUnusedFiles()
+      return true
+    }
+    // Only this server has the notes of the entries that the chunk replaces.
+    const notes = chunks.all
+      .slice(0, chunks.firstLiveIndex)
+      .filter(({ lastZxid }) => lastZxid > chunk.from.zxid)
+      .flatMap((replaced) => chunks.contentOf(replaced)?.notes ?? [])
+    if (notes.length > 0) addNotes(chunk, notes, platform)
+    const { bytes } = chunk.content!
+    chunk.isImported = true
+    writeHead(bytes, chunk, platform)
+    chunks.insert(chunk)
+    chunks.cache(chunk)
+    files.append(chunk, bytes)
+    // A segment has consecutive chunks, so that it can be removed as a whole. With the other server's boundaries, it also expires on
+    // time, and has the previous states of its nodes.
+    const isJoined = chunks.begin.zxid < chunk.from.zxid
+    const isLong = (files.current('imported')?.bytes ?? 0) >= this.segmentBytes
+    if (isJoined || isLong || chunk.startsSegment) files.roll('imported')
+    this.retain()
+    return true
+  }
+
+  /** Whether the files leave too little space for the rest of the current segment. */
+  get #isLarge(): boolean {
+    const { files } = this
+    if (files === undefined) return false
+    const fullBytes = files.bytes - (files.current('own')?.bytes ?? 0)
+    return fullBytes > this.#fullBytesMax
+  }
+
+  /** A segment ends with the chunk that takes it past its size. */
+  get #fullBytesMax(): number {
+    return (
+      this.#bytesMax -
+      this.segmentBytes -
+      Math.min(this.segmentBytes, 2 * this.#parts.settings.chunkBytes)
+    )
+  }
+
+  get #oldestMs(): number {
+    return this.#parts.driver.wallMs - this.#parts.settings.ageMsMax
+  }
+
+  #chunkLeadingTo(end: JournalPosition, bytes: Uint8Array): Chunk | undefined {
+    const { platform } = this.#parts
+    const chunk = readChunkHead(bytes, platform)
+    if (chunk === undefined || chunk.from.zxid >= end.zxid || chunk.to.zxid < end.zxid)
+      return undefined
+    chunk.content = readChunkContent(bytes, chunk, platform)
+    const last = chunk.content && lastPositionIn(chunk, chunk.content, end.zxid)
+    if (last === undefined || !hasSameDigest(last, end)) return undefined
+    truncateChunk(chunk, end.zxid, last)
+    return chunk
+  }
+
+  /** The number of chunks that go with the oldest segment. 0 if that segment is still being written. */
+  #oldestSegmentCount(): number {
+    const { all } = this.chunks
+    const segment = all[0]?.place?.segment
+    if (segment === undefined) return all.length > 1 ? 1 : 0
+    if (segment === this.files!.current('own')?.number) return 0
+    let count = 1
+    while (all[count]?.place?.segment === segment) count++
+    return count
+  }
+
+  #removeUnusedFiles(): void {
+    const { files, chunks } = this
+    this.#hasReplacedEntries = false
+    if (files === undefined) return
+    const imported = files.current('imported')?.number
+    if (!chunks.all.some(({ place }) => place?.segment === imported)) files.roll('imported')
+    const unused = files.unused(chunks.all)
+    if (unused.length > 0) this.#writeOpenChunk()
+    for (const number of unused) files.remove(number)
+  }
+
+  #diskFailed(error: Error): void {
+    const { settings, driver } = this.#parts
+    const nowMs = driver.monotonicMs
+    if (nowMs - this.#failureReportedMs >= failureReportIntervalMs) {
+      this.#failureReportedMs = nowMs
+      const message = `Cannot use the files of the change history (${error.message}). The server keeps running, but may retain fewer changes. Check the disk.`
+      driver.report({ level: 'warn', code: 'CHANGES_DISK_FAILED', message })
+    }
+    const isFull = settings.isDiskFull?.(error) ?? (error as { code?: unknown }).code === 'ENOSPC'
+    if (isFull && nowMs >= this.#pausedUntilMs) this.#leaveDisk(nowMs)
+  }
+
+  /** Gives all disk space to the transaction log, and keeps only what is in memory. */
+  #leaveDisk(nowMs: number): void {
+    const { chunks } = this
+    this.#pausedUntilMs = nowMs + diskFullPauseMs
+    const count = chunks.all.findLastIndex(({ content }) => content === undefined) + 1
+    if (count > 0) this.#reportDropped(chunks.all[count - 1]!, 'the disk is full')
+    chunks.removeFirst(count)
+    for (const chunk of chunks.all) chunk.place = undefined
+    this.isGapOpen = false
+    this.files!.roll('own')
+    this.#removeUnusedFiles()
+  }
+
+  #reportDropped({ to: { zxid } }: Chunk, reason: string): void {
+    const message = `Dropped the retained changes up to zxid 0x${formatZxid(zxid)}, because ${reason}. No data is lost, but a change stream may be unable to resume from before that zxid.`
+    const fields = { zxid }
+    this.#parts.driver.report({ level: 'warn', code: 'CHANGES_DROPPED', message, fields })
+  }
+}

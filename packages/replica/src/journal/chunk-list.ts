@@ -1,0 +1,200 @@
+/**
+ * The chunks of the change journal in zxid order, and the cache of their contents.
+ *
+ * 1. Chunks do not overlap. Two neighbours are joined if the first ends at the position where the second begins. Otherwise there is a gap.
+ * 2. The live chunks are those after the last gap. Only they are served to clients.
+ * 3. A chunk that cannot be read, or that leaves memory without being on disk, is removed, which leaves a gap.
+ */
+import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
+import {
+  type Chunk,
+  type ChunkContent,
+  hasSameDigest,
+  isSamePosition,
+  type JournalPosition,
+  lastPositionIn,
+  readChunkContent,
+  truncateChunk,
+} from './chunk.ts'
+import type { SegmentFiles } from './segment-files.ts'
+
+export interface ChunkListParts {
+  readonly files: SegmentFiles | undefined
+  readonly platform: Platform
+  readonly cacheBytes: number
+  /** A chunk has been removed, because it is damaged or because the disk is too slow. */
+  lost(chunk: Chunk, reason: string): void
+}
+
+/** How far the chunks that wait for the disk may exceed the cache. */
+const unwrittenBytesMax = 8 * 1_048_576
+const nowhere: JournalPosition = { zxid: 0, digestHigh: 0, digestLow: 0 }
+
+export class ChunkList {
+  cachedBytes = 0
+  readCount = 0
+  readBytes = 0
+  readonly #parts: ChunkListParts
+  readonly #chunks: Chunk[] = []
+  /** The sealed chunks that are in memory, in the order of their arrival there. */
+  readonly #cached = new Set<Chunk>()
+  /** Undefined if it has to be found again. */
+  #firstLiveIndex: number | undefined
+
+  constructor(parts: ChunkListParts) {
+    this.#parts = parts
+  }
+
+  get all(): readonly Chunk[] {
+    return this.#chunks
+  }
+
+  get firstLiveIndex(): number {
+    if (this.#firstLiveIndex !== undefined) return this.#firstLiveIndex
+    const index = this.#chunks.findLastIndex((_, at) => !this.#isJoined(at))
+    return (this.#firstLiveIndex = Math.max(0, index))
+  }
+
+  get live(): readonly Chunk[] {
+    return this.#chunks.slice(this.firstLiveIndex)
+  }
+
+  get begin(): JournalPosition {
+    return this.#chunks[this.firstLiveIndex]?.from ?? nowhere
+  }
+
+  /** The last chunk that covers the zxid, if only by beginning there. */
+  at(zxid: Zxid): Chunk | undefined {
+    const chunk = this.#chunks[this.#countBefore(zxid + 1) - 1]
+    return chunk !== undefined && zxid <= chunk.to.zxid ? chunk : undefined
+  }
+
+  /** The chunk that has the entry with this zxid, if there is such an entry. */
+  leadingTo(zxid: Zxid): Chunk | undefined {
+    const chunk = this.#chunks[this.#countBefore(zxid) - 1]
+    return chunk !== undefined && zxid <= chunk.to.zxid ? chunk : undefined
+  }
+
+  /** The next (1) or previous (−1) chunk, unless there is a gap. */
+  neighbour(chunk: Chunk, step: 1 | -1): Chunk | undefined {
+    const index = this.#countBefore(chunk.from.zxid)
+    const isJoined = this.#chunks[index] === chunk && this.#isJoined(Math.max(index, index + step))
+    return isJoined ? this.#chunks[index + step] : undefined
+  }
+
+  /** The position of the last entry at or before the zxid, or else the start of the chunk. Undefined if the chunk is lost. */
+  lastPosition(chunk: Chunk, zxid: Zxid): JournalPosition | undefined {
+    if (zxid >= chunk.lastZxid) return { ...chunk.to, zxid: chunk.lastZxid }
+    if (zxid === chunk.from.zxid) return chunk.from
+    const content = this.contentOf(chunk)
+    return content && lastPositionIn(chunk, content, zxid)
+  }
+
+  /** Like {@link lastPosition}, if the chunk passes through the position. */
+  match(chunk: Chunk | undefined, position: JournalPosition): JournalPosition | undefined {
+    const last = chunk && this.lastPosition(chunk, position.zxid)
+    return last !== undefined && hasSameDigest(last, position) ? last : undefined
+  }
+
+  has(position: JournalPosition): boolean {
+    return this.match(this.at(position.zxid), position) !== undefined
+  }
+
+  /** Undefined if the chunk is lost. */
+  contentOf(chunk: Chunk): ChunkContent | undefined {
+    if (chunk.content !== undefined || chunk.place === undefined) return chunk.content
+    const bytes = this.#parts.files!.read(chunk.place, chunk.length)
+    this.readCount++
+    this.readBytes += chunk.length
+    chunk.content = bytes && readChunkContent(bytes, chunk, this.#parts.platform)
+    if (chunk.content === undefined) this.#lose(chunk, 'a file is damaged or cannot be read')
+    else {
+      this.cache(chunk)
+      this.#evictWritten(chunk)
+    }
+    return chunk.content
+  }
+
+  /**
+   * Adds a chunk, which replaces the earlier chunks' entries from its start on: up to its end if it is imported, and otherwise all of them.
+   * The files are not changed, because adding their chunks in the same order has the same result.
+   */
+  insert(chunk: Chunk): void {
+    const { zxid } = chunk.from
+    const before = this.leadingTo(zxid)
+    const last = before && this.lastPosition(before, zxid)
+    if (last !== undefined) truncateChunk(before!, zxid, last)
+    const start = this.#countBefore(zxid)
+    const end = chunk.isImported ? this.#countBefore(chunk.to.zxid) : this.#chunks.length
+    const firstLiveIndex = start === this.#chunks.length ? this.#firstLiveIndex : undefined
+    this.#remove(start, end - start)
+    this.#chunks.splice(start, 0, chunk)
+    this.#firstLiveIndex = this.#isJoined(start) ? firstLiveIndex : undefined
+  }
+
+  removeFirst(count: number): void {
+    this.#remove(0, count)
+  }
+
+  /** Keeps the content of a sealed chunk until {@link evict} needs the memory. */
+  cache(chunk: Chunk): void {
+    assertInvariant(!this.#cached.has(chunk), 'a chunk is cached once', chunk.from.zxid)
+    this.#cached.add(chunk)
+    this.cachedBytes += chunk.content!.bytes.length
+  }
+
+  /** Frees memory. This can remove chunks, so no reader may be in use. */
+  evict(): void {
+    const { cacheBytes } = this.#parts
+    this.#evictWritten(undefined)
+    for (const chunk of this.#cached) {
+      if (this.cachedBytes <= cacheBytes) return
+      if (chunk.place === undefined) this.#remove(this.#chunks.indexOf(chunk), 1)
+      else if (this.cachedBytes > cacheBytes + unwrittenBytesMax)
+        this.#lose(chunk, 'the disk is too slow')
+    }
+  }
+
+  #evictWritten(kept: Chunk | undefined): void {
+    for (const chunk of this.#cached) {
+      if (this.cachedBytes <= this.#parts.cacheBytes) return
+      if (chunk !== kept && chunk.place?.isWritten === true) this.#uncache(chunk)
+    }
+  }
+
+  #uncache(chunk: Chunk): void {
+    if (this.#cached.delete(chunk)) this.cachedBytes -= chunk.content!.bytes.length
+    chunk.content = undefined
+  }
+
+  #lose(chunk: Chunk, reason: string): void {
+    this.#remove(this.#chunks.indexOf(chunk), 1)
+    this.#parts.lost(chunk, reason)
+  }
+
+  #remove(start: number, count: number): void {
+    assertInvariant(start >= 0, 'only chunks of the list are removed from it')
+    for (const chunk of this.#chunks.splice(start, count)) {
+      this.#uncache(chunk)
+      chunk.place = undefined
+    }
+    this.#firstLiveIndex = undefined
+  }
+
+  /** Whether there is a chunk at this index that is joined to the one before it. */
+  #isJoined(index: number): boolean {
+    const [before, chunk] = [this.#chunks[index - 1], this.#chunks[index]]
+    return before !== undefined && chunk !== undefined && isSamePosition(before.to, chunk.from)
+  }
+
+  /** The number of chunks that begin before the zxid. */
+  #countBefore(zxid: Zxid): number {
+    let [low, high] = [0, this.#chunks.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#chunks[middle]!.from.zxid < zxid) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+}

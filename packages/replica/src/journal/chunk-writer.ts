@@ -1,0 +1,299 @@
+/** Encodes the changes of transactions into the journal's open chunk. It runs for every write, and allocates nothing for a typical one. */
+import {
+  type Acl,
+  ChangeType,
+  JuteWriter,
+  OpCode,
+  type Platform,
+  statLength,
+  type Zxid,
+} from '@quorate/protocol'
+import type { ChangeRecorder, Tree, TxnMoment, WrittenData } from '@quorate/tree'
+import {
+  aclEntries,
+  type ChunkContent,
+  type ChunkHead,
+  chunkHeadLength,
+  type Deletion,
+  EntryField,
+  type JournalMarker,
+  type JournalPosition,
+  previousStateTag,
+  trailerRest,
+  viewOf,
+  writeHead,
+} from './chunk.ts'
+
+interface OpenContent extends ChunkContent {
+  readonly acls: (readonly Acl[])[]
+  readonly notes: Uint8Array[]
+  readonly markers: JournalMarker[]
+  readonly deletions: Deletion[]
+}
+
+/** See `JournalHooks.isRecorded`. */
+export type PathFilter = (tree: Tree, bytes: Uint8Array, start: number, end: number) => boolean
+
+/** The ids of ACLs start at −1. */
+const noAclId = -2
+const bufferBytesMin = 1_024
+/** Previous states would double the size of the journal under a heavy load, so they have a budget. */
+const previousBytesPerSecond = 4 * 1_048_576
+/** What a blocking read of the store takes from that budget, in addition to the value. */
+const storeReadBytes = 131_072
+
+export class ChunkWriter implements ChangeRecorder {
+  content!: OpenContent
+  /** A node that was last written at or before this zxid has its previous state recorded. */
+  segmentZxid: Zxid = 0
+  /** Whether the current entry has added a marker or a deletion to the trailer. */
+  isEntryIndexed = false
+  readonly #platform: Platform
+  /** A node that was last written before the latest marker may have come from another group, so this journal lacks that write. */
+  #markerZxid = 0
+  readonly #isRecorded: PathFilter | undefined
+  readonly #aclIndexesById = new Map<number, number>()
+  readonly #aclVectors: JuteWriter
+  #writer: JuteWriter
+  /** Set from {@link beginEntry} until {@link leaveTree}. */
+  #tree: Tree | undefined
+  #entryAt = chunkHeadLength
+  #trailerBytes = 0
+  #lastAclId = noAclId
+  #lastAclIndex = 0
+  #timeMs = 0
+  #sessionHigh = 0
+  #sessionLow = 0
+  #budgetSinceMs = -Infinity
+  #budgetBytes = 0
+
+  constructor(platform: Platform, isRecorded: PathFilter | undefined) {
+    this.#platform = platform
+    this.#isRecorded = isRecorded
+    this.#aclVectors = new JuteWriter(64, platform)
+    this.#writer = new JuteWriter(bufferBytesMin, platform)
+    this.clear(Infinity)
+  }
+
+  /** Roughly the length of the chunk. */
+  get length(): number {
+    return this.#entryAt + this.#trailerBytes
+  }
+
+  get timeMs(): number {
+    return this.#timeMs
+  }
+
+  /** Whether the current entry has a change or a marker. */
+  get hasChanges(): boolean {
+    return this.#writer.position > this.#entryAt + EntryField.changes || this.isEntryIndexed
+  }
+
+  /** Starts an empty chunk. @param reusedBytesMax a larger buffer is left to the previous content */
+  clear(reusedBytesMax: number): void {
+    if (this.#writer.bytes.length > reusedBytesMax)
+      this.#writer = new JuteWriter(bufferBytesMin, this.#platform)
+    const { bytes } = this.#writer
+    this.content = {
+      bytes,
+      view: viewOf(bytes),
+      foundAt: -1,
+      acls: [],
+      notes: [],
+      markers: [],
+      deletions: [],
+    }
+    this.#entryAt = chunkHeadLength
+    this.#trailerBytes = 0
+    this.#lastAclId = noAclId
+    this.#aclIndexesById.clear()
+    this.#aclVectors.clear()
+  }
+
+  leaveTree(): void {
+    this.#tree = undefined
+  }
+
+  /** An entry that is not ended is overwritten by the next one. */
+  beginEntry(tree: Tree, { sessionHigh, sessionLow, timeMs }: TxnMoment): void {
+    this.#tree = tree
+    this.#timeMs = timeMs
+    this.#sessionHigh = sessionHigh
+    this.#sessionLow = sessionLow
+    this.isEntryIndexed = false
+    this.#writer.position = this.#entryAt
+    this.#reserve(EntryField.changes)
+  }
+
+  /** @returns the end of the entry */
+  endEntry({ zxid, digestHigh, digestLow }: JournalPosition): number {
+    const at = this.#entryAt
+    const end = (this.#entryAt = this.#reserve(0))
+    const { view } = this.content
+    view.setInt32(at, end - at)
+    view.setFloat64(at + EntryField.zxid, zxid)
+    view.setFloat64(at + EntryField.timeMs, this.#timeMs)
+    view.setInt32(at + EntryField.session, this.#sessionHigh)
+    view.setInt32(at + EntryField.session + 4, this.#sessionLow)
+    view.setInt32(at + EntryField.digest, digestHigh)
+    view.setInt32(at + EntryField.digest + 4, digestLow)
+    return end
+  }
+
+  dataWillChange(node: number, op: WrittenData): void {
+    if (this.#isWanted(op)) this.#addPreviousState(node)
+  }
+
+  dataChanged(node: number, op: WrittenData): void {
+    if (this.#isWanted(op)) this.#addWritten(ChangeType.changed, node, op)
+  }
+
+  created(node: number, op: WrittenData): void {
+    this.#addWritten(ChangeType.created, node, op)
+  }
+
+  aclChanged(node: number, aclIdBefore: number): void {
+    const { znodes } = this.#tree!
+    this.#setType(this.#reserve(5), ChangeType.acl, node)
+    this.#writer.writeInt(this.#aclIndexOf(aclIdBefore))
+    this.#writer.writeBuffer(znodes.pathCopy(node))
+    znodes.writeData(node, this.#writer)
+    this.#addStat(node)
+  }
+
+  willDelete(node: number, bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
+    const tree = this.#tree!
+    const { znodes } = tree
+    if (this.#isRecorded?.(tree, bytes, start, end) === false) return
+    this.#addPreviousState(node)
+    this.#setType(this.#reserve(5), ChangeType.deleted, node)
+    this.#writer.writeInt(this.#parentAclIndexOf(node))
+    this.#writer.writeSpan(bytes, start, end)
+    this.#writer.writeInt(-1)
+    this.#addStat(node)
+    if (znodes.aversion(node) === 0) return
+    const acl = this.#aclIndexOf(znodes.aclId(node))
+    this.content.deletions.push({
+      zxid,
+      czxid: znodes.czxid(node),
+      path: znodes.pathText(node),
+      acl,
+    })
+    this.#trailerBytes += end - start
+    this.isEntryIndexed = true
+  }
+
+  addMarker(position: JournalPosition, text: string): void {
+    this.content.markers.push({ position: { ...position }, timeMs: this.#timeMs, text })
+    this.#trailerBytes += text.length
+    this.#markerZxid = position.zxid
+    this.isEntryIndexed = true
+  }
+
+  addNote(note: Uint8Array): void {
+    this.content.notes.push(note)
+    this.#trailerBytes += note.length
+  }
+
+  /** The whole chunk as a view, valid until the next entry begins. It sets the head's length and checksum. */
+  encode(head: ChunkHead): Uint8Array {
+    const writer = this.#writer
+    writer.position = head.entriesEnd
+    writer.writeInt(this.content.acls.length)
+    writer.writeBytes(this.#aclVectors.written())
+    trailerRest.encode(writer, this.content)
+    head.length = this.#reserve(0)
+    head.bodyCrc = this.#platform.crc32(0, writer.bytes, chunkHeadLength, head.length) | 0
+    writeHead(writer.bytes, head, this.#platform)
+    return writer.written()
+  }
+
+  #isWanted({ type, bytes, pathStart, pathEnd }: WrittenData): boolean {
+    if (type !== OpCode.reconfig) return true
+    return this.#isRecorded?.(this.#tree!, bytes, pathStart, pathEnd) !== false
+  }
+
+  #setType(at: number, type: number, node: number): void {
+    const { view } = this.content
+    view.setUint8(at, type)
+    view.setInt32(at + 1, this.#aclIndexOf(this.#tree!.znodes.aclId(node)))
+  }
+
+  #parentAclIndexOf(node: number): number {
+    const { znodes } = this.#tree!
+    return this.#aclIndexOf(znodes.aclId(znodes.parent(node)))
+  }
+
+  /**
+   * A transaction has the path and the data next to each other, each with its length. Copying a whole array is much faster than copying
+   * a part of it. So if the rest of the transaction falls on fields of the entry that are written later, it is copied too.
+   */
+  #addWritten(
+    type: number,
+    node: number,
+    { bytes, pathStart, pathEnd, dataEnd }: WrittenData,
+  ): void {
+    const start = pathStart - 4
+    const end = dataEnd < 0 ? pathEnd + 4 : dataEnd
+    const isFirst = this.#writer.position === this.#entryAt + EntryField.changes
+    const typeLength = type === ChangeType.changed ? 5 : 9
+    const at = this.#reserve(typeLength + end - start + statLength)
+    const pathAt = at + typeLength
+    const { bytes: target, view } = this.content
+    if (isFirst && start <= EntryField.changes && bytes.length - end <= statLength)
+      target.set(bytes, pathAt - start)
+    else this.#platform.copy(bytes, start, end, target, pathAt)
+    this.#setType(at, type, node)
+    if (type === ChangeType.created) view.setInt32(at + 5, this.#parentAclIndexOf(node))
+    this.#tree!.setStat(node, view, pathAt + end - start)
+  }
+
+  #addStat(node: number): void {
+    const at = this.#reserve(statLength)
+    this.#tree!.setStat(node, this.content.view, at)
+  }
+
+  #addPreviousState(node: number): void {
+    const { znodes, storage } = this.#tree!
+    if (znodes.mzxid(node) > Math.max(this.segmentZxid, this.#markerZxid)) return
+    if (Math.abs(this.#timeMs - this.#budgetSinceMs) >= 1_000) {
+      this.#budgetSinceMs = this.#timeMs
+      this.#budgetBytes = previousBytesPerSecond
+    }
+    if (this.#budgetBytes <= 0) return
+    const readBytes = storage?.dataIsCached(node) === false ? storeReadBytes : 0
+    this.#budgetBytes -= statLength + znodes.dataLength(node) + readBytes
+    this.#writer.writeByte(previousStateTag)
+    znodes.writeData(node, this.#writer)
+    this.#addStat(node)
+  }
+
+  #aclIndexOf(aclId: number): number {
+    if (aclId !== this.#lastAclId) {
+      this.#lastAclIndex = this.#aclIndexesById.get(aclId) ?? this.#addAcl(aclId)
+      this.#lastAclId = aclId
+    }
+    return this.#lastAclIndex
+  }
+
+  #addAcl(aclId: number): number {
+    const acl = this.#tree!.aclById(aclId)
+    const index = this.content.acls.push(acl) - 1
+    const before = this.#aclVectors.position
+    aclEntries.encode(this.#aclVectors, acl)
+    this.#trailerBytes += this.#aclVectors.position - before
+    this.#aclIndexesById.set(aclId, index)
+    return index
+  }
+
+  /** Also makes the content follow the writer to a larger buffer. */
+  #reserve(length: number): number {
+    const at = this.#writer.reserve(length)
+    const { bytes } = this.#writer
+    if (bytes !== this.content.bytes) {
+      this.content.bytes = bytes
+      this.content.view = viewOf(bytes)
+    }
+    return at
+  }
+}

@@ -1,0 +1,73 @@
+/** The markers of the live chunks, and the last ACLs of the nodes that they delete, if those ACLs had been changed. */
+import type { Acl, Zxid } from '@quorate/protocol'
+import type { ChunkContent, JournalMarker } from './chunk.ts'
+import type { ChunkList } from './chunk-list.ts'
+
+interface DeletedNode {
+  readonly zxid: Zxid
+  readonly acl: readonly Acl[]
+  readonly bytes: number
+}
+
+/** Estimates of the memory of a deleted node and of an ACL entry, without their text. */
+const nodeBytes = 160
+const aclEntryBytes = 100
+
+export class JournalIndex {
+  /** Oldest first. */
+  markers: readonly JournalMarker[] = []
+  bytes = 0
+  readonly #deletedByKey = new Map<string, DeletedNode>()
+  /** The index is complete after this zxid. */
+  #afterZxid = Infinity
+
+  get hasDeletions(): boolean {
+    return this.#deletedByKey.size > 0
+  }
+
+  aclOf(path: string, czxid: Zxid): readonly Acl[] | undefined {
+    return this.#deletedByKey.get(keyOf(path, czxid))?.acl
+  }
+
+  /** Adds what a chunk has in a range of zxids that is not indexed yet. */
+  add(content: ChunkContent, range: { readonly after: Zxid; readonly until: Zxid }): void {
+    const isInRange = ({ zxid }: { readonly zxid: Zxid }): boolean =>
+      zxid > range.after && zxid <= range.until
+    for (const { zxid, czxid, path, acl: index } of content.deletions.filter(isInRange)) {
+      const acl = content.acls[index]!
+      const aclBytes = acl.reduce((sum, { id }) => sum + aclEntryBytes + id.id.length, 0)
+      const bytes = nodeBytes + path.length + aclBytes
+      this.#deletedByKey.set(keyOf(path, czxid), { zxid, acl, bytes })
+      this.bytes += bytes
+    }
+    const markers = content.markers.filter(({ position }) => isInRange(position))
+    if (markers.length === 0) return
+    this.markers = [...this.markers, ...markers].toSorted(
+      (a, b) => a.position.zxid - b.position.zxid,
+    )
+  }
+
+  /** Follows a change of where the live chunks begin. */
+  cover(chunks: ChunkList): void {
+    const indexedZxid = this.#afterZxid
+    if (chunks.begin.zxid === indexedZxid) return
+    for (const chunk of chunks.live.toReversed()) {
+      if (!chunk.isIndexed || chunk.from.zxid >= indexedZxid) continue
+      const content = chunks.contentOf(chunk)
+      if (content === undefined) break
+      this.add(content, { after: chunk.from.zxid, until: Math.min(chunk.to.zxid, indexedZxid) })
+    }
+    const afterZxid = (this.#afterZxid = chunks.begin.zxid)
+    if (afterZxid < indexedZxid) return
+    this.markers = this.markers.filter(({ position }) => position.zxid > afterZxid)
+    for (const [key, { zxid, bytes }] of this.#deletedByKey) {
+      if (zxid > afterZxid) continue
+      this.#deletedByKey.delete(key)
+      this.bytes -= bytes
+    }
+  }
+}
+
+function keyOf(path: string, czxid: Zxid): string {
+  return `${czxid}${path}`
+}

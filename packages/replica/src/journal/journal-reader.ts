@@ -1,0 +1,202 @@
+/**
+ * Steps through the entries of the change journal in one direction, and through the changes of each. It never crosses a gap. Its fields
+ * describe the current entry and change as spans of {@link JournalReader.bytes}, which are valid until the next transaction or tick.
+ */
+import {
+  type Acl,
+  ChangeType,
+  readLong,
+  readSessionId,
+  type SessionId,
+  statLength,
+  type Zxid,
+} from '@quorate/protocol'
+import {
+  type Chunk,
+  type ChunkContent,
+  chunkHeadLength,
+  EntryField,
+  type JournalPosition,
+  lastEntryAt,
+  previousStateTag,
+} from './chunk.ts'
+import type { ChunkList } from './chunk-list.ts'
+
+const noBytes = new Uint8Array(0)
+
+export class JournalReader {
+  /** Whether {@link nextEntry} has stopped early, because a chunk is lost. */
+  isBroken = false
+  /** The length of all entries so far, and of the ACLs and notes that were read from the disk with them. */
+  scannedBytes = 0
+  bytes: Uint8Array = noBytes
+  zxid: Zxid = 0
+  timeMs = 0
+  /** A `ChangeType`. */
+  type = 0
+  /** Path, value and Stat follow each other as in a `ChangeRecord`. */
+  pathStart = 0
+  pathEnd = 0
+  /** For a null value, the end is less than the start. */
+  valueStart = 0
+  valueEnd = -1
+  statAt = 0
+  /** −1 if the state before this change was not recorded. */
+  previousStatAt = -1
+  previousValueStart = 0
+  previousValueEnd = -1
+  readonly #chunks: ChunkList
+  readonly #step: 1 | -1
+  /** Forwards, entries up to this zxid are skipped. Backwards, those after it are. */
+  readonly #boundZxid: Zxid
+  /** Undefined after the last entry. */
+  #chunk: Chunk | undefined
+  /** Undefined until the first entry of the chunk is read. */
+  #content: ChunkContent | undefined
+  /** Backwards, the offsets of the chunk's remaining entries. */
+  readonly #offsets: number[] = []
+  #entryAt = 0
+  #entryEnd = 0
+  #changeAt = 0
+  #aclAt = 0
+
+  /** Reads the entries after the zxid with the step 1, and those at or before it with the step −1. */
+  constructor(chunks: ChunkList, boundZxid: Zxid, step: 1 | -1) {
+    this.#chunks = chunks
+    this.#step = step
+    this.#boundZxid = boundZxid
+    const endZxid = chunks.all.at(-1)?.to.zxid ?? 0
+    this.#chunk = chunks.at(Math.min(boundZxid, endZxid))
+    if (step < 0 && boundZxid <= chunks.begin.zxid) this.#chunk = undefined
+    else this.isBroken = this.#chunk === undefined
+  }
+
+  get session(): SessionId {
+    return readSessionId(this.bytes, this.#entryAt + EntryField.session)
+  }
+
+  get digestHigh(): number {
+    return this.#content!.view.getInt32(this.#entryAt + EntryField.digest)
+  }
+
+  get digestLow(): number {
+    return this.#content!.view.getInt32(this.#entryAt + EntryField.digest + 4)
+  }
+
+  /** The position after this entry. */
+  get position(): JournalPosition {
+    return { zxid: this.zxid, digestHigh: this.digestHigh, digestLow: this.digestLow }
+  }
+
+  get czxid(): Zxid {
+    return readLong(this.bytes, this.statAt)
+  }
+
+  /** The node's ACL after the change, or the last one of a deleted node. */
+  get acl(): readonly Acl[] {
+    return this.#aclFrom(this.#aclAt)
+  }
+
+  /** The parent's ACL for a creation or deletion, and otherwise the node's before the change. */
+  get otherAcl(): readonly Acl[] {
+    return this.#aclFrom(this.#aclAt + (this.type === ChangeType.changed ? 0 : 4))
+  }
+
+  /** Returns false after the last entry. */
+  nextEntry(): boolean {
+    if (this.#step > 0 ? this.#moveForwards() : this.#moveBackwards()) {
+      const { view } = this.#content!
+      const at = this.#entryAt
+      this.#entryEnd = at + view.getInt32(at)
+      this.#changeAt = at + EntryField.changes
+      this.scannedBytes += this.#entryEnd - at
+      this.zxid = view.getFloat64(at + EntryField.zxid)
+      this.timeMs = view.getFloat64(at + EntryField.timeMs)
+      return true
+    }
+    this.#changeAt = this.#entryEnd
+    return false
+  }
+
+  /** Returns false after the entry's last change. */
+  nextChange(): boolean {
+    let at = this.#changeAt
+    if (at >= this.#entryEnd) return false
+    const { view } = this.#content!
+    this.previousStatAt = -1
+    if (view.getUint8(at) === previousStateTag) {
+      this.previousValueStart = at + 5
+      this.previousValueEnd = at + 5 + view.getInt32(at + 1)
+      this.previousStatAt = Math.max(this.previousValueStart, this.previousValueEnd)
+      at = this.previousStatAt + statLength
+    }
+    this.type = view.getUint8(at)
+    this.#aclAt = at + 1
+    this.pathStart = at + (this.type === ChangeType.changed ? 9 : 13)
+    this.pathEnd = this.pathStart + view.getInt32(this.pathStart - 4)
+    this.valueStart = this.pathEnd + 4
+    this.valueEnd = this.valueStart + view.getInt32(this.pathEnd)
+    this.statAt = Math.max(this.valueStart, this.valueEnd)
+    this.#changeAt = this.statAt + statLength
+    return true
+  }
+
+  #moveForwards(): boolean {
+    const chunk = this.#chunk
+    if (chunk === undefined) return false
+    if (this.#content !== undefined && this.zxid < chunk.lastZxid) {
+      this.#entryAt = this.#entryEnd
+      return true
+    }
+    const content = this.#enterNext(Math.max(this.#boundZxid, this.zxid))
+    if (content === undefined) return false
+    const last = lastEntryAt(this.#chunk!, content, this.#boundZxid)
+    this.#entryAt = last < 0 ? chunkHeadLength : last + content.view.getInt32(last)
+    return true
+  }
+
+  #moveBackwards(): boolean {
+    const offsets = this.#offsets
+    while (offsets.length === 0) {
+      const content = this.#enterNext(0)
+      if (content === undefined) return false
+      const chunk = this.#chunk!
+      const last = lastEntryAt(chunk, content, Math.min(this.#boundZxid, chunk.lastZxid))
+      for (let at = chunkHeadLength; at <= last; at += content.view.getInt32(at)) offsets.push(at)
+    }
+    this.#entryAt = offsets.pop()!
+    return true
+  }
+
+  /** Loads the next chunk that has an entry after the zxid. */
+  #enterNext(afterZxid: Zxid): ChunkContent | undefined {
+    const chunks = this.#chunks
+    let chunk = this.#chunk
+    if (chunk === undefined) return undefined
+    let isRead = this.#content !== undefined
+    while (isRead || chunk.lastZxid <= Math.max(afterZxid, chunk.from.zxid)) {
+      const next = chunks.neighbour(chunk, this.#step)
+      if (next === undefined) return this.#end(this.#step > 0 && chunk !== chunks.all.at(-1))
+      chunk = next
+      isRead = false
+    }
+    if (chunk.content === undefined) this.scannedBytes += chunk.length - chunk.entriesEnd
+    const content = chunks.contentOf(chunk)
+    if (content === undefined) return this.#end(true)
+    this.#chunk = chunk
+    this.#content = content
+    this.bytes = content.bytes
+    return content
+  }
+
+  #end(isBroken: boolean): undefined {
+    this.#chunk = undefined
+    this.isBroken = isBroken
+    return undefined
+  }
+
+  #aclFrom(at: number): readonly Acl[] {
+    const { acls, view } = this.#content!
+    return acls[view.getInt32(at)]!
+  }
+}

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import {
+  type Acl,
+  historyRequest,
+  openAcl,
+  OpCode,
+  pathWatchRequest,
+  readAcl,
+} from '@quorate/protocol'
+import { createFrame, joined, remove, setAcl, setData } from '../../replica-fixture.ts'
+import { lineOf, multi, ownerAcl, put, scene, setOp, StreamClient } from './stream-fixture.ts'
+
+test('a history has every change of the path, newest first, in pages of any size', () => {
+  const { owner, writer } = scene({ limits: { scanBytes: 300 } })
+  put(writer, '/app/a', '1')
+  multi(writer, [setOp('/app/a', '2'), setOp('/app', 'other'), setOp('/app/a', '3')])
+  remove(writer, '/app/a')
+  put(writer, '/app/a', '4')
+  setAcl(writer, '/app/a', ownerAcl)
+  const expected = ['acl 4', 'created 4', 'deleted', 'changed 3', 'changed 2', 'created 1']
+  for (const limit of [1, 2, 100])
+    assert.deepEqual(owner.history('/app/a', limit).map(lineOf), expected)
+  assert.deepEqual(owner.history('/missing'), [])
+})
+
+test('a history continues on another server', () => {
+  const { followers, owner, writer } = scene({ count: 3 })
+  setData(writer, '/app', '1')
+  const { next } = owner.historyPage('/app', null, 1)
+  setData(writer, '/app', '2')
+  const { records } = new StreamClient(followers[0]).historyPage('/app', next)
+  assert.deepEqual(records.map(lineOf), ['created'])
+})
+
+test('a history ends with the state from before the retained changes, for those who could read it', () => {
+  const { world, leader, owner, writer } = scene({ journal: { bytesMax: 8_000, chunkBytes: 1 } })
+  for (const name of ['same', 'changed', 'deleted', 'closed']) put(writer, `/app/${name}`, 'old')
+  put(writer, '/app/opened', 'old', ownerAcl)
+  for (let i = 0; i < 50; i++) setData(writer, '/app', String(i))
+  setData(writer, '/app/changed', 'new')
+  remove(writer, '/app/deleted')
+  setAcl(writer, '/app/closed', ownerAcl)
+  setAcl(writer, '/app/opened', openAcl)
+  world.run(200)
+  const stranger = new StreamClient(leader)
+  assert.deepEqual(lines(stranger, 'same'), ['existing old'])
+  assert.deepEqual(lines(stranger, 'changed'), ['changed new', 'existing old'])
+  assert.deepEqual(lines(stranger, 'deleted'), ['deleted', 'existing old'])
+  assert.deepEqual(lines(stranger, 'closed'), ['acl ?'])
+  assert.deepEqual(lines(stranger, 'opened'), ['acl old'])
+  assert.deepEqual(lines(owner, 'closed'), ['acl old', 'existing old'])
+  const { beginsAtZxid } = owner.historyPage('/app/same')
+  assert.ok(beginsAtZxid > owner.history('/app/same')[0].zxid)
+})
+
+test('only a reader with the ADMIN permission learns the session', () => {
+  const { leader, owner, writer } = scene()
+  const acl: Acl[] = [...readAcl, ...ownerAcl]
+  put(writer, '/app/a', 'x', acl)
+  assert.equal(owner.history('/app/a')[0].session, writer.connection.sessionId)
+  const [{ session, address, identities, value }] = new StreamClient(leader).history('/app/a')
+  assert.deepEqual([session, address, identities, value?.length], [0n, '', [], 1])
+})
+
+test('a history that has to wait keeps its place among the replies', () => {
+  const { world, owner, writer } = scene({ limits: { turnBytes: 1 } })
+  const request = { path: '/app/a', before: null, limit: 9 }
+  const history = (): Uint8Array => writer.frame(OpCode.getHistory, historyRequest, request)
+  const first = writer.connection.lastCxid + 1
+  writer.sendRaw(
+    joined(
+      createFrame(writer, '/app/a'),
+      writer.frame(OpCode.exists, pathWatchRequest, { path: '/app', watch: false }),
+      history(),
+      history(),
+      history(),
+      createFrame(writer, '/app/b'),
+    ),
+  )
+  world.run(50)
+  assert.deepEqual(
+    writer.takeXids(),
+    Array.from({ length: 6 }, (_, i) => first + i),
+  )
+  assert.equal(owner.history('/app/b').length, 1)
+})
+
+test('a member that does not name its writer delays the reply by a sixth of the session timeout', () => {
+  const { world, leader, followers, owner } = scene({
+    count: 3,
+    replica: { maxSessionTimeoutMs: 1_800 },
+  })
+  put(followers[0].connectedClient(), '/app/a')
+  const heal = world.block(followers[0], leader)
+  const startMs = world.nowMs
+  const [{ session, address }] = owner.history('/app/a')
+  assert.deepEqual([session === 0n, address], [false, ''])
+  assert.ok(world.nowMs - startMs < 400)
+  heal()
+  assert.equal(owner.history('/app/a')[0].address, '127.0.0.1:40000')
+})
+
+function lines(reader: StreamClient, name: string): string[] {
+  return reader.history(`/app/${name}`, 1).map(lineOf)
+}

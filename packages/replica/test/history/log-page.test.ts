@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { MemoryDisk, rethrow, TxnLog } from '@quorate/log'
+import { encode, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
+import { openHistoryLog } from '../../src/history/history-log-reader.ts'
+import { type LogCursor, readLogPage } from '../../src/history/log-page.ts'
+
+/** Reads a log that has the zxids 3 to 9. */
+function readerOf({ time = 0, durableZxid = 9, dataBytes = 1 } = {}) {
+  const [disk, platform] = [new MemoryDisk(), purePlatform]
+  disk.makeDirectory('/log')
+  const writer = new TxnLog(disk, '/log', { platform })
+  for (let zxid = 3; zxid <= 9; zxid++) {
+    const body = { type: OpCode.setData, path: '/a', data: new Uint8Array(dataBytes), version: 1 }
+    const header = { clientId: 1n as SessionId, cxid: 0, zxid, time, type: body.type }
+    writer.append(zxid, encode(txn, { header, body, digest: undefined }))
+  }
+  writer.close(rethrow)
+  const files = { disk, platform, dataDirectory: '/log', logDirectory: '/log' }
+  const readAfter = (after: number) => openHistoryLog(files, { after, upTo: durableZxid })
+  return (after: LogCursor, committedZxid: number) =>
+    readLogPage({ durableZxid, readAfter }, { after, committedZxid }, platform).head
+}
+
+function tailOf(head: ReturnType<ReturnType<typeof readerOf>>): LogCursor {
+  assert.equal(head.type, 'records')
+  return head.tail
+}
+
+it('ends a page before transactions that are not committed, not durable or too many', () => {
+  assert.equal(tailOf(readerOf()({ zxid: 3 }, 6)).zxid, 6)
+  assert.equal(tailOf(readerOf({ durableZxid: 5 })({ zxid: 3 }, 6)).zxid, 5)
+  assert.equal(tailOf(readerOf({ durableZxid: 5 })({ zxid: 6 }, 7)).zxid, 6)
+  assert.equal(tailOf(readerOf({ dataBytes: 300_000 })({ zxid: 3 }, 9)).zxid, 5)
+})
+
+it('reports a log that no longer has the next transaction', () => {
+  assert.deepEqual(readerOf()({ zxid: 1 }, 9), { type: 'gap' })
+})
+
+it('does not continue the log of another history', () => {
+  const tail = tailOf(readerOf()({ zxid: 3 }, 6))
+  assert.equal(tailOf(readerOf()(tail, 9)).zxid, 9)
+  assert.deepEqual(readerOf({ time: 1 })(tail, 9), { type: 'foreign' })
+  assert.deepEqual(readerOf()(tail, 5), { type: 'foreign' })
+})

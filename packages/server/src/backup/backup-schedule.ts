@@ -1,0 +1,325 @@
+/**
+ * Takes backups on a schedule. This module is loaded only if `quorate.backup.dir` is set. ADR 43 has the reasons for the design.
+ *
+ * 1. One member is active: it takes the backups and archives the log. It stays active until it stops, loses its leader or fails.
+ * 2. A member announces that it is active, and checks that no other one has, before it begins. If two members cannot reach each other and
+ *    both work, the directory still stays valid.
+ * 3. No failure leaves this class, and a stop does not wait for the directory.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { LogCode } from '@quorate/consensus'
+import type { StoredBackup } from '@quorate/log/internal'
+import { formatZxid } from '@quorate/protocol'
+import type { BackupConfig } from '../config/backup-config.ts'
+import { describeDiskError } from '../disk/disk-full.ts'
+import type { Ensemble } from '../ensemble/ensemble.ts'
+import type { LogSink } from '../logging/server-log.ts'
+import type { ServerHealth } from '../monitoring/server-health.ts'
+import { BackupPeers, isPreferred, type MemberReport } from './backup-peers.ts'
+import { BackupRecord } from './backup-record.ts'
+import { BackupSource, type SourceParts } from './backup-source.ts'
+import type { BackupStatus, ScheduledBackups } from './backup-status.ts'
+import { BackupWriter } from './backup-writer.ts'
+import { DirectoryProcess } from './directory-process.ts'
+
+export interface ScheduleParts extends SourceParts {
+  readonly settings: BackupConfig
+  readonly dataLogDir: string
+  /** Undefined on a standalone server. */
+  readonly ensemble: Ensemble | undefined
+  readonly health: Pick<ServerHealth, 'canBackUp'>
+  readonly log: LogSink<LogCode>
+}
+
+const periodMsMin = 100
+const periodMsMax = 10_000
+/** While the log grows this much per round, rounds follow each other closely, so that the archive stays ahead of purging. */
+const busyBytes = 8 * 1_048_576
+const busyPeriodMs = 250
+const retryMsMax = 1_800_000
+/** As in the alert `QuorateBackupOverdue`. */
+const overdueGraceMs = 600_000
+const flushMsMax = 1_000
+/** One failed round is normal during an election. */
+const failedRoundsMin = 2
+const failedRoundsPerLog = 60
+const historySurveysMax = 5
+
+type Failure = MemberReport['failure']
+
+export class BackupSchedule implements ScheduledBackups {
+  readonly #parts: ScheduleParts
+  readonly #serverId: number
+  readonly #periodMs: number
+  readonly #startedAtMs = Date.now()
+  readonly #stopping = new AbortController()
+  readonly #source: BackupSource
+  readonly #directory: DirectoryProcess
+  readonly #record: BackupRecord
+  readonly #peers: BackupPeers
+  #isActive = false
+  #writer: BackupWriter | undefined
+  #taking: Promise<void> | undefined
+  #saving: Promise<void> = Promise.resolve()
+  #archiveFailure: Failure
+  #backupFailure: Failure
+  #failedRoundCount = 0
+  #failedBackupCount = 0
+  /** The backups in a row whose logs have ended before the next one was due. */
+  #endedEarlyCount = 0
+  /** On the monotonic clock. */
+  #nextAttemptAtMs = 0
+
+  constructor(parts: ScheduleParts) {
+    const { settings, dataDir, dataLogDir, ensemble, driver } = parts
+    this.#parts = parts
+    this.#serverId = ensemble?.config.serverId ?? 0
+    this.#periodMs = Math.min(Math.max(settings.intervalMs / 30, periodMsMin), periodMsMax)
+    this.#source = new BackupSource(parts, this.#stopping.signal)
+    this.#directory = new DirectoryProcess({
+      directory: settings.directory,
+      serverId: this.#serverId,
+      dataDirectories: [dataDir, dataLogDir],
+    })
+    this.#record = new BackupRecord(parts.snapshots.disk, dataDir)
+    this.#peers = new BackupPeers(ensemble, () => driver.replica.inspection.apacheLeaderId)
+  }
+
+  get status(): BackupStatus {
+    const { settings } = this.#parts
+    const { last, archivedUntilMs, startedAtMs = this.#startedAtMs } = this.#record.current ?? {}
+    const reports = [this.#report, ...this.#peers.reports]
+    const active = reports.find(({ isActive }) => isActive)
+    // A time far in the future must not look recent.
+    const ageSince = (timeMs = startedAtMs): number => Math.abs(Date.now() - timeMs)
+    const ageMs = ageSince(last?.timeMs)
+    return {
+      settings,
+      serverId: active?.serverId,
+      isActive: active?.serverId === this.#serverId,
+      isRunning: active?.isRunning ?? false,
+      last,
+      archivedUntilMs,
+      ageMs,
+      logAgeMs: ageSince(archivedUntilMs),
+      isOverdue: ageMs > 2 * settings.intervalMs + overdueGraceMs,
+      problem: (active ?? reports.find(({ failure }) => failure))?.failure?.message,
+    }
+  }
+
+  start(): void {
+    this.#record.load()
+    void this.#run()
+  }
+
+  /** Resolves when the server's own directories no longer change. */
+  stop(): Promise<void> {
+    this.#stopping.abort()
+    this.#resign()
+    return this.#saving
+  }
+
+  /** Archives the last transactions before a planned stop, if the directory allows that at once. It never rejects. */
+  async flush(): Promise<void> {
+    if (!this.#isReady || this.#failedRoundCount > 0) return
+    const archived = this.#writer?.archive().catch(() => {})
+    await Promise.race([archived, delay(flushMsMax, undefined, { ref: false })])
+  }
+
+  async takeNow(): Promise<void> {
+    if (!this.#isReady) throw new Error('This server has no leader, or its disk is full')
+    await this.#survey()
+    if (!this.#isActive && this.#peers.active === undefined) await this.#claim()
+    const other = this.#isActive ? undefined : this.#peers.active
+    if (other === undefined) return await this.#takeHere()
+    await this.#peers.requestBackup(other.serverId).finally(() => this.#survey())
+  }
+
+  /** Answers another member. Resolves with undefined if the question is not about backups. */
+  async answer(question: unknown): Promise<object | undefined> {
+    const { type, from } = (question ?? {}) as { readonly type?: unknown; readonly from?: unknown }
+    if (type === 'backups') this.#peers.askedBy(Number(from))
+    if (type !== 'backup') return type === 'backups' ? this.#report : undefined
+    return await this.#takeHere().then(
+      () => ({}),
+      (error: unknown) => ({ problem: describeDiskError(error) }),
+    )
+  }
+
+  get #isReady(): boolean {
+    return !this.#stopping.signal.aborted && this.#parts.health.canBackUp
+  }
+
+  /** A new member must not begin a second history only because the members that know the first are slow to answer. */
+  get #awaitsHistory(): boolean {
+    const count = this.#peers.incompleteSurveyCount
+    return this.#record.current === undefined && count > 0 && count < historySurveysMax
+  }
+
+  get #report(): MemberReport {
+    const isReady = this.#isReady
+    return {
+      serverId: this.#serverId,
+      isReady,
+      isActive: isReady && this.#isActive,
+      isRunning: this.#taking !== undefined,
+      failure: this.#archiveFailure ?? this.#backupFailure,
+      record: this.#record.current,
+    }
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping
+    while (!signal.aborted) {
+      const isReady = this.#isReady
+      const bytes = isReady ? await this.#round() : 0
+      if (isReady) await this.#save()
+      const isHurried = !isReady || bytes >= busyBytes
+      const pauseMs = Math.min(this.#periodMs, isHurried ? busyPeriodMs : Infinity)
+      await delay(pauseMs, undefined, { signal, ref: false }).catch(() => {})
+    }
+  }
+
+  #save(): Promise<void> {
+    if (this.#stopping.signal.aborted) return this.#saving
+    return (this.#saving = this.#saving.then(() => this.#record.save()))
+  }
+
+  /** @returns the number of bytes archived */
+  async #round(): Promise<number> {
+    const reports = await this.#survey()
+    const rivals = reports.filter((other) => isPreferred(other, this.#report))
+    if (!this.#isActive) {
+      const isNext = rivals.length === 0 && this.#peers.active === undefined
+      if (isNext && !this.#awaitsHistory) await this.#claim()
+    } else if (rivals.some(({ isActive }) => isActive || this.#taking === undefined)) this.#resign()
+    if (!this.#isActive || !this.#isReady) return 0
+    const bytes = await this.#archive()
+    const newest = this.#writer?.newest
+    if (newest === undefined || this.#taking !== undefined) return bytes
+    const ageMs = Math.abs(Date.now() - (newest?.manifest.fromMs ?? 0))
+    const isDue = newest === null || ageMs >= this.#parts.settings.intervalMs
+    if (isDue && newest !== null) this.#endedEarlyCount = 0
+    if (!isDue) this.#backupFailure = undefined
+    else if (performance.now() >= this.#nextAttemptAtMs) this.#take().catch(() => {})
+    return bytes
+  }
+
+  async #survey(): Promise<readonly MemberReport[]> {
+    const reports = await this.#peers.survey(this.#isActive)
+    // Without a leader, the tree may be loading and have no epoch.
+    if (!this.#isReady) return reports
+    const { epoch } = this.#source
+    this.#record.enterEpoch(epoch)
+    for (const { record } of reports) this.#record.merge(record, epoch)
+    return reports
+  }
+
+  async #claim(): Promise<void> {
+    this.#isActive = true
+    await this.#survey()
+    if (this.#peers.active !== undefined || !this.#isReady) this.#resign()
+  }
+
+  #resign(): void {
+    this.#isActive = false
+    this.#closeWriter()
+    this.#directory.close()
+  }
+
+  #closeWriter(): void {
+    this.#writer?.close()
+    this.#writer = undefined
+  }
+
+  #currentWriter(): BackupWriter {
+    if (!this.#isActive || !this.#isReady) throw new Error('Another member takes the backups now')
+    const { history } = this.#record.current ?? this.#record.begin(this.#source.epoch)
+    if (this.#writer?.history !== history) this.#closeWriter()
+    return (this.#writer ??= new BackupWriter({
+      history,
+      serverId: this.#serverId,
+      retainCount: this.#parts.settings.retainCount,
+      source: this.#source,
+      directory: this.#directory,
+      ended: (backup, reason) => this.#archiveEnded(backup, reason),
+    }))
+  }
+
+  /** Never rejects. @returns the number of bytes archived */
+  async #archive(): Promise<number> {
+    try {
+      const writer = this.#currentWriter()
+      const bytes = await writer.archive()
+      if (writer.newest) this.#record.stored(writer.newest)
+      this.#failedRoundCount = 0
+      this.#archiveFailure = undefined
+      return bytes
+    } catch (error) {
+      if (!this.#isReady || ++this.#failedRoundCount < failedRoundsMin) return 0
+      const isLogged = this.#failedRoundCount % failedRoundsPerLog === failedRoundsMin
+      this.#archiveFailure = this.#failed('The log could not be archived', error, isLogged)
+      return 0
+    }
+  }
+
+  #archiveEnded({ path, manifest }: StoredBackup, reason: 'gap' | 'foreign'): void {
+    const cause =
+      reason === 'gap'
+        ? 'this server no longer has the transactions that follow'
+        : 'they do not match the data of this server. The backups so far are kept, and a new history begins'
+    const message = `The logs in ${path} end at ${new Date(manifest.untilMs).toISOString()}, because ${cause}. A new backup follows.`
+    this.#parts.log.write({ level: 'warn', code: 'BACKUP_ARCHIVE_ENDED', message })
+    this.#endedEarlyCount++
+    if (reason === 'gap') return
+    this.#record.begin(this.#source.epoch)
+    this.#closeWriter()
+  }
+
+  async #takeHere(): Promise<void> {
+    await this.#taking?.catch(() => {})
+    // This also shows whether the backups in the directory are still of this history.
+    await this.#archive()
+    await this.#take()
+  }
+
+  #take(): Promise<void> {
+    return (this.#taking ??= this.#takeOne().finally(() => (this.#taking = undefined)))
+  }
+
+  async #takeOne(): Promise<void> {
+    const startedAtMs = performance.now()
+    try {
+      const writer = this.#currentWriter()
+      // After a crash, the server must know that this backup is its own.
+      await this.#save()
+      const backup = await writer.take()
+      const { zxid, bytes } = backup.manifest
+      this.#record.stored(writer.newest ?? backup)
+      await this.#save()
+      this.#failedBackupCount = 0
+      this.#backupFailure = undefined
+      this.#parts.log.write({
+        level: 'info',
+        code: 'BACKUP_SAVED',
+        message: `Saved and verified the backup ${backup.path}, at zxid 0x${formatZxid(zxid)}.`,
+        fields: { bytes, durationMs: Math.round(performance.now() - startedAtMs) },
+      })
+    } catch (error) {
+      this.#failedBackupCount++
+      if (this.#isReady) this.#backupFailure = this.#failed('The backup failed', error, true)
+      throw error
+    } finally {
+      // An attempt may cost a snapshot, and a series of early backups would displace all older ones.
+      const pauseMs = 3 * this.#periodMs * 2 ** (this.#failedBackupCount + this.#endedEarlyCount)
+      const { intervalMs } = this.#parts.settings
+      this.#nextAttemptAtMs = performance.now() + Math.min(pauseMs, intervalMs, retryMsMax)
+    }
+  }
+
+  #failed(what: string, error: unknown, isLogged: boolean): Failure {
+    const message = `${what} on server ${this.#serverId}. ${describeDiskError(error).replace(/\.$/, '')}.`
+    if (isLogged) this.#parts.log.write({ level: 'error', code: 'BACKUP_FAILED', message })
+    return { atMs: Date.now(), message }
+  }
+}

@@ -1,0 +1,36 @@
+/** What the rest of the server and the admin server see of scheduled backups. */
+import type { Zxid } from '@quorate/protocol'
+import type { BackupConfig } from '../config/backup-config.ts'
+
+export interface LastBackup {
+  readonly timeMs: number
+  readonly zxid: Zxid
+  readonly bytes: number
+  readonly serverId: number
+  readonly path: string
+}
+
+/** The state of the whole ensemble's backups. On a member that is not active, it is up to one archiving period old. */
+export interface BackupStatus {
+  readonly settings: BackupConfig
+  /** The active member. */
+  readonly serverId: number | undefined
+  readonly isActive: boolean
+  readonly isRunning: boolean
+  readonly last: LastBackup | undefined
+  readonly archivedUntilMs: number | undefined
+  /** Before the first backup, both ages count from the start of the schedule. */
+  readonly ageMs: number
+  readonly logAgeMs: number
+  readonly isOverdue: boolean
+  readonly problem: string | undefined
+}
+
+export interface ScheduledBackups {
+  readonly status: BackupStatus
+  /**
+   * Has the active member take a backup that is no older than this call.
+   * @throws Error whose message has the cause
+   */
+  takeNow(): Promise<void>
+}

@@ -1,0 +1,196 @@
+/**
+ * Takes the backups of one history, and archives the log into them.
+ *
+ * 1. A backup's logs continue its snapshot without a gap, and hold only committed transactions. If no replica can continue them, they end.
+ * 2. A backup is continued until the next one covers the same time, so every moment can be restored from one of them.
+ * 3. The root group is archived first. The data groups' logs then have everything that its checkpoints and moves refer to.
+ * 4. Old backups are removed only after a new one has been verified.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { restoreEpochMargin } from '@quorate/log'
+import type { BackupManifest, StoredBackup } from '@quorate/log/internal'
+import { epochOf, type Zxid } from '@quorate/protocol'
+import type { OpenBackup } from './backup-directory.ts'
+import type { BackupSource } from './backup-source.ts'
+import { DirectoryError, type DirectoryProcess } from './directory-process.ts'
+
+export interface WriterParts {
+  readonly history: string
+  readonly serverId: number
+  readonly retainCount: number
+  readonly source: Pick<BackupSource, 'isPartitioned' | 'dataGroups' | 'readLog' | 'takeSnapshot'>
+  readonly directory: Pick<DirectoryProcess, 'call'>
+  /** The logs of this backup cannot be continued. With `foreign`, they are not from this server's history. */
+  readonly ended: (backup: StoredBackup, reason: 'gap' | 'foreign') => void
+}
+
+/** This bounds the memory of the transactions on their way to the directory. */
+const fileBytes = 4 * 1_048_576
+const syncPollMs = 20
+const syncPollsMax = 500
+
+export class BackupWriter {
+  readonly history: string
+  readonly #parts: WriterParts
+  /** Oldest first. Undefined until the directory has been read. */
+  #open: readonly OpenBackup[] | undefined
+  /** Whether the directory may differ from `#open`. */
+  #isStale = true
+  #archiving: Promise<unknown> = Promise.resolve()
+  #isClosed = false
+
+  constructor(parts: WriterParts) {
+    this.history = parts.history
+    this.#parts = parts
+  }
+
+  /** The newest backup that is being continued; null if there is none, and undefined if the directory has not been read. */
+  get newest(): StoredBackup | null | undefined {
+    return this.#open && (this.#open.at(-1) ?? null)
+  }
+
+  /** Archives all that has been committed. Concurrent calls run one after the other. @returns the number of bytes */
+  archive(): Promise<number> {
+    const archiving = this.#archiving.then(() => this.#archive())
+    this.#archiving = archiving.catch(() => {})
+    return archiving
+  }
+
+  async take(): Promise<StoredBackup> {
+    const { history, retainCount } = this.#parts
+    // The folder comes first, so that an unusable directory costs no snapshot.
+    const path = await this.#call('begin', history)
+    let backup: StoredBackup
+    try {
+      backup = { path, manifest: await this.#store(path) }
+      await this.#call('writeManifest', backup)
+    } catch (error) {
+      await this.#call('remove', path).catch(() => {})
+      throw error
+    }
+    const starts = Object.entries(backup.manifest.starts)
+    const tailByGroup = new Map(starts.map(([group, zxid]) => [Number(group), { zxid }]))
+    this.#open = [...(this.#open ?? []).slice(-1), { ...backup, tailByGroup }]
+    // The schedule reports a failure, because it archives again soon.
+    await this.archive().catch(() => {})
+    const keptPaths = [path, ...this.#open.map((each) => each.path)]
+    await this.#call('prune', history, retainCount, keptPaths)
+    return backup
+  }
+
+  /** The work in progress fails at its next step. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  async #store(path: string): Promise<BackupManifest> {
+    const { history, serverId, source } = this.#parts
+    const untilMs = Date.now() - 1
+    const snapshot = await source.takeSnapshot()
+    const fromMs = Date.now()
+    try {
+      const { zxid, starts } = snapshot
+      const bytes = await this.#call('store', path, { path: snapshot.path, zxid })
+      const { isPartitioned } = source
+      const taken = { history, serverId, isPartitioned, zxid, bytes }
+      return { format: 1, ...taken, fromMs, untilMs, starts, ends: starts }
+    } finally {
+      snapshot.release()
+    }
+  }
+
+  async #archive(): Promise<number> {
+    try {
+      if (this.#isStale) {
+        const found = await this.#call('newest', this.history)
+        const isUsable = found?.manifest.isPartitioned === this.#parts.source.isPartitioned
+        this.#open = isUsable ? [found] : []
+        this.#isStale = false
+      }
+      let bytes = 0
+      for (const backup of this.#open!) bytes += await this.#extend(backup)
+      const newest = this.#open!.at(-1)
+      this.#open = this.#open!.filter(
+        (each) => each === newest || each.manifest.untilMs < newest!.manifest.fromMs,
+      )
+      return bytes
+    } catch (error) {
+      this.#isStale ||= error instanceof DirectoryError
+      throw error
+    }
+  }
+
+  async #extend(backup: OpenBackup): Promise<number> {
+    // A transaction of this very millisecond may still follow.
+    const untilMs = Date.now() - 1
+    const groups = [0]
+    const ends: Record<number, Zxid> = {}
+    let bytes = 0
+    let unavailable: unknown
+    for (const group of groups) {
+      try {
+        const copied = await this.#copy(backup, group)
+        if (typeof copied === 'string') return this.#end(backup, copied)
+        bytes += copied
+      } catch (error) {
+        // The other groups are still archived, before their logs are purged.
+        if (group === 0 || error instanceof DirectoryError) throw error
+        unavailable ??= error
+      }
+      ends[group] = backup.tailByGroup.get(group)?.zxid ?? 0
+      if (group === 0) groups.push(...this.#parts.source.dataGroups)
+    }
+    if (unavailable !== undefined) throw unavailable
+    const manifest = { ...backup.manifest, untilMs, ends }
+    await this.#call('writeManifest', { path: backup.path, manifest })
+    this.#open = this.#open!.map((each) => (each === backup ? { ...backup, manifest } : each))
+    return bytes
+  }
+
+  /** @returns the number of bytes, or why the log cannot be continued */
+  async #copy(
+    { path, tailByGroup }: OpenBackup,
+    group: number,
+  ): Promise<number | 'gap' | 'foreign'> {
+    let tail = tailByGroup.get(group) ?? { zxid: 0 }
+    let target: Zxid | undefined
+    const pages: Uint8Array[] = []
+    for (let bytes = 0, writtenBytes = 0, pollCount = 0; pollCount < syncPollsMax;) {
+      const { head, records } = await this.#parts.source.readLog(group, tail)
+      if (head.type !== 'records') return head.type
+      // A restore does not replay a log across `quorate recover`.
+      if (
+        tail.zxid > 0 &&
+        epochOf(head.committedZxid) - epochOf(tail.zxid) >= restoreEpochMargin / 2
+      )
+        return 'gap'
+      target ??= head.committedZxid
+      tail = head.tail
+      bytes += records.length
+      if (records.length > 0) pages.push(records)
+      const isDone = tail.zxid >= target
+      if (pages.length > 0 && (isDone || bytes - writtenBytes >= fileBytes)) {
+        await this.#call('append', path, group, pages.splice(0))
+        tailByGroup.set(group, tail)
+        writtenBytes = bytes
+      }
+      if (isDone) return bytes
+      if (records.length > 0) continue
+      // A follower applies transactions before its own fsync.
+      pollCount++
+      await delay(syncPollMs, undefined, { ref: false })
+    }
+    throw new Error(`Cannot read the log of group ${group}: its fsync has not finished`)
+  }
+
+  #end(backup: OpenBackup, reason: 'gap' | 'foreign'): 0 {
+    this.#open = this.#open!.filter((each) => each !== backup)
+    this.#parts.ended(backup, reason)
+    return 0
+  }
+
+  readonly #call: DirectoryProcess['call'] = (name, ...args) =>
+    this.#isClosed
+      ? Promise.reject(new Error('This server has stopped taking backups'))
+      : this.#parts.directory.call(name, ...args)
+}

@@ -1,0 +1,177 @@
+/**
+ * Lets the admin server of one member read the records of the others, and end a session on them. The questions travel between the quorum
+ * ports, so the other members need no admin server and no client address in their lines.
+ */
+import type { SessionId } from '@quorate/protocol'
+import type { NoAnswer, PeerQuestions } from '../ensemble/peer-questions.ts'
+import { monotonicMs } from '../event-loop/timers.ts'
+import { notServing } from '../four-letter-words/answer.ts'
+import { srvr } from '../four-letter-words/server-words.ts'
+import type { ServerInspection } from '../monitoring/server-inspection.ts'
+import type { PartitionHost } from '../partitions/partition-host.ts'
+import type { ReplicaDriver } from '../replica-driver.ts'
+import type { LoadHistory, LoadSample } from './load-history.ts'
+import type { RolePeriod } from './role-history.ts'
+import type { ServerDiagnosis } from './server-diagnosis.ts'
+import { lastConnectionOf } from './session-history.ts'
+
+/** Session IDs are decimal text. */
+export type MemberQuestion =
+  | { readonly type: 'srvr' }
+  | { readonly type: 'load'; readonly since: number }
+  | { readonly type: 'roles' }
+  | { readonly type: 'sessions'; readonly after: string; readonly limit: number }
+  | { readonly type: 'end-session'; readonly id: string }
+
+export interface ConnectedSession {
+  readonly id: string
+  readonly address: string
+  readonly timeoutMs: number
+  readonly isLocal: boolean
+  readonly silentMs: number
+  readonly watchCount: number
+}
+
+/** `nowMs` is the member's time on the clock that the rest of the answer uses. */
+interface MemberAnswers {
+  readonly srvr: { readonly text: string }
+  readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
+  readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
+  /** The first sessions that are connected to the member, by ID. */
+  readonly sessions: { readonly sessions: readonly ConnectedSession[]; readonly localCount: number }
+  /** `isEnding`: the member is the one that expires the session, and has not finished yet. */
+  readonly 'end-session': { readonly isEnding: boolean }
+}
+
+export interface MemberReportsParts {
+  /** Undefined on a standalone server. */
+  readonly questions: Pick<PeerQuestions, 'ask'> | undefined
+  readonly driver: ReplicaDriver
+  readonly diagnosis: ServerDiagnosis
+  readonly inspection: ServerInspection
+  readonly loadHistory: LoadHistory
+  readonly partitions: Pick<PartitionHost, 'node'> | undefined
+}
+
+interface Asking {
+  inFlightCount: number
+  pauseMs: number
+  pausedUntilMs: number
+}
+
+const answerMsMax = 2_000
+const endAnswerMsMax = 4_000
+/** For each member. A further question counts as unanswered. */
+const inFlightMax = 16
+/** A server that does not know a question may log an error each time, so the pause before the next one grows up to this. */
+const pauseMsMax = 60_000
+/** Of Apache ZooKeeper's servers only the leader is reached, and it logs a stack trace. An upgrade of it causes an election. */
+const leaderPauseMsMax = 3_600_000
+const periodsMax = 2_048
+const sessionsMax = 2_048
+/** The most watches that are counted one by one. */
+const countedWatchesMax = 1_000
+
+export class MemberReports {
+  readonly #parts: MemberReportsParts
+  readonly #askingById = new Map<number, Asking>()
+  /** The term in which the pauses began. They end with it. */
+  #leadership: object | undefined
+
+  constructor(parts: MemberReportsParts) {
+    this.#parts = parts
+  }
+
+  /** Asks a member, which may be this server. The caller must check the answer. Never rejects. */
+  async ask(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {
+    const { diagnosis, questions } = this.#parts
+    if (serverId === diagnosis.serverId) return this.answer(question) ?? 'unsupported'
+    // The limits are for polling, which any user can cause. They must not hold back an administrator.
+    if (question.type === 'end-session')
+      return await questions!.ask(serverId, question, endAnswerMsMax)
+    return await this.#poll(serverId, question)
+  }
+
+  /** Undefined if the question is unknown or malformed. */
+  answer(question: unknown): MemberAnswers[keyof MemberAnswers] | undefined {
+    const { diagnosis, inspection, loadHistory } = this.#parts
+    const { type, since, after, limit, id } = (question ?? {}) as Record<string, unknown>
+    if (type === 'srvr') return { text: inspection.isServing ? srvr(inspection) : notServing }
+    if (type === 'load' && typeof since === 'number')
+      return { nowMs: Date.now(), samples: loadHistory.since(since) }
+    if (type === 'roles') {
+      const nowMs = monotonicMs()
+      const known = diagnosis.roles.periods(nowMs).filter(({ role }) => role !== 'unknown')
+      return { nowMs, periods: known.toSorted((a, b) => a.fromMs - b.fromMs).slice(-periodsMax) }
+    }
+    if (type === 'sessions' && isId(after) && typeof limit === 'number')
+      return this.#sessions(BigInt(after), Math.min(Math.max(0, limit), sessionsMax))
+    return type === 'end-session' && isId(id) ? this.#end(BigInt(id) as SessionId) : undefined
+  }
+
+  async #poll(serverId: number, question: MemberQuestion): Promise<object | NoAnswer> {
+    const { membership, events } = this.#parts.diagnosis
+    const { leadership } = events
+    for (const [id, asking] of this.#askingById) {
+      if (membership?.memberById.has(id) !== true) this.#askingById.delete(id)
+      if (leadership !== this.#leadership) asking.pauseMs = asking.pausedUntilMs = 0
+    }
+    this.#leadership = leadership
+    const asking = this.#askingById.get(serverId) ?? {
+      inFlightCount: 0,
+      pauseMs: 0,
+      pausedUntilMs: 0,
+    }
+    this.#askingById.set(serverId, asking)
+    // After a pause, one question is enough to find out whether the member has changed.
+    const isTrying = asking.pauseMs > 0 && asking.inFlightCount > 0
+    if (isTrying || monotonicMs() < asking.pausedUntilMs) return 'unsupported'
+    if (asking.inFlightCount === inFlightMax) return 'silent'
+    asking.inFlightCount++
+    const { pauseMs } = asking
+    const answer = await this.#parts.questions!.ask(serverId, question, answerMsMax)
+    asking.inFlightCount--
+    // Questions that were in flight together lengthen the pause only once.
+    const limitMs = serverId === leadership?.leaderId ? leaderPauseMsMax : pauseMsMax
+    asking.pauseMs = answer === 'unsupported' ? Math.min(4 * pauseMs + 500, limitMs) : 0
+    asking.pausedUntilMs = monotonicMs() + asking.pauseMs
+    return answer
+  }
+
+  #sessions(after: bigint, limit: number): MemberAnswers['sessions'] {
+    const { tree, inspection } = this.#parts.driver.replica
+    const gateway = this.#parts.partitions?.node.gateway
+    const open = [...inspection.connections()].filter(
+      (it) => inspection.connectionOf(it.sessionId) === it,
+    )
+    const ids = BigUint64Array.from(open, (it) => it.sessionId).filter((id) => id > after)
+    const sessions = Array.from(ids.toSorted().subarray(0, limit), (id) => {
+      const connection = inspection.connectionOf(id as SessionId)!
+      const { address, timeoutMs, isLocal, lastContactMs } = lastConnectionOf(connection, undefined)
+      const held = gateway?.watchesOf(id as SessionId)
+      const watchCount = held
+        ? watchCountOf(held.totalCount, held.entries())
+        : watchCountOf(tree.watches.watchCountOf(connection), tree.watches.watchesOf(connection))
+      const silentMs = monotonicMs() - lastContactMs
+      return { id: String(id), address, timeoutMs, isLocal, silentMs, watchCount }
+    })
+    return { sessions, localCount: open.filter((it) => it.session?.isLocal === true).length }
+  }
+
+  #end(id: SessionId): MemberAnswers['end-session'] {
+    const { driver, diagnosis } = this.#parts
+    diagnosis.sessions.endRequested(id, monotonicMs())
+    let isEnding = false
+    driver.enter(() => (isEnding = driver.replica.endSession(id)))
+    return { isEnding }
+  }
+}
+
+function isId(text: unknown): text is string {
+  return typeof text === 'string' && /^\d{1,20}$/.test(text)
+}
+
+/** @param entryCount counts a persistent watch twice */
+function watchCountOf(entryCount: number, watches: Iterable<unknown>): number {
+  return entryCount > countedWatchesMax ? entryCount : [...watches].length
+}

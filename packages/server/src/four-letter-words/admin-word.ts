@@ -1,0 +1,53 @@
+/** The word `admn`, which tells the `quorate` command where the server's admin port is. Its answer is one line of JSON. */
+import type { AdminConfig } from '../config/admin/admin-config.ts'
+
+export interface AdminListing {
+  /** The ports on which the server listens for clients. A caller that has dialled another one is behind a port mapping. */
+  readonly clientPorts: readonly number[]
+  /** Null if no admin server is running. */
+  readonly admin: {
+    readonly address: string
+    readonly port: number
+    readonly acceptsHttp: boolean
+    readonly acceptsHttps: boolean
+    readonly commandUrl: string
+  } | null
+}
+
+export function admn(
+  config: AdminConfig | undefined,
+  ports: readonly (number | undefined)[],
+): string {
+  const listing: AdminListing = {
+    clientPorts: ports.filter((port) => port !== undefined),
+    admin:
+      config?.boundPort === undefined
+        ? null
+        : {
+            address: config.address,
+            port: config.boundPort,
+            acceptsHttp: config.https?.acceptsPlaintext ?? true,
+            acceptsHttps: config.https !== undefined,
+            commandUrl: config.commandUrl,
+          },
+  }
+  return `${JSON.stringify(listing)}\n`
+}
+
+/** @returns undefined unless the text is an answer to `admn` */
+export function parseAdminListing(text: string): AdminListing | undefined {
+  try {
+    const listing = JSON.parse(text) as AdminListing
+    const { clientPorts, admin } = listing
+    const isValid =
+      admin === null ||
+      (/^[\w.:-]+$/.test(admin.address) &&
+        /^(?:\/[\w.~-]+)+$/.test(admin.commandUrl) &&
+        Number.isInteger(admin.port) &&
+        admin.port > 0 &&
+        admin.port < 65_536)
+    return isValid && Array.isArray(clientPorts) ? listing : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,82 @@
+/** The server's handle on one running data group, on whichever thread. It relays the group's reports. */
+import type { LogCode } from '@quorate/consensus'
+import type { GroupId } from '@quorate/partition'
+import type { AuditSink } from '@quorate/replica'
+import { ServerError } from '../lifecycle/server-error.ts'
+import type { LogLine, LogSink } from '../logging/server-log.ts'
+import type { Machine } from '../machine.ts'
+import type { HostedFigures } from '../monitoring/group-figures.ts'
+import type { GroupFailure, GroupReport } from './group-messages.ts'
+
+export interface GroupHost {
+  readonly machine: Machine
+  readonly serverId: number
+  readonly log: LogSink<LogCode>
+  readonly audit: AuditSink | undefined
+  readonly figures: HostedFigures
+  /** Runs an event of the root group's driver. */
+  readonly enter: (event: () => void) => void
+  readonly failed: (error: ServerError) => void
+}
+
+export abstract class HostedGroup {
+  /** Resolves when the group has loaded its data or has ended. */
+  readonly loaded: Promise<void>
+  protected isEnded = false
+  readonly #host: GroupHost
+  readonly #group: GroupId
+  readonly #loading = Promise.withResolvers<void>()
+  #stopped: (() => void) | undefined
+
+  constructor(host: GroupHost, group: GroupId) {
+    this.#host = host
+    this.#group = group
+    this.loaded = this.#loading.promise
+  }
+
+  stop(done: () => void): void {
+    if (this.isEnded) return done()
+    this.#stopped = done
+    this.requestStop()
+  }
+
+  report(report: GroupReport): void {
+    switch (report.type) {
+      case 'log':
+        return this.#log(report.line)
+      case 'audit':
+        return this.#host.audit?.(report.events)
+      case 'figures':
+        return this.#host.figures.reported(this.#group, report.figures, report.digests)
+      case 'loaded':
+        return this.#loading.resolve()
+      case 'failed':
+        return this.#host.failed(this.#errorOf(report.failure))
+      case 'stopped':
+        return this.release()
+    }
+  }
+
+  protected abstract requestStop(): void
+
+  /** The group has stopped. Frees what it has used, and then calls {@link ended}. */
+  protected abstract release(): void
+
+  protected ended(): void {
+    this.isEnded = true
+    this.#host.figures.ended(this.#group)
+    this.#loading.resolve()
+    this.#stopped?.()
+  }
+
+  #log(line: LogLine<LogCode>): void {
+    const group = this.#group
+    const message = `Group ${group}: ${line.message}`
+    this.#host.log.write({ ...line, message, fields: { ...line.fields, group } })
+  }
+
+  #errorOf({ code, exitCode, message, isDiskFull }: GroupFailure): ServerError {
+    const cause = isDiskFull ? Object.assign(new Error(message), { code: 'ENOSPC' }) : undefined
+    return new ServerError(code, exitCode, `Group ${this.#group}: ${message}`, { cause })
+  }
+}

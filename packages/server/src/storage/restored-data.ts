@@ -1,0 +1,70 @@
+/**
+ * Data that `quorate restore` has put into a directory which belongs to no ensemble. The file `version-2/restored` holds the line
+ * "quorate/1 restored ZXID". It lets a server with `--bootstrap` create an ensemble from the data, and lapses with the first write.
+ */
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import {
+  type ConsensusName,
+  formatHardState,
+  hardStateFileName,
+  memberHardState,
+} from '@quorate/consensus'
+import {
+  type Disk,
+  listLogs,
+  listSnapshots,
+  rethrow,
+  versionDirectory,
+  writeEpoch,
+  writeFileAtomically,
+} from '@quorate/log'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
+import { readEngineMarker, readSmallFile, writeEngineMarker } from './data-engine.ts'
+import type { Directories } from './log-marker.ts'
+
+export const restoredFileName = 'restored'
+
+export function restoredFileText(zxid: Zxid): string {
+  return `quorate/1 restored ${formatZxid(zxid)}\n`
+}
+
+/**
+ * The zxid of the restored data. Undefined if the directories hold anything else.
+ * @throws ServerError RESTORE_UNFINISHED
+ */
+export function restoredZxidOf(disk: Disk, { dataDir, dataLogDir }: Directories): Zxid | undefined {
+  const directory = versionDirectory(dataDir)
+  if (!existsSync(directory)) return undefined
+  readEngineMarker(disk, dataDir)
+  const zxid = listSnapshots(disk, directory)[0]?.zxid
+  if (zxid === undefined || listLogs(disk, versionDirectory(dataLogDir)).length > 0)
+    return undefined
+  const isMarked = readSmallFile(disk, directory, restoredFileName) === restoredFileText(zxid)
+  return isMarked ? zxid : undefined
+}
+
+/** Stores the engine state of a member that has the restored data. It can be repeated, with any engine. The disk must be a blocking one. */
+export function adoptRestoredData(
+  disk: Disk,
+  dataDir: string,
+  member: {
+    readonly zxid: Zxid
+    readonly engine: ConsensusName
+    readonly clusterId: string | undefined
+  },
+): void {
+  const { zxid, engine, clusterId = randomBytes(8).toString('hex') } = member
+  const directory = versionDirectory(dataDir)
+  const epoch = epochOf(zxid)
+  const otherEngines = engine === 'zab' ? hardStateFileName : 'acceptedEpoch'
+  if (disk.list(directory).includes(otherEngines)) disk.remove(`${directory}/${otherEngines}`)
+  if (engine === 'zab') {
+    for (const name of ['acceptedEpoch', 'currentEpoch'] as const)
+      writeEpoch(disk, directory, { name, value: epoch }, rethrow)
+    return
+  }
+  const text = formatHardState(memberHardState({ engine, clusterId, epoch }))
+  writeFileAtomically(disk, `${directory}/${hardStateFileName}`, Buffer.from(text), rethrow)
+  writeEngineMarker(disk, dataDir, engine, rethrow)
+}

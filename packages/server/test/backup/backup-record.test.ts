@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict'
+import { it } from 'node:test'
+import { MemoryDisk, rethrow, writeFileAtomically } from '@quorate/log'
+import { BackupRecord } from '../../src/backup/backup-record.ts'
+
+/** As the first release with this format wrote it. */
+const text =
+  '{"format":1,"history":"history-20261227T094555205Z-1b7d99","startedAtMs":1798364755205,"epoch":0,"last":{"timeMs":1798364756006,"zxid":4,"bytes":919,"serverId":0,"path":"/b"},"archivedUntilMs":1798364756043}\n'
+const stored = JSON.parse(text) as NonNullable<BackupRecord['current']>
+
+function recordOf(content: string): BackupRecord {
+  const disk = new MemoryDisk()
+  disk.makeDirectory('/data/version-2')
+  writeFileAtomically(disk, '/data/version-2/backups.json', Buffer.from(content), rethrow)
+  const record = new BackupRecord(disk, '/data')
+  record.load()
+  return record
+}
+
+it('keeps its history through elections, but not through a restore', () => {
+  const record = recordOf(text)
+  assert.deepEqual(record.current, stored)
+  for (const epoch of [400, 800, 1_200]) record.enterEpoch(epoch)
+  assert.equal(record.current?.history, stored.history)
+  record.enterEpoch(2_200)
+  record.merge(stored, 2_200)
+  assert.equal(record.current, undefined)
+})
+
+it('ignores a file that is damaged or names no valid folder', () => {
+  const changes = [{ format: 2 }, { history: '..' }, { last: null }, { epoch: '1' }]
+  const texts = changes.map((change) => JSON.stringify({ ...stored, ...change }))
+  for (const each of ['', 'null', text.slice(0, 50), ...texts])
+    assert.equal(recordOf(each).current, undefined, each)
+})
+
+it('does not let a backup that is dated in the future hide later ones', () => {
+  const [nowMs, timeMs] = [Date.now(), Date.now() + 86_400_000]
+  const present = { ...stored, last: { ...stored.last, timeMs: nowMs }, archivedUntilMs: nowMs }
+  const future = { ...stored, last: { ...stored.last, timeMs }, archivedUntilMs: timeMs }
+  const record = recordOf(JSON.stringify(future))
+  record.merge(present, 0)
+  record.merge(future, 0)
+  assert.deepEqual(record.current, present)
+})
+
+it('takes the newest history and its newest backup from the other members', () => {
+  const record = recordOf(text)
+  const last = { ...stored.last!, timeMs: Date.now(), serverId: 2 }
+  record.merge({ ...stored, last }, 0)
+  record.merge({ ...stored, last: { ...stored.last, timeMs: last.timeMs - 1 } }, 0)
+  assert.deepEqual(record.current?.last, last)
+  const next = recordOf(text).begin(0)
+  record.merge(next, 0)
+  record.merge(stored, 0)
+  assert.deepEqual(record.current, next)
+})

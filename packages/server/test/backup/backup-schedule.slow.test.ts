@@ -1,0 +1,111 @@
+/** Scheduled backups of a standalone server, with the real child process and real files. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import * as fs from 'node:fs'
+import { join } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { ZooKeeper } from '@quorate/client'
+import { findBackups, type StoredBackup } from '@quorate/log/internal'
+import { until } from '../../../../harness/wait.ts'
+import { DirectoryProcess } from '../../src/backup/directory-process.ts'
+import { NodeDisk } from '../../src/disk/node-disk.ts'
+import { startStandalone, temporaryDirectory } from '../server-fixture.ts'
+
+const disk = new NodeDisk({ chooseSyncMode: () => 'blocking' })
+const options = { timeout: 120_000 }
+
+function backupsIn(directory: string): readonly StoredBackup[] {
+  return findBackups(disk, directory).backups
+}
+
+async function start(t: TestContext, directory: string, dataDir: string, lines = '') {
+  const started = await startStandalone(t, `quorate.backup.dir=${directory}\n${lines}`, { dataDir })
+  const { server, port } = started
+  const write = async (count = 1): Promise<void> => {
+    await using zk = new ZooKeeper(`127.0.0.1:${port}`)
+    for (let i = 0; i < count; i++) await zk.create('/n-', 'x', { sequential: true })
+  }
+  const stop = async (): Promise<void> => {
+    await server.operations.maintenance.drainForStop()
+    await server.stop()
+  }
+  return { ...started, backups: server.operations.backups!, write, stop }
+}
+
+test('a restart continues the backup, and other data begins a new history', options, async (t) => {
+  const [directory, dataDir] = [join(temporaryDirectory(), 'backups'), temporaryDirectory()]
+  const [copy, keepsTwo] = [temporaryDirectory(), 'quorate.backup.retainCount=2']
+  const first = await start(t, directory, dataDir, keepsTwo)
+  await first.log.until('BACKUP_SAVED')
+  await first.write()
+  const abandoned = backupsIn(directory)[0].path.replace(/\d{8}(?=T\d+Z-server)/, '20200101')
+  fs.mkdirSync(abandoned)
+  await first.backups.takeNow()
+  await first.backups.takeNow()
+  await first.stop()
+  const kept = backupsIn(directory).map(({ path }) => path)
+  assert.equal(kept.length, 2)
+  assert.ok(!fs.existsSync(abandoned))
+  for (const name of ['', ...fs.readdirSync(directory, { recursive: true, encoding: 'utf8' })])
+    assert.equal(fs.statSync(join(directory, name)).mode & 0o077, 0, name)
+  fs.cpSync(dataDir, copy, { recursive: true })
+
+  const second = await start(t, directory, dataDir, keepsTwo)
+  assert.equal(second.backups.status.last?.path, kept[1])
+  await second.write(3)
+  await second.backups.takeNow()
+  await second.stop()
+  const [continued, newest] = backupsIn(directory)
+  assert.equal(continued.path, kept[1])
+  assert.equal(continued.manifest.ends[0], newest.manifest.zxid)
+  assert.ok(continued.manifest.untilMs >= newest.manifest.fromMs - 1)
+
+  // The copy is behind the archive, as after the rollback of a virtual machine.
+  const third = await start(t, directory, copy, 'quorate.backup.retainCount=1')
+  assert.match((await third.log.until('BACKUP_ARCHIVE_ENDED')).message, /a new history begins/)
+  await third.backups.takeNow()
+  const [a, b, own] = backupsIn(directory)
+  assert.deepEqual([a, b], [continued, newest])
+  assert.notEqual(own.manifest.history, newest.manifest.history)
+})
+
+test('an unusable directory is reported, and used once it works', options, async (t) => {
+  const directory = join(temporaryDirectory(), 'backups')
+  fs.writeFileSync(directory, '')
+  const server = await start(t, directory, temporaryDirectory(), 'quorate.backup.interval=1s')
+  assert.match((await server.log.until('BACKUP_FAILED')).message, /Cannot use .*backups: ENOTDIR/)
+  await assert.rejects(server.backups.takeNow(), /ENOTDIR/)
+  await server.write()
+  assert.equal(server.server.operations.inspection.health?.notReady, undefined)
+  assert.match(server.backups.status.problem!, /ENOTDIR/)
+  assert.equal(server.backups.status.last, undefined)
+  assert.ok(!server.log.lines.some(({ code }) => code === 'SNAPSHOT_WRITTEN'))
+  fs.rmSync(directory)
+  await server.log.until('BACKUP_SAVED')
+  await until(() => server.backups.status.problem === undefined, { timeoutMs: 60_000 })
+})
+
+test('a directory that hangs delays neither writes nor the stop', options, async (t) => {
+  const directory = temporaryDirectory()
+  const server = await start(t, directory, temporaryDirectory())
+  await server.log.until('BACKUP_SAVED')
+  const [{ path, manifest }] = backupsIn(directory)
+  // Opening a pipe without a writer blocks, as a call into a lost network file system does.
+  const folder = join(path, '..', '20200101T000000000Z-server9')
+  fs.mkdirSync(folder)
+  execFileSync('mkfifo', [join(folder, 'backup.json')])
+  const taking = assert.rejects(server.backups.takeNow(), /cancelled|stopped/)
+  // The server reads all manifests when it has written the new one, to remove old backups.
+  const manifests = (): string[] =>
+    fs
+      .readdirSync(directory, { recursive: true, encoding: 'utf8' })
+      .filter((it) => it.endsWith('.json'))
+  await until(() => manifests().length === 3, { timeoutMs: 60_000 })
+  await server.write(10)
+  await server.stop()
+  await taking
+
+  const child = new DirectoryProcess({ directory, serverId: 0, dataDirectories: [] }, 10)
+  t.after(() => child.close())
+  await assert.rejects(child.call('newest', manifest.history), /did not respond for 0.3 s/)
+})

@@ -1,0 +1,125 @@
+import type { Observation, Retained } from '../../history/observation.ts'
+import { formatZxid } from '../../history/txn-history.ts'
+import { usPerMs } from '../../world.ts'
+import type { Checker } from '../checker.ts'
+
+interface Server {
+  /** Its retained history begins after this zxid. */
+  beginZxid: number
+  lostAtUs: number
+  /** Whether its disk may have lost or damaged data, which it can notice at any later time. */
+  isDamaged: boolean
+  /** Whether its present process has failed to write its history. */
+  hasDiskFailed: boolean
+  /** Whether it has been sent a snapshot since its last term. */
+  isReplacing: boolean
+  /** Whether it has always had the whole history. */
+  isIntact: boolean
+  servesSinceUs: number
+}
+
+/** Without faults, a member copies a run's whole history within this time. */
+const copyUsMax = 5_000 * usPerMs
+
+/**
+ * With a retention that exceeds the run, history is lost only if every member may have lost it. `change-streams` checks that a cursor
+ * expires only before the beginning of a server's history.
+ *
+ * 1. A server loses history only through a power failure, a fault of its disk, or a snapshot from its leader.
+ * 2. After the faults, it copies what it lacks from a server that has never lost anything, if both have always been members.
+ */
+export class HistoryRetention implements Checker {
+  readonly name = 'history-retention'
+  readonly reads: Checker['reads'] = [
+    'retained',
+    'historyUnwritable',
+    'serverEnded',
+    'synchronised',
+    'termStarted',
+    'termEnded',
+    'membershipChanged',
+    'faultsEnded',
+    'ticked',
+  ]
+  readonly #servers = new Map<string, Server>()
+  readonly #memberships = new Set<string>()
+  #isBounded = false
+  #faultsEndedAtUs = Infinity
+
+  observe(observation: Observation, atUs: number): string | undefined {
+    if (observation.type === 'faultsEnded') this.#faultsEndedAtUs = atUs
+    if (!('server' in observation)) return undefined
+    const server = this.#server(observation.server)
+    switch (observation.type) {
+      case 'retained':
+        return this.#retained(server, observation, atUs)
+      case 'ticked':
+        return this.#gapProblem(observation.server, server, atUs)
+      case 'historyUnwritable':
+        server.isDamaged = server.hasDiskFailed = true
+        break
+      case 'serverEnded':
+        server.isDamaged ||= observation.losesPower || observation.losesDisk
+        server.isIntact &&= !observation.losesDisk
+        server.hasDiskFailed = false
+        server.servesSinceUs = Infinity
+        break
+      case 'synchronised':
+        server.isReplacing ||= observation.kind === 'SNAP'
+        break
+      case 'termStarted':
+        server.isReplacing = false
+        server.servesSinceUs = atUs
+        break
+      case 'termEnded':
+        server.servesSinceUs = Infinity
+        break
+      case 'membershipChanged':
+        this.#memberships.add(observation.text)
+        break
+      default:
+        break
+    }
+    return undefined
+  }
+
+  #retained(server: Server, retained: Retained, atUs: number): string | undefined {
+    const { beginZxid, isBounded } = retained
+    const isLoss = beginZxid > server.beginZxid
+    if (isLoss) server.lostAtUs = atUs
+    this.#isBounded = isBounded
+    server.beginZxid = beginZxid
+    server.isIntact &&= beginZxid === 0
+    if (!isLoss || isBounded || server.isDamaged || server.isReplacing) return undefined
+    return `${retained.server} has lost its history up to ${formatZxid(beginZxid)} without a reason`
+  }
+
+  #gapProblem(name: string, server: Server, atUs: number): string | undefined {
+    if (server.beginZxid === 0 || this.#isBounded || server.hasDiskFailed) return undefined
+    const asksSinceUs = Math.max(server.servesSinceUs, server.lostAtUs)
+    for (const [other, source] of this.#servers) {
+      const calmSinceUs = Math.max(asksSinceUs, source.servesSinceUs, this.#faultsEndedAtUs)
+      // The pause between two attempts is half of the time for which they have failed.
+      const isLate = atUs > calmSinceUs + (calmSinceUs - asksSinceUs) / 2 + copyUsMax
+      if (isLate && source.isIntact && this.#isAlwaysMember(name) && this.#isAlwaysMember(other))
+        return `${name} still lacks the history up to ${formatZxid(server.beginZxid)}, which ${other} has`
+    }
+    return undefined
+  }
+
+  #isAlwaysMember(name: string): boolean {
+    return [...this.#memberships].every((text) => text.includes(`=${name}:`))
+  }
+
+  #server(name: string): Server {
+    let server = this.#servers.get(name)
+    if (server === undefined) {
+      const flags = { isDamaged: false, hasDiskFailed: false, isReplacing: false, isIntact: true }
+      this.#servers.set(
+        name,
+        (server = { ...flags, beginZxid: 0, lostAtUs: 0, servesSinceUs: Infinity }),
+      )
+    }
+    return server
+  }
+}

@@ -1,0 +1,48 @@
+/** Nodes whose ACLs change. The readers of streams have another address than all other clients, and only they lose access. */
+import { type ZooKeeper, ZooKeeperError } from '@quorate/client/core'
+import { type Acl, openAcl, Perms } from '@quorate/protocol'
+import type { Prng } from '../prng.ts'
+
+export const guardedRoot = '/guarded'
+/** The name of each reader's host begins with this. */
+export const readerName = 'reader'
+
+const addresses = { reader: '127.0.0.2', other: '127.0.0.1' }
+const nodeCount = 2
+const burstLengthMax = 4
+
+const privateAcl: readonly Acl[] = [
+  { perms: Perms.all & ~Perms.read, id: { scheme: 'world', id: 'anyone' } },
+  { perms: Perms.read, id: { scheme: 'ip', id: addresses.other } },
+]
+
+export function addressOf(hostName: string): string {
+  return hostName.startsWith(readerName) ? addresses.reader : addresses.other
+}
+
+/** Sends a few writes to one node at once. They may fail, because the node may exist or be missing. */
+export async function changeGuardedNode(zk: ZooKeeper, random: Prng): Promise<void> {
+  const path = `${guardedRoot}/n${random.below(nodeCount)}`
+  const acl = (): readonly Acl[] => (random.chance(0.4) ? privateAcl : openAcl)
+  const value = (): string => `secret ${random.below(1_000)}`
+  const writes = [
+    () => zk.set(path, value()),
+    () => zk.setAcl(path, acl()),
+    () => zk.setAcl(path, acl()),
+    () => zk.delete(path),
+  ]
+  try {
+    const length = random.between(1, burstLengthMax)
+    await Promise.all(Array.from({ length }, () => random.pick(writes)()))
+  } catch (error) {
+    if (!isMissing(error)) throw error
+    await zk.create(path, value(), { acl: acl() }).catch((failure: unknown) => {
+      if (!isMissing(failure)) throw failure
+      return zk.create(guardedRoot, '')
+    })
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof ZooKeeperError && error.code === 'NoNode'
+}

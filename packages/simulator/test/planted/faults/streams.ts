@@ -1,0 +1,84 @@
+/** Bugs in recording and serving change streams. */
+import type { PlantedFault } from '../planted-fault.ts'
+
+const pageBuilder = 'replica/src/changes/serving/page-builder.ts'
+
+const faults: readonly PlantedFault[] = [
+  {
+    name: 'full-page-skips-changes',
+    explanation: 'A full page of changes has the cursor of the present, which leaves a gap.',
+    edits: [
+      {
+        file: pageBuilder,
+        original: "if (outcome === 'stopped') return undefined",
+        planted: `if (outcome === 'stopped' && this.#isFull()) this.#moveTo(journal.end)
+          if (outcome === 'stopped') return undefined`,
+      },
+    ],
+  },
+  {
+    name: 'cursor-repeats-change',
+    explanation:
+      'A cursor from within a transaction continues before its change, which is repeated.',
+    edits: [
+      {
+        file: pageBuilder,
+        original: 'out.addCursor(this, index + 1, this.#listing)',
+        planted: 'out.addCursor(this, index, this.#listing)',
+      },
+    ],
+  },
+  {
+    name: 'progress-overtakes-change',
+    explanation: 'A stream that has not caught up gets a progress cursor of the present.',
+    edits: [
+      {
+        file: pageBuilder,
+        original: "if (outcome === 'stopped') return undefined",
+        planted: `if (outcome === 'stopped' && this.#out.count === 0) this.#moveTo(journal.end)
+          if (outcome === 'stopped') return undefined`,
+      },
+    ],
+  },
+  {
+    name: 'journal-kept-after-trunc',
+    explanation: 'The change journal keeps the transactions that the log has dropped.',
+    edits: [
+      {
+        file: 'replica/src/journal/change-journal.ts',
+        original: 'const last = this.#chunks.match(before, position)',
+        planted:
+          'const last = this.#chunks.match(before, position) && { ...this.#chunks.all.at(-1).to }',
+      },
+    ],
+  },
+  {
+    name: 'latest-acl-ignored',
+    explanation: 'A stream shows the earlier values of a node that its reader may no longer read.',
+    edits: [
+      {
+        file: 'replica/src/changes/serving/reader-access.ts',
+        original: 'return latest === undefined || this.allows(latest, perms)',
+        planted: 'return true',
+      },
+    ],
+  },
+  {
+    name: 'arrival-before-departure',
+    explanation:
+      "A stream reads a unit's new group before it has read the unit's last changes in the old one.",
+    hasPartitions: true,
+    edits: [
+      {
+        file: 'partition/src/group/changes/group-views.ts',
+        original: 'return (passed[from] ?? 0) < (removed.includes(from) ? changedAt : releasedAt)',
+        planted: 'return false',
+      },
+    ],
+  },
+]
+
+export const streamFaults: readonly PlantedFault[] = faults.map((fault) => ({
+  ...fault,
+  hasStreams: true,
+}))

@@ -1,0 +1,2 @@
+/** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export { comesAfter } from './partition/subtree-order.ts'

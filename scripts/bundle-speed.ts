@@ -1,0 +1,58 @@
+/**
+ * Two adjustments that let V8 treat the bundle's constants and functions as constants; see docs/adr/0009. V8 folds a `const` of the
+ * same module into compiled code, but it loads a `var` or an imported name again on every use.
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Metafile, Plugin } from 'esbuild'
+import { rootDirectory } from './repository.ts'
+
+/** The packages that every request passes through, each after those that it imports. */
+const corePackages = ['protocol', 'tree', 'log', 'consensus', 'replica']
+const indexOf = (name: string): string => join(rootDirectory, 'packages', name, 'src/index.ts')
+
+/**
+ * Keeps the core packages in one chunk. esbuild groups files by the entry points that reach them, so code that imports one of these
+ * packages is made to import them all.
+ */
+export const oneCoreChunk: Plugin = {
+  name: 'one-core-chunk',
+  setup(bundle) {
+    const names = corePackages.join('|')
+    const isInCore = new RegExp(`[\\\\/]packages[\\\\/](${names})[\\\\/]src[\\\\/]`)
+    bundle.onResolve({ filter: new RegExp(`^@quorate/(${names})$`) }, (request) => {
+      const name = request.path.slice('@quorate/'.length)
+      return request.namespace === 'core' || isInCore.test(request.importer)
+        ? { path: indexOf(name), sideEffects: true }
+        : { path: name, namespace: 'core' }
+    })
+    bundle.onLoad({ filter: /./, namespace: 'core' }, ({ path }) => {
+      const imports = corePackages.map((name) => `import '@quorate/${name}'\n`)
+      return { contents: `${imports.join('')}export * from '@quorate/${path}'\n` }
+    })
+  },
+}
+
+const variable = /^(?:export )?(?:let|var) (\w+)/gm
+
+/** esbuild turns every top-level declaration into a `var`. This restores `const`, except for the names that a source declares as variables. */
+export function restoreConstants({ outputs }: Metafile): void {
+  for (const [file, { inputs }] of Object.entries(outputs)) {
+    if (!file.endsWith('.js')) continue
+    const variables = new Set(
+      Object.keys(inputs)
+        .filter((input) => existsSync(input))
+        .flatMap((input) => [...readFileSync(input, 'utf8').matchAll(variable)])
+        .map(([, name]) => withoutSuffix(name!)),
+    )
+    const code = readFileSync(file, 'utf8').replaceAll(/^var (\w+) = /gm, (text, name: string) =>
+      variables.has(withoutSuffix(name)) ? text : `const ${name} = `,
+    )
+    writeFileSync(file, code)
+  }
+}
+
+/** esbuild appends a number to a name that is taken. */
+function withoutSuffix(name: string): string {
+  return name.replace(/\d+$/, '')
+}
