@@ -5,7 +5,6 @@
  * except for a request that waits. Errors that concern the cursor are a page's `status`; all others are in the reply header.
  */
 import {
-  boolean,
   buffer,
   byte,
   type Codec,
