@@ -131,6 +131,8 @@ export class HistoryBuilder {
   #addEarlierState(): void {
     const { journal, tree } = this.#source
     if (this.#oldestZxid > journal.begin.zxid) return this.#addStateBefore(this.#oldestZxid)
+    // An earlier page had a change that this server does not retain, so the state before it is unknown.
+    if (this.#oldestZxid !== 0) return
     const node = this.#readableNode()
     if (node === absent || tree.znodes.mzxid(node) > journal.begin.zxid) return
     const bytes = new Uint8Array(statLength)

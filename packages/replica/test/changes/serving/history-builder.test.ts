@@ -54,6 +54,19 @@ test('a history ends with the state from before the retained changes, for those 
   assert.ok(beginsAtZxid > owner.history('/app/same')[0].zxid)
 })
 
+test('a change that expires between two pages is not repeated as the earlier state', () => {
+  const { world, owner, writer } = scene({ journal: { bytesMax: 8_000, chunkBytes: 1 } })
+  // A large value makes the retention stop exactly after this change.
+  put(writer, '/app/a', 'x'.repeat(4_000))
+  const { records, next } = owner.historyPage('/app/a', null, 1)
+  while (owner.historyPage('/app/a').beginsAtZxid < records[0].zxid) {
+    setData(writer, '/app', '')
+    world.run(200)
+  }
+  const last = owner.historyPage('/app/a', next)
+  assert.deepEqual([last.beginsAtZxid, last.records, last.next], [records[0].zxid, [], null])
+})
+
 test('only a reader with the ADMIN permission learns the session', () => {
   const { leader, owner, writer } = scene()
   const acl: Acl[] = [...readAcl, ...ownerAcl]
