@@ -25,7 +25,7 @@ const copyUsMax = 5_000 * usPerMs
  * With a retention that exceeds the run, history is lost only if every member may have lost it. `change-streams` checks that a cursor
  * expires only before the beginning of a server's history.
  *
- * 1. A server loses history only through a power failure, a fault of its disk, or a snapshot from its leader.
+ * 1. A server loses history only through a power failure, a fault of its disk, or a snapshot from another member.
  * 2. After the faults, it copies what it lacks from a server that has never lost anything, if both have always been members.
  */
 export class HistoryRetention implements Checker {
@@ -35,6 +35,7 @@ export class HistoryRetention implements Checker {
     'historyUnwritable',
     'serverEnded',
     'synchronised',
+    'loaded',
     'termStarted',
     'termEnded',
     'membershipChanged',
@@ -66,6 +67,10 @@ export class HistoryRetention implements Checker {
         break
       case 'synchronised':
         server.isReplacing ||= observation.kind === 'SNAP'
+        break
+      case 'loaded':
+        // A prospective leader that fetches a voter's history also installs a snapshot.
+        server.isReplacing ||= observation.cause === 'replaced'
         break
       case 'termStarted':
         server.isReplacing = false

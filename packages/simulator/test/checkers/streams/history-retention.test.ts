@@ -22,6 +22,10 @@ function ended(losesPower: boolean): Observation {
   return { type: 'serverEnded', server, losesPower, losesDisk: false }
 }
 
+function loaded(cause: 'replaced' | 'truncated'): Observation {
+  return { type: 'loaded', server, cause } as Observation
+}
+
 function check(...observations: Observation[]): string {
   return verdict(new HistoryRetention(), observations) ?? 'correct'
 }
@@ -30,6 +34,8 @@ test('a server loses history only to retention, a power failure, its disk or a s
   assert.equal(check(retained(9, true)), 'correct')
   for (const cause of [ended(true), snapshot, { type: 'historyUnwritable', server } as const])
     assert.equal(check(cause, retained(9)), 'correct')
+  assert.equal(check(loaded('replaced'), retained(9)), 'correct')
+  assert.match(check(loaded('truncated'), retained(9)), /without a reason/)
   assert.match(check(ended(false), retained(9)), /without a reason/)
   assert.match(check(snapshot, following, retained(9)), /without a reason/)
 })
