@@ -220,7 +220,11 @@ export class Dial {
         if (this.isEstablished) this.listener.confirmed?.()
       },
       capacityFreed: () => this.listener.capacityFreed?.(),
-      refused: (credential) => this.listener.refused?.(credential),
+      refused: (credential) => {
+        this.listener.refused?.(credential)
+        // The server closes the connection next, so any further request on it would be lost.
+        this.leave('rejected a credential')
+      },
       askedToMove: (notice) => this.requestMove(notice),
       broke: (cause) => this.#fail(cause),
     })

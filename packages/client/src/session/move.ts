@@ -150,8 +150,7 @@ export class Move {
         withheld.push({ event, zxid })
       },
       answered: (zxid) => void (reports.zxid = zxid),
-      // The application would not learn that it has lost an identity.
-      refused: () => dial.leave('rejected a credential'),
+      // There is no `refused`: a rejected credential is kept, because the application would not learn that it has lost an identity.
       inputHandled: () => this.#advance(),
       closed: (cause) => this.#dialFailed(cause),
     }

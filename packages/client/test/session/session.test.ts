@@ -531,6 +531,18 @@ describe('credentials', () => {
     await world.accept()
     assert.deepEqual(world.lastLink.requests(), [])
   })
+
+  it('do not cost the next write when they are refused, although the server closes late', async () => {
+    const create = settled(zk.addAuth('digest', 'nobody').catch(() => zk.create('/a')))
+    await world.settle()
+    const refusing = world.lastLink
+    refusing.reply(-4, { err: ErrorCode.AuthFailed })
+    await world.advance(100)
+    assert.ok(refusing.isClosed)
+    await world.accept()
+    assert.deepEqual(typesOf(world.lastLink.requests()), [OpCode.create])
+    assert.equal(create.error, undefined)
+  })
 })
 
 describe('a frame in pieces', () => {
