@@ -1,8 +1,7 @@
 /** A closed server or ensemble leaves no socket, timer or memory in the process. */
 import assert from 'node:assert/strict'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { test } from 'node:test'
+import { collectGarbage } from '../../../harness/garbage.ts'
 import {
   startEnsemble,
   startInMemoryServer,
@@ -11,8 +10,6 @@ import {
   type TestServer,
 } from '../src/index.ts'
 
-setFlagsFromString('--expose-gc')
-const collectGarbage = runInNewContext('gc') as () => void
 const limits = { timeout: 120_000 }
 /** Allows for compiled code, which keeps growing for a while. A leaked server is four times this size, and an ensemble fifty times. */
 const heapBytesMax = 65_536

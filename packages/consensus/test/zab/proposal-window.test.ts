@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { makeZxid, type Zxid } from '@quorate/protocol'
 import * as fc from 'fast-check'
+import { untilCollected } from '../../../../harness/garbage.ts'
 import { ProposalWindow } from '../../src/parts/proposal-window.ts'
 
 function pushed(window: ProposalWindow, zxid: Zxid, length = 4): Uint8Array {
@@ -55,17 +53,13 @@ describe('the window of proposals', () => {
   })
 
   test('lets go of the memory of large ones that it has dropped', async () => {
-    setFlagsFromString('--expose-gc')
-    const collectGarbage = runInNewContext('gc') as () => void
     const window = new ProposalWindow(500)
     const buffers = Array.from({ length: 100 }, (_, i) => {
       pushed(window, i + 1, 1_000_000)
       return new WeakRef(window.deliverNext().bytes.buffer)
     })
-    await nextTurn()
-    collectGarbage()
-    const heldCount = buffers.filter((buffer) => buffer.deref() !== undefined).length
-    assert.ok(heldCount <= 70, `${heldCount} MB are held for a window of 33`)
+    // The window keeps 33 MB.
+    await untilCollected(buffers, 70)
     assert.equal(window.lastDelivered, 100)
   })
 

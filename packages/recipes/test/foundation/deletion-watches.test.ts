@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { test } from 'node:test'
 import type { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
+import { untilCollected } from '../../../../harness/garbage.ts'
 import { type BytesClient, bytesClient } from '../../src/foundation/bytes-client.ts'
 import { onDeleted } from '../../src/foundation/deletion-watches.ts'
 import { Mutex } from '../../src/index.ts'
-import { collectGarbage } from '../support/collect-garbage.ts'
 
 /** Returns the view that the recipes have used. */
 async function lockOnce(view: ZooKeeper): Promise<WeakRef<BytesClient>> {
@@ -21,9 +20,7 @@ test('a view that had a lock is let go, though its session lives on', async () =
   await zk.create('/tenant')
   const used = await lockOnce(zk.chroot('/tenant'))
   await zk.exists('/')
-  await nextTurn()
-  collectGarbage()
-  assert.equal(used.deref(), undefined)
+  await untilCollected([used])
 })
 
 test('a node is watched on when the first look at it ends by the deadline of the client', async () => {

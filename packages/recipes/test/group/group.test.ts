@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { untilCollected } from '../../../../harness/garbage.ts'
 import { until } from '../../../../harness/wait.ts'
 import {
   group,
@@ -9,7 +10,6 @@ import {
   serviceDiscovery,
   setPartitioner,
 } from '../../src/index.ts'
-import { collectGarbage } from '../support/collect-garbage.ts'
 import { other, path, server, zk, useTwoClients } from '../support/shared-server.ts'
 
 const limits = { timeout: 20_000 }
@@ -104,10 +104,6 @@ describe('a party', () => {
       await member.close()
       return new WeakRef(member)
     }
-    const left = await join()
-    await until(async () => {
-      collectGarbage()
-      return left.deref() === undefined
-    })
+    await untilCollected([await join()])
   })
 })

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
+import { collectGarbage } from '../../../../harness/garbage.ts'
 import { LeaderLatch } from '../../src/index.ts'
 import { LossyWorld } from '../support/lossy-world.ts'
-import { collectGarbage } from '../support/collect-garbage.ts'
 import { server, useServer } from '../support/shared-server.ts'
 
 useServer({ '/data': '' })

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ZooKeeper } from '@quorate/client/core'
 import { startInMemoryServer } from '@quorate/testkit'
+import { untilCollected } from '../../../../harness/garbage.ts'
 import { bytesClient } from '../../src/foundation/bytes-client.ts'
 import { Limit } from '../../src/foundation/limit.ts'
 import { WaitingNames } from '../../src/queue/waiting-names.ts'
-import { collectGarbage } from '../support/collect-garbage.ts'
 
 test('a client does not keep what nobody takes from', async () => {
   await using server = await startInMemoryServer()
@@ -15,8 +15,7 @@ test('a client does not keep what nobody takes from', async () => {
   // The watch of the latest listing is used up.
   await zk.create('/queue/b')
   await server.advance(1)
-  collectGarbage()
-  assert.equal(names.deref(), undefined)
+  await untilCollected([names])
 })
 
 test('names are handed out though something new comes with each listing', async () => {

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { JuteWriter } from '@quorate/protocol'
 import * as fc from 'fast-check'
+import { untilCollected } from '../../../../harness/garbage.ts'
 import { FrameSplitter } from '../../src/connection/frame-splitter.ts'
 
 function stream(frames: readonly Uint8Array[]): Uint8Array {
@@ -116,12 +114,8 @@ function takeInPieces(splitter: FrameSplitter, length: number): WeakRef<ArrayBuf
 }
 
 test('the memory of a large frame is released once the frame is handled', async () => {
-  setFlagsFromString('--expose-gc')
-  const collectGarbage = runInNewContext('gc') as () => void
   const splitter = new FrameSplitter(1_000_000)
   const buffer = takeInPieces(splitter, 1_000_000)
-  await nextTurn()
-  collectGarbage()
-  assert.equal(buffer.deref(), undefined)
+  await untilCollected([buffer])
   assert.equal(splitter.keptLength, 0)
 })
