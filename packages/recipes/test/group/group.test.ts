@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { untilCollected } from '../../../../harness/garbage.ts'
-import { until } from '../../../../harness/wait.ts'
 import {
   group,
   groupMember,
