@@ -2,10 +2,15 @@
  * Runs the tests against third-party programs. Most of their time is spent waiting for timeouts, so several files run at once.
  *
  *     npm run test:interop
+ *     npm run test:interop -- --long
  *     npm run test:interop -- 'interop/mixed/*.test.ts'
  */
+import { parseArgs } from 'node:util'
 import { findTests, runTests } from './test-runner.ts'
 
+/** These take minutes each and would not fit into CI's time, so they are a suite of their own. */
+const long =
+  /^interop\/(?:changes\/|continuity\/|cuts\/|deploy\/chart-upgrade|faults\/faults|install\/install|kills\/kills|mixed\/(?:mixes|observer-masters))/
 /** These depend on how fast a server or a client responds. */
 const exclusive =
   /^interop\/(?:client\/installation|crash\/stall|ensemble\/slow-disk|security\/client-tls)/
@@ -16,12 +21,17 @@ const exclusive =
 const demanding =
   /^interop\/(?:changes\/|console\/|continuity\/|testkit\/|kills\/kills|cuts\/|mixed\/(?:mixes|observer-masters)|scaling\/autoscale)/
 /** The longest files start first, so that they do not end up running alone. */
-const longest = /^interop\/(?:faults\/faults|install\/install|recipes\/)/
+const longest = /^interop\/(?:faults\/faults|foreign\/failover|install\/install|recipes\/)/
 
-const chosen = process.argv.slice(2)
-const files = findTests(chosen.length === 0 ? ['interop/**/*.test.ts'] : chosen).toSorted(
-  (a, b) => Number(longest.test(b)) - Number(longest.test(a)),
-)
+const { values, positionals } = parseArgs({
+  options: { long: { type: 'boolean', default: false } },
+  allowPositionals: true,
+})
+const chosen =
+  positionals.length > 0
+    ? findTests(positionals)
+    : findTests(['interop/**/*.test.ts']).filter((file) => long.test(file) === values.long)
+const files = chosen.toSorted((a, b) => Number(longest.test(b)) - Number(longest.test(a)))
 const phases = Map.groupBy(files, (file) =>
   exclusive.test(file) ? 1 : demanding.test(file) ? 2 : 3,
 )
