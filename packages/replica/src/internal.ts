@@ -25,3 +25,29 @@ export {
 } from './changes/serving/cursor.ts'
 export type { HistoryQuery } from './changes/serving/history-builder.ts'
 export { type Waiter, WaitLimits } from './changes/serving/wait-limits.ts'
+export {
+  formatLimits,
+  type Limit,
+  limitCountMax,
+  type LimitKind,
+  limitKinds,
+  type LimitMeasure,
+  limitMeasures,
+  limitName,
+  LimitsError,
+  limitsPath,
+  parseLimits,
+  subjectLengthMax,
+} from './admission/limits.ts'
+export {
+  addUsage,
+  type AdmissionCounters,
+  busiestPaths,
+  type ClientTraffic,
+  type LimitTraffic,
+  noUsage,
+  type PathTraffic,
+  type TrafficReport,
+  type Usage,
+  usageMeasures,
+} from './admission/traffic-report.ts'
