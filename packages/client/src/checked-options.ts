@@ -30,6 +30,9 @@ export function checkOptions(options: ClientOptions<ClientCodec>): void {
         value,
       )
   }
+  const { name } = given
+  if (name !== undefined && (typeof name !== 'string' || name === '' || name.length > 64))
+    throw refused('name', 'a string of 1 to 64 characters', name)
   if (options.session !== undefined) checkSession(options.session)
 }
 

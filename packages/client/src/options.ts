@@ -23,6 +23,8 @@ export interface ViewOptions<C extends ClientCodec> {
 export interface ClientOptions<C extends ClientCodec> extends ViewOptions<C> {
   /** The session timeout to request, in milliseconds. The server adjusts it to its own minimum and maximum. Default: 30,000. */
   readonly timeout?: number
+  /** What `quorate top` and the console call this client, such as `billing-worker`. At most 64 characters. Apache ZooKeeper ignores it. */
+  readonly name?: string
   /** Whether to accept a read-only server, which has lost contact with the quorum. See `ZooKeeper.isReadOnly`. Default: false. */
   readonly readOnly?: boolean
   /**

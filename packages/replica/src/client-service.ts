@@ -9,6 +9,9 @@ import type { LogCode, Proposal } from '@quorate/consensus'
 import { takeoverFenceCxid } from '@quorate/consensus/internal'
 import { OpCode, Perms, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
 import { type Identity, isAllowed, type Tree } from '@quorate/tree'
+import { Admission } from './admission/admission.ts'
+import type { Frame } from './admission/request-operations.ts'
+import { StoredLimits } from './admission/stored-limits.ts'
 import { Auditor } from './audit/auditor.ts'
 import { ChangeRequests } from './changes/serving/change-requests.ts'
 import { type ChangePorts, ChangeService } from './changes/serving/change-service.ts'
@@ -19,6 +22,7 @@ import { ClientInput, type InputHost } from './connection/client-input.ts'
 import { ClientOutput } from './connection/client-output.ts'
 import { ClientConnection, type ConnectionHost } from './connection/client-connection.ts'
 import { ConnectHandler } from './connection/connect-handler.ts'
+import { fullnessOf } from './connection/connection-admission.ts'
 import { Handshakes } from './connection/handshakes.ts'
 import { SessionConnections } from './connection/session-connections.ts'
 import { ConnectionHold, type HoldHost } from './hold/connection-hold.ts'
@@ -88,6 +92,9 @@ export class ClientService
   readonly tree: Tree
   readonly changeJournal: ChangeJournal | undefined
   readonly hold: ConnectionHold
+  readonly admission: Admission
+  /** Undefined in a data group. */
+  readonly storedLimits: StoredLimits | undefined
   /** That of the current or the last term. {@link serve} sets it before any other call. */
   authority!: Authority
   /** Undefined unless the audit log is on. */
@@ -169,12 +176,14 @@ export class ClientService
     })
     const connects = new ConnectHandler(tree, options, this.changes !== undefined)
     this.#handshakes = new Handshakes(this, connects, this.#stats)
+    this.storedLimits = options.group?.isRoot === false ? undefined : new StoredLimits(tree)
+    this.admission = this.#newAdmission()
     this.#input = new ClientInput({
       handshakes: this.#handshakes,
       host: this,
-      options,
+      admission: this.admission,
+      watches: tree.watches,
       router: this.#router,
-      order: this.#order,
       output: this.#output,
       stats: this.#stats,
       cold,
@@ -196,7 +205,7 @@ export class ClientService
 
   /** How often connections were paused because too many requests were in flight, and how many requests were refused as overdue. */
   get throttleCounts(): { readonly waits: number; readonly refusals: number } {
-    const waits = this.#input.throttle.waitCount + (this.coldRequests?.heavyWaitCount ?? 0)
+    const waits = this.admission.fullCount + (this.coldRequests?.heavyWaitCount ?? 0)
     return { waits, refusals: this.#router.throttledCount }
   }
 
@@ -242,6 +251,7 @@ export class ClientService
   connected(link: ClientLink): ClientConnection {
     const connection = new ClientConnection(link, this, ++this.#connectedCount)
     this.#connections.set(connection.ordinal, connection)
+    this.#input.connected(connection)
     return connection
   }
 
@@ -260,7 +270,7 @@ export class ClientService
     this.#disconnecting(connection, { kind: 'lost' })
     this.#forget(connection)
     // Resume throttled connections now: this connection's requests no longer count, and no later commit may come to do it.
-    this.#input.throttle.release()
+    this.admission.release()
     this.#output.flushAll()
   }
 
@@ -277,7 +287,7 @@ export class ClientService
   /** A batch of committed transactions has been applied. Resumes the input that waited for them and flushes their replies. */
   deliveriesEnded(): void {
     this.#input.resume()
-    this.#input.throttle.release()
+    this.admission.release()
     // Writers get their replies before any page is built.
     this.#output.flushAll()
     this.changes?.deliveriesEnded()
@@ -290,6 +300,9 @@ export class ClientService
 
   turnEnded(): void {
     this.#input.turnEnded()
+    // The replies to writes do not wait for the next slice of reads.
+    this.#output.flushAll()
+    this.admission.turnEnded()
     this.deliveriesEnded()
     this.authority.turnEnded()
   }
@@ -299,6 +312,7 @@ export class ClientService
     for (const { session, isClosed } of this.#output.takers())
       if (session !== undefined && !isClosed) this.authority.touch(session)
     this.authority.ticked()
+    this.admission.ticked()
     this.#journal?.trim()
     this.changes?.ticked()
     // In a partitioned ensemble, client pings reach only the root group, so other groups cannot detect silent connections.
@@ -317,6 +331,7 @@ export class ClientService
     this.#endTerm()
     this.coldRequests?.stop()
     this.changes?.stop()
+    this.storedLimits?.stop()
     this.#stats.watches = undefined
     for (const connection of this.connections()) {
       this.#disconnecting(connection, { kind: 'term-ended' })
@@ -374,15 +389,23 @@ export class ClientService
       this.hold.release(connection, 'output')
   }
 
-  eventSent(lengthBytes: number): void {
+  eventSent(
+    lengthBytes: number,
+    { admitted }: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void {
     this.#stats.counters.watch_bytes += lengthBytes
+    this.admission.notified(admitted, bytes, start, end, lengthBytes)
   }
 
   requestAnswered(
     connection: ClientConnection,
     request: { readonly type: number; readonly xid: number; readonly receivedAtMs: number },
+    frame?: Frame,
   ): void {
-    this.#recordAnswer(connection, request)
+    this.#recordAnswer(connection, request, frame)
   }
 
   drop(connection: ClientConnection, code: LogCode, message: string): void {
@@ -536,6 +559,20 @@ export class ClientService
     this.changes?.termEnded()
   }
 
+  #newAdmission(): Admission {
+    const options = this.#options
+    return new Admission({
+      clock: this,
+      platform: options.platform,
+      counters: this.#stats.admissions,
+      storedLimits: options.group === undefined ? () => this.storedLimits!.value : undefined,
+      isFull: fullnessOf(options, { host: this, router: this.#router, order: this.#order }),
+      requestTurnEnd: () => this.#ports.requestTurnEnd(),
+      after: (delayMs, run) => this.#ports.after?.(delayMs, run),
+      report: (report) => this.#ports.report(report),
+    })
+  }
+
   #newChangeService(journal: ChangeJournal | undefined): ChangeService | undefined {
     if (journal === undefined) return undefined
     const options = this.#options
@@ -566,8 +603,10 @@ export class ClientService
   #recordAnswer(
     connection: ClientConnection,
     request: AnsweredRequest & { readonly xid: number },
+    frame?: Frame,
   ): void {
     this.#stats.recordAnswer(connection, request, this)
+    this.admission.replied(connection.admitted, request.type, connection.takeReplyBytes(), frame)
     if (this.nowMs - request.receivedAtMs >= this.#slowRequestMs)
       this.#options.observer?.requestSlow(connection, request, this.nowMs)
   }

@@ -42,12 +42,19 @@ export {
 export {
   addUsage,
   type AdmissionCounters,
+  type AdmissionView,
   busiestPaths,
   type ClientTraffic,
   type LimitTraffic,
+  noAdmissions,
+  noTraffic,
   noUsage,
   type PathTraffic,
   type TrafficReport,
   type Usage,
   usageMeasures,
 } from './admission/traffic-report.ts'
+export { Admission, type Verdict } from './admission/admission.ts'
+export type { AdmittedClient, ClientDescription } from './admission/admitted-client.ts'
+export type { Frame } from './admission/request-operations.ts'
+export { heartbeatFrame } from './admission/heartbeat.ts'

@@ -282,6 +282,7 @@ export class Server implements RunningServer {
       ...(ensemble &&
         newAgent?.({ ensemble, driver, log, openConnection, shedding, partitions, health })),
       ...records,
+      admission: partitions?.node.gateway.admission ?? driver.replica.inspection.admission,
       openConnection,
       maintenance: new Maintenance(parts),
       members: new MemberReports({

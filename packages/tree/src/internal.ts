@@ -1,8 +1,9 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
-export { comesAfter } from './partition/subtree-order.ts'
+export { comesAfter, isWithin } from './partition/subtree-order.ts'
 export {
   type IpNetwork,
   networkContains,
   parseIpNetwork,
   parsePeerAddress,
 } from './acl/ip-match.ts'
+export { isAuthenticated } from './acl/identity.ts'

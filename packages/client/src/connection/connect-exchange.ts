@@ -35,7 +35,8 @@ export function connectFrame(
 ): Uint8Array {
   const writer = new JuteWriter(64, platform)
   writer.reserve(4)
-  connectRequest.encode(writer, { ...request, capabilities: ownCapabilities })
+  const capabilities = ownCapabilities | (request.name === undefined ? 0 : Capability.named)
+  connectRequest.encode(writer, { ...request, capabilities })
   writeInt32(writer.bytes, 0, writer.position - 4)
   return writer.written()
 }

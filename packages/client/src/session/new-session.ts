@@ -39,6 +39,7 @@ export function newSession(
   const { servers, chroot } = parseConnectString(connectString)
   const session = {
     timeoutMs: options.timeout ?? timeoutMsDefault,
+    name: options.name,
     acceptsReadOnly: options.readOnly ?? false,
     pendingMax: options.pendingMax ?? pendingMaxDefault,
     pendingBytesMax: options.pendingBytesMax ?? pendingBytesMaxDefault,

@@ -37,6 +37,7 @@ export class SessionClaim {
       sessionId: this.resumable?.id ?? noSession,
       passwd: this.resumable?.password ?? new Uint8Array(16),
       readOnly: acceptsReadOnly,
+      ...(this.#options.name !== undefined && { name: this.#options.name }),
     }
     return connectFrame(request, platform)
   }

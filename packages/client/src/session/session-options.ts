@@ -16,6 +16,7 @@ export interface SessionOptions extends ConnectionLimits, PendingLimits {
   readonly timeoutMs: number
   /** Whether to accept a read-only server. */
   readonly acceptsReadOnly: boolean
+  readonly name?: string | undefined
   readonly sasl: SaslMechanism | AsyncSaslMechanism | undefined
   /** An existing session to take over. */
   readonly identity: SessionIdentity | undefined

@@ -36,6 +36,8 @@ export type AdminHandler = (request: AdminRequest, done: (reply: string | number
 export interface GatewayParts extends GroupAccess {
   readonly patterns: UnitPatterns
   readonly options: GatewayOptions
+  /** The administrator's limits in this server's replica of the root group. Default: there are none. */
+  readonly storedLimits?: (() => Uint8Array | undefined) | undefined
   /** See `PartitionSettings`. Default: false. */
   readonly requiresAdministrator?: boolean | undefined
   /** Default: `OpCode.partitionAdmin` is an unknown operation. */

@@ -4,7 +4,12 @@
  */
 import type { SessionId } from '@quorate/protocol'
 import { type ClientLink, ReplyBuffers, SilentConnections, UnreadOutput } from '@quorate/replica'
-import { changeLimitDefaults } from '@quorate/replica/internal'
+import {
+  Admission,
+  type AdmissionView,
+  changeLimitDefaults,
+  noAdmissions,
+} from '@quorate/replica/internal'
 import { isInUse } from '../model/owners.ts'
 import type { PlacementChange } from '../ports/placement.ts'
 import { ChangeFeeds } from './changes/change-feeds.ts'
@@ -28,6 +33,7 @@ export class Gateway {
   /** The connections with output that has not been flushed. */
   #dirty: GatewayConnection[] = []
   #isReviewDue = false
+  #isTurnEndDue = false
   #isStopped = false
 
   constructor(parts: GatewayParts) {
@@ -35,6 +41,7 @@ export class Gateway {
     this.#shared = {
       ...parts,
       counters: { switches: 0, barriers: 0, retries: 0, handovers: 0, refusedMultis: 0 },
+      admission: this.#newAdmission(parts),
       traffic: new GatewayTraffic(),
       buffers: new ReplyBuffers(),
       changeFeeds: new ChangeFeeds(parts, {
@@ -61,6 +68,11 @@ export class Gateway {
 
   get traffic(): GatewayTraffic {
     return this.#shared.traffic
+  }
+
+  /** It is for Quorate's other packages, is unsupported, and may change in any release. */
+  get admission(): AdmissionView {
+    return this.#shared.admission
   }
 
   get watches(): GatewayWatches {
@@ -120,6 +132,7 @@ export class Gateway {
         'CLIENT_SILENT',
         'The client sent nothing for longer than its session timeout',
       )
+    this.#shared.admission.ticked()
     this.#boundWatchPaths()
     this.#review()
   }
@@ -142,6 +155,38 @@ export class Gateway {
 
   connections(): Iterable<GatewayConnection> {
     return this.#connections
+  }
+
+  #newAdmission({ environment, options, placement, storedLimits }: GatewayParts): Admission {
+    const turnEnded = (): void => {
+      this.#isTurnEndDue = false
+      this.#shared.admission.turnEnded()
+    }
+    return new Admission({
+      clock: {
+        get nowMs(): number {
+          return environment.clock.nowMs
+        },
+        get wallMs(): number {
+          return environment.wallMs()
+        },
+      },
+      platform: environment.platform,
+      counters: noAdmissions(),
+      storedLimits: () => storedLimits?.(),
+      isFull: () => {
+        const { count, bytes } = this.#shared.inFlight
+        const countMax = options.globalOutstandingLimit
+        if (count > countMax && count > countMax * (placement.groups.length + 1)) return true
+        return bytes > options.outstandingBytesMax
+      },
+      requestTurnEnd: () => {
+        if (!this.#isTurnEndDue) environment.defer(turnEnded)
+        this.#isTurnEndDue = true
+      },
+      after: (delayMs, run) => void environment.clock.after(delayMs, run),
+      report: (report) => environment.report(report),
+    })
   }
 
   #flushLater(connection: GatewayConnection): void {

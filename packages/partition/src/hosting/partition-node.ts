@@ -111,6 +111,7 @@ export class PartitionNode {
     const admin = partitionAdmin({ environment, groups, placement, settings, tree, options })
     this.gateway = new Gateway({
       admin,
+      storedLimits: () => this.root.inspection.storedLimits,
       requiresAdministrator: settings.requiresAdministrator,
       environment,
       groups,

@@ -97,7 +97,7 @@ test('a client with too many unanswered requests is not read until they have bee
   )
   const lane = bed.lane(1)
   assert.deepEqual([lane.unanswered.length, client.isPaused], [inFlightCountMax, true])
-  while (lane.unanswered.length > 0) lane.reply()
+  while (bed.lane(1).unanswered.length > 0) lane.reply()
   assert.deepEqual([client.take().length, client.isPaused], [2 * inFlightCountMax, false])
 })
 

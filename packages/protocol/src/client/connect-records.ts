@@ -1,5 +1,6 @@
 /** The first frame of a connection in each direction, and the headers of all later ones. */
 import { boolean, buffer, type Codec, int, record, sessionId, zxid } from '../jute/codec.ts'
+import { readInt32 } from '../jute/bytes.ts'
 import type { JuteReader } from '../jute/jute-reader.ts'
 import type { JuteWriter } from '../jute/jute-writer.ts'
 import type { SessionId, Zxid } from '../txn/zxid.ts'
@@ -40,6 +41,8 @@ export const Capability = {
   partitioned: 256,
   /** OpCode.readChanges and OpCode.getHistory. */
   changes: 512,
+  /** The client's capabilities are followed by `string name`. Servers leave this bit out. */
+  named: 1_024,
 } as const
 
 /**
@@ -68,7 +71,7 @@ export const SessionRefusal = {
   local: 4,
 } as const
 
-/** int protocolVersion · long lastZxidSeen · int timeOut · long sessionId · buffer passwd [· boolean readOnly [· capabilities]] */
+/** int protocolVersion · long lastZxidSeen · int timeOut · long sessionId · buffer passwd [· boolean readOnly [· capabilities [· name]]] */
 export interface ConnectRequest {
   readonly protocolVersion: number
   readonly lastZxidSeen: Zxid
@@ -81,11 +84,32 @@ export interface ConnectRequest {
   readonly readOnly: boolean | undefined
   /** Bits of {@link Capability}, absent if the client announces none. They can be sent only after the readOnly byte. */
   readonly capabilities?: number
+  /** What the client calls itself. It is sent only with `Capability.named`, and ignored if it has more than 256 bytes. */
+  readonly name?: string
 }
 
-export const connectRequest: Codec<ConnectRequest> = withOptionalEnd(
+const nameBytesMax = 256
+const plainConnectRequest = withOptionalEnd(
   record({ protocolVersion: int, lastZxidSeen: zxid, timeOut: int, sessionId, passwd: buffer }),
 )
+
+export const connectRequest: Codec<ConnectRequest> = {
+  encode(writer, value) {
+    plainConnectRequest.encode(writer, value)
+    if (isNamed(value) && value.name !== undefined) writer.writeString(value.name)
+  },
+  decode(reader) {
+    const plain = plainConnectRequest.decode(reader)
+    if (!isNamed(plain) || reader.remaining < 4) return plain
+    const length = readInt32(reader.bytes, reader.position)
+    const hasName = length > 0 && length <= Math.min(nameBytesMax, reader.remaining - 4)
+    return hasName ? { ...plain, name: reader.readString()! } : plain
+  },
+}
+
+function isNamed({ readOnly, capabilities = 0 }: OptionalEnd): boolean {
+  return readOnly !== undefined && (capabilities & Capability.named) !== 0
+}
 
 /** int protocolVersion · int timeOut · long sessionId · buffer passwd [· boolean readOnly [· capabilities [· outcome terms] [· refusal]]] — no reply header */
 export interface ConnectResponse {

@@ -69,7 +69,27 @@ export interface AdmissionCounters {
   reported: number
 }
 
+/** What a server's monitoring reads of its replica or, if it is partitioned, of its gateway. */
+export interface AdmissionView {
+  readonly counters: Readonly<AdmissionCounters>
+  /** Call it from within an event of the driver. */
+  report(): TrafficReport
+}
+
+/** The report of a server that has no clients, because it does not serve. */
+export const noTraffic: TrafficReport = {
+  windowMs: 1_000,
+  total: noUsage(),
+  clients: [],
+  paths: [],
+  limits: [],
+}
+
 export const usageMeasures = ['requests', 'bytes', 'events', 'timeMs'] as const
+
+export function noAdmissions(): AdmissionCounters {
+  return { queued: 0, delayed: 0, refused: 0, reported: 0 }
+}
 
 export function noUsage(): Usage {
   return { requests: 0, bytes: 0, events: 0, timeMs: 0 }

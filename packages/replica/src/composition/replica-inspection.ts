@@ -1,5 +1,6 @@
 /** The state of a replica that the four-letter words report, and the log that backups read. */
 import type { SessionId } from '@quorate/protocol'
+import { type AdmissionView, noTraffic } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { DiskHistory } from '../history/disk-history.ts'
 import { type LogCursor, type LogPage, readLogPage } from '../history/log-page.ts'
@@ -76,6 +77,23 @@ export class ReplicaInspection {
       throttled_ops: refusals,
       ...(deployment.isStandalone ? this.#changeCounters() : {}),
     }
+  }
+
+  /** It is for Quorate's other packages, is unsupported, and may change in any release. */
+  get admission(): AdmissionView {
+    const terms = this.#terms
+    return {
+      counters: terms.memory.stats.admissions,
+      report() {
+        terms.entered()
+        return terms.connectedService?.admission.report() ?? noTraffic
+      },
+    }
+  }
+
+  /** For the gateway; as unsupported as {@link admission}. Undefined while no clients are served. */
+  get storedLimits(): Uint8Array | undefined {
+    return this.#terms.service?.storedLimits?.value
   }
 
   requestLatencies(): RequestLatenciesView {

@@ -23,6 +23,7 @@ import {
 import { identitiesLength, type Identity, ipIdentity, isSuper, type Watcher } from '@quorate/tree'
 import { type NotedRequest, noteWriter, type OpenNote } from '../changes/peers/writer-notes.ts'
 import { DeprecatedConnectionMembers } from '../compat/connection-members.ts'
+import type { AdmittedClient } from '../admission/admitted-client.ts'
 import type { ClientLink } from '../driver-port.ts'
 import type { LanePort } from '../group/lane-port.ts'
 import type { ChangeJournal } from '../journal/change-journal.ts'
@@ -49,7 +50,14 @@ export interface ConnectionHost {
   replyEnded(lengthBytes: number): void
   /** The buffered output is large enough to be flushed now. */
   outputGrew(connection: ClientConnection): void
-  eventSent(lengthBytes: number): void
+  /** `bytes[start, end)` is the event's path. */
+  eventSent(
+    lengthBytes: number,
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): void
 }
 
 export class ClientConnection
@@ -68,6 +76,8 @@ export class ClientConnection
   /** Whether input is being read and, if not, why. */
   readonly flow: FlowControl = new FlowControl()
   readonly requests: OutstandingRequests = new OutstandingRequests()
+  /** Its state in admission. It is for Quorate's own use, and is set when the connection is accepted. */
+  admitted!: AdmittedClient
   /** Whether the connect request had the readOnly byte. If so, the response has it too. */
   hasReadOnlyByte = false
   /** The Capability bits that both sides support. Undefined if the connect request had none, in which case the response omits them. */
@@ -96,6 +106,7 @@ export class ClientConnection
   #lastFlushBytes = 0
   #flushedBytes = 0
   #replyStart = 0
+  #replyBytes = 0
 
   constructor(link: ClientLink, host: ConnectionHost, ordinal: number) {
     super()
@@ -151,8 +162,11 @@ export class ClientConnection
     return this.#out.position
   }
 
+  /** While a rate limit delays its requests, a little more input is read, so that a client that has died is noticed. */
   get isReading(): boolean {
-    return this.flow.isReading
+    const { flow } = this
+    if (!flow.isThrottled || flow.isBacklogged || flow.isHeld) return flow.isReading
+    return this.admitted?.wait === 'rate' && this.splitter.keptLength <= earlyBytesMax
   }
 
   /** Whether every complete request that has arrived is answered. A held connection is not idle. */
@@ -286,8 +300,16 @@ export class ClientConnection
   endReply(): void {
     this.endFrame()
     this.sentCount++
+    this.#replyBytes += this.#out.position - this.#replyStart
     this.#host.replyEnded(this.#out.position - this.#replyStart - 4)
     if (this.#out.position > gatheredBytesMax) this.#host.outputGrew(this)
+  }
+
+  /** The size of the replies since the last call, without events. */
+  takeReplyBytes(): number {
+    const lengthBytes = this.#replyBytes
+    this.#replyBytes = 0
+    return lengthBytes
   }
 
   /** Removes the unfinished reply from the output and returns it without its length, to be sent later by {@link sendFrame}. */
@@ -345,7 +367,9 @@ export class ClientConnection
     out.writeInt(event.type)
     out.writeInt(KeeperState.syncConnected)
     out.writeSpan(bytes, start, end)
-    this.#host.eventSent(out.position - this.#replyStart)
+    const lengthBytes = out.position - this.#replyStart
+    this.#replyBytes -= lengthBytes
+    this.#host.eventSent(lengthBytes, this, bytes, start, end)
     this.endReply()
   }
 
@@ -383,6 +407,8 @@ export class ClientConnection
 }
 
 const noBytes = new Uint8Array(0)
+/** Enough for credentials and a few hundred watches, which clients send right after the connect request. */
+export const earlyBytesMax = 16_384
 /**
  * Keeps a forwarded write within the leader's limit of 1,024 identities of 65,536 bytes each. A digest identity has at least 34 characters.
  */

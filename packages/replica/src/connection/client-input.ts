@@ -4,16 +4,16 @@
  * 1. A connection's frames are routed in order. While one request has to wait (is parked), no later one is routed.
  * 2. Input that waited for a transaction is routed after that transaction has been applied, never while it is being applied.
  */
+import type { WatchTable } from '@quorate/tree'
+import type { Admission, Verdict } from '../admission/admission.ts'
+import { descriptionOf } from './connection-admission.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
 import type { ReplicaStats } from '../monitoring/replica-stats.ts'
-import type { ReplicaOptions } from '../replica-options.ts'
 import { isLongRead, type RequestRouter } from '../requests/request-router.ts'
-import { RequestThrottle } from '../requests/request-throttle.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
-import type { ClientConnection } from './client-connection.ts'
+import { type ClientConnection, earlyBytesMax } from './client-connection.ts'
 import type { ClientOutput } from './client-output.ts'
 import type { Handshakes } from './handshakes.ts'
-import type { ReplyOrder } from './reply-order.ts'
 
 export interface InputHost extends Pick<AuthorityHost, 'drop' | 'requestTurnEnd'> {
   readonly authority: Authority
@@ -23,16 +23,17 @@ export interface InputHost extends Pick<AuthorityHost, 'drop' | 'requestTurnEnd'
 export interface InputParts {
   readonly host: InputHost
   readonly handshakes: Handshakes
-  readonly options: ReplicaOptions
+  readonly admission: Admission
+  readonly watches: WatchTable
   readonly router: RequestRouter
-  readonly order: ReplyOrder
   readonly output: ClientOutput
   readonly stats: ReplicaStats
   readonly cold: ColdRequests | undefined
 }
 
 export class ClientInput {
-  readonly throttle: RequestThrottle
+  readonly #admission: Admission
+  readonly #watches: WatchTable
   readonly #host: InputHost
   readonly #handshakes: Handshakes
   readonly #router: RequestRouter
@@ -49,14 +50,21 @@ export class ClientInput {
     this.#output = parts.output
     this.#stats = parts.stats
     this.#cold = parts.cold
-    this.throttle = new RequestThrottle(parts.options, parts, (it) => this.#continueReading(it))
+    this.#admission = parts.admission
+    this.#watches = parts.watches
+  }
+
+  connected(connection: ClientConnection): void {
+    connection.admitted = this.#admission.open(descriptionOf(connection, this.#watches), () =>
+      this.#continueReading(connection),
+    )
   }
 
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     if (connection.flow.isBuffering) connection.splitter.keep(bytes, start, end)
     else this.#takeInput(connection, bytes, start, end)
-    if (connection.flow.phase === 'connecting' || connection.flow.isHeld)
-      this.#boundEarlyInput(connection)
+    const { phase, isHeld, isThrottled } = connection.flow
+    if (phase === 'connecting' || isHeld || isThrottled) this.#boundEarlyInput(connection)
   }
 
   backlogEnded(connection: ClientConnection): void {
@@ -65,7 +73,7 @@ export class ClientInput {
     this.#finishInput(connection)
     this.#resumeReading(connection)
     // Other connections may have been throttled because of the requests that have just been answered.
-    this.throttle.release()
+    this.#admission.release()
   }
 
   /** Input that was buffered during a handshake or a hold is handled when the current deliveries or event-loop iteration end. */
@@ -82,7 +90,7 @@ export class ClientInput {
   }
 
   forget(connection: ClientConnection): void {
-    this.throttle.forget(connection)
+    this.#admission.close(connection.admitted)
     this.#cold?.forget(connection)
   }
 
@@ -118,19 +126,35 @@ export class ClientInput {
     this.#finishInput(connection)
   }
 
-  #frame(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): boolean {
+  #frame(
+    connection: ClientConnection,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): boolean | 'later' {
     if (connection.isClosed) return false
+    const { session, admitted } = connection
+    let verdict: Verdict = 'admitted'
+    if (session === undefined) {
+      if (!this.#admission.admitHandshake(admitted, { bytes, start, end })) verdict = 'waits'
+    } else {
+      this.#host.authority.touch(session)
+      if (end - start >= 8) verdict = this.#admission.admit(admitted, bytes, start, end)
+    }
+    if (verdict === 'waits') {
+      connection.flow.throttle()
+      return 'later'
+    }
     connection.receivedCount++
     this.#stats.receivedCount++
-    const { session } = connection
     if (session === undefined) {
       this.#handshakes.connect(connection, bytes, start, end)
       return connection.flow.phase !== 'connecting'
     }
-    this.#host.authority.touch(session)
-    this.#router.route(connection, bytes, start, end)
+    if (verdict === 'refused') this.#router.refuseOverLimit(connection, bytes, start)
+    else this.#router.route(connection, bytes, start, end)
     if (connection.isClosed || connection.flow.isBacklogged) return false
-    return !this.#isParked(connection) && !this.throttle.stopsInput(connection)
+    return !this.#isParked(connection)
   }
 
   #isParked(connection: ClientConnection): boolean {
@@ -140,16 +164,18 @@ export class ClientInput {
     return true
   }
 
-  /** Keep reading, up to `earlyBytesMax`, during a handshake or a hold. A paused socket would not report a client disconnect. */
+  /** Keep reading, up to `earlyBytesMax`, during a handshake, a hold or a delay. A paused socket would not report a client disconnect. */
   #boundEarlyInput({ link, splitter }: ClientConnection): void {
     if (splitter.keptLength > earlyBytesMax) link.pause()
   }
 
   #continueReading(connection: ClientConnection): void {
+    connection.flow.unthrottle()
     // Do not touch the session of a closed connection: it may have reconnected since, with a longer timeout.
     if (connection.isClosed) return
     // The session's heartbeats were not read while the connection was throttled.
-    if (connection.session !== undefined) this.#host.authority.touch(connection.session)
+    if (connection.session !== undefined && !connection.flow.isHeld)
+      this.#host.authority.touch(connection.session)
     this.#resumeReading(connection)
   }
 
@@ -157,15 +183,18 @@ export class ClientInput {
   #finishInput(connection: ClientConnection): void {
     this.#output.inputEnded(connection)
     this.#cold?.inputEnded(connection)
-    this.throttle.inputEnded(connection)
+    if (connection.flow.isThrottled && !connection.isClosed) {
+      if (connection.isReading) connection.link.resume()
+      else connection.link.pause()
+    }
     this.#host.requestTurnEndIfNeeded()
   }
 
   #resumeReading(connection: ClientConnection): void {
-    if (!connection.isReading || connection.isClosed) return
+    if (!connection.flow.isReading || connection.isClosed) return
     // Frames that were buffered when reading stopped are handled before new input.
     if (connection.splitter.keptLength > 0) this.#takeInput(connection, noBytes, 0, 0)
-    if (connection.isReading) connection.link.resume()
+    if (connection.flow.isReading) connection.link.resume()
   }
 
   #isUnparkable(connection: ClientConnection): boolean {
@@ -179,5 +208,3 @@ export class ClientInput {
 }
 
 const noBytes = new Uint8Array(0)
-/** Enough for credentials and a few hundred watches, which clients send right after the connect request. */
-const earlyBytesMax = 16_384

@@ -4,8 +4,8 @@
  *     new ──▶ connecting ──▶ serving ◀──▶ parked
  *      └───────────────────────▲ └──▶ refused
  *
- * Two kinds of back pressure stop reading in any phase, independently of each other: the connection is throttled while the server has
- * too many requests in flight, and backlogged while the client does not read its replies. Between two terms, a connection is held.
+ * Two kinds of back pressure stop reading in any phase, independently of each other: the connection is throttled while its next
+ * request waits for admission, and backlogged while the client does not read its replies. Between two terms, a connection is held.
  *
  * 1. The phase changes only as drawn above, and at most one request is parked (delayed, with all input after it).
  * 2. Each kind of back pressure is lifted before it is applied again, and is never applied to a closed connection.
@@ -66,12 +66,14 @@ export class FlowControl {
 
   /** Whether input that still arrives must be buffered, so that it cannot overtake the handshake or a delayed request. */
   get isBuffering(): boolean {
-    return this.#phase === 'connecting' || this.#phase === 'parked' || this.#isHeld
+    return (
+      this.#phase === 'connecting' || this.#phase === 'parked' || this.#isHeld || this.#isThrottled
+    )
   }
 
   /** Whether neither the phase nor back pressure stops reading. */
   get isReading(): boolean {
-    return !this.#isThrottled && !this.#isBacklogged && !this.isBuffering
+    return !this.#isBacklogged && !this.isBuffering
   }
 
   /** The number of large replies to reads since the client last caught up with its output. */

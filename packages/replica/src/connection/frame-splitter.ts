@@ -6,7 +6,8 @@ import { readInt32 } from '@quorate/protocol'
 
 const noBytes = new Uint8Array(0)
 
-export type FrameHandler = (bytes: Uint8Array, start: number, end: number) => boolean
+/** @returns whether to go on, or `later` to stop and be given the same frame again */
+export type FrameHandler = (bytes: Uint8Array, start: number, end: number) => boolean | 'later'
 
 export class FrameSplitter {
   readonly #lengthMax: number
@@ -35,7 +36,7 @@ export class FrameSplitter {
     // Release the buffer now, so that one large frame does not hold its memory for the life of the connection.
     this.#kept = noBytes
     this.#keptLength = 0
-    return this.#split(kept, 0, length, handle)
+    return this.#split(kept, 0, length, handle, true)
   }
 
   /** Buffers input for the next {@link take}, without splitting it. */
@@ -53,19 +54,30 @@ export class FrameSplitter {
     }
   }
 
-  #split(bytes: Uint8Array, start: number, end: number, handle: FrameHandler): string | undefined {
+  #split(
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    handle: FrameHandler,
+    isOwn = false,
+  ): string | undefined {
     let at = start
-    let isWanted = true
-    while (isWanted && end - at >= 4) {
+    let next: ReturnType<FrameHandler> = true
+    while (next === true && end - at >= 4) {
       const length = readInt32(bytes, at)
       if (length <= 0 || length > this.#lengthMax) {
         return `Invalid frame length ${length}; expected 1 to ${this.#lengthMax} bytes (jute.maxbuffer)`
       }
       if (end - at - 4 < length) break
-      at += 4 + length
-      isWanted = handle(bytes, at - length, at)
+      next = handle(bytes, at + 4, at + 4 + length)
+      if (next !== 'later') at += 4 + length
     }
-    if (at < end) this.#append(bytes, at, end)
+    if (at === end) return undefined
+    // Input that is handled a little at a time is not copied each time.
+    if (isOwn && next === 'later' && this.#keptLength === 0) {
+      this.#kept = bytes.subarray(at)
+      this.#keptLength = end - at
+    } else this.#append(bytes, at, end)
     return undefined
   }
 

@@ -1,6 +1,7 @@
 /** A replica's statistics, and the views that report them. */
 import type { Platform, SessionId, Zxid } from '@quorate/protocol'
 import type { Tree, Watcher, WatchTable } from '@quorate/tree'
+import { type AdmissionCounters, noAdmissions } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ServerView, SessionIdsByExpiry, SessionsView, WatchesView } from './inspection.ts'
 import { Latency } from './latency.ts'
@@ -34,6 +35,7 @@ interface ReplicaCounters extends Record<`connections_released_${ReleaseReason}`
 export class ReplicaStats {
   readonly latency: Latency = new Latency()
   readonly requestLatencies: RequestLatencies = new RequestLatencies()
+  readonly admissions: AdmissionCounters = noAdmissions()
   receivedCount = 0
   sentCount = 0
   /** −1 before the first reply, as in Apache ZooKeeper. */

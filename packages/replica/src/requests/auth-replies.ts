@@ -1,6 +1,7 @@
 /** Answers auth packets and SASL tokens, and closes the connection of a client that has been refused. */
 import type { LogCode } from '@quorate/consensus'
 import { ErrorCode, OpCode } from '@quorate/protocol'
+import type { Frame } from '../admission/request-operations.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { SaslReply } from '../connection/outstanding-requests.ts'
 import type { ReplicaReport } from '../driver-port.ts'
@@ -9,6 +10,7 @@ export interface AuthReplyHost {
   requestAnswered(
     connection: ClientConnection,
     request: { readonly type: number; readonly xid: number; readonly receivedAtMs: number },
+    frame?: Frame,
   ): void
   /** Closes the connection after sending the replies that it already has. */
   drop(connection: ClientConnection, code: LogCode, reason: string): void

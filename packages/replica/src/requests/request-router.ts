@@ -140,6 +140,14 @@ export class RequestRouter {
     }
   }
 
+  /** Answers a request that a count or size limit has refused, in order. */
+  refuseOverLimit(connection: ClientConnection, bytes: Uint8Array, start: number): void {
+    if (connection.flow.phase === 'refused') return
+    const header = bytes.slice(start, start + 8)
+    if (connection.requests.hasInFlight) this.#defer(connection, header, { isOverLimit: true })
+    else this.#answerOverLimit(connection, header, connection.receivedAtMs)
+  }
+
   /** Whether the reply to the connection's parked request is still being prepared. */
   isPreparing(connection: ClientConnection): boolean {
     return this.#changes?.isPreparing(connection) === true
@@ -189,8 +197,10 @@ export class RequestRouter {
       !flow.isClosed &&
       (!flow.isBacklogged || deferred[count]!.afterWrites < requests.submittedCount)
     ) {
-      const { bytes, receivedAtMs, authErr, saslReply } = deferred[count++]!
-      if (authErr !== undefined) answerAuth(this.#host, connection, readInt32(bytes, 0), authErr)
+      const { bytes, receivedAtMs, authErr, saslReply, isOverLimit } = deferred[count++]!
+      if (isOverLimit === true) this.#answerOverLimit(connection, bytes, receivedAtMs)
+      else if (authErr !== undefined)
+        answerAuth(this.#host, connection, readInt32(bytes, 0), authErr)
       else if (saslReply) answerSasl(this.#host, connection, readInt32(bytes, 0), saslReply)
       else this.#answer(connection, bytes, 0, bytes.length, receivedAtMs)
     }
@@ -368,7 +378,9 @@ export class RequestRouter {
   #defer(
     connection: ClientConnection,
     bytes: Uint8Array,
-    more: Partial<Pick<DeferredRequest, 'authErr' | 'saslReply' | 'answerBytes'>> = {},
+    more: Partial<
+      Pick<DeferredRequest, 'authErr' | 'saslReply' | 'answerBytes' | 'isOverLimit'>
+    > = {},
   ): void {
     const { answerBytes = 0 } = more
     connection.requests.defer({
@@ -405,6 +417,12 @@ export class RequestRouter {
       this.#changes?.answer(connection, xid, type, reader) !== true
     )
       this.#refuseUnknown(connection, xid, type)
+    this.#host.requestAnswered(connection, { type, xid, receivedAtMs }, { bytes, start, end })
+  }
+
+  #answerOverLimit(connection: ClientConnection, header: Uint8Array, receivedAtMs: number): void {
+    const [xid, type] = [readInt32(header, 0), readInt32(header, 4)]
+    connection.reply(xid, this.#host.lastZxid, ErrorCode.QuotaExceeded)
     this.#host.requestAnswered(connection, { type, xid, receivedAtMs })
   }
 

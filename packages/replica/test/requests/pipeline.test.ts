@@ -160,10 +160,10 @@ test('a connection with too many writes in flight is not read until there are fe
   const world = new TestReplica({ globalOutstandingLimit: 5 })
   const [busy, idle] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
-  for (let i = 0; i < 6; i++) sendCreate(busy, `/n${i}`)
+  for (let i = 0; i < 7; i++) sendCreate(busy, `/n${i}`)
   assert.equal(busy.isPaused, true)
   assert.equal(exists(idle, '/').err, ErrorCode.Ok)
-  assert.equal(idle.isPaused, false, 'who has nothing under way may read')
+  assert.equal(idle.isPaused, false, 'a client with nothing in flight may read')
   world.completeSync()
   world.completeSync()
   assert.equal(busy.isPaused, false)
@@ -304,7 +304,7 @@ test('a paused connection resumes when its client reads again', () => {
 })
 
 test('a connection that closes with writes in flight does not affect others', () => {
-  const world = new TestReplica({ globalOutstandingLimit: 2 })
+  const world = new TestReplica({ globalOutstandingLimit: 4 })
   const [gone, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
   for (let i = 0; i < 5; i++) sendCreate(gone, `/n${i}`)

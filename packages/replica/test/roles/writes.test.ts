@@ -76,14 +76,14 @@ test('a learner limits the bytes that it has forwarded and that are not yet comm
   const client = follower.connectedClient()
   world.isCommitting = false
   const data = new Uint8Array(6_000)
-  for (const path of ['/a', '/b']) {
+  for (const path of ['/a', '/b', '/c']) {
     assert.equal(client.isPaused, false)
     sendCreate(client, path, { data })
   }
   assert.equal(client.isPaused, true)
   world.isCommitting = true
   world.settle()
-  assert.deepEqual([client.takeReplies().length, client.isPaused], [2, false])
+  assert.deepEqual([client.takeReplies().length, client.isPaused], [3, false])
 })
 
 test('the identities that a learner forwards with each request count towards that limit', () => {

@@ -3,6 +3,7 @@
  * ports, so the other members need no admin server and no client address in their lines.
  */
 import type { SessionId } from '@quorate/protocol'
+import { noTraffic, type TrafficReport } from '@quorate/replica/internal'
 import type { NoAnswer, PeerQuestions } from '../ensemble/peer-questions.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
 import { notServing } from '../four-letter-words/answer.ts'
@@ -20,6 +21,7 @@ export type MemberQuestion =
   | { readonly type: 'srvr' }
   | { readonly type: 'load'; readonly since: number }
   | { readonly type: 'roles' }
+  | { readonly type: 'traffic' }
   | { readonly type: 'sessions'; readonly after: string; readonly limit: number }
   | { readonly type: 'end-session'; readonly id: string }
 
@@ -37,6 +39,7 @@ interface MemberAnswers {
   readonly srvr: { readonly text: string }
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
   readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
+  readonly traffic: TrafficReport
   /** The first sessions that are connected to the member, by ID. */
   readonly sessions: { readonly sessions: readonly ConnectedSession[]; readonly localCount: number }
   /** `isEnding`: the member is the one that expires the session, and has not finished yet. */
@@ -104,6 +107,7 @@ export class MemberReports {
       const known = diagnosis.roles.periods(nowMs).filter(({ role }) => role !== 'unknown')
       return { nowMs, periods: known.toSorted((a, b) => a.fromMs - b.fromMs).slice(-periodsMax) }
     }
+    if (type === 'traffic') return this.#traffic()
     if (type === 'sessions' && isId(after) && typeof limit === 'number')
       return this.#sessions(BigInt(after), Math.min(Math.max(0, limit), sessionsMax))
     return type === 'end-session' && isId(id) ? this.#end(BigInt(id) as SessionId) : undefined
@@ -156,6 +160,14 @@ export class MemberReports {
       return { id: String(id), address, timeoutMs, isLocal, silentMs, watchCount }
     })
     return { sessions, localCount: open.filter((it) => it.session?.isLocal === true).length }
+  }
+
+  #traffic(): TrafficReport {
+    const { driver, partitions } = this.#parts
+    const { admission } = partitions?.node.gateway ?? driver.replica.inspection
+    let report = noTraffic
+    driver.enter(() => (report = admission.report()))
+    return report
   }
 
   #end(id: SessionId): MemberAnswers['end-session'] {

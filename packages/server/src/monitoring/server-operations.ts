@@ -1,5 +1,6 @@
 /** What a running server offers to the admin server. */
 import type { Agent, LoadAgent } from '@quorate/cluster'
+import type { AdmissionView } from '@quorate/replica/internal'
 import type { ScheduledBackups } from '../backup/backup-status.ts'
 import type { LoadHistory } from '../diagnosis/load-history.ts'
 import type { MemberReports } from '../diagnosis/member-reports.ts'
@@ -27,6 +28,8 @@ export interface ServerOperations {
   readonly inspection: ServerInspection
   /** Opens a client connection inside this process, with the address and certificate name of `peer`. */
   openConnection(peer: InProcessPeer, listener: InProcessListener): InProcessConnection
+  /** How many requests have waited or were refused. */
+  readonly admission: Pick<AdmissionView, 'counters'>
   /** Histograms, follower lag and certificate expiry. */
   readonly metrics: ServerMetrics
   readonly snapshots: RequestedSnapshots

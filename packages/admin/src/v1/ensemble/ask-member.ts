@@ -33,10 +33,11 @@ const schemas = {
   'end-session': z.object({ isEnding: z.boolean() }),
 }
 
-type AnswerTo<Question extends MemberQuestion> = z.infer<(typeof schemas)[Question['type']]>
+type KnownQuestion = Extract<MemberQuestion, { type: keyof typeof schemas }>
+type AnswerTo<Question extends KnownQuestion> = z.infer<(typeof schemas)[Question['type']]>
 
 /** The member may be this server. Never rejects. */
-export async function askMember<Question extends MemberQuestion>(
+export async function askMember<Question extends KnownQuestion>(
   { members }: ServerOperations,
   serverId: number,
   question: Question,

@@ -11,6 +11,7 @@
  */
 import {
   assertInvariant,
+  Capability,
   ErrorCode,
   JuteWriter,
   type MoveNotice,
@@ -26,6 +27,7 @@ import {
   type Zxid,
 } from '@quorate/protocol'
 import { type ClientLink, Latency } from '@quorate/replica'
+import { heartbeatFrame } from '@quorate/replica/internal'
 import type { Checkpoint } from '../../model/records.ts'
 import { zxidAt } from '../routing/frames.ts'
 import type { Request } from '../routing/request.ts'
@@ -211,6 +213,12 @@ export class ClientOutput {
     replyHeader.encode(frame, { xid: Xid.move, zxid: -1, err: ErrorCode.Ok })
     moveNotice.encode(frame, notice)
     this.#write(frame.bytes, 0, frame.position)
+  }
+
+  sendHeartbeat(): void {
+    // Every Quorate client has this capability.
+    const frame = heartbeatFrame(this.#session.can(Capability.linearizableReads))
+    this.#write(frame, 0, frame.length)
   }
 
   pushChanges(pushed: PushedChangePage): void {

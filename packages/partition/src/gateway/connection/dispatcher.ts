@@ -92,7 +92,12 @@ export class Dispatcher {
       if (request === undefined) return
       const group = ownerOf(this.#session.shared.placement, request.unit)
       if (!requests.admits(request, group)) return
-      if (request.limitedUnits !== undefined)
+      const verdict = requests.offer(request, group)
+      if (verdict === 'waits' || (verdict === 'refused' && requests.inFlightCount > 0)) return
+      if (verdict === 'refused') {
+        this.#take(request)
+        this.#replyLocally(request, emptyReply(ErrorCode.QuotaExceeded))
+      } else if (request.limitedUnits !== undefined)
         this.#run(this.#authorizeQuota(request, request.limitedUnits))
       else if (request.kind === 'composite') this.#answer(request)
       else if (request.unit !== undefined && this.#watches.isAwaited(request.unit, group))
@@ -124,6 +129,7 @@ export class Dispatcher {
     const kinds = kindsFiredBy(eventTypeOf(bytes, start))
     this.#freshness.eventReleased(lane)
     lane.watches.remove({ unit: patterns.unitOf(path), path, kinds })
+    this.#requests.notified(bytes, start, end)
     this.#output.event(bytes, start, end)
   }
 
@@ -229,7 +235,7 @@ export class Dispatcher {
   #reply(request: Request, bytes: Uint8Array, start: number, end: number): void {
     this.#failureCount = 0
     this.#output.reply(request, bytes, start, end, this.#order.isIdle)
-    this.#requests.answered(request)
+    this.#requests.answered(request, end - start)
   }
 
   #notServed(lane: GroupLane, request: Request, err: number): void {

@@ -14,13 +14,16 @@ import {
   type MoveNotice,
   OpCode,
   type SessionId,
+  utf8Encode,
   type Zxid,
 } from '@quorate/protocol'
 import type { ClientLink, ConnectionView, LatencyView } from '@quorate/replica'
+import type { AdmittedClient, ClientDescription, Frame } from '@quorate/replica/internal'
 import type { Identity } from '@quorate/tree'
 import { type GroupId, rootGroup, type StatZxid } from '../../model/records.ts'
 import type { Arrival, Handover, LaneLoss } from '../../ports/groups.ts'
 import type { SharedResources } from '../shared-resources.ts'
+import { GatewayWatches } from '../watches/gateway-watches.ts'
 import { ClientOutput } from './client-output.ts'
 import { ClientSession, type Handshake } from './client-session.ts'
 import { Dispatcher } from './dispatcher.ts'
@@ -46,6 +49,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
   readonly link: ClientLink
   readonly establishedAtMs: number
   readonly #host: ConnectionHost
+  readonly #client: AdmittedClient
   readonly #dispatcher: Dispatcher
   readonly #watches: WatchRouter
   readonly #order: ReleaseOrder
@@ -62,7 +66,8 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     const { clock } = shared.environment
     const session = new ClientSession(link, shared, new Tasks(clock, () => this.#advance()), this)
     const output = new ClientOutput(link, session, () => host.scheduleFlush(this))
-    const requests = new RequestQueue(session)
+    this.#client = shared.admission.open(descriptionOf(this, output), () => this.#takeInput())
+    const requests = new RequestQueue(session, this.#client)
     const order = new ReleaseOrder(requests, session)
     const watches = new WatchRouter(order, session)
     this.#dispatcher = new Dispatcher(watches, order, requests, output, session)
@@ -104,6 +109,10 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
 
   get sessionTimeoutMs(): number {
     return this.#session.timeoutMs
+  }
+
+  get identities(): readonly Identity[] {
+    return this.#session.identities
   }
 
   get receivedAtMs(): number {
@@ -185,12 +194,9 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
   // Events from the gateway.
 
   received(bytes: Uint8Array, start: number, end: number): void {
-    const session = this.#session
     this.#hasInputSinceTick = true
     this.#dispatcher.received(bytes, start, end)
-    const frame = session.isNew ? this.#requests.takeConnectFrame() : undefined
-    if (frame !== undefined) this.#establish(frame)
-    this.#advance()
+    this.#takeInput()
   }
 
   drained(): void {
@@ -313,6 +319,12 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     this.#advance()
   }
 
+  #takeInput(): void {
+    const frame = this.#session.isNew ? this.#requests.takeConnectFrame() : undefined
+    if (frame !== undefined) this.#establish(frame)
+    this.#advance()
+  }
+
   /** Does everything that no longer has to wait. */
   #advance(): void {
     assertInvariant(!this.#isAdvancing, 'a connection handles one event at a time')
@@ -357,6 +369,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     if (this.#hasInputSinceTick) this.touch()
     for (const lane of this.#session.lanes.all) this.#removeLane(lane)
     this.#requests.abandon()
+    this.#session.shared.admission.close(this.#client)
     assertInvariant(this.#order.heldBytes === 0, 'a closed connection holds no output')
     this.#output.flush()
     this.#host.closed(this)
@@ -437,7 +450,9 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     const { answeredCount, isBacklogged } = this.#output
     const { isIdle, passedCount } = this.#order
     const limitMs = session.timeoutMs || handshakeTicks * session.shared.options.tickTimeMs
-    const isWaiting = !this.#isEstablished || (this.#dispatcher.isBusy && !isBacklogged)
+    const isDelayed = this.#client.reservation !== undefined && this.outstandingCount === 0
+    const isWaiting =
+      !this.#isEstablished || (this.#dispatcher.isBusy && !isBacklogged && !isDelayed)
     const requestMs = this.#requestStall.stalledMs(isWaiting ? answeredCount : undefined, nowMs)
     const eventMs = this.#eventStall.stalledMs(isIdle ? undefined : passedCount, nowMs)
     if (Math.max(requestMs, eventMs) <= limitMs) return
@@ -448,6 +463,21 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
         'GROUP_UNAVAILABLE',
         `A request or an event has waited for a group for more than ${limitMs} ms`,
       )
+  }
+}
+
+function descriptionOf(connection: GatewayConnection, output: ClientOutput): ClientDescription {
+  const watches = new GatewayWatches([connection])
+  return {
+    connection,
+    watchCountMax: () => watches.totalCount,
+    *watchedPaths(): Iterable<Frame> {
+      for (const [path] of watches.entries()) {
+        const bytes = utf8Encode(path)
+        yield { bytes, start: 0, end: bytes.length }
+      }
+    },
+    sendHeartbeat: () => output.sendHeartbeat(),
   }
 }
 

@@ -9,13 +9,15 @@
  * 2. All requests in flight are on one lane.
  * 3. An exclusive or composite request is taken only while no other is in flight.
  * 4. The queue is rewound only while no request is in flight.
+ * 5. A request passes admission once, however often it is sent.
  */
 import { assertInvariant, JuteReader, readInt32, writeInt32, Xid } from '@quorate/protocol'
 import { Queue } from '@quorate/replica'
+import type { AdmittedClient, Verdict } from '@quorate/replica/internal'
 import { isAtOrBelow } from '../../model/owners.ts'
 import type { GroupId } from '../../model/records.ts'
 import type { Handover } from '../../ports/groups.ts'
-import { copyOf } from '../routing/frames.ts'
+import { copyOf, eventPathAt } from '../routing/frames.ts'
 import type { MultiOperation } from '../routing/multi-operations.ts'
 import { RequestClassifier } from '../routing/request-classifier.ts'
 import type { Moment, Request } from '../routing/request.ts'
@@ -32,12 +34,16 @@ export class RequestQueue {
   readonly #session: ClientSession
   readonly #shared: SharedResources
   readonly #classifier: RequestClassifier
+  readonly #client: AdmittedClient
   #bytes: Uint8Array = noBytes
   /** The offset of `#bytes[0]`. */
   #base = 0
   #released = 0
   #cursor = 0
   #end = 0
+  /** The end of the last request that has passed admission, and whether a limit has refused that one. */
+  #admittedEnd = 0
+  #isLastRefused = false
   #receivedAtMs: number
   /** The last event from another group when the last input arrived. */
   #foreignEventAt: Moment = 0
@@ -51,7 +57,8 @@ export class RequestQueue {
   #unit: string | undefined
   #spansUnits = false
 
-  constructor(session: ClientSession) {
+  constructor(session: ClientSession, client: AdmittedClient) {
+    this.#client = client
     this.#session = session
     this.#shared = session.shared
     this.#classifier = new RequestClassifier(session)
@@ -99,11 +106,13 @@ export class RequestQueue {
     this.#end += length
   }
 
-  /** The connection's first frame, once it is complete. */
+  /** The connection's first frame, once it is complete and admitted. */
   takeConnectFrame(): Uint8Array | undefined {
     if (!this.#hasFrame() || !this.#checkLength(1)) return undefined
     const at = this.#cursor + 4 - this.#base
     const length = this.#nextLength()
+    const span = { bytes: this.#bytes, start: at, end: at + length }
+    if (!this.#shared.admission.admitHandshake(this.#client, span)) return undefined
     const frame = copyOf(this.#bytes, at, at + length)
     this.#cursor += 4 + length
     this.#release(this.#cursor)
@@ -129,6 +138,18 @@ export class RequestQueue {
     if (!request.isPipelined || !this.#inFlight.first!.isPipelined) return false
     if (this.#changesGroup(group)) return false
     return !this.#couldShowInRetriedRead(request) && !this.#isFull()
+  }
+
+  /** Offers the first waiting request to admission, unless it has passed. */
+  offer(request: Request, group: GroupId): Verdict {
+    if (request.end > this.#admittedEnd) {
+      const [start, end] = [request.start - this.#base, request.end - this.#base]
+      const verdict = this.#shared.admission.admit(this.#client, this.#bytes, start, end, group)
+      if (verdict === 'waits') return verdict
+      this.#admittedEnd = request.end
+      this.#isLastRefused = verdict === 'refused'
+    }
+    return this.#isLastRefused && request.end === this.#admittedEnd ? 'refused' : 'admitted'
   }
 
   /** Takes the first waiting request, which the gateway answers itself. */
@@ -172,12 +193,18 @@ export class RequestQueue {
     return this.#shift()
   }
 
-  /** The client has been sent the reply. */
-  answered(request: Request): void {
+  /** The client has been sent the reply, which has this length. */
+  answered(request: Request, replyBytes: number): void {
     assertInvariant(
       request.start === this.#released + 4 && request.end <= this.#cursor,
       'only requests that have been taken are answered, and in order',
     )
+    const frame = {
+      bytes: this.#bytes,
+      start: request.start - this.#base,
+      end: request.end - this.#base,
+    }
+    this.#shared.admission.replied(this.#client, request.type, 4 + replyBytes, frame)
     this.#release(request.end)
   }
 
@@ -185,6 +212,11 @@ export class RequestQueue {
   unitLeft(lane: GroupLane, { unit, watches }: Handover): void {
     if (this.#lane !== lane || !watches.some(({ path }) => isAtOrBelow(path, unit))) return
     for (const request of this.#inFlight) if (request.unit === unit) request.isUnitGone = true
+  }
+
+  /** The client has been sent the event `bytes[start, end)`. */
+  notified(bytes: Uint8Array, start: number, end: number): void {
+    this.#shared.admission.notified(this.#client, bytes, start + eventPathAt, end, 4 + end - start)
   }
 
   /** The requests in flight will get no reply, because their lane has closed. */
@@ -238,13 +270,7 @@ export class RequestQueue {
   }
 
   #isFull(): boolean {
-    if (this.inFlightCount >= inFlightCountMax || this.#inFlightBytes > inFlightBytesMax)
-      return true
-    const { inFlight, options, placement } = this.#shared
-    const countMax = options.globalOutstandingLimit
-    if (inFlight.count > countMax && inFlight.count > countMax * (placement.groups.length + 1))
-      return true
-    return inFlight.bytes > options.outstandingBytesMax
+    return this.inFlightCount >= inFlightCountMax || this.#inFlightBytes > inFlightBytesMax
   }
 
   #shift(): Request {

@@ -89,11 +89,14 @@ export function eventTypeOf(bytes: Uint8Array, start: number): number {
   return readInt32(bytes, start + replyHeaderLength)
 }
 
+/** The path is an event's last field. */
+export const eventPathAt: number = replyHeaderLength + 12
+
 export function eventPathOf(
   bytes: Uint8Array,
   start: number,
   end: number,
   platform: Platform,
 ): string {
-  return platform.utf8Decode(bytes, start + replyHeaderLength + 12, end)
+  return platform.utf8Decode(bytes, start + eventPathAt, end)
 }

@@ -1,4 +1,4 @@
-/** A connection with requests in flight is paused while the server has too many, or too large ones. */
+/** The next request of a connection with requests in flight waits while the server has too many, or too large ones. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
@@ -100,11 +100,11 @@ test('a connection with nothing in flight is read, whatever the others do', () =
   busy.sendRaw(createFrames(busy, '/n', 5))
   assert.equal(exists(reader, '/').err, ErrorCode.Ok)
   assert.equal(reader.isPaused, false)
-  writer.sendRaw(createFrame(writer, '/w'))
-  assert.equal(writer.isPaused, true, 'its first write is taken, the next one would wait')
+  writer.sendRaw(createFrames(writer, '/w', 2))
+  assert.deepEqual([writer.connection.outstandingCount, writer.isPaused], [1, true])
   completeSyncs(world)
   assert.equal(busy.takeXids().length, 5)
-  assert.equal(writer.takeXids().length, 1)
+  assert.equal(writer.takeXids().length, 2)
   assert.deepEqual([busy.isPaused, writer.isPaused], [false, false])
 })
 
@@ -161,12 +161,13 @@ test('a few large writes also reach the limit, until they are applied', () => {
   const data = new Uint8Array(6_000)
   const sendLarge = (path: string): number => sendCreate(client, path, { data })
   sendLarge('/a')
-  assert.equal(client.isPaused, false)
   sendLarge('/b')
+  assert.equal(client.isPaused, false)
+  sendLarge('/c')
   assert.equal(client.isPaused, true)
   assert.equal(exists(other, '/').err, ErrorCode.Ok)
   completeSyncs(world)
-  assert.deepEqual([client.takeXids().length, client.isPaused], [2, false])
+  assert.deepEqual([client.takeXids().length, client.isPaused], [3, false])
 })
 
 test('the rest of a packet waits once its writes exceed the size limit', () => {
@@ -191,8 +192,8 @@ test('requests that wait for a write count by their size, until their connection
   const [gone, other] = [world.connectedClient(), world.connectedClient()]
   world.isDiskImmediate = false
   const path = `/${'long'.repeat(1_000)}`
-  gone.sendRaw(joined(createFrame(gone, '/a'), ...[1, 2, 3].map(() => readFrame(gone, path))))
-  other.sendRaw(createFrame(other, '/b'))
+  gone.sendRaw(joined(createFrame(gone, '/a'), ...[1, 2, 3, 4].map(() => readFrame(gone, path))))
+  other.sendRaw(createFrames(other, '/b', 2))
   assert.deepEqual([gone.isPaused, other.isPaused], [true, true])
   gone.close()
   world.endTurn()
@@ -213,11 +214,16 @@ test('requests that wait only for their client to read do not pause other connec
   )
   slow.sendRaw(joined(createFrame(slow, '/a'), ...reads))
   world.completeSync()
-  assert.ok(slow.connection.requests.deferred.length > 10)
-  other.sendRaw(createFrame(other, '/b'))
+  assert.ok(slow.connection.requests.deferred.length > 5)
+  other.sendRaw(createFrames(other, '/b', 8))
+  assert.equal(other.isPaused, false)
   world.completeSync()
-  assert.deepEqual([other.takeXids().length, other.isPaused], [1, false])
-  while (slow.connection.requests.deferred.length > 0) slow.drain()
+  world.completeSync()
+  assert.equal(other.takeXids().length, 8)
+  while (slow.isPaused) {
+    slow.drain()
+    world.endTurn()
+  }
   assert.deepEqual([slow.takeXids().length, slow.isPaused], [31, false])
 })
 
@@ -235,7 +241,7 @@ test('long requests that wait only for their client to read do not pause others 
   slow.sendRaw(joined(createFrame(slow, '/a'), ...large, ...long))
   world.completeSync()
   assert.ok(slow.connection.requests.deferred.length > 4)
-  other.sendRaw(createFrame(other, '/b'))
+  other.sendRaw(createFrames(other, '/b', 2))
   assert.equal(other.isPaused, false)
 })
 
@@ -279,7 +285,7 @@ test('a session does not expire because the server does not read its pings', () 
   const client = world.client()
   client.connect({ timeOut: 4_000 })
   world.isDiskImmediate = false
-  client.sendRaw(createFrame(client, '/slow'))
+  client.sendRaw(joined(createFrame(client, '/slow'), readFrame(client, '/slow')))
   assert.equal(client.isPaused, true)
   for (let i = 0; i < 5; i++) world.advance(3_000)
   assert.equal(world.replica.view().sessionCount, 1)
@@ -315,7 +321,7 @@ test('a paused connection resumes as soon as another one closes and drops its re
   world.isDiskImmediate = false
   const reads = Array.from({ length: 10 }, () => readFrame(gone, '/'))
   gone.sendRaw(joined(createFrame(gone, '/gone'), ...reads))
-  other.sendRaw(createFrame(other, '/other'))
+  other.sendRaw(createFrames(other, '/other', 2))
   assert.equal(other.isPaused, true)
   gone.close()
   world.endTurn()
@@ -330,7 +336,7 @@ test('what waits on a connection that is closing does not count', () => {
   world.isDiskImmediate = false
   const reads = Array.from({ length: 10 }, () => readFrame(closing, '/'))
   closing.sendRaw(joined(closing.frame(OpCode.closeSession, noRecord, {}), ...reads))
-  other.sendRaw(createFrame(other, '/other'))
+  other.sendRaw(createFrames(other, '/other', 2))
   assert.equal(other.isPaused, true)
   world.completeSync()
   assert.equal(other.isPaused, false)

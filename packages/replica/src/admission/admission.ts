@@ -1,0 +1,348 @@
+/**
+ * Decides when each client's next request is executed. The replica and the partition gateway both offer every request here, and keep it
+ * in their input until it is admitted. A request passes, in this order:
+ *
+ * - the administrator's limits, which delay or refuse it;
+ * - the bounds on requests in flight, the client's own and the server's;
+ * - its fair share: of one log's window for a write, and of this event-loop iteration for any other request.
+ *
+ * 1. Only a client's next request is ever offered, so the order of each session is unchanged.
+ * 2. A client waits for one thing at a time, and is woken once for it, and only from {@link Admission.release} or {@link Admission.turnEnded}.
+ * 3. What a server does by itself, such as expiry and elections, does not pass here. Neither does the resumption of a session.
+ */
+import {
+  assertInvariant,
+  connectRequest,
+  JuteError,
+  JuteReader,
+  OpCode,
+  type Platform,
+  readInt32,
+} from '@quorate/protocol'
+import { isWrite } from '../roles/write-types.ts'
+import { AdmittedClient, type ClientDescription, noLimits, type Wait } from './admitted-client.ts'
+import { readCost, replyCost, writeCost } from './costs.ts'
+import { FairQueue } from './fair-queue.ts'
+import { type EnforcerPorts, LimitEnforcer } from './limit-enforcer.ts'
+import { type Frame, isUpkeep } from './request-operations.ts'
+import { TrafficMeter } from './traffic-meter.ts'
+import {
+  type AdmissionCounters,
+  type AdmissionView,
+  noTraffic,
+  type TrafficReport,
+} from './traffic-report.ts'
+import { type WindowClock, WriteWindow } from './write-window.ts'
+
+/** `refused` is answered with QuotaExceeded. After `waits`, the host offers the same request again when the client is woken. */
+export type Verdict = 'admitted' | 'waits' | 'refused'
+
+export interface AdmissionPorts extends EnforcerPorts {
+  readonly clock: WindowClock
+  readonly platform: Platform
+  /**
+   * The value of `limitsPath`, or undefined while that is unknown. A group of a partitioned ensemble has no such port, because the gateways
+   * limit and meter its clients.
+   */
+  readonly storedLimits: (() => Uint8Array | undefined) | undefined
+  /** Whether the requests in flight exceed the configured bounds. */
+  isFull(): boolean
+  /** Asks for a call of {@link Admission.turnEnded} after the available input has been handled. */
+  requestTurnEnd(): void
+  after(delayMs: number, run: () => void): void
+}
+
+/** The work that clients beyond their share may cause in one event-loop iteration, in the units of `readCost`. */
+const sliceCost = 1_000
+/** A slice that is this old has seen the end of an iteration, even if none was requested. */
+const sliceMsMax = 5
+/** A client's unanswered reads may be expected to return this much. */
+const expectedReplyBytesMax = 2 * 1_048_576
+const stallMs = 100
+/** A client that a rate delays sends several requests each time it is woken. */
+const sleepMsMin = 5
+/** Clients give up after two thirds of their session timeout without input, and kazoo after a third with an unanswered ping. */
+const heartbeatsPerTimeout = 6
+
+export class Admission implements AdmissionView {
+  /** How often a client had to wait because the server had too many requests in flight. */
+  fullCount = 0
+  readonly #ports: AdmissionPorts
+  /** Undefined if clients are not metered. */
+  readonly #meter: TrafficMeter | undefined
+  readonly #limits: LimitEnforcer | undefined
+  readonly #reads = new FairQueue()
+  readonly #windowsByLog = new Map<number, WriteWindow>()
+  /** The clients that wait for `room`, in the order of their arrival, and those that wait for a `rate`. */
+  readonly #crowded = new Set<AdmittedClient>()
+  readonly #sleeping = new Set<AdmittedClient>()
+  /** Clients whose wait may be over. */
+  readonly #due = new Set<AdmittedClient>()
+  #sliceCost = 0
+  #sliceAtMs = 0
+  #isWatchingStalls = false
+  readonly #hasSliceRoom = (): boolean => this.#sliceCost < sliceCost
+
+  constructor(ports: AdmissionPorts) {
+    this.#ports = ports
+    this.#meter = ports.storedLimits && new TrafficMeter(ports.clock, ports.platform)
+    this.#limits = this.#meter && new LimitEnforcer(ports, this.#meter)
+  }
+
+  /** @param resume offers the client's waiting request again, and those after it */
+  open(description: ClientDescription, resume: () => void): AdmittedClient {
+    return new AdmittedClient(description, resume)
+  }
+
+  close(client: AdmittedClient): void {
+    if (client.isClosed) return
+    const { readShare, writeShare } = client
+    client.isClosed = true
+    if (client.wait === 'share') {
+      this.#reads.remove(readShare)
+      writeShare.window?.queue.remove(writeShare)
+    }
+    this.#stopWaiting(client)
+    this.#limits?.forget(client)
+    writeShare.window?.leave(writeShare)
+    this.#releaseSoon(writeShare.window)
+  }
+
+  /** Offers a connection's first frame. It is never refused. */
+  admitHandshake(client: AdmittedClient, frame: Frame): boolean {
+    if (client.wait !== 'none') return false
+    if (this.#meter === undefined) return true
+    this.#advance()
+    const request = connectRequestOf(frame)
+    if (request?.sessionId === 0n) {
+      client.reservation ??= this.#limits!.reserveHandshake(client, frame)
+      if (this.#sleeps(client)) return false
+    }
+    client.reservation = undefined
+    client.name = request?.name
+    this.#meter.connected(client, 4 + frame.end - frame.start, 10 * writeCost(0))
+    return true
+  }
+
+  /**
+   * Offers the request `bytes[start, end)`, which has at least a header.
+   * @param log identifies the log to which a write goes
+   */
+  admit(client: AdmittedClient, bytes: Uint8Array, start: number, end: number, log = 0): Verdict {
+    if (client.wait !== 'none') return 'waits'
+    this.#advance()
+    const type = readInt32(bytes, start + 4)
+    let isLogged = isWrite(type)
+    if (client.reservation === undefined && (this.#limits?.limits.length ?? 0) > 0) {
+      const reservation = this.#limits!.reserve(client, { bytes, start, end }, isLogged)
+      if (typeof reservation === 'number') return this.#awaitReplies(client, 'replies', reservation)
+      client.reservation = reservation
+    }
+    if (client.reservation !== undefined && this.#sleeps(client)) return 'waits'
+    const isRefused = client.reservation?.isRefused === true
+    if (isRefused) isLogged = false
+    const { outstandingCount } = client.peer
+    if (outstandingCount > 0) {
+      if (this.#ports.isFull()) return this.#awaitReplies(client, 'room', 1)
+      if (!isLogged && outstandingCount * client.replyBytes > expectedReplyBytesMax)
+        return this.#awaitReplies(client, 'replies', outstandingCount)
+    }
+    const cost = isLogged ? writeCost(end - start) : readCost(end - start)
+    if (!(isLogged ? this.#takeWrite(client, cost, log) : this.#takeRead(client, cost))) {
+      this.#ports.counters.queued++
+      client.wait = 'share'
+      return 'waits'
+    }
+    client.reservation = undefined
+    client.hasWorked ||= !isUpkeep(type)
+    this.#meter?.requested(client, bytes, start, end, cost)
+    return isRefused ? 'refused' : 'admitted'
+  }
+
+  /**
+   * A request has been answered. No client is woken during this call.
+   * @param request its frame, if that is still at hand
+   */
+  replied(client: AdmittedClient, type: number, lengthBytes: number, request?: Frame): void {
+    if (client.isClosed) return
+    const { writeShare, readShare } = client
+    const cost = replyCost(lengthBytes)
+    if (isWrite(type)) {
+      writeShare.window?.answered(writeShare)
+      this.#releaseSoon(writeShare.window)
+    } else {
+      // The tag of a waiting client fixes its place in the queue.
+      if (client.wait !== 'share') readShare.tag += cost
+      this.#sliceCost += cost
+      if (type !== OpCode.ping) client.replyBytes = lengthBytes
+      this.#releaseSoon(undefined)
+    }
+    this.#meter?.replied(client, lengthBytes, cost, request)
+    if (client.lastLimits.length > 0) this.#limits!.replied(client, lengthBytes)
+    if (client.wait === 'replies' || client.wait === 'room') this.#wakeSoon(client)
+  }
+
+  /** An event of this length has been sent for the path `bytes[start, end)`. Events are neither delayed nor limited. */
+  notified(
+    client: AdmittedClient,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    lengthBytes: number,
+  ): void {
+    this.#meter?.advance(this.#ports.clock.nowMs)
+    this.#meter?.notified(client, bytes, start, end, lengthBytes)
+  }
+
+  /** Wakes the clients that need not wait any longer. The host must be ready to execute their requests. */
+  release(): void {
+    for (const client of this.#crowded) {
+      if (this.#ports.isFull()) break
+      this.#wake(client)
+    }
+    if (this.#due.size > 0)
+      for (const client of Array.from(this.#due)) {
+        const isDue = client.wait === 'rate' || client.peer.outstandingCount < client.outstandingMax
+        if (this.#due.delete(client) && isDue) this.#wake(client)
+      }
+    for (const { queue, hasRoom } of this.#windowsByLog.values())
+      if (!queue.isEmpty) queue.serve(hasRoom)
+  }
+
+  /** Begins the next slice of reads. */
+  turnEnded(): void {
+    this.#advance()
+    this.#beginSlice()
+    this.#reads.serve(this.#hasSliceRoom)
+    this.release()
+    if (!this.#reads.isEmpty) this.#ports.requestTurnEnd()
+  }
+
+  ticked(): void {
+    this.#advance()
+  }
+
+  get counters(): Readonly<AdmissionCounters> {
+    return this.#ports.counters
+  }
+
+  report(): TrafficReport {
+    this.#advance()
+    return this.#meter?.report(this.#limits!.limits) ?? noTraffic
+  }
+
+  #advance(): void {
+    this.#meter?.advance(this.#ports.clock.nowMs)
+    const stored = this.#ports.storedLimits?.()
+    if (stored === undefined || !this.#limits!.load(stored)) return
+    for (const client of this.#sleeping) {
+      this.#limits!.cancel(client)
+      client.lastLimits = noLimits
+      this.#wakeSoon(client)
+    }
+  }
+
+  #takeRead(client: AdmittedClient, cost: number): boolean {
+    const isUsedUp = this.#sliceCost >= sliceCost
+    if (isUsedUp && this.#reads.isEmpty && this.#ports.clock.nowMs - this.#sliceAtMs >= sliceMsMax)
+      this.#beginSlice()
+    const isTaken = this.#reads.take(client.readShare, cost, this.#sliceCost < sliceCost)
+    if (isTaken) this.#sliceCost += cost
+    else this.#ports.requestTurnEnd()
+    return isTaken
+  }
+
+  #beginSlice(): void {
+    this.#sliceCost = 0
+    this.#sliceAtMs = this.#ports.clock.nowMs
+  }
+
+  #takeWrite(client: AdmittedClient, cost: number, log: number): boolean {
+    let window = this.#windowsByLog.get(log)
+    if (window === undefined)
+      this.#windowsByLog.set(log, (window = new WriteWindow(this.#ports.clock)))
+    if (window.take(client.writeShare, cost)) return true
+    if (window.hasRoom()) this.#ports.requestTurnEnd()
+    this.#watchStalls()
+    return false
+  }
+
+  /** Frees each window that has waiting clients and has admitted nothing for a while. */
+  #watchStalls(): void {
+    if (this.#isWatchingStalls) return
+    const windows = [...this.#windowsByLog.values()].filter(({ queue }) => !queue.isEmpty)
+    if (windows.length === 0) return
+    const counts = windows.map((it) => it.addedCount)
+    this.#isWatchingStalls = true
+    this.#ports.after(stallMs, () => {
+      this.#isWatchingStalls = false
+      for (const [at, window] of windows.entries())
+        if (window.addedCount === counts[at] && !window.queue.isEmpty) window.forgetAll()
+      this.#ports.requestTurnEnd()
+      this.#watchStalls()
+    })
+  }
+
+  #awaitReplies(client: AdmittedClient, wait: Wait, outstandingMax: number): Verdict {
+    assertInvariant(
+      client.peer.outstandingCount > 0,
+      'a client waits only for replies that will come',
+    )
+    client.wait = wait
+    client.outstandingMax = outstandingMax
+    if (wait === 'room') {
+      this.#crowded.add(client)
+      this.fullCount++
+    }
+    return 'waits'
+  }
+
+  /** Lets the client wait if its reservation has not begun. A long wait is divided by heartbeats. */
+  #sleeps(client: AdmittedClient): boolean {
+    const { reservation, peer } = client
+    const waitMs = Math.ceil(reservation!.startAtMs - this.#ports.clock.nowMs)
+    if (waitMs <= 0) return false
+    const heartbeatMs = Math.ceil(peer.sessionTimeoutMs / heartbeatsPerTimeout) || Infinity
+    client.wait = 'rate'
+    this.#sleeping.add(client)
+    this.#ports.after(Math.max(sleepMsMin, Math.min(waitMs, heartbeatMs)), () => {
+      if (client.wait !== 'rate' || client.reservation !== reservation) return
+      if (waitMs > heartbeatMs) client.host.sendHeartbeat()
+      this.#wakeSoon(client)
+    })
+    return true
+  }
+
+  #releaseSoon(window: WriteWindow | undefined): void {
+    if (this.#crowded.size > 0 || window?.queue.isEmpty === false) this.#ports.requestTurnEnd()
+  }
+
+  #wakeSoon(client: AdmittedClient): void {
+    this.#due.add(client)
+    this.#ports.requestTurnEnd()
+  }
+
+  #wake(client: AdmittedClient): void {
+    this.#stopWaiting(client)
+    client.wake()
+  }
+
+  #stopWaiting(client: AdmittedClient): void {
+    this.#crowded.delete(client)
+    this.#sleeping.delete(client)
+    this.#due.delete(client)
+  }
+}
+
+function connectRequestOf({
+  bytes,
+  start,
+  end,
+}: Frame): ReturnType<typeof connectRequest.decode> | undefined {
+  try {
+    return connectRequest.decode(new JuteReader(bytes, start, end))
+  } catch (error) {
+    if (error instanceof JuteError) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,106 @@
+/** What admission knows about one client connection, and what it needs from the replica or the gateway that serves it. */
+import type { SessionId } from '@quorate/protocol'
+import type { Identity } from '@quorate/tree'
+import { isAuthenticated } from '@quorate/tree/internal'
+import type { ClientLink } from '../driver-port.ts'
+import type { EnforcedLimit } from './enforced-limit.ts'
+import type { Share } from './fair-queue.ts'
+import type { Frame } from './request-operations.ts'
+import type { Sample } from './traffic-meter.ts'
+import type { WriteShare } from './write-window.ts'
+
+export interface AdmittedConnection {
+  readonly link: Pick<ClientLink, 'remoteAddress' | 'remotePort' | 'isAgent'>
+  readonly sessionId: SessionId
+  readonly sessionTimeoutMs: number
+  readonly identities: readonly Identity[]
+  /** The requests that were admitted and are not answered yet. */
+  readonly outstandingCount: number
+}
+
+export interface ClientDescription {
+  readonly connection: AdmittedConnection
+  /** May count a watch twice. */
+  watchCountMax(): number
+  /** The path of each watch. */
+  watchedPaths(): Iterable<Frame>
+  /** Shows the client that the server is alive, although its pings are not answered yet. */
+  sendHeartbeat(): void
+}
+
+export type Wait =
+  | 'none'
+  /** For its share of the event loop or of the log. */
+  | 'share'
+  /** Until the server has fewer requests in flight. */
+  | 'room'
+  /** Until it has fewer than `outstandingMax` requests in flight itself. */
+  | 'replies'
+  /** Until `startAtMs`, for a rate limit. */
+  | 'rate'
+
+export const noLimits: readonly EnforcedLimit[] = []
+
+export class AdmittedClient {
+  readonly peer: AdmittedConnection
+  readonly host: ClientDescription
+  readonly readShare: Share
+  readonly writeShare: WriteShare
+  /** Lets the host offer the waiting request again. */
+  readonly wake: () => void
+  wait: Wait = 'none'
+  outstandingMax = 0
+  isClosed = false
+  name: string | undefined
+  /** Whether it has sent a request that is subject to limits. */
+  hasWorked = false
+  /** The size of the last reply to a read, as an estimate of the next. */
+  replyBytes = 0
+
+  // The limits.
+
+  /** Those that name its identity or address, or undefined if it is exempt. */
+  ownLimits: readonly EnforcedLimit[] | undefined = noLimits
+  /** What `ownLimits` was derived from. */
+  matchedIdentities: readonly Identity[] | undefined
+  matchedLimits: readonly EnforcedLimit[] | undefined
+  /** Those that matched its last request. They are charged for the replies. */
+  lastLimits: readonly EnforcedLimit[] = noLimits
+  /** Defined from the moment that the limits have passed the next request until it is admitted. */
+  reservation: Reservation | undefined
+  exceeded: { readonly name: string; readonly atMs: number } | undefined
+
+  // The samples to which its traffic is added.
+
+  smallSample: Sample | undefined
+  largeSample: Sample | undefined
+  eventSample: Sample | undefined
+
+  constructor(host: ClientDescription, resume: () => void) {
+    const wake = (): void => {
+      this.wait = 'none'
+      resume()
+    }
+    this.peer = host.connection
+    this.host = host
+    this.wake = wake
+    this.readShare = { tag: 0, wake }
+    this.writeShare = { tag: 0, wake, window: undefined, generation: 0, count: 0, load: 0 }
+  }
+
+  /** As limits name them. */
+  get identityNames(): string[] {
+    return this.peer.identities
+      .filter(isAuthenticated)
+      .map(({ scheme, id }) => `${scheme}:${scheme === 'digest' ? id.split(':', 1)[0] : id}`)
+  }
+}
+
+/** A request's place in the rate limits. */
+export interface Reservation {
+  readonly startAtMs: number
+  /** The limits that have been charged for it, and its size. */
+  readonly limits: readonly EnforcedLimit[]
+  readonly bytes: number
+  readonly isRefused: boolean
+}
