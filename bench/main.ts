@@ -29,6 +29,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
     summary: "the change stream and etcd's watch",
     ...published,
   },
+  floods: { script: 'floods/main.ts', summary: 'a quiet client beside a flood' },
   busy: { script: 'busy/main.ts', summary: 'write load on an overloaded machine' },
   builds: { script: 'builds/main.ts', summary: 'this build against another checkout' },
   standalone: { script: 'apache/standalone.ts', summary: 'one server against ZooKeeper' },

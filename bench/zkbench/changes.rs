@@ -50,7 +50,7 @@ fn take_buffer<'a>(b: &'a [u8], p: &mut usize) -> &'a [u8] {
 }
 
 /// Calls `visit` with the number and the integer or bytes of each field of a protobuf message.
-fn for_fields<'a>(b: &'a [u8], mut visit: impl FnMut(usize, usize, &'a [u8])) {
+pub fn for_fields<'a>(b: &'a [u8], mut visit: impl FnMut(usize, usize, &'a [u8])) {
     let mut p = 0;
     while p < b.len() {
         let (tag, n) = (get_varint(b, &mut p), get_varint(b, &mut p));
@@ -58,6 +58,17 @@ fn for_fields<'a>(b: &'a [u8], mut visit: impl FnMut(usize, usize, &'a [u8])) {
         visit(tag >> 3, n, &b[p..p + length]);
         p += length
     }
+}
+
+/// Calls `visit` with each gRPC message that `frame` completes, and leaves the start of the next one in `partial`.
+pub fn for_messages(partial: &mut Vec<u8>, frame: &[u8], mut visit: impl FnMut(&[u8])) {
+    partial.extend_from_slice(frame);
+    let mut p = 0;
+    while partial.len() - p >= 5 && partial.len() - p - 5 >= get_i32(partial, p + 1) as usize {
+        p += 1;
+        visit(take_buffer(partial, &mut p))
+    }
+    partial.drain(..p);
 }
 
 fn request_changes(c: &mut Connection, cursor: Option<&[u8]>) {
@@ -73,7 +84,7 @@ fn request_changes(c: &mut Connection, cursor: Option<&[u8]>) {
 }
 
 /// Opens the connection's only gRPC stream, with a WatchCreateRequest for the prefix `/zkb/`.
-fn request_watch(c: &mut Connection) {
+pub fn request_watch(c: &mut Connection) {
     let headers =
         b"\x83\x86\x04\x19/etcdserverpb.Watch/Watch\x01\x09127.0.0.1\x0f\x10\x10application/grpc\x00\x02te\x08trailers";
     let message = b"\0\0\0\0\x10\x0a\x0e\x0a\x05/zkb/\x12\x05/zkb0";
@@ -200,13 +211,7 @@ impl Driver for Changes {
             return self.take_page(ci, c, &body[8..], t);
         }
         let mut bytes = std::mem::take(&mut self.readers[ci].partial);
-        bytes.extend_from_slice(body);
-        let mut p = 0;
-        while bytes.len() - p >= 5 && bytes.len() - p - 5 >= get_i32(&bytes, p + 1) as usize {
-            p += 1;
-            self.take_watch_response(ci, take_buffer(&bytes, &mut p), t)
-        }
-        bytes.drain(..p);
+        for_messages(&mut bytes, body, |response| self.take_watch_response(ci, response, t));
         self.readers[ci].partial = bytes
     }
 

@@ -37,6 +37,14 @@ pub fn raw_connect(a: &SocketAddrV4, nonblock: bool) -> i32 {
     }
 }
 
+/// Closes the socket with a reset, which leaves no port in TIME_WAIT.
+pub fn reset(fd: i32) {
+    unsafe {
+        setsockopt(fd, 1, 13, [1i32, 0].as_ptr(), 8);
+        close(fd);
+    }
+}
+
 pub fn set_nonblocking(fd: i32) {
     unsafe {
         fcntl(fd, 4, 0o4000);
@@ -111,6 +119,8 @@ pub fn new_conn(fd: i32) -> Connection {
         consumed: 0,
         hs: 0,
         inflight: 0,
+        stream_window: 65535,
+        upload: Upload::default(),
     }
 }
 
@@ -329,6 +339,9 @@ impl Engine {
                             }
                             4 => {
                                 if fl & 1 == 0 {
+                                    for setting in f.chunks(6).filter(|setting| setting[..2] == [0, 4]) {
+                                        c.stream_window = get_i32(setting, 2) as i64
+                                    }
                                     c.h2_frame(0, 4, 1, 0)
                                 }
                             }
@@ -348,6 +361,8 @@ impl Engine {
                             8 => {
                                 if sid == 0 {
                                     c.send_window += get_i32(f, 0) as i64
+                                } else if sid == c.upload.sid {
+                                    c.upload.granted += get_i32(f, 0) as i64
                                 }
                             }
                             _ => {}

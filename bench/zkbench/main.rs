@@ -8,6 +8,7 @@ mod changes;
 mod connection;
 mod engine;
 mod failover;
+mod flood;
 mod histogram;
 mod load;
 mod output;
@@ -28,8 +29,9 @@ use std::time::Duration;
 use system::*;
 use tls::*;
 
-const USAGE: &str = "usage: zkbench load|changes|fill|connect|failover|probe --hosts HOST:PORT,... [--proto zk|etcd] [--pids PID,...] \
+const USAGE: &str = "usage: zkbench load|changes|fill|connect|failover|flood|quiet|probe --hosts HOST:PORT,... [--proto zk|etcd] [--pids PID,...] \
 [--conns N] [--pipeline N] [--reads PERCENT] [--size BYTES] [--keys N] [--secs S] [--warm S] [--count N] [--kill-pid PID] \
+[--request set|get|list|connect] [--watchers N] [--since MS] \
 [--readers N] [--rate WRITES_PER_S] [--random 1] [--leader HOST:PORT] [--roots PATH,... [--alternate 1]] [--key-store PEM --trust-store PEM]";
 
 const RLIMIT_NOFILE: i32 = 7;
@@ -59,6 +61,8 @@ fn main() {
         "fill" => fill_run(&args),
         "connect" => sessions::connect_run(&args),
         "failover" => failover::failover_run(&args),
+        "flood" => flood::flood_run(&args),
+        "quiet" => flood::quiet_run(&args),
         "probe" => probe::probe_run(&args),
         _ => die(USAGE),
     }

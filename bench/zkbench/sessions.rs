@@ -51,11 +51,6 @@ pub fn connect_run(a: &Args) {
         put_i32(&mut w, -11);
         w
     };
-    let kill_fd = |fd: i32| unsafe {
-        let l = [1i32, 0i32];
-        setsockopt(fd, 1, 13, l.as_ptr(), 8);
-        close(fd);
-    };
     loop {
         let t = now();
         if !started && t >= t0 {
@@ -123,7 +118,7 @@ pub fn connect_run(a: &Args) {
                 restart = true
             }
             if restart {
-                kill_fd(sl.fd);
+                reset(sl.fd);
                 if !start(i, sl) {
                     errs += 1;
                     sleep_ms(5);
@@ -137,7 +132,7 @@ pub fn connect_run(a: &Args) {
     let el = (now() - t0) as f64 / 1e9;
     let (c1, p1) = (own_cpu(), pid_cpu(&pids));
     for s in &slots {
-        kill_fd(s.fd)
+        reset(s.fd)
     }
     let mut j = JsonLine::new();
     j.s("mode", "connect")
