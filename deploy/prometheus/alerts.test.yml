@@ -222,7 +222,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: 'quorate', instance: 'a', kind: 'write', severity: 'warning' }
             exp_annotations:
-              summary: 'Over 1% of the writes on a exceed 500 ms. Check fsync times and CPU use.'
+              summary: 'Over 1% of the writes on a exceed 500 ms. Follow the runbook "The ensemble is slow" (docs/operations/slow.md).'
   - name: QuorateSlowWrites stays silent
     interval: 1m
     input_series:
@@ -233,6 +233,23 @@ tests:
     alert_rule_test:
       - eval_time: 20m
         alertname: QuorateSlowWrites
+        exp_alerts: []
+  - name: QuorateNodeNearLimit fires, and ends when the node has shrunk
+    interval: 1m
+    input_series:
+      - series: 'quorate_nodes_near_limit{job="quorate",instance="a"}'
+        values: 1x20 0x10
+      - series: 'quorate_nodes_near_limit{job="quorate",instance="b"}'
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: QuorateNodeNearLimit
+        exp_alerts:
+          - exp_labels: { job: 'quorate', severity: 'warning' }
+            exp_annotations:
+              summary: 'A value or child list in quorate has reached 80% of jute.maxbuffer. Look for NODE_NEAR_LIMIT in the logs of its servers.'
+      - eval_time: 22m
+        alertname: QuorateNodeNearLimit
         exp_alerts: []
   - name: QuorateEventLoopDelayed fires
     interval: 1m

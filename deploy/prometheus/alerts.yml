@@ -93,7 +93,14 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Over 1% of the writes on {{ $labels.instance }} exceed 500 ms. Check fsync times and CPU use.'
+          summary: 'Over 1% of the writes on {{ $labels.instance }} exceed 500 ms. Follow the runbook "The ensemble is slow" (docs/operations/slow.md).'
+      - alert: QuorateNodeNearLimit
+        expr: max by (namespace, job) (quorate_nodes_near_limit) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A value or child list in {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} has reached 80% of jute.maxbuffer. Look for NODE_NEAR_LIMIT in the logs of its servers.'
       - alert: QuorateEventLoopDelayed
         expr: rate(quorate_event_loop_delay_seconds_bucket{le="0.1"}[5m]) / ignoring (le) rate(quorate_event_loop_delay_seconds_count[5m]) < 0.99
         for: 10m

@@ -69,12 +69,13 @@ export class ReplicaInspection {
 
   /** Counters by Apache ZooKeeper's metric names. The throttling counters are reset whenever the server has closed all its connections. */
   counters(): Counters {
-    const { connectedService, memory, deployment } = this.#terms
+    const { connectedService, memory, deployment, largeNodes } = this.#terms
     const { waits, refusals } = connectedService?.throttleCounts ?? { waits: 0, refusals: 0 }
     return {
       ...memory.stats.counters,
       request_throttle_wait_count: waits,
       throttled_ops: refusals,
+      quorate_nodes_near_limit: largeNodes.count,
       ...(deployment.isStandalone ? this.#changeCounters() : {}),
     }
   }

@@ -240,6 +240,7 @@ export class ServerReplica {
     this.#deployment.ticked?.(this.#engine)
     this.#deployment.history.ticked?.()
     this.terms.changePeers.ticked()
+    this.terms.largeNodes.ticked()
     this.#maintainStore()
     this.terms.shareBacklog(true)
   }

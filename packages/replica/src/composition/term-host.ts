@@ -32,6 +32,7 @@ import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaReport } from '../driver-port.ts'
 import { controlSession, ReplicaGroupService } from '../group/replica-group-service.ts'
 import type { ChangeJournal } from '../journal/change-journal.ts'
+import { LargeNodes } from '../monitoring/large-nodes.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { Authority, AuthorityParts } from '../roles/authority.ts'
 import { LeaderAuthority } from '../roles/leader-authority.ts'
@@ -58,6 +59,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
   readonly driver: ServerDriver<LogCode>
   readonly deployment: Deployment
   readonly changePeers: ChangePeers
+  readonly largeNodes: LargeNodes
   readonly memory: ServiceMemory = serviceMemory()
   readonly #sessionIds: SessionIds
   readonly #isLooking: () => boolean
@@ -88,6 +90,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.driver = driver
     this.#isLooking = isLooking
     this.#sessionIds = new SessionIds({ serverId: options.serverId, wallMs: driver.wallMs })
+    this.largeNodes = new LargeNodes(options.juteMaxBuffer, driver)
     this.deployment = deploy(this)
     this.changePeers = new ChangePeers(this, this.changeJournal, peers)
   }
@@ -280,6 +283,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     else this.#endService()
     this.#termTree = undefined
     this.changePeers.termEnded()
+    this.largeNodes.termEnded()
     this.driver.termObserver?.termEnded()
   }
 
@@ -356,6 +360,7 @@ export class TermHost implements ConsensusHost, TermHooks, ServicePorts {
     this.#isTermNew = true
     this.deployment.termStarted?.(term)
     this.changePeers.termStarted()
+    this.largeNodes.termStarted(this.tree)
     this.driver.termObserver?.termStarted(term.role, term.epoch, leaderId)
     if (!this.deployment.isStandalone) this.requestTurnEnd()
   }

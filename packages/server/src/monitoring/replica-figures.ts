@@ -63,6 +63,7 @@ export function figuresOf({ replica, meters, terms, config }: MeasuredReplica): 
     gauges: {
       change_streams_waiting: counters['change_streams_waiting'] ?? 0,
       long_watch_path_bytes: counters['long_watch_path_bytes'] ?? 0,
+      quorate_nodes_near_limit: counters['quorate_nodes_near_limit'] ?? 0,
       ...(storage?.mode === 'rocksdb' && { quorate_storage_budget_bytes: storage.cacheBytes }),
       ...store?.gauges,
       ...historyGaugesOf(replica),

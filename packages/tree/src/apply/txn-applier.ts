@@ -41,8 +41,11 @@ export interface ApplyObserver {
   ): void
 }
 
-/** Receives the path of each node that an operation has created, changed or deleted. The bytes are valid only during the call. */
-export type PathObserver = (bytes: Uint8Array, start: number, end: number) => void
+/**
+ * Receives the path of each node that an operation has created, changed or deleted. The bytes are valid only during the call.
+ * @param node `absent` if it was deleted
+ */
+export type PathObserver = (bytes: Uint8Array, start: number, end: number, node: number) => void
 
 /** The header of the transaction being applied. Its zxid is the one that Stats and events show. */
 export interface TxnMoment {
@@ -181,7 +184,7 @@ export class TxnApplier {
         break
     }
     if (node !== absent && this.pathObservers.length > 0)
-      for (const observe of this.pathObservers) observe(op.bytes, op.pathStart, op.pathEnd)
+      for (const observe of this.pathObservers) observe(op.bytes, op.pathStart, op.pathEnd, node)
     this.#observer.operationApplied(
       type,
       type === OpCode.error ? op.err : ErrorCode.Ok,
@@ -282,7 +285,7 @@ export class TxnApplier {
     this.#watches.nodeDeleted(bytes, start, end, zxid, aclId)
     this.#notifyParent(parent, bytes, start, end, zxid)
     state.acls.release(aclId)
-    for (const observe of this.pathObservers) observe(bytes, start, end)
+    for (const observe of this.pathObservers) observe(bytes, start, end, absent)
   }
 
   /** Only replay over a fuzzy snapshot deletes a node that has children. They belong to a later re-creation of the node. */

@@ -136,6 +136,11 @@ export const quorateMetrics: MetricGroup = {
       '1 while the server runs from memory because its disk is full, otherwise 0.',
       (reading) => reading.figure('serving_without_disk'),
     ),
+    gauge(
+      'quorate_nodes_near_limit',
+      'Values and child lists at 80% of `jute.maxbuffer` or more, up to 64 in each group. The log event `NODE_NEAR_LIMIT` names them. A node counts from its first write after the server started.',
+      (reading) => reading.figure('quorate_nodes_near_limit'),
+    ),
     counter(
       'quorate_connections_resumed_total',
       'Client connections that were kept through a leader change.',
