@@ -34,6 +34,7 @@ export interface Reading {
   /** Undefined unless autoscaling is on. */
   readonly load: ReturnType<NonNullable<ServerOperations['load']>['status']> | undefined
   readonly shedding: ServerOperations['shedding'] | undefined
+  readonly admissions: ServerOperations['admission']['counters'] | undefined
   /** A number that `mntr` also prints, by its name there without `zk_`. */
   figure(name: string): number | undefined
 }
@@ -56,6 +57,7 @@ export function takeReading(context: MetricsContext): Reading {
     httpsExpiresAtMs: context.httpsExpiresAtMs(),
     load: context.operations()?.load?.status(),
     shedding: context.operations()?.shedding,
+    admissions: context.operations()?.admission.counters,
     figure: (name) => (figures.has(name) ? Number(figures.get(name)) : undefined),
   }
 }
