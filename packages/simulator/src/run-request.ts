@@ -38,6 +38,7 @@ export interface RunRequest {
   readonly dataClientCount?: number | undefined
   readonly memberClientCount?: number | undefined
   readonly streamClientCount?: number | undefined
+  readonly floodClientCount?: number | undefined
   readonly loadPerSecond?: number | undefined
   /** The names of the faults to inject. All others are disabled. */
   readonly faultNames?: readonly string[] | undefined
@@ -104,6 +105,7 @@ export function argumentsOf(request: RunRequest): readonly string[] {
     ...option('data-clients', request.dataClientCount),
     ...option('member-clients', request.memberClientCount),
     ...option('stream-clients', request.streamClientCount),
+    ...option('flood-clients', request.floodClientCount),
     ...option('load', request.loadPerSecond),
     ...option('workload', request.workload),
     ...(names === undefined ? [] : [`--faults ${names.length === 0 ? 'none' : names.join(',')}`]),

@@ -9,6 +9,7 @@ import { type ConsensusName, parseMembership } from '@quorate/consensus'
 import { AutopilotEnsemble } from './autopilot/autopilot-ensemble.ts'
 import { AutopilotFleet } from './autopilot/autopilot-fleet.ts'
 import type { Checker } from './checkers/checker.ts'
+import { Starvation } from './checkers/starvation.ts'
 import { standardCheckers } from './checkers/standard-checkers.ts'
 import {
   type ApplicationCounts,
@@ -35,6 +36,7 @@ import { type DriverFactory, StandaloneServer } from './server/standalone-server
 import type { SimulationResult, Violation } from './simulation-result.ts'
 import type { StorageChoice } from './store/storage-choice.ts'
 import { drawTopology, type Topology, type TopologyOptions } from './topology.ts'
+import { administratorSettings, Floods, floodSettings, LimitChanges } from './workload/floods.ts'
 import { createWorkload } from './workload/mixed-workload.ts'
 import { OverdueClients } from './workload/overdue-clients.ts'
 import { usPerMs } from './world.ts'
@@ -58,6 +60,8 @@ export interface SimulationOptions extends ApplicationCounts {
   readonly clientCount: number
   /** How many of the clients use the real client library. If undefined, the number is drawn from the seed. */
   readonly realClientCount: number | undefined
+  /** Extra clients that flood the servers while an administrator changes the limits. Default: none. */
+  readonly floodClientCount?: number | undefined
   /** Operations per virtual second from all clients together, provided that replies are prompt. */
   readonly loadPerSecond: number
   /** The name of one workload, or undefined for all of them. */
@@ -141,7 +145,11 @@ class Simulation extends Runner {
     this.checkers.add([this.#overdue, ...options.createCheckers({ ...options, consensus })])
     this.#topology = drawTopology(world.random.fork('topology'), options.topology)
     this.#fleet = options.createFleet?.(this) ?? this.#createFleet(consensus)
-    this.#clients = [...(this.#fleet.clients ?? []), ...this.#createClients()]
+    this.#clients = [
+      ...(this.#fleet.clients ?? []),
+      ...this.#createClients(),
+      ...this.#createFloods(),
+    ]
     const targets = faultTargets(this.#fleet, { world, network, clients: this.#clients })
     this.#nemesis = new Nemesis(targets, faults, options.faultPauseMostMs)
     if (faults.some(({ name }) => name === 'clock.drift')) letClocksDrift(targets)
@@ -251,6 +259,22 @@ class Simulation extends Runner {
     const { clientHosts: servers, streamPlan } = this.#fleet
     const surroundings = { world, network, turns, servers, streamPlan }
     return [...clients, ...createApplications(surroundings, this.#options.seed, this.#options)]
+  }
+
+  #createFloods(): readonly ClientProcess[] {
+    const { world, network } = this
+    const { floodClientCount = 0 } = this.#options
+    if (floodClientCount === 0) return []
+    this.checkers.add([new Starvation()])
+    const floods = new Floods(world.random.fork('floods'))
+    return Array.from({ length: floodClientCount + 1 }, (_, at) => {
+      const host = new Host(at === 0 ? 'administrator' : `flood${at}`, this.scheduler)
+      const workload = at === 0 ? new LimitChanges(world.random.fork('limits')) : floods
+      const servers = this.#fleet.clientHosts
+      const settings = { ...(at === 0 ? administratorSettings : floodSettings), servers }
+      network.addHost(host)
+      return new SimulatedClient(host, { world, network, settings, workload })
+    })
   }
 
   /** By default, two or three of every twelve clients. */

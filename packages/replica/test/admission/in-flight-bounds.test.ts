@@ -217,8 +217,7 @@ test('requests that wait only for their client to read do not pause other connec
   assert.ok(slow.connection.requests.deferred.length > 5)
   other.sendRaw(createFrames(other, '/b', 8))
   assert.equal(other.isPaused, false)
-  world.completeSync()
-  world.completeSync()
+  while (world.isSyncing) world.completeSync()
   assert.equal(other.takeXids().length, 8)
   while (slow.isPaused) {
     slow.drain()

@@ -10,7 +10,7 @@ import {
   connectResponse,
   decode,
   ErrorCode,
-  type EventType,
+  EventType,
   formatSessionId,
   replyHeaderLength,
   type SessionId,
@@ -144,6 +144,7 @@ export class ConnectionTap {
     const body = frame.subarray(replyHeaderLength)
     if (header.xid === Xid.notification) {
       const { type, path } = decode(watcherEvent, body)
+      if (type === EventType.none) return undefined
       host.note('receives event % % at %', type, path, header.zxid)
       const event = type as EventType
       observe({ type: 'notified', client, session, connection, event, path, zxid: header.zxid })

@@ -15,7 +15,7 @@ import {
   decode,
   encode,
   ErrorCode,
-  type EventType,
+  EventType,
   formatSessionId,
   replyHeaderLength,
   type SessionId,
@@ -245,6 +245,7 @@ export class SimulatedClient implements ClientProcess {
     if (header.zxid > this.#lastZxid) this.#lastZxid = header.zxid
     if (header.xid === Xid.notification) {
       const { type, path } = decode(watcherEvent, body)
+      if (type === EventType.none) return
       this.#watches.notified(type as EventType, path)
       this.host.note('receives event % % at %', type, path, header.zxid)
       this.#world.observe({

@@ -1,0 +1,100 @@
+/** Clients that send bursts of large requests, and an administrator who keeps changing the limits. */
+import { ErrorCode } from '@quorate/protocol'
+import { formatLimits, type Limit, limitsPath } from '@quorate/replica/internal'
+import type { ClientSettings } from '../client/client-process.ts'
+import type { Operation } from '../client/operation.ts'
+import { superCredentials } from '../client/super-user.ts'
+import type { Prng } from '../prng.ts'
+import { addressOf } from './guarded.ts'
+import type { Workload } from './workload.ts'
+
+const root = '/flood'
+const nodeCount = 4
+const largeValue = 'x'.repeat(40_000)
+
+export const floodSettings: Omit<ClientSettings, 'servers'> = {
+  sessionTimeoutMs: 3_000,
+  acceptsReadOnly: false,
+  depthMax: 60,
+  burstChance: 0.98,
+  thinkMostMs: 1_200,
+}
+
+export const administratorSettings: Omit<ClientSettings, 'servers'> = {
+  ...floodSettings,
+  depthMax: 2,
+  burstChance: 0.3,
+  thinkMostMs: 200,
+}
+
+export class Floods implements Workload {
+  readonly #random: Prng
+  #hasRoot = false
+
+  constructor(random: Prng) {
+    this.#random = random
+  }
+
+  next(): Operation {
+    const random = this.#random
+    if (!this.#hasRoot) return { type: 'create', path: root, data: '', mode: 0 }
+    const path = `${root}/n${random.below(nodeCount)}`
+    const kind = random.next()
+    if (kind < 0.05) return { type: 'create', path, data: largeValue, mode: 0 }
+    if (kind < 0.4) return { type: 'setData', path, data: largeValue, version: -1 }
+    if (kind < 0.5) return { type: 'setData', path, data: '', version: -1 }
+    return { type: 'getData', path, watch: random.chance(0.1) }
+  }
+
+  answered({ type }: Operation, err: number): void {
+    this.#hasRoot ||= type === 'create' && (err === ErrorCode.Ok || err === ErrorCode.NodeExists)
+  }
+}
+
+export class LimitChanges implements Workload {
+  readonly #random: Prng
+  /** What the last reply has shown to be missing. Each new connection has to authenticate again. */
+  #repair: Operation | undefined
+
+  constructor(random: Prng) {
+    this.#random = random
+  }
+
+  next(): Operation {
+    const repair = this.#repair
+    this.#repair = undefined
+    return repair ?? { type: 'setData', path: limitsPath, data: this.#limits(), version: -1 }
+  }
+
+  answered(operation: Operation, err: number): void {
+    if (err === ErrorCode.NoAuth) this.#repair = { type: 'auth', credentials: superCredentials }
+    else if (err === ErrorCode.NoNode) {
+      const path = operation.type === 'create' ? '/zookeeper/cluster' : limitsPath
+      this.#repair = { type: 'create', path, data: '', mode: 0 }
+    }
+  }
+
+  /** Only the flood's subtree has limits that refuse requests, because the other workloads expect no such error. */
+  #limits(): string {
+    const random = this.#random
+    const maybe = (least: number, most: number): number | undefined =>
+      random.chance(0.4) ? random.between(least, most) : undefined
+    const limits: Omit<Limit, 'isReportOnly'>[] = [
+      {
+        kind: 'path',
+        subject: root,
+        requestsPerSecond: maybe(10, 300),
+        bytesPerSecond: maybe(1_000_000, 5_000_000),
+        sessions: maybe(0, 2),
+        watches: maybe(0, 3),
+        valueBytes: maybe(0, 80_000),
+      },
+      { kind: 'path', subject: '/', requestsPerSecond: maybe(100, 1_000) },
+      { kind: 'address', subject: addressOf('flood1'), requestsPerSecond: maybe(1, 20) },
+      { kind: 'address', subject: addressOf('client1'), requestsPerSecond: maybe(5, 20) },
+    ]
+    const chosen = limits.filter(() => random.chance(0.6))
+    const distinct = new Map(chosen.map((it) => [it.subject, it])).values()
+    return formatLimits(Array.from(distinct, (it) => ({ ...it, isReportOnly: random.chance(0.2) })))
+  }
+}
