@@ -38,6 +38,9 @@ const rowsByGroup: Readonly<Record<string, readonly Row[]>> = {
   ],
   'Operate an ensemble': [
     ['status', 'show the role, lag and health of each member', () => import('./status/status-command.ts')],
+    ['top', 'show the busiest clients and paths', () => import('./traffic/top-command.ts')],
+    ['du', 'sum up the nodes, bytes and watches of each subtree', () => import('./traffic/du-command.ts')],
+    ['limits', 'list, set or remove limits on identities, addresses and subtrees', () => import('./traffic/limits-command.ts')],
     ['transfer-leader', 'make another voter the leader', () => import('./maintenance/transfer-leader-command.ts')],
     ['drain', 'move leaderships and clients off a server, or undo that', () => import('./maintenance/drain-command.ts')],
     ['leave', 'drain a member and remove it from its ensemble', () => import('./leave/leave-command.ts')],

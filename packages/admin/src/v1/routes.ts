@@ -9,6 +9,7 @@ import { registerMaintenance } from './maintenance/routes.ts'
 import { registerPartitions } from './partitions/routes.ts'
 import { registerTree } from './tree/routes.ts'
 import { registerSessions } from './sessions/routes.ts'
+import { registerTraffic } from './traffic/routes.ts'
 import { Users } from './users/users.ts'
 import { requireUser } from '../access/access.ts'
 import { whoAmISchema } from './contract/identity.ts'
@@ -18,7 +19,7 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
   await nextIteration()
   registerIdentity(app, context)
   const users = new Users(context)
-  registerTree(app, users)
+  registerTree(app, context, users)
   // Fastify runs these hooks in reverse order, so the sessions end before the tree's caches are cleared.
   app.addHook('onClose', () => users.close())
   await nextIteration()
@@ -28,6 +29,8 @@ export async function registerV1(app: AdminApp, context: AdminContext): Promise<
   registerMaintenance(app, context)
   registerBackups(app, context)
   registerSessions(app, context, users)
+  await nextIteration()
+  registerTraffic(app, context, users)
 }
 
 /** Reports who the user is. It opens no session, so logging in works without a quorum. */

@@ -1,7 +1,7 @@
 import type { AdminErrorCode } from '@quorate/partition'
 import type { MaintenanceErrorCode } from '@quorate/server'
 
-/** Why `quorate backup`, `restore`, `export`, `import`, `partitions`, `transfer-leader` or `drain` failed. */
+/** Why `quorate backup`, `restore`, `export`, `import`, `partitions`, `top`, `du`, `limits`, `transfer-leader` or `drain` failed. */
 export type DataToolErrorCode =
   /** The output file exists. It is never overwritten: choose another name. */
   | 'OUTPUT_EXISTS'
@@ -49,6 +49,8 @@ export type DataToolErrorCode =
   | 'DRAIN_INCOMPLETE'
   /** The drain was undone, or the server was restarted, while the command waited. */
   | 'DRAIN_CANCELLED'
+  /** The admin server did not accept a request of `top`, `du` or `limits`, and gave no code of its own. Check `--server`, and upgrade the server if it is older than the command. */
+  | 'ADMIN_REQUEST_UNSUPPORTED'
   | AdminErrorCode
   | MaintenanceErrorCode
 

@@ -12,14 +12,14 @@ export interface AdminRequest {
   /** The longest time without any bytes from the server. */
   readonly timeoutMs: number
   /** Default: GET. */
-  readonly method?: 'POST' | 'DELETE'
+  readonly method?: 'POST' | 'PUT' | 'DELETE'
   /** Sent as JSON. */
   readonly body?: object
 }
 
 export interface AdminAnswer {
   readonly status: number
-  /** Empty unless the body is a short JSON object, or the demand for HTTPS. */
+  /** Empty unless the body is a JSON object within the length limit, or the demand for HTTPS. */
   readonly json: Readonly<Record<string, unknown>>
 }
 
@@ -39,12 +39,15 @@ export const loginAdvice = "Pass an administrator's credentials with --digest-us
 export const denialAdvice = "The credentials are wrong, or are not an administrator's."
 
 /**
- * Sends a request that has a short answer.
+ * Sends a request whose answer has at most `lengthMax` characters.
  * @throws DataToolError SERVER_UNREACHABLE
  */
-export async function ask(request: AdminRequest): Promise<AdminAnswer> {
+export async function ask(
+  request: AdminRequest,
+  lengthMax: number = answerBytesMax,
+): Promise<AdminAnswer> {
   try {
-    return await readAnswer(await send(request))
+    return await readAnswer(await send(request), lengthMax)
   } catch (cause) {
     const message = `Cannot reach ${request.url.href}: ${reasonOf(cause)}. ${addressAdvice}`
     throw new DataToolError('SERVER_UNREACHABLE', message, cause)
@@ -98,11 +101,14 @@ function authorizationOf({ digest, tls }: ConnectionSecurity): string | undefine
     : `Basic ${Buffer.from(digest).toString('base64')}`
 }
 
-export async function readAnswer(response: IncomingMessage): Promise<AdminAnswer> {
+export async function readAnswer(
+  response: IncomingMessage,
+  lengthMax: number = answerBytesMax,
+): Promise<AdminAnswer> {
   let body = ''
   for await (const chunk of response.setEncoding('utf8') as AsyncIterable<string>) {
     body += chunk
-    if (body.length > answerBytesMax) break
+    if (body.length > lengthMax) break
   }
   const status = response.statusCode ?? 0
   if (body.startsWith(httpsOnly)) return { status, json: { message: `${httpsOnly} ${tlsAdvice}` } }

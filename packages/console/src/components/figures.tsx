@@ -1,7 +1,7 @@
 /** A row of headline numbers. */
 import './figures.css'
 import type { ComponentChildren } from 'preact'
-import { formatCount } from '../format/format.ts'
+import { formatCount, unknownValue } from '../format/format.ts'
 import type { Tone } from './badge.tsx'
 
 export function FigureRow({ children }: { readonly children: ComponentChildren }) {
@@ -11,15 +11,17 @@ export function FigureRow({ children }: { readonly children: ComponentChildren }
 export interface FigureProps {
   readonly label: string
   readonly value: number | null
+  /** Default: a whole number. */
+  readonly format?: (value: number) => string
   readonly detail: string
   readonly tone?: Tone | undefined
 }
 
-export function Figure({ label, value, detail, tone }: FigureProps) {
+export function Figure({ label, value, format = formatCount, detail, tone }: FigureProps) {
   return (
     <div class={tone === undefined ? 'card' : `card tone-${tone}`}>
       <dt>{label}</dt>
-      <dd class="figure-value">{formatCount(value)}</dd>
+      <dd class="figure-value">{value === null ? unknownValue : format(value)}</dd>
       <dd class="muted">{detail}</dd>
     </div>
   )

@@ -26,6 +26,8 @@ export const iconPaths = {
   clock: `${circle}M12 7v5l3 2`,
   compass: `${circle}M16 8l-2.5 5.5L8 16l2.5-5.5z`,
   layers: 'M12 3 3 8l9 5 9-5zM3 12l9 5 9-5M3 16l9 5 9-5',
+  pulse: 'M2 12h4l3-8 6 16 3-8h4',
+  blocks: 'M3 4h18v16H3zM3 9.5h18M3 15h11M14 9.5V20M8 15v5',
   offline: `${circle}M6 6l12 12`,
   warning: 'M12 3 2 20h20zM12 10v4M12 17h.01',
   sun: 'M16 12a4 4 0 1 1-8 0 4 4 0 0 1 8 0M12 2v2M12 20v2M2 12h2M20 12h2M5 5l1.5 1.5M17.5 17.5 19 19M5 19l1.5-1.5M17.5 6.5 19 5',

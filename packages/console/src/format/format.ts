@@ -21,6 +21,11 @@ export function formatPlural(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
+/** Such as `Server 2` and `Servers 2, 3`. */
+export function formatServers(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'Server' : 'Servers'} ${ids.join(', ')}`
+}
+
 export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
   const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10))

@@ -19,4 +19,6 @@ export const pages: readonly PageEntry[] = [
   { path: 'locks', title: 'Locks', icon: 'lock', load: async () => (await import('./locks/locks-page.tsx')).LocksPage },
   { path: 'autopilot', title: 'Autopilot', icon: 'compass', load: async () => (await import('./autopilot/autopilot-page.tsx')).AutopilotPage },
   { path: 'partitions', title: 'Partitions', icon: 'layers', load: async () => (await import('./partitions/partitions-page.tsx')).PartitionsPage },
+  { path: 'traffic', title: 'Traffic', icon: 'pulse', load: async () => (await import('./traffic/traffic-page.tsx')).TrafficPage },
+  { path: 'usage', title: 'Usage', icon: 'blocks', load: async () => (await import('./usage/usage-page.tsx')).UsagePage },
 ]

@@ -15,10 +15,12 @@ import type { LoadHistory, LoadSample } from './load-history.ts'
 import type { RolePeriod } from './role-history.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
 import { lastConnectionOf } from './session-history.ts'
+import { countWatches, type WatchCounts, type WatchCountsQuestion } from './watch-counts.ts'
 
 /** Session IDs are decimal text. */
 export type MemberQuestion =
   | { readonly type: 'srvr' }
+  | ({ readonly type: 'watch-counts' } & WatchCountsQuestion)
   | { readonly type: 'load'; readonly since: number }
   | { readonly type: 'roles' }
   | { readonly type: 'traffic' }
@@ -37,6 +39,7 @@ export interface ConnectedSession {
 /** `nowMs` is the member's time on the clock that the rest of the answer uses. */
 interface MemberAnswers {
   readonly srvr: { readonly text: string }
+  readonly 'watch-counts': WatchCounts
   readonly load: { readonly nowMs: number; readonly samples: readonly LoadSample[] }
   readonly roles: { readonly nowMs: number; readonly periods: readonly RolePeriod[] }
   readonly traffic: TrafficReport
@@ -98,7 +101,10 @@ export class MemberReports {
   /** Undefined if the question is unknown or malformed. */
   answer(question: unknown): MemberAnswers[keyof MemberAnswers] | undefined {
     const { diagnosis, inspection, loadHistory } = this.#parts
-    const { type, since, after, limit, id } = (question ?? {}) as Record<string, unknown>
+    const { type, since, after, limit, id, path, depth } = (question ?? {}) as Record<
+      string,
+      unknown
+    >
     if (type === 'srvr') return { text: inspection.isServing ? srvr(inspection) : notServing }
     if (type === 'load' && typeof since === 'number')
       return { nowMs: Date.now(), samples: loadHistory.since(since) }
@@ -110,6 +116,13 @@ export class MemberReports {
     if (type === 'traffic') return this.#traffic()
     if (type === 'sessions' && isId(after) && typeof limit === 'number')
       return this.#sessions(BigInt(after), Math.min(Math.max(0, limit), sessionsMax))
+    if (
+      type === 'watch-counts' &&
+      typeof path === 'string' &&
+      typeof depth === 'number' &&
+      isId(after)
+    )
+      return countWatches(this.#parts.driver, this.#parts.partitions, { path, depth, after })
     return type === 'end-session' && isId(id) ? this.#end(BigInt(id) as SessionId) : undefined
   }
 

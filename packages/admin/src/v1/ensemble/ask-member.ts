@@ -4,6 +4,7 @@ import type { MemberQuestion, NoAnswer } from '@quorate/server/internal'
 import { z } from 'zod'
 import { memberRoleSchema } from '../contract/ensemble.ts'
 import { seriesSampleSchema } from '../contract/series.ts'
+import { limitSubjectSchema } from '../contract/traffic.ts'
 
 /** No member sends a longer list. The work of merging lists grows faster than their length. */
 const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).max(2_048)
@@ -25,12 +26,52 @@ const sessionSchema = z.object({
   watchCount: z.number(),
 })
 
+const usageSchema = z.object({
+  requests: z.number(),
+  bytes: z.number(),
+  events: z.number(),
+  timeMs: z.number(),
+})
+
+const trafficSchema = z.object({
+  windowMs: z.number().positive(),
+  total: usageSchema,
+  clients: listOf(
+    usageSchema.extend({
+      sessionId: sessionSchema.shape.id.nullable(),
+      address: z.string(),
+      port: z.int().nullable(),
+      identities: listOf(z.string()),
+      name: z.string().nullable(),
+      connects: z.number(),
+      watches: z.int(),
+      path: z.string().nullable(),
+      limit: z.string().nullable(),
+    }),
+  ),
+  paths: listOf(usageSchema.extend({ path: z.string().startsWith('/') })),
+  limits: listOf(
+    z.object({
+      ...limitSubjectSchema.shape,
+      matched: z.number(),
+      delayed: z.number(),
+      refused: z.number(),
+    }),
+  ),
+})
+
 const schemas = {
   srvr: z.object({ text: z.string() }),
   load: z.object({ nowMs: z.int(), samples: listOf(seriesSampleSchema) }),
   roles: z.object({ nowMs: z.number(), periods: listOf(periodSchema) }),
   sessions: z.object({ sessions: listOf(sessionSchema), localCount: z.number() }),
   'end-session': z.object({ isEnding: z.boolean() }),
+  traffic: trafficSchema,
+  'watch-counts': z.object({
+    counts: listOf(z.tuple([z.string(), z.int()])),
+    next: sessionSchema.shape.id.nullable(),
+    isPartial: z.boolean(),
+  }),
 }
 
 type KnownQuestion = Extract<MemberQuestion, { type: keyof typeof schemas }>

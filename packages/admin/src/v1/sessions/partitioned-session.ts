@@ -1,5 +1,6 @@
 /** Completes the view of a session on a partitioned server, whose root group has only a part of its ephemeral nodes and watches. */
-import { formatSessionId, type SessionId } from '@quorate/protocol'
+import { childPath } from '@quorate/client'
+import { formatSessionId, pathProblem, type SessionId } from '@quorate/protocol'
 import type { ServerOperations } from '@quorate/server'
 import type { Session, SessionWatch } from '../contract/sessions.ts'
 import { hasCode } from '../tree/tree-error.ts'
@@ -80,6 +81,27 @@ export async function browsableWatches(
   ))
     if ((await accessTo(zk, path)) !== 'absent') existing.add(path)
   return watches.filter(({ path }) => existing.has(path))
+}
+
+/** Returns a function that shortens a path to the last existing node that the user could find by listing children from the root. */
+export function browsablePrefixes(zk: UserClient): (path: string) => Promise<string> {
+  const accessByPath = new Map<string, ReturnType<typeof accessTo>>()
+  const access = async (path: string) => {
+    if (!accessByPath.has(path) && accessByPath.size < checksMax)
+      accessByPath.set(path, accessTo(zk, path))
+    return (await accessByPath.get(path)) ?? 'absent'
+  }
+  return async (path) => {
+    let prefix = '/'
+    for (const name of path.split('/').filter(Boolean)) {
+      const child = childPath(prefix, name)
+      // Clients can send invalid paths, which count as traffic too.
+      if (pathProblem(child) !== undefined || (await access(prefix)) !== 'readable') break
+      if ((await access(child)) === 'absent') break
+      prefix = child
+    }
+    return prefix
+  }
 }
 
 async function accessTo(zk: UserClient, path: string): Promise<'readable' | 'denied' | 'absent'> {

@@ -1,5 +1,6 @@
 /** The tree's part of the JSON API. Every request runs in the ZooKeeper session of its user. */
-import type { AdminApp } from '../../admin-context.ts'
+import { requireUser } from '../../access/access.ts'
+import type { AdminApp, AdminContext } from '../../admin-context.ts'
 import { lockListSchema, locksQuerySchema } from '../contract/locks.ts'
 import {
   childNamesQuerySchema,
@@ -8,18 +9,25 @@ import {
   childrenQuerySchema,
 } from '../contract/nodes.ts'
 import { searchQuerySchema, searchResultSchema } from '../contract/search.ts'
+import { treeUsageQuerySchema, treeUsageSchema } from '../contract/tree-usage.ts'
 import { watchBodySchema, watchEventSchema } from '../contract/watch.ts'
 import { eventResponse } from '../event-stream.ts'
 import { limited } from '../limited.ts'
+import type { UserClient } from '../users/user-client.ts'
 import type { Users } from '../users/users.ts'
 import { ChildLists } from './child-lists.ts'
 import { childNames, childrenPage } from './children-page.ts'
 import { findLocks } from './locks/find-locks.ts'
 import { registerNodeReads, registerNodeWrites } from './node-routes.ts'
 import { search } from './search.ts'
+import { subtreeWatches } from './subtree-watches.ts'
+import { UsageScan } from './tree-usage.ts'
 import { streamStates } from './watch-stream.ts'
 
 const scansMax = 4
+const usageScansMax = 4
+const usageScansPerAddressMax = 2
+const answerMsMax = 30_000
 const streamsMax = 32
 
 const schemas = {
@@ -43,6 +51,11 @@ const schemas = {
     querystring: locksQuerySchema,
     response: { 200: lockListSchema },
   },
+  usage: {
+    summary: 'Sum up the nodes, bytes, ephemeral nodes and watches of the subtrees of a path',
+    querystring: treeUsageQuerySchema,
+    response: { 200: treeUsageSchema },
+  },
   watch: {
     summary: 'Stream the latest states of some nodes',
     body: watchBodySchema,
@@ -50,7 +63,7 @@ const schemas = {
   },
 }
 
-export function registerTree(app: AdminApp, users: Users): void {
+export function registerTree(app: AdminApp, context: AdminContext, users: Users): void {
   const lists = new ChildLists()
   const scan = limited(scansMax, 'searches')
   const stream = limited(streamsMax, 'watch streams')
@@ -69,6 +82,19 @@ export function registerTree(app: AdminApp, users: Users): void {
   app.get('/v1/locks', { schema: schemas.locks }, (request) =>
     users.use(request, (zk) => scan(() => findLocks(zk, request.query))),
   )
+  const sum = limited(usageScansMax, 'usage scans', usageScansPerAddressMax)
+  app.get('/v1/usage', { schema: schemas.usage }, (request, reply) => {
+    const left = new AbortController()
+    if (reply.raw.destroyed) left.abort()
+    reply.raw.once('close', () => left.abort())
+    // The connection is idle during the scan.
+    request.raw.socket.setTimeout(request.query.durationMs + answerMsMax)
+    const run = async (zk: UserClient) => {
+      const watches = await subtreeWatches(context.requireOperations(), request.query, left.signal)
+      return new UsageScan(zk, request.query, watches, left.signal).run()
+    }
+    return users.use(request, (zk) => sum(() => run(zk), requireUser(request).address))
+  })
   const watch = { schema: schemas.watch, config: { changesNothing: true } }
   app.post('/v1/watch', watch, async (request, reply) => {
     const paths = new Set(request.body.paths)

@@ -94,19 +94,7 @@ export class SubtreeScan {
   }
 
   async #visit(paths: readonly string[]): Promise<void> {
-    const nodes = await Promise.all(
-      paths.map(async (path) => {
-        try {
-          const stat = await this.#zk.exists(path)
-          return stat === null ? [] : [{ path, stat }]
-        } catch (error) {
-          if (!hasCode(error, 'NoAuth')) throw error
-          this.#result.deniedCount++
-          return []
-        }
-      }),
-    )
-    await this.#found(nodes.flat())
+    await this.#found(await readableNodes(this.#zk, paths, this.#result))
   }
 
   async #found(nodes: readonly ScannedNode[]): Promise<void> {
@@ -135,4 +123,25 @@ export class SubtreeScan {
     this.#result.stoppedBy = 'time'
     return true
   }
+}
+
+/** Leaves out absent nodes, and counts in `scan` those that the user may not read. */
+export async function readableNodes(
+  zk: UserClient,
+  paths: readonly string[],
+  scan: Scan,
+): Promise<ScannedNode[]> {
+  const nodes = await Promise.all(
+    paths.map(async (path) => {
+      try {
+        const stat = await zk.exists(path)
+        return stat === null ? [] : [{ path, stat }]
+      } catch (error) {
+        if (!hasCode(error, 'NoAuth')) throw error
+        scan.deniedCount++
+        return []
+      }
+    }),
+  )
+  return nodes.flat()
 }

@@ -12,12 +12,13 @@ const deadlineMs = 10_000
 export function userClient(
   { address, certificateName }: PresentedCredentials,
   context: AdminContext,
+  { isAgent = false } = {},
 ): UserClient {
   const transport: Transport = {
     dial(_server, listener) {
       const operations = context.operations()
       if (operations !== undefined)
-        return operations.openConnection({ address, certificateName }, listener)
+        return operations.openConnection({ address, certificateName, isAgent }, listener)
       const refusal = setImmediate(() => listener.closed(new Error('the server is starting')))
       return { send() {}, close: () => clearImmediate(refusal) }
     },

@@ -1,6 +1,6 @@
 /** Runs the work of an HTTP request in the ZooKeeper session of its user. */
 import type { FastifyRequest } from 'fastify'
-import { requireUser } from '../../access/access.ts'
+import { requireAdministrator, requireUser } from '../../access/access.ts'
 import type { AdminContext } from '../../admin-context.ts'
 import { translateError, treeError } from '../tree/tree-error.ts'
 import { SessionPool, type UseKind } from './session-pool.ts'
@@ -9,10 +9,12 @@ import { type UserClient, userClient } from './user-client.ts'
 export class Users {
   readonly #context: AdminContext
   readonly #pool: SessionPool
+  readonly #agentPool: SessionPool
 
   constructor(context: AdminContext) {
     this.#context = context
     this.#pool = new SessionPool((user) => userClient(user, context))
+    this.#agentPool = new SessionPool((user) => userClient(user, context, { isAgent: true }))
   }
 
   /** @throws HttpError, also in place of a ZooKeeperError of `job` */
@@ -28,19 +30,33 @@ export class Users {
       const message = `Access to the tree requires authentication with ${schemes.join(' or ')}, also for administrators.`
       throw treeError('NO_AUTH', message)
     }
+    return await this.#serve(() => this.#pool.use(user, job, kind))
+  }
+
+  /** Like {@link use}, but with every permission, whichever authentication the server enforces. Only for an administrator's request. */
+  async useAsSuperuser<T>(
+    request: FastifyRequest,
+    job: (zk: UserClient) => Promise<T>,
+  ): Promise<T> {
+    const { address } = requireAdministrator(request)
+    const agent = { address, digest: undefined, certificateName: undefined }
+    return await this.#serve(() => this.#agentPool.use(agent, job))
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#pool.close(), this.#agentPool.close()])
+  }
+
+  async #serve<T>(job: () => Promise<T>): Promise<T> {
     this.#context.requireOperations()
     if (this.#context.server()?.mode === undefined) {
       const message = 'This server is not serving clients. Retry, or use another server.'
       throw treeError('UNAVAILABLE', message)
     }
     try {
-      return await this.#pool.use(user, job, kind)
+      return await job()
     } catch (error) {
       throw translateError(error)
     }
-  }
-
-  close(): Promise<void> {
-    return this.#pool.close()
   }
 }

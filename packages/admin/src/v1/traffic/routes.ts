@@ -1,0 +1,95 @@
+/** `/v1/traffic` and `/v1/limits`. */
+import { limitMeasures, limitName } from '@quorate/replica/internal'
+import { mayUseWord, requireUser } from '../../access/access.ts'
+import type { AdminApp, AdminContext } from '../../admin-context.ts'
+import { HttpError } from '../../http-error.ts'
+import {
+  limitListSchema,
+  limitSettingSchema,
+  limitSubjectSchema,
+  trafficQuerySchema,
+  trafficSchema,
+} from '../contract/traffic.ts'
+import { logRequest } from '../maintenance/routes.ts'
+import { browsablePrefixes } from '../sessions/partitioned-session.ts'
+import type { Users } from '../users/users.ts'
+import { limitsInUse, mergedTraffic, TrafficPoll } from './ensemble-traffic.ts'
+import { changeLimits, readLimits } from './stored-limits.ts'
+
+const schemas = {
+  traffic: {
+    summary: "The ensemble's busiest clients and paths in the last few seconds",
+    querystring: trafficQuerySchema,
+    response: { 200: trafficSchema },
+  },
+  list: { summary: 'The limits, with their current use', response: { 200: limitListSchema } },
+  set: {
+    summary: 'Set or replace the limit of an identity, an address range or a subtree',
+    body: limitSettingSchema,
+    response: { 200: limitSettingSchema },
+  },
+  remove: {
+    summary: 'Remove a limit',
+    querystring: limitSubjectSchema,
+    response: { 200: limitSubjectSchema },
+  },
+}
+
+export function registerTraffic(app: AdminApp, context: AdminContext, users: Users): void {
+  const poll = new TrafficPoll()
+  app.get('/v1/traffic', { schema: schemas.traffic }, async (request) => {
+    const reports = await poll.read(context.requireOperations())
+    const traffic = mayUseWord(request, 'wchp')
+      ? await mergedTraffic(reports, request.query, (path) => path)
+      : await users.use(request, (zk) =>
+          mergedTraffic(reports, request.query, browsablePrefixes(zk)),
+        )
+    if (requireUser(request).isAdministrator) return { ...traffic, isRedacted: false }
+    // The name of a limit would reveal the client's identity, or a path that it uses.
+    const clients = traffic.clients.map((client) => ({
+      ...client,
+      identities: [],
+      limit: client.limit && client.limit.split(' ', 1)[0]!,
+    }))
+    return { ...traffic, clients, isRedacted: true }
+  })
+
+  app.get('/v1/limits', { schema: schemas.list }, async (request) => {
+    const limits = requireUser(request).isAdministrator
+      ? await users.useAsSuperuser(request, readLimits)
+      : await users.use(request, readLimits)
+    return limitsInUse(limits, await poll.read(context.requireOperations()))
+  })
+
+  const config = { access: 'administrator' } as const
+  app.put('/v1/limits', { config, schema: schemas.set }, async (request) => {
+    const limit = request.body
+    if (limitMeasures.every((measure) => limit[measure] === undefined)) {
+      const message = `A limit needs at least one of ${limitMeasures.join(', ')}.`
+      throw new HttpError(400, 'LIMIT_INVALID', message)
+    }
+    await users.useAsSuperuser(request, (zk) =>
+      changeLimits(zk, (limits) => [
+        ...limits.filter((it) => limitName(it) !== limitName(limit)),
+        limit,
+      ]),
+    )
+    // Only a valid subject is logged, because an invalid one may contain a password.
+    logRequest(context, request, `set the limit ${JSON.stringify(limit)}`)
+    return limit
+  })
+
+  app.delete('/v1/limits', { config, schema: schemas.remove }, async (request) => {
+    const name = limitName(request.query)
+    await users.useAsSuperuser(request, (zk) =>
+      changeLimits(zk, (limits) => {
+        const rest = limits.filter((it) => limitName(it) !== name)
+        if (rest.length < limits.length) return rest
+        const message = `This ${request.query.kind} has no limit. Name it exactly as the list of limits does.`
+        throw new HttpError(404, 'NO_LIMIT', message)
+      }),
+    )
+    logRequest(context, request, `remove the limit ${JSON.stringify(request.query)}`)
+    return request.query
+  })
+}

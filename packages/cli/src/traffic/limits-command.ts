@@ -1,0 +1,199 @@
+/** `quorate limits`, and its subcommands `list`, `set` and `remove`. */
+import type { LimitInUse, LimitList, LimitSetting, LimitSubject } from '@quorate/admin/contract'
+import { printableJson } from '@quorate/log'
+import { type Command, defineCommand, defineGroup } from '../arguments/command.ts'
+import { defineSyntax, type Values } from '../arguments/syntax.ts'
+import { whole } from '../arguments/values.ts'
+import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { alignedLines, type Cell } from '../status/columns.ts'
+import { counted } from '../terminal/counted.ts'
+import { printLines } from '../terminal/text-output.ts'
+import { rateText, readSize, sizeText } from './amounts.ts'
+import { callApi, silentMembers } from './api-call.ts'
+
+const route = '/v1/limits'
+const exitCodes = { 0: 'success', 1: 'it failed' }
+const subjectUsage = '(--identity ID | --address CIDR | --path PATH)'
+const subjectOptions = {
+  identity: {
+    value: 'ID',
+    help: 'the clients with this identity: digest:USER, sasl:PRINCIPAL or x509:SUBJECT',
+  },
+  address: { value: 'CIDR', help: 'the clients at this IP address or in this range' },
+  path: { value: 'PATH', help: 'the requests for this subtree' },
+} as const
+
+function subjectOf(values: Values<typeof subjectOptions>): LimitSubject {
+  const [kind, other] = (['identity', 'address', 'path'] as const).filter(
+    (it) => values[it] !== undefined,
+  )
+  if (kind === undefined || other !== undefined)
+    throw new Error('Give exactly one of --identity, --address and --path')
+  if (kind === 'identity' && /^digest:.*:/s.test(values[kind]!))
+    throw new Error('Invalid --identity: expected digest:USER, without a password')
+  return { kind, subject: values[kind]! }
+}
+
+const list = defineCommand(
+  defineSyntax({
+    name: 'limits list',
+    usage: ['[options]'],
+    description: `Lists the limits, with the requests per second that each one matches, delays and refuses
+on all members. For a limit that only reports, these are what it would have done.`,
+    options: { json: { help: 'print one JSON object' }, ...adminOptions },
+    examples: ['--server zk1:2181'],
+    exitCodes,
+    parse: (values, _, { given }) => ({
+      target: adminTargetOf(values, given, route),
+      isJson: values.json,
+    }),
+  }),
+  async ({ target, isJson }, messages, output) => {
+    const answer = await callApi<LimitList>(await requestTo(target, messages), 'limits')
+    const head = ['KIND', 'SUBJECT', 'LIMIT', 'MODE', 'MATCHED/S', 'DELAYED/S', 'REFUSED/S']
+    if (isJson) printLines(output, [printableJson(answer)])
+    else if (answer.limits.length === 0) messages.say('No limits are set.')
+    else printLines(output, alignedLines([head, ...answer.limits.map(cellsOf)]))
+    const silent = silentMembers(answer.unaskedServerIds)
+    if (silent)
+      messages.warn(
+        `${silent}. Apache ZooKeeper and earlier releases of Quorate enforce no limits.`,
+      )
+  },
+)
+
+const set = defineCommand(
+  defineSyntax({
+    name: 'limits set',
+    usage: [`${subjectUsage} [options]`],
+    description: `Sets a limit, and replaces any earlier one for the same subject. It takes effect within
+about a second, and survives restarts. Needs an administrator.
+
+Each server enforces the limit on its own clients, as with maxClientCnxns. All matching
+requests share a rate, and wait when they exceed it. A request that exceeds a count or
+a size fails with QuotaExceeded. Superusers and the ensemble's agents are exempt.`,
+    options: {
+      ...subjectOptions,
+      requests: { value: 'N', read: whole(), help: 'requests per second' },
+      bytes: {
+        value: 'SIZE',
+        read: readSize,
+        help: 'bytes of requests and replies per second, such as 10MB (1KB is 1,024 bytes)',
+      },
+      sessions: {
+        value: 'N',
+        read: whole({ min: 0 }),
+        help: 'connected sessions; each request of a further one fails',
+      },
+      watches: { value: 'N', read: whole({ min: 0 }), help: 'watches of each session' },
+      'value-size': {
+        value: 'SIZE',
+        read: readSize,
+        help: 'the size of each value that is written, such as 100KB',
+      },
+      'report-only': { help: 'count and log what exceeds the limit, but allow it' },
+      ...adminOptions,
+    },
+    examples: [
+      '--path /jobs --requests 500 --digest-user admin',
+      '--address 10.1.0.0/16 --bytes 10MB --report-only --digest-user admin',
+    ],
+    exitCodes,
+    parse(values, _, { given }) {
+      const limit: LimitSetting = {
+        ...subjectOf(values),
+        requestsPerSecond: values.requests,
+        bytesPerSecond: values.bytes,
+        sessions: values.sessions,
+        watches: values.watches,
+        valueBytes: values['value-size'],
+        isReportOnly: values['report-only'],
+      }
+      if (measuresText(limit) === '')
+        throw new Error(
+          'Give at least one of --requests, --bytes, --sessions, --watches and --value-size',
+        )
+      return { target: adminTargetOf(values, given, route), limit }
+    },
+  }),
+  async ({ target, limit }, messages) => {
+    const request = await requestTo(target, messages)
+    await callApi<LimitSetting>({ ...request, method: 'PUT', body: limit }, 'subject')
+    const scope = limit.isReportOnly
+      ? 'It only reports.'
+      : 'Each server enforces it on its own clients.'
+    messages.say(
+      `Set the limit of ${limit.kind} ${limit.subject}: ${measuresText(limit)}. ${scope}`,
+    )
+  },
+)
+
+const remove = defineCommand(
+  defineSyntax({
+    name: 'limits remove',
+    usage: [`${subjectUsage} [options]`],
+    description:
+      'Removes a limit. Name its subject as "quorate limits" lists it. Needs an administrator.',
+    options: { ...subjectOptions, ...adminOptions },
+    examples: ['--path /jobs --digest-user admin'],
+    exitCodes,
+    parse: (values, _, { given }) => ({
+      target: adminTargetOf(values, given, route),
+      limit: subjectOf(values),
+    }),
+  }),
+  async ({ target, limit }, messages) => {
+    const request = await requestTo(target, messages)
+    await callApi<LimitSubject>({ ...request, method: 'DELETE' }, 'subject', limit)
+    messages.say(`Removed the limit of ${limit.kind} ${limit.subject}.`)
+  },
+)
+
+const group = defineGroup({
+  name: 'limits',
+  description:
+    'Limits the traffic of an identity, an address range or a subtree. The default command is list.',
+  examples: ['--server zk1:2181', 'set --path /jobs --requests 500 --digest-user admin'],
+  commands: {
+    list: { summary: 'show the limits and their current use', load: async () => ({ run: list }) },
+    set: { summary: 'set or replace a limit', load: async () => ({ run: set }) },
+    remove: { summary: 'remove a limit', load: async () => ({ run: remove }) },
+  },
+})
+
+export const run: Command = Object.assign(
+  (...[args, output]: Parameters<Command>) => {
+    const [word = '--'] = args
+    const namesNoCommand = word.startsWith('-') && word !== '--help' && word !== '-h'
+    return (namesNoCommand ? list : group)(args, output)
+  },
+  { syntax: group.syntax },
+)
+
+function cellsOf(limit: LimitInUse): Cell[] {
+  return [
+    limit.kind,
+    limit.subject,
+    measuresText(limit),
+    limit.isReportOnly ? 'report' : 'enforce',
+    ...[limit.matchedPerSecond, limit.delayedPerSecond, limit.refusedPerSecond].map(rateText),
+  ]
+}
+
+function measuresText({
+  requestsPerSecond,
+  bytesPerSecond,
+  sessions,
+  watches,
+  valueBytes,
+}: LimitSetting): string {
+  return [
+    requestsPerSecond !== undefined && `${requestsPerSecond} requests/s`,
+    bytesPerSecond !== undefined && `${sizeText(bytesPerSecond)}/s`,
+    sessions !== undefined && counted(sessions, 'session'),
+    watches !== undefined && `${watches} watches/session`,
+    valueBytes !== undefined && `${sizeText(valueBytes)}/value`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+}
