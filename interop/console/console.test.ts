@@ -10,6 +10,7 @@ import { historyCases } from './history-cases.ts'
 import { lockCases } from './lock-cases.ts'
 import { partitionCases } from './partition-cases.ts'
 import { sessionCases } from './session-cases.ts'
+import { trafficCases } from './traffic-cases.ts'
 import { treeCases } from './tree-cases.ts'
 
 let shared: Shared
@@ -36,3 +37,4 @@ ensembleCases(() => shared)
 autopilotCases(() => shared)
 partitionCases(() => shared)
 lockCases(() => shared)
+trafficCases(() => shared)

@@ -12,7 +12,7 @@ import { hasCode } from '../tree/tree-error.ts'
 import type { UserClient } from '../users/user-client.ts'
 
 const parentPath = limitsPath.slice(0, limitsPath.lastIndexOf('/'))
-const asText = { codec: 'text' } as const
+const asText = { codec: 'utf8' } as const
 
 /** @throws HttpError LIMITS_UNREADABLE; ZooKeeperError */
 export async function readLimits(zk: UserClient): Promise<Limit[]> {
