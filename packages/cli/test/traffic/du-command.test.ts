@@ -115,6 +115,22 @@ it('reads every page of a wide node, and reports a scan that reached its time li
   assert.match(`${code} ${notices.join()}`, /^1 .*totals are too low/)
 })
 
+it('counts more watches than one question covers', async () => {
+  await zk.create('/watched', '')
+  await using another = new ZooKeeper(stored.connectString)
+  await Promise.all(
+    Array.from({ length: 4_100 }, (_, at) => zk.exists(`/watched/${at}`, { watch: watcher })),
+  )
+  await another.exists('/watched', { watch: watcher })
+  const { subtrees, areWatchesPartial } = await usageOf(
+    stored.connectString,
+    '/watched',
+    '--depth',
+    '0',
+  )
+  assert.deepEqual([subtrees[0]!.watches, areWatchesPartial], [4_101, false])
+})
+
 it('names a member whose watches are missing', async () => {
   const lost = ensemble.members.findLast((it) => it.mode !== 'leader')!
   await Promise.all(others.map((it) => it.close()))

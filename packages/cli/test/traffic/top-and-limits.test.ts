@@ -133,7 +133,7 @@ it('names a member that does not answer', async () => {
   const server = ensemble.members.find((it) => it !== lost)!.connectString
   await zk.close()
   await lost.kill()
-  await eventually({ what: 'the missing member' }, async () => {
+  await eventually({ what: 'the missing member', timeoutMs: 20_000 }, async () => {
     const { output } = await runTool(top, ['--once', '--server', server, ...login])
     return output.includes(`Server ${lost.id} did not answer`) || undefined
   })

@@ -15,7 +15,12 @@ import type { LoadHistory, LoadSample } from './load-history.ts'
 import type { RolePeriod } from './role-history.ts'
 import type { ServerDiagnosis } from './server-diagnosis.ts'
 import { lastConnectionOf } from './session-history.ts'
-import { countWatches, type WatchCounts, type WatchCountsQuestion } from './watch-counts.ts'
+import {
+  countWatches,
+  isWatchCountsQuestion,
+  type WatchCounts,
+  type WatchCountsQuestion,
+} from './watch-counts.ts'
 
 /** Session IDs are decimal text. */
 export type MemberQuestion =
@@ -101,10 +106,7 @@ export class MemberReports {
   /** Undefined if the question is unknown or malformed. */
   answer(question: unknown): MemberAnswers[keyof MemberAnswers] | undefined {
     const { diagnosis, inspection, loadHistory } = this.#parts
-    const { type, since, after, limit, id, path, depth } = (question ?? {}) as Record<
-      string,
-      unknown
-    >
+    const { type, since, after, limit, id } = (question ?? {}) as Record<string, unknown>
     if (type === 'srvr') return { text: inspection.isServing ? srvr(inspection) : notServing }
     if (type === 'load' && typeof since === 'number')
       return { nowMs: Date.now(), samples: loadHistory.since(since) }
@@ -116,13 +118,8 @@ export class MemberReports {
     if (type === 'traffic') return this.#traffic()
     if (type === 'sessions' && isId(after) && typeof limit === 'number')
       return this.#sessions(BigInt(after), Math.min(Math.max(0, limit), sessionsMax))
-    if (
-      type === 'watch-counts' &&
-      typeof path === 'string' &&
-      typeof depth === 'number' &&
-      isId(after)
-    )
-      return countWatches(this.#parts.driver, this.#parts.partitions, { path, depth, after })
+    if (type === 'watch-counts' && isWatchCountsQuestion(question))
+      return countWatches(this.#parts.driver, this.#parts.partitions, question)
     return type === 'end-session' && isId(id) ? this.#end(BigInt(id) as SessionId) : undefined
   }
 

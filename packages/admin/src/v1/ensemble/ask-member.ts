@@ -69,7 +69,7 @@ const schemas = {
   traffic: trafficSchema,
   'watch-counts': z.object({
     counts: listOf(z.tuple([z.string(), z.int()])),
-    next: sessionSchema.shape.id.nullable(),
+    next: z.object({ after: sessionSchema.shape.id, skip: z.int() }).nullable(),
     isPartial: z.boolean(),
   }),
 }

@@ -1,4 +1,4 @@
-/** Adds up the watches that all members hold in the subtrees of a path. Each member counts a few sessions per question. */
+/** Adds up the watches that all members hold in the subtrees of a path. Each member counts a few thousand per question. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { ServerOperations } from '@quorate/server'
 import type { TreeUsageQuery } from '../contract/tree-usage.ts'
@@ -28,12 +28,12 @@ export async function subtreeWatches(
   const endsAtMs = performance.now() + durationMsMax
   const isTooLong = Buffer.byteLength(JSON.stringify(path)) > pathBytesMax
   const count = async (serverId: number): Promise<unknown> => {
-    for (let after = '0'; !signal.aborted && performance.now() < endsAtMs;) {
+    for (let next = { after: '0', skip: 0 }; !signal.aborted && performance.now() < endsAtMs;) {
       const answer =
         (isTooLong && serverId !== operations.diagnosis.serverId) ||
         isUnreachable(operations, serverId)
           ? 'unreachable'
-          : await askMember(operations, serverId, { type: 'watch-counts', path, depth, after })
+          : await askMember(operations, serverId, { type: 'watch-counts', path, depth, ...next })
       if (typeof answer === 'string') return unaskedServerIds.push(serverId)
       watches.isPartial ||= answer.isPartial
       // An ancestor precedes its descendants, so it never has the lower count.
@@ -42,7 +42,7 @@ export async function subtreeWatches(
           countByPath.set(subtree, (countByPath.get(subtree) ?? 0) + added)
         else watches.isPartial = true
       if (answer.next === null) return undefined
-      after = answer.next
+      next = answer.next
       await nextIteration()
     }
     return (watches.isPartial = true)

@@ -4,7 +4,6 @@
  */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { childPath, ZooKeeperError } from '@quorate/client'
-import { childrenPageNamesMax } from '@quorate/protocol'
 import type { Scan } from '../contract/search.ts'
 import type { SubtreeUsage, TreeUsage, TreeUsageQuery } from '../contract/tree-usage.ts'
 import type { UserClient } from '../users/user-client.ts'
@@ -12,6 +11,7 @@ import { ifReadable } from './node-json.ts'
 import { readableNodes, type ScannedNode } from './subtree-scan.ts'
 import type { SubtreeWatches } from './subtree-watches.ts'
 
+const pageLength = 512
 const sliceLength = 64
 /** Subtrees that are scanned beside the first one. */
 const branchesMax = 8
@@ -110,7 +110,7 @@ export class UsageScan {
 
   async *#childSlices(path: string): AsyncGenerator<string[]> {
     for (let after: string | undefined = ''; after !== undefined && !this.#mustStop();) {
-      const options: { after: string; limit: number } = { after, limit: childrenPageNamesMax }
+      const options: { after: string; limit: number } = { after, limit: pageLength }
       const page = await ifReadable(this.#zk.childrenPage(path, options))
       const names = page?.children ?? []
       for (let at = 0; at < names.length && !this.#mustStop(); at += sliceLength) {
