@@ -4,6 +4,7 @@ import { useRef } from 'preact/hooks'
 import { href } from '../../app/router.ts'
 import { useWidth } from '../../components/use-width.ts'
 import { UserText } from '../../components/user-text.tsx'
+import { formatCount } from '../../format/format.ts'
 import { nameOf, parentOf } from '../tree/paths.ts'
 import type { Measure } from './measures.ts'
 
@@ -13,8 +14,10 @@ export interface IcicleProps {
   readonly measure: Measure
 }
 
+/** The levels below the top. */
+export const depthMax = 3
 /** Narrower subtrees share one box. */
-const boxWidthMin = 24
+const boxWidthMin = 36
 
 export function Icicle({ subtrees, measure: { value: sort, label, format } }: IcicleProps) {
   const element = useRef<HTMLDivElement>(null)
@@ -26,7 +29,7 @@ export function Icicle({ subtrees, measure: { value: sort, label, format } }: Ic
     const children = wide.filter((it) => parentOf(it.path) === path)
     const rest = children.reduce((sum, it) => sum - it[sort], usage[sort])
     const hasRest =
-      depth < 3 && children.length < childCount && (rest / top[sort]) * width >= boxWidthMin
+      depth < depthMax && children.length < childCount && (rest / top[sort]) * width >= boxWidthMin
     const isStale = stale > nodes / 2
     return (
       <div key={path} style={{ width: `${100 * share}%` }}>
@@ -48,8 +51,11 @@ export function Icicle({ subtrees, measure: { value: sort, label, format } }: Ic
           {hasRest && (
             <div style={{ width: `${(100 * rest) / usage[sort]}%` }}>
               <div class="icicle-box tone-neutral">
-                <span>{children.length > 0 ? 'Others' : 'Small subtrees'}</span>
-                <small>{format(rest)}</small>
+                <span>{formatCount(childCount - children.length)}</span>
+                <small>
+                  {children.length > 0 ? 'other' : 'small'}{' '}
+                  {childCount - children.length === 1 ? 'child' : 'children'}
+                </small>
               </div>
             </div>
           )}

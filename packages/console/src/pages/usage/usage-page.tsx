@@ -19,7 +19,7 @@ import {
   unknownValue,
 } from '../../format/format.ts'
 import { ancestorsOf, nameOf } from '../tree/paths.ts'
-import { Icicle } from './icicle.tsx'
+import { depthMax, Icicle } from './icicle.tsx'
 import { type Measure, measures } from './measures.ts'
 
 /** The server ends a scan after 20 seconds. */
@@ -32,7 +32,7 @@ export function UsagePage() {
   const measure = measures.find(({ value }) => value === query.get('sort')) ?? measures[0]!
   const sort = measure.value
   const resource = useResource<TreeUsage>('v1/usage', {
-    query: { path, sort, depth: 3, limit: 300 },
+    query: { path, sort, depth: depthMax, limit: 300 },
     timeoutMs,
   })
   const actions = (
