@@ -19,8 +19,8 @@ const zk = new ZooKeeper(stored.connectString)
 const [first, second, third] = ensemble.members
 const others = [new ZooKeeper(second!.connectString), new ZooKeeper(third!.connectString)] as const
 after(async () => {
-  await Promise.all([zk, ...others].map((it) => it.close()))
-  await Promise.all([ensemble, stored].map((it) => it[Symbol.asyncDispose]()))
+  await Promise.all([zk, ...others].map((one) => one.close()))
+  await Promise.all([ensemble, stored].map((one) => one[Symbol.asyncDispose]()))
 })
 
 const watcher = (): void => {}
@@ -59,14 +59,14 @@ for (const [name, server] of [
     await probe.close()
     const usage = await usageOf(server.connectString, '/app', '--depth', '1', '--stale', '0')
     assert.deepEqual(
-      usage.subtrees.map((it) => [
-        it.path,
-        it.nodes,
-        it.bytes,
-        it.ephemerals,
-        it.watches,
-        it.stale,
-        it.childCount,
+      usage.subtrees.map((one) => [
+        one.path,
+        one.nodes,
+        one.bytes,
+        one.ephemerals,
+        one.watches,
+        one.stale,
+        one.childCount,
       ]),
       [
         ['/app', 155, 2_349, 1, 3, 150, 2],
@@ -132,10 +132,10 @@ it('counts more watches than one question covers', async () => {
 })
 
 it('names a member whose watches are missing', async () => {
-  const lost = ensemble.members.findLast((it) => it.mode !== 'leader')!
-  await Promise.all(others.map((it) => it.close()))
+  const lost = ensemble.members.findLast((one) => one.mode !== 'leader')!
+  await Promise.all(others.map((one) => one.close()))
   await lost.kill()
-  const asked = ensemble.members.find((it) => it !== lost)!
+  const asked = ensemble.members.find((one) => one !== lost)!
   const usage = await usageOf(asked.connectString, '/zookeeper/quota')
   assert.deepEqual(usage.unaskedServerIds, [lost.id])
 })

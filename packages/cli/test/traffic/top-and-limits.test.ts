@@ -16,8 +16,10 @@ import { runTool } from '../tool-run.ts'
 const settings = {
   'DigestAuthenticationProvider.superDigest': digestId('admin:secret'),
   'quorate.admin.requestsPerSecond': 0,
+  '4lw.commands.whitelist': 'srvr',
 }
-const passwordFile = join(scratchDirectory('limits'), 'password')
+const directory = scratchDirectory('limits')
+const passwordFile = join(directory, 'password')
 writeFileSync(passwordFile, 'secret', { mode: 0o600 })
 const ensemble = await startEnsemble(3, { admin: true, settings })
 const [asked, other] = ensemble.members
@@ -101,7 +103,7 @@ it('keeps every limit that is set concurrently through different members', async
   )
   for (const result of results) assert.match(result, /^0 /)
   const { output } = await runTool(limits, ['list', '--json', ...anonymous])
-  assert.deepEqual((JSON.parse(output) as LimitList).limits.map((it) => it.subject).toSorted(), [
+  assert.deepEqual((JSON.parse(output) as LimitList).limits.map((one) => one.subject).toSorted(), [
     '/1',
     '/2',
     '/3',
@@ -129,8 +131,8 @@ it('refuses invalid limits, and changes by other users', async () => {
 })
 
 it('names a member that does not answer', async () => {
-  const lost = ensemble.members.findLast((it) => it.mode !== 'leader')!
-  const server = ensemble.members.find((it) => it !== lost)!.connectString
+  const lost = ensemble.members.findLast((one) => one.mode !== 'leader')!
+  const server = ensemble.members.find((one) => one !== lost)!.connectString
   await zk.close()
   await lost.kill()
   await eventually({ what: 'the missing member', timeoutMs: 20_000 }, async () => {
@@ -140,7 +142,17 @@ it('names a member that does not answer', async () => {
 })
 
 it('lets an administrator set a limit on a server that admits only SASL clients', async () => {
-  const enforced = { 'enforce.auth.enabled': true, 'enforce.auth.schemes': 'sasl' }
+  const jaasFile = join(directory, 'jaas.conf')
+  writeFileSync(
+    jaasFile,
+    'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="secret"; };',
+  )
+  const enforced = {
+    'authProvider.1': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
+    'java.security.auth.login.config': jaasFile,
+    'enforce.auth.enabled': true,
+    'enforce.auth.schemes': 'sasl',
+  }
   await using server = await startServer({ admin: true, settings: { ...settings, ...enforced } })
   const target = ['--server', server.adminUrl!, ...login]
   assert.match(await outcome('set', '--path', '/a', '--sessions', '1', ...target), /^0 /)

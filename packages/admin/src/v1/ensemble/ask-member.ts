@@ -74,11 +74,10 @@ const schemas = {
   }),
 }
 
-type KnownQuestion = Extract<MemberQuestion, { type: keyof typeof schemas }>
-type AnswerTo<Question extends KnownQuestion> = z.infer<(typeof schemas)[Question['type']]>
+type AnswerTo<Question extends MemberQuestion> = z.infer<(typeof schemas)[Question['type']]>
 
 /** The member may be this server. Never rejects. */
-export async function askMember<Question extends KnownQuestion>(
+export async function askMember<Question extends MemberQuestion>(
   { members }: ServerOperations,
   serverId: number,
   question: Question,

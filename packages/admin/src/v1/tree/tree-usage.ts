@@ -58,7 +58,7 @@ export class UsageScan {
   /** Adds a subtree to its parent's totals. Never rejects. */
   async #sum({ path, stat }: ScannedNode, parent: SubtreeUsage | undefined): Promise<void> {
     const isEphemeral = stat.ephemeralOwner !== 0n
-    const changedAtMs = Number(stat.mtime)
+    const changedAtMs = stat.mtime
     const isOld = this.#nowMs - changedAtMs >= this.#query.staleMs
     const usage: SubtreeUsage = {
       path,

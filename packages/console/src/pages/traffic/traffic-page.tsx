@@ -107,22 +107,7 @@ function Busiest({ traffic, propose }: { readonly traffic: Traffic; readonly pro
           {formatServers(unaskedServerIds)} did not answer, so the traffic there is missing.
         </Notice>
       )}
-      <FigureRow>
-        <Figure label="Requests" value={total.requestsPerSecond} detail="per second" />
-        <Figure
-          label="Bytes"
-          value={total.bytesPerSecond}
-          format={formatBytes}
-          detail="per second"
-        />
-        <Figure label="Watch events" value={total.eventsPerSecond} detail="per second" />
-        <Figure
-          label="Time"
-          value={total.timeMsPerSecond}
-          format={percent}
-          detail="of one server, estimated"
-        />
-      </FigureRow>
+      <Totals total={total} />
       <Card
         title="Clients"
         actions={
@@ -170,6 +155,22 @@ function Busiest({ traffic, propose }: { readonly traffic: Traffic; readonly pro
         </Card>
       )}
     </>
+  )
+}
+
+function Totals({ total }: { readonly total: TrafficRates }) {
+  return (
+    <FigureRow>
+      <Figure label="Requests" value={total.requestsPerSecond} detail="per second" />
+      <Figure label="Bytes" value={total.bytesPerSecond} format={formatBytes} detail="per second" />
+      <Figure label="Watch events" value={total.eventsPerSecond} detail="per second" />
+      <Figure
+        label="Time"
+        value={total.timeMsPerSecond}
+        format={percent}
+        detail="of one server, estimated"
+      />
+    </FigureRow>
   )
 }
 
