@@ -38,7 +38,7 @@ async function limitClient({ ui }: Shared): Promise<void> {
   await signIn(page, 'admin', 'secret')
   const client = page
     .getByRole('table', { name: 'Busiest clients' })
-    .getByRole('row', { name: '<b>billing, digest:alice' })
+    .getByRole('row', { name: '<b>billing digest:alice' })
   await loadUntil(client.filter({ hasText: '/jobs/queue' }))
   await client.getByRole('button', { name: 'Limit' }).click()
   await page.getByLabel('KiB per value').fill('1')

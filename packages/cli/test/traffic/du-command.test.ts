@@ -17,7 +17,7 @@ const [ensemble, stored] = await Promise.all([
 ])
 const zk = new ZooKeeper(stored.connectString)
 const [first, second, third] = ensemble.members
-const others = [new ZooKeeper(second!.connectString), new ZooKeeper(third!.connectString)] as const
+const others = [new ZooKeeper(second.connectString), new ZooKeeper(third.connectString)] as const
 after(async () => {
   await Promise.all([zk, ...others].map((one) => one.close()))
   await Promise.all([ensemble, stored].map((one) => one[Symbol.asyncDispose]()))
@@ -51,7 +51,7 @@ async function usageOf(server: string, ...args: string[]): Promise<TreeUsage> {
 
 for (const [name, server] of [
   ['the stored tree', stored],
-  ['a partitioned ensemble, with the watches of other members', first!],
+  ['a partitioned ensemble, with the watches of other members', first],
 ] as const)
   it(`sums up ${name}`, async () => {
     const probe = new ZooKeeper(server.connectString)
@@ -108,7 +108,7 @@ it('reads every page of a wide node, and reports a scan that reached its time li
   await zk.create('/wide', '')
   await Promise.all(Array.from({ length: 400 }, (_, at) => zk.create(`/wide/${at}${name}`, '')))
   assert.equal(
-    (await usageOf(stored.connectString, '/wide', '--depth', '0')).subtrees[0]!.nodes,
+    (await usageOf(stored.connectString, '/wide', '--depth', '0')).subtrees[0].nodes,
     401,
   )
   const { code, notices } = await du('/wide', '--depth', '0', '--time-limit', '1ms')
@@ -128,7 +128,7 @@ it('counts more watches than one question covers', async () => {
     '--depth',
     '0',
   )
-  assert.deepEqual([subtrees[0]!.watches, areWatchesPartial], [4_101, false])
+  assert.deepEqual([subtrees[0].watches, areWatchesPartial], [4_101, false])
 })
 
 it('names a member whose watches are missing', async () => {

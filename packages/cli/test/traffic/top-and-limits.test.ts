@@ -23,11 +23,11 @@ const passwordFile = join(directory, 'password')
 writeFileSync(passwordFile, 'secret', { mode: 0o600 })
 const ensemble = await startEnsemble(3, { admin: true, settings })
 const [asked, other] = ensemble.members
-const anonymous = ['--server', asked!.connectString]
+const anonymous = ['--server', asked.connectString]
 const login = ['--digest-user', 'admin', '--digest-password-file', passwordFile]
 const administrator = [...anonymous, ...login]
 
-const zk = new ZooKeeper(other!.connectString, { name: 'bill\u202Eing' })
+const zk = new ZooKeeper(other.connectString, { name: 'bill\u202Eing' })
 after(async () => {
   await zk.close()
   await ensemble[Symbol.asyncDispose]()
@@ -56,7 +56,7 @@ async function outcome(...args: string[]): Promise<string> {
 
 it('names the busiest client of another member, and its path', async () => {
   const output = await underLoad(top, ['--once', ...administrator], /% +\/private\/hot$/m)
-  const row = String.raw`SESSION\n.* 127\.0\.0\.1:\d+ +/private/hot +bill\\u202eing +digest:alice +0 +[\d.]+ +${other!.id} +0x`
+  const row = String.raw`SESSION\n.* 127\.0\.0\.1:\d+ +/private/hot +bill\\u202eing +digest:alice +0 +[\d.]+ +${other.id} +0x`
   assert.match(output, new RegExp(row, 'i'))
   assert.ok(!output.includes('\u001B'))
 })
@@ -82,7 +82,7 @@ it('sets, replaces, lists and removes a limit, which another member applies', as
 it('hides identities and unreadable paths from other users', async () => {
   const output = await underLoad(top, ['--once', '--json', ...anonymous], /"limit":"identity"/)
   const { clients, paths } = JSON.parse(output) as Traffic
-  assert.deepEqual([clients[0]!.path, paths[0]!.path], ['/private', '/private'])
+  assert.deepEqual([clients[0].path, paths[0].path], ['/private', '/private'])
   assert.doesNotMatch(output, /alice|hot/)
 })
 
@@ -154,7 +154,7 @@ it('lets an administrator set a limit on a server that admits only SASL clients'
     'enforce.auth.schemes': 'sasl',
   }
   await using server = await startServer({ admin: true, settings: { ...settings, ...enforced } })
-  const target = ['--server', server.adminUrl!, ...login]
+  const target = ['--server', server.adminUrl, ...login]
   assert.match(await outcome('set', '--path', '/a', '--sessions', '1', ...target), /^0 /)
   assert.match(await outcome(...target), /path +\/a +1 session /)
 })

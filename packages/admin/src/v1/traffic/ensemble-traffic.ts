@@ -65,7 +65,8 @@ export async function mergedTraffic(
     serverId: report.serverId,
     sessionId: client.sessionId && formatSessionId(BigInt(client.sessionId) as SessionId),
     address: client.address,
-    port: client.port,
+    // A connection from inside the process has port 0.
+    port: client.port || null,
     identities: [...client.identities],
     name: client.name,
     connectsPerSecond: (client.connects * 1_000) / report.windowMs,

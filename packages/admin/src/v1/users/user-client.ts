@@ -26,7 +26,13 @@ export function userClient(
   const { clock, random, platform } = nodeWorld
   return new ZooKeeper(
     'in-process',
-    { codec: 'bytes', readOnly: true, deadlineMs, requestBytesMax: context.config.juteMaxBuffer },
+    {
+      name: 'admin server',
+      codec: 'bytes',
+      readOnly: true,
+      deadlineMs,
+      requestBytesMax: context.config.juteMaxBuffer,
+    },
     { transport, clock, random, platform },
   )
 }

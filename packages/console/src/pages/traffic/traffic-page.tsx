@@ -180,8 +180,9 @@ function Client({ client }: { readonly client: BusyClient }) {
   return (
     <div class="traffic-client">
       <strong>
-        <UserText text={[name, ...identities].filter(Boolean).join(', ') || address} />
+        <UserText text={name ?? address} />
       </strong>
+      {identities.length > 0 && <UserText text={identities.join(', ')} />}
       <span class="muted">
         {port === null ? address : `${host}:${port}`} on server {serverId}
       </span>
