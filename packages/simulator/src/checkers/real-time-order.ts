@@ -2,6 +2,7 @@ import { ErrorCode, type Zxid } from '@quorate/protocol'
 import { isLinearizable, isWrite } from '../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../history/observation.ts'
 import { formatZxid } from '../history/txn-history.ts'
+import { isRefusedByLimit } from '../workload/floods.ts'
 import type { Checker } from './checker.ts'
 
 interface Asked {
@@ -70,7 +71,7 @@ export class RealTimeOrder implements Checker {
     open.delete(xid)
     this.#show(zxid)
     // The zxid of a request that was rejected without being evaluated proves nothing.
-    if (before === undefined || refusals.has(err)) return undefined
+    if (before === undefined || refusals.has(err) || isRefusedByLimit(operation, err)) return undefined
     const isRight = before.isWrite ? zxid > before.floor : zxid >= before.floor
     return isRight
       ? undefined

@@ -4,7 +4,7 @@ import type { Checker } from './checker.ts'
 
 /** The time after the last fault in which servers elect a leader and clients reconnect. */
 const recoveryMs = 5_000
-/** The slowest limit of the workload admits one request a second. */
+/** The slowest limit of the workload admits two requests a second. */
 const boundMs = 1_500
 
 interface Waiting {

@@ -10,7 +10,7 @@ import type { Workload } from './workload.ts'
 
 const root = '/flood'
 const nodeCount = 4
-const largeValue = 'x'.repeat(40_000)
+const largeValue = 'x'.repeat(16_000)
 
 export const floodSettings: Omit<ClientSettings, 'servers'> = {
   sessionTimeoutMs: 3_000,
@@ -25,6 +25,17 @@ export const administratorSettings: Omit<ClientSettings, 'servers'> = {
   depthMax: 2,
   burstChance: 0.3,
   thinkMostMs: 200,
+}
+
+/** Such a request has had no effect, and has no transaction. No quota applies to the flood's subtree. */
+export function isRefusedByLimit(operation: Operation | undefined, err: number): boolean {
+  if (err !== ErrorCode.QuotaExceeded || operation === undefined) return false
+  return 'path' in operation && operation.path.startsWith(root)
+}
+
+/** Whether the administrator has tried to change the limits on a connection that has not authenticated yet. */
+export function isUnauthorizedChange(operation: Operation, err: number): boolean {
+  return err === ErrorCode.NoAuth && 'path' in operation && limitsPath.startsWith(operation.path)
 }
 
 export class Floods implements Workload {
@@ -84,17 +95,16 @@ export class LimitChanges implements Workload {
         kind: 'path',
         subject: root,
         requestsPerSecond: maybe(10, 300),
-        bytesPerSecond: maybe(1_000_000, 5_000_000),
+        bytesPerSecond: maybe(300_000, 2_000_000),
         sessions: maybe(0, 2),
         watches: maybe(0, 3),
-        valueBytes: maybe(0, 80_000),
+        valueBytes: maybe(0, 32_000),
       },
       { kind: 'path', subject: '/', requestsPerSecond: maybe(100, 1_000) },
-      { kind: 'address', subject: addressOf('flood1'), requestsPerSecond: maybe(1, 20) },
-      { kind: 'address', subject: addressOf('client1'), requestsPerSecond: maybe(5, 20) },
+      { kind: 'path', subject: `${root}/n0`, requestsPerSecond: maybe(2, 20) },
+      { kind: 'address', subject: addressOf('flood1'), requestsPerSecond: maybe(50, 500) },
     ]
     const chosen = limits.filter(() => random.chance(0.6))
-    const distinct = new Map(chosen.map((it) => [it.subject, it])).values()
-    return formatLimits(Array.from(distinct, (it) => ({ ...it, isReportOnly: random.chance(0.2) })))
+    return formatLimits(chosen.map((it) => ({ ...it, isReportOnly: random.chance(0.2) })))
   }
 }

@@ -3,6 +3,7 @@ import { describe, isWrite } from '../../client/operation.ts'
 import type { Observation, Replied } from '../../history/observation.ts'
 import { formatZxid, isEpochStart, type TxnHistory } from '../../history/txn-history.ts'
 import { matchesReply } from '../write-transaction.ts'
+import { isRefusedByLimit } from '../../workload/floods.ts'
 import type { Checker } from '../checker.ts'
 
 /**
@@ -56,7 +57,11 @@ export class AcknowledgedWrites implements Checker {
     const { zxid, client, xid, session, operation, err } = reply
     if (zxid > (this.#lastShown?.zxid ?? 0)) this.#lastShown = { zxid, client, xid }
     if (operation === undefined) return undefined
-    if (isWrite(operation) && isFromHistory(operation.type, err)) {
+    if (
+      isWrite(operation) &&
+      isFromHistory(operation.type, err) &&
+      !isRefusedByLimit(operation, err)
+    ) {
       const txn = this.#history.entryOf(zxid)?.txn
       const header = txn?.header
       if (txn === undefined || header?.clientId !== session || header.cxid !== xid)

@@ -2,6 +2,7 @@ import { ErrorCode, formatSessionId, OpCode } from '@quorate/protocol'
 import type { Checker } from '../../../checkers/checker.ts'
 import { describe, isLinearizable, type Operation } from '../../../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../../../history/observation.ts'
+import { isRefusedByLimit, isUnauthorizedChange } from '../../../workload/floods.ts'
 import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
 import { fanOutProblem } from './fan-out-replies.ts'
 import {
@@ -84,6 +85,11 @@ export class CrossGroupOrder implements Checker {
       return openSessions.has(session) && !closingSessions.has(session)
         ? 'its session is open'
         : undefined
+    }
+    if (isRefusedByLimit(operation, err) || isUnauthorizedChange(operation, err)) {
+      const commit = this.#history.commitOf(session, reply.xid)
+      this.#failedWrites.add(`${session} ${reply.xid}`)
+      return commit && `${describeCommit(commit)} applied it`
     }
     view.floor = Math.max(view.floor, request.eventFloor)
     if (isLinearizable(operation) || (operation.type === 'sync' && err === ErrorCode.Ok))
