@@ -55,6 +55,7 @@ export {
   usageMeasures,
 } from './admission/traffic-report.ts'
 export { Admission, type Verdict } from './admission/admission.ts'
-export type { AdmittedClient, ClientDescription } from './admission/admitted-client.ts'
+export type { AdmittedClient } from './admission/admitted-client.ts'
+export type { ClientDescription } from './admission/client-description.ts'
 export type { Frame } from './admission/request-operations.ts'
 export { heartbeatFrame } from './admission/heartbeat.ts'

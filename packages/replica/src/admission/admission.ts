@@ -20,7 +20,8 @@ import {
   readInt32,
 } from '@quorate/protocol'
 import { isWrite } from '../roles/write-types.ts'
-import { AdmittedClient, type ClientDescription, noLimits, type Wait } from './admitted-client.ts'
+import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
+import type { ClientDescription } from './client-description.ts'
 import { readCost, replyCost, writeCost } from './costs.ts'
 import { FairQueue } from './fair-queue.ts'
 import { type EnforcerPorts, LimitEnforcer } from './limit-enforcer.ts'

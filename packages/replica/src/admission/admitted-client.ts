@@ -1,32 +1,10 @@
-/** What admission knows about one client connection, and what it needs from the replica or the gateway that serves it. */
-import type { SessionId } from '@quorate/protocol'
+/** What admission knows about one client connection. */
 import type { Identity } from '@quorate/tree'
 import { isAuthenticated } from '@quorate/tree/internal'
-import type { ClientLink } from '../driver-port.ts'
+import type { AdmittedConnection, ClientDescription } from './client-description.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
 import type { Share } from './fair-queue.ts'
-import type { Frame } from './request-operations.ts'
-import type { Sample } from './traffic-meter.ts'
 import type { WriteShare } from './write-window.ts'
-
-export interface AdmittedConnection {
-  readonly link: Pick<ClientLink, 'remoteAddress' | 'remotePort' | 'isAgent'>
-  readonly sessionId: SessionId
-  readonly sessionTimeoutMs: number
-  readonly identities: readonly Identity[]
-  /** The requests that were admitted and are not answered yet. */
-  readonly outstandingCount: number
-}
-
-export interface ClientDescription {
-  readonly connection: AdmittedConnection
-  /** May count a watch twice. */
-  watchCountMax(): number
-  /** The path of each watch. */
-  watchedPaths(): Iterable<Frame>
-  /** Shows the client that the server is alive, although its pings are not answered yet. */
-  sendHeartbeat(): void
-}
 
 export type Wait =
   | 'none'
@@ -103,4 +81,32 @@ export interface Reservation {
   readonly limits: readonly EnforcedLimit[]
   readonly bytes: number
   readonly isRefused: boolean
+}
+
+/** Some of a client's messages in one second, attributed to one path. */
+export interface Sample {
+  readonly client: AdmittedClient
+  readonly path: string | undefined
+  readonly second: Second
+  /** How many more messages it takes. */
+  left: number
+  requests: number
+  bytes: number
+  events: number
+  cost: number
+  connects: number
+}
+
+export interface LimitCounts {
+  matched: number
+  delayed: number
+  refused: number
+}
+
+export interface Second {
+  readonly startMs: number
+  readonly samples: Sample[]
+  readonly countsByLimit: Map<EnforcedLimit, LimitCounts>
+  /** The messages that its samples of each kind were begun for. */
+  readonly messageCounts: { small: number; large: number; event: number }
 }

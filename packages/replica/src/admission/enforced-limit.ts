@@ -7,7 +7,7 @@ import {
   parseIpNetwork,
   parsePeerAddress,
 } from '@quorate/tree/internal'
-import type { AdmittedClient } from './admitted-client.ts'
+import type { DescribedClient } from './client-description.ts'
 import { type Limit, limitName } from './limits.ts'
 import type { Frame } from './request-operations.ts'
 
@@ -52,8 +52,8 @@ export class EnforcedLimit {
   readonly #root: Uint8Array | undefined
   readonly #requests: Pacer
   readonly #bytes: Pacer
-  readonly #sessions = new Set<AdmittedClient>()
-  readonly #watchCounts = new Map<AdmittedClient, WatchCount>()
+  readonly #sessions = new Set<DescribedClient>()
+  readonly #watchCounts = new Map<DescribedClient, WatchCount>()
 
   constructor(limit: Limit) {
     const { kind, subject } = limit
@@ -75,7 +75,7 @@ export class EnforcedLimit {
     return Math.max(this.#requests.paidAtMs, this.#bytes.paidAtMs)
   }
 
-  namesClient(client: AdmittedClient): boolean {
+  namesClient(client: DescribedClient): boolean {
     const { kind, subject } = this.limit
     if (kind === 'identity') return client.identityNames.includes(subject)
     const address = this.#network && parsePeerAddress(client.peer.link.remoteAddress)
@@ -94,14 +94,14 @@ export class EnforcedLimit {
   }
 
   /** Whether the client has one of the places for sessions, or can take one now. It keeps the place until it disconnects. */
-  seats(client: AdmittedClient): boolean {
+  seats(client: DescribedClient): boolean {
     const { sessions } = this.limit
     if (sessions === undefined || this.#sessions.has(client)) return true
     return this.#sessions.size < sessions && this.#sessions.add(client).size > 0
   }
 
   /** How many more watches the client may set. It is a lower bound if that is above `wantedCount`. */
-  watchRoom(client: AdmittedClient, wantedCount: number, nowMs: number): number {
+  watchRoom(client: DescribedClient, wantedCount: number, nowMs: number): number {
     const { watches = Infinity } = this.limit
     const { peer, host } = client
     const total = host.watchCountMax()
@@ -118,12 +118,12 @@ export class EnforcedLimit {
     return watches - known.count - Math.min(known.addedCount, total - known.total)
   }
 
-  watchesAdmitted(client: AdmittedClient, count: number): void {
+  watchesAdmitted(client: DescribedClient, count: number): void {
     const known = this.#watchCounts.get(client)
     if (known !== undefined) known.addedCount += count
   }
 
-  forget(client: AdmittedClient): void {
+  forget(client: DescribedClient): void {
     this.#sessions.delete(client)
     this.#watchCounts.delete(client)
   }

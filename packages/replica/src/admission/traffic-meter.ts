@@ -7,39 +7,12 @@
  * many small requests cannot hide the path of a few large ones.
  */
 import { type Platform, slash } from '@quorate/protocol'
-import type { AdmittedClient } from './admitted-client.ts'
+import type { AdmittedClient, LimitCounts, Sample, Second } from './admitted-client.ts'
 import { eventCost } from './costs.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
 import { type Frame, operationsOf } from './request-operations.ts'
 import { reportTraffic } from './traffic-summary.ts'
 import type { TrafficReport } from './traffic-report.ts'
-
-export interface Sample {
-  readonly client: AdmittedClient
-  readonly path: string | undefined
-  readonly second: Second
-  /** How many more messages it takes. */
-  left: number
-  requests: number
-  bytes: number
-  events: number
-  cost: number
-  connects: number
-}
-
-export interface LimitCounts {
-  matched: number
-  delayed: number
-  refused: number
-}
-
-export interface Second {
-  readonly startMs: number
-  readonly samples: Sample[]
-  readonly countsByLimit: Map<EnforcedLimit, LimitCounts>
-  /** The messages that its samples of each kind were begun for. */
-  readonly messageCounts: { small: number; large: number; event: number }
-}
 
 /** A report covers this time, and the current second. */
 const keptMs = 3_000

@@ -1,7 +1,6 @@
 /** Turns a meter's samples into a report of bounded size. */
-import type { AdmittedClient } from './admitted-client.ts'
+import type { AdmittedClient, Sample, Second } from './admitted-client.ts'
 import type { EnforcedLimit } from './enforced-limit.ts'
-import type { Sample, Second } from './traffic-meter.ts'
 import {
   addUsage,
   busiestPaths,

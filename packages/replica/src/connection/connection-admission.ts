@@ -1,6 +1,6 @@
 /** Describes a replica and its client connections to admission. */
 import type { WatchTable } from '@quorate/tree'
-import type { ClientDescription } from '../admission/admitted-client.ts'
+import type { ClientDescription } from '../admission/client-description.ts'
 import { heartbeatFrame } from '../admission/heartbeat.ts'
 import type { Frame } from '../admission/request-operations.ts'
 import type { ReplicaOptions } from '../replica-options.ts'

@@ -71,7 +71,8 @@ export class RealTimeOrder implements Checker {
     open.delete(xid)
     this.#show(zxid)
     // The zxid of a request that was rejected without being evaluated proves nothing.
-    if (before === undefined || refusals.has(err) || isRefusedByLimit(operation, err)) return undefined
+    if (before === undefined || refusals.has(err) || isRefusedByLimit(operation, err))
+      return undefined
     const isRight = before.isWrite ? zxid > before.floor : zxid >= before.floor
     return isRight
       ? undefined

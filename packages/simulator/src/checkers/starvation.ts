@@ -16,12 +16,21 @@ interface Waiting {
 /** Once the faults are over, every connection with unanswered requests keeps getting replies, whatever the others send. */
 export class Starvation implements Checker {
   readonly name = 'starvation'
-  readonly reads: Checker['reads'] = ['invoked', 'replied', 'disconnected', 'faultsEnded']
+  readonly reads: Checker['reads'] = [
+    'invoked',
+    'replied',
+    'disconnected',
+    'faultsEnded',
+    'serverEnded',
+  ]
   readonly #waitingByConnection = new Map<number, Waiting>()
   #calmAtUs = Infinity
 
   observe(observation: Observation, atUs: number): string | undefined {
-    if (observation.type === 'faultsEnded') this.#calmAtUs = atUs + recoveryMs * usPerMs
+    // A run ends with a power failure of all servers.
+    const isRestart = observation.type === 'serverEnded' && this.#calmAtUs < Infinity
+    if (observation.type === 'faultsEnded' || isRestart)
+      this.#calmAtUs = atUs + recoveryMs * usPerMs
     if (!('connection' in observation && 'client' in observation)) return undefined
     const { type, connection, client } = observation
     const waiting = this.#waitingByConnection.get(connection) ?? { count: 0, sinceUs: atUs }

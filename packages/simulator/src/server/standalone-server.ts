@@ -7,6 +7,7 @@ import {
   replicaDefaults,
   ServerReplica,
 } from '@quorate/replica'
+import { superDigest } from '../client/super-user.ts'
 import type { Tree } from '@quorate/tree'
 import type { Network } from '../network/network.ts'
 import type { World } from '../world.ts'
@@ -32,6 +33,7 @@ export const serverOptions: Omit<ReplicaOptions, 'random'> = {
   maxSessionTimeoutMs: 10_000,
   snapCount: 150,
   enforceQuota: true,
+  superDigest,
   containerCheckIntervalMs: 500,
 }
 

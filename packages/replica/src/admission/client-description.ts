@@ -1,0 +1,32 @@
+/** What admission needs from the replica or the gateway that serves a client. */
+import type { SessionId } from '@quorate/protocol'
+import type { Identity } from '@quorate/tree'
+import type { ClientLink } from '../driver-port.ts'
+import type { Frame } from './request-operations.ts'
+
+export interface AdmittedConnection {
+  readonly link: Pick<ClientLink, 'remoteAddress' | 'remotePort' | 'isAgent'>
+  readonly sessionId: SessionId
+  readonly sessionTimeoutMs: number
+  readonly identities: readonly Identity[]
+  /** The requests that were admitted and are not answered yet. */
+  readonly outstandingCount: number
+}
+
+export interface ClientDescription {
+  readonly connection: AdmittedConnection
+  /** May count a watch twice. */
+  watchCountMax(): number
+  /** The path of each watch. */
+  watchedPaths(): Iterable<Frame>
+  /** Shows the client that the server is alive, although its pings are not answered yet. */
+  sendHeartbeat(): void
+}
+
+/** A client, as a limit sees it. */
+export interface DescribedClient {
+  readonly peer: AdmittedConnection
+  readonly host: ClientDescription
+  /** As limits name them. */
+  readonly identityNames: readonly string[]
+}
