@@ -10,10 +10,10 @@ import { findTests, runTests } from './test-runner.ts'
 
 /** These take minutes each and would not fit into CI's time, so they are a suite of their own. */
 const long =
-  /^interop\/(?:changes\/|continuity\/|cuts\/|deploy\/chart-upgrade|faults\/faults|install\/install|kills\/kills|mixed\/(?:mixes|observer-masters))/
+  /^interop\/(?:changes\/|continuity\/|cuts\/|floods\/|deploy\/chart-upgrade|faults\/faults|install\/install|kills\/kills|mixed\/(?:mixes|observer-masters))/
 /** These depend on how fast a server or a client responds. */
 const exclusive =
-  /^interop\/(?:client\/installation|crash\/stall|ensemble\/slow-disk|security\/client-tls)/
+  /^interop\/(?:client\/installation|floods\/|crash\/stall|ensemble\/slow-disk|security\/client-tls)/
 /**
  * These keep many processes busy, or have sessions that a loaded machine would lose. The console's tests must not run beside the fault
  * runs, which add network interfaces: Chromium then aborts its pending requests.

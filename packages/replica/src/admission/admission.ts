@@ -59,7 +59,7 @@ const sliceCost = 1_000
 const sliceMsMax = 5
 /** A client's unanswered reads may be expected to return this much. */
 const expectedReplyBytesMax = 2 * 1_048_576
-const stallMs = 100
+const stallMs = 250
 /** A client that a rate delays sends several requests each time it is woken. */
 const sleepMsMin = 5
 /** Clients give up after two thirds of their session timeout without input, and kazoo after a third with an unanswered ping. */

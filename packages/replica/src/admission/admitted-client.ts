@@ -63,7 +63,15 @@ export class AdmittedClient {
     this.host = host
     this.wake = wake
     this.readShare = { tag: 0, wake }
-    this.writeShare = { tag: 0, wake, window: undefined, generation: 0, count: 0, load: 0 }
+    this.writeShare = {
+      tag: 0,
+      wake,
+      window: undefined,
+      generation: 0,
+      count: 0,
+      load: 0,
+      forgottenCount: 0,
+    }
   }
 
   /** As limits name them. */

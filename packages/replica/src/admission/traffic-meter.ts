@@ -26,7 +26,7 @@ const depthMax = 12
 export class TrafficMeter {
   readonly #clock: { readonly nowMs: number }
   readonly #platform: Platform
-  #earlier: Second[] = []
+  readonly #earlier: Second[] = []
   #second: Second = newSecond(-Infinity)
   #random = 1
 
@@ -39,7 +39,10 @@ export class TrafficMeter {
   advance(nowMs: number): void {
     if (nowMs < this.#second.startMs + 1_000) return
     const startMs = nowMs - (nowMs % 1_000)
-    this.#earlier = [...this.#earlier, this.#second].filter((it) => it.startMs >= startMs - keptMs)
+    this.#earlier.push(this.#second)
+    // An idle client still refers to the second of its last sample, which must not keep other clients alive.
+    while ((this.#earlier[0]?.startMs ?? Infinity) < startMs - keptMs)
+      this.#earlier.shift()!.samples.length = 0
     this.#second = newSecond(startMs)
   }
 

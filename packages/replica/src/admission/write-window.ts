@@ -5,7 +5,7 @@
  * The size follows the latency, as the window of FAST TCP does (Wei et al., 2006): it covers what the network and the disks take without
  * load, plus a little queued work. Every server sees the same queue in its latency, so servers need not coordinate.
  *
- * 1. One write at a time is timed. It measures the unloaded latency if hardly any other was in flight.
+ * 1. One write at a time is timed. It measures the unloaded latency if hardly any other was in flight at any time with it.
  * 2. While the window limits writers, it drains every few seconds for such a measurement. Servers do that at the same wall-clock time.
  * 3. Writes that make no progress are forgotten, so that a client that does not read its replies cannot block the window.
  */
@@ -23,6 +23,8 @@ export interface WriteShare extends Share {
   generation: number
   count: number
   load: number
+  /** Its writes from earlier generations, which are answered first. */
+  forgottenCount: number
 }
 
 /** The work that may queue, in the units of `writeCost`. */
@@ -33,6 +35,8 @@ const probeLoadMax = 500
 const probeIntervalMs = 2_000
 /** A measurement leaves the log idle for about one unloaded latency, so measurements are at least this many apart. */
 const latenciesPerProbe = 50
+/** A timed write that takes longer is replaced, because its client may not be reading. */
+const timedMsMax = 1_000
 const sizeMax = 256 * queuedCost
 
 export class WriteWindow {
@@ -45,12 +49,13 @@ export class WriteWindow {
   #peakLoad = 0
   #generation = 0
   #latencyMs = 0
-  #unloadedMs: number | undefined
+  #unloadedMs = 0
   /** The client of the timed write, and how many of its writes are answered up to that one. */
   #timed: WriteShare | undefined
   #timedCount = 0
   #timedAtMs = 0
-  #isProbe = false
+  /** The timed write measures the unloaded latency if the load stays below this. */
+  #probeLoad = 0
   #probedAtWallMs = 0
   #isDraining = false
 
@@ -65,17 +70,19 @@ export class WriteWindow {
     if (share.window !== this) {
       share.window?.leave(share)
       share.window = this
+      share.generation = this.#generation
       share.tag = this.queue.newcomerTag
     }
     if (!this.queue.take(share, cost, this.hasRoom())) return false
     this.#update(share)
     share.count++
     share.load += cost
-    if (this.#timed === undefined) {
+    if (this.#timed === undefined || this.#clock.nowMs - this.#timedAtMs > timedMsMax) {
       this.#timed = share
       this.#timedCount = share.count
       this.#timedAtMs = this.#clock.nowMs
-      this.#isProbe = this.#load < probeLoadMax
+      this.#peakLoad = this.#load
+      this.#probeLoad = this.#load < probeLoadMax ? probeLoadMax + cost : 0
     }
     this.addedCount++
     this.#load += cost
@@ -86,6 +93,7 @@ export class WriteWindow {
   /** The client's oldest write has been answered. Its cost is taken to be the average of the client's. */
   answered(share: WriteShare): void {
     this.#update(share)
+    if (share.forgottenCount > 0) return void share.forgottenCount--
     if (share.count === 0) return
     const cost = Math.floor(share.load / share.count--)
     share.load -= cost
@@ -97,7 +105,7 @@ export class WriteWindow {
   leave(share: WriteShare): void {
     this.#update(share)
     this.#load -= share.load
-    share.count = share.load = 0
+    share.count = share.load = share.forgottenCount = 0
     if (share === this.#timed) this.#timed = undefined
   }
 
@@ -111,6 +119,7 @@ export class WriteWindow {
   #update(share: WriteShare): void {
     if (share.generation === this.#generation) return
     share.generation = this.#generation
+    share.forgottenCount += share.count
     share.count = share.load = 0
   }
 
@@ -119,9 +128,8 @@ export class WriteWindow {
     const sampleMs = nowMs - this.#timedAtMs
     const peakLoad = this.#peakLoad
     this.#timed = undefined
-    this.#peakLoad = this.#load
-    if (this.#isProbe || this.#unloadedMs === undefined) {
-      const before = this.#unloadedMs ?? sampleMs
+    if (peakLoad < this.#probeLoad || (this.#isDraining && this.#probeLoad > 0)) {
+      const before = this.#unloadedMs
       // One stall says little about the usual latency.
       this.#unloadedMs = before + (Math.min(sampleMs, 3 * before + 5) - before) / 4
       this.#probedAtWallMs = wallMs
@@ -138,7 +146,7 @@ export class WriteWindow {
 
   #isProbeDue(wallMs: number): boolean {
     const last = this.#probedAtWallMs
-    if (Math.abs(wallMs - last) < latenciesPerProbe * this.#unloadedMs!) return false
+    if (Math.abs(wallMs - last) < latenciesPerProbe * this.#unloadedMs) return false
     return Math.floor(wallMs / probeIntervalMs) !== Math.floor(last / probeIntervalMs)
   }
 }
