@@ -9,7 +9,7 @@ import type { LogCode, Proposal } from '@quorate/consensus'
 import { takeoverFenceCxid } from '@quorate/consensus/internal'
 import { OpCode, Perms, type Platform, type SessionId, type Zxid } from '@quorate/protocol'
 import { type Identity, isAllowed, type Tree } from '@quorate/tree'
-import { Admission } from './admission/admission.ts'
+import type { Admission } from './admission/admission.ts'
 import type { Frame } from './admission/request-operations.ts'
 import { StoredLimits } from './admission/stored-limits.ts'
 import { Auditor } from './audit/auditor.ts'
@@ -22,7 +22,7 @@ import { ClientInput, type InputHost } from './connection/client-input.ts'
 import { ClientOutput } from './connection/client-output.ts'
 import { ClientConnection, type ConnectionHost } from './connection/client-connection.ts'
 import { ConnectHandler } from './connection/connect-handler.ts'
-import { fullnessOf } from './connection/connection-admission.ts'
+import { admissionOf } from './connection/connection-admission.ts'
 import { Handshakes } from './connection/handshakes.ts'
 import { SessionConnections } from './connection/session-connections.ts'
 import { ConnectionHold, type HoldHost } from './hold/connection-hold.ts'
@@ -177,7 +177,8 @@ export class ClientService
     const connects = new ConnectHandler(tree, options, this.changes !== undefined)
     this.#handshakes = new Handshakes(this, connects, this.#stats)
     this.storedLimits = options.group?.isRoot === false ? undefined : new StoredLimits(tree)
-    this.admission = this.#newAdmission()
+    const sources = { host: this, router: this.#router, order: this.#order }
+    this.admission = admissionOf(sources, options, parts.ports, this.#stats.admissions)
     this.#input = new ClientInput({
       handshakes: this.#handshakes,
       host: this,
@@ -557,20 +558,6 @@ export class ClientService
     this.#endedTermCount++
     this.cold?.stop()
     this.changes?.termEnded()
-  }
-
-  #newAdmission(): Admission {
-    const options = this.#options
-    return new Admission({
-      clock: this,
-      platform: options.platform,
-      counters: this.#stats.admissions,
-      storedLimits: options.group === undefined ? () => this.storedLimits!.value : undefined,
-      isFull: fullnessOf(options, { host: this, router: this.#router, order: this.#order }),
-      requestTurnEnd: () => this.#ports.requestTurnEnd(),
-      after: (delayMs, run) => this.#ports.after?.(delayMs, run),
-      report: (report) => this.#ports.report(report),
-    })
   }
 
   #newChangeService(journal: ChangeJournal | undefined): ChangeService | undefined {

@@ -1,18 +1,41 @@
 /** Describes a replica and its client connections to admission. */
 import type { WatchTable } from '@quorate/tree'
+import { Admission, type AdmissionPorts } from '../admission/admission.ts'
 import type { ClientDescription } from '../admission/client-description.ts'
 import { heartbeatFrame } from '../admission/heartbeat.ts'
 import type { Frame } from '../admission/request-operations.ts'
+import type { StoredLimits } from '../admission/stored-limits.ts'
+import type { AdmissionCounters } from '../admission/traffic-report.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { ClientConnection } from './client-connection.ts'
 
 /** The sources of the in-flight counts: writes, requests deferred after them, and replies that wait for earlier ones. */
 interface InFlightSources {
-  readonly host: {
+  readonly host: AdmissionPorts['clock'] & {
+    readonly storedLimits: StoredLimits | undefined
     readonly authority: { readonly inFlightCount: number; readonly inFlightBytes: number }
   }
   readonly router: { readonly deferredCount: number; readonly deferredBytes: number }
   readonly order: { readonly heldCount: number; readonly heldBytes: number }
+}
+
+export function admissionOf(
+  sources: InFlightSources,
+  options: ReplicaOptions,
+  ports: Pick<AdmissionPorts, 'requestTurnEnd' | 'report'> & Partial<Pick<AdmissionPorts, 'after'>>,
+  counters: AdmissionCounters,
+): Admission {
+  const { host } = sources
+  return new Admission({
+    clock: host,
+    platform: options.platform,
+    counters,
+    storedLimits: options.group === undefined ? () => host.storedLimits!.value : undefined,
+    isFull: fullnessOf(options, sources),
+    requestTurnEnd: () => ports.requestTurnEnd(),
+    after: (delayMs, run) => ports.after?.(delayMs, run),
+    report: (report) => ports.report(report),
+  })
 }
 
 /**
@@ -21,7 +44,7 @@ interface InFlightSources {
  *
  * @returns a test of whether the requests in flight exceed the configured bounds
  */
-export function fullnessOf(
+function fullnessOf(
   options: ReplicaOptions,
   { host, router, order }: InFlightSources,
 ): () => boolean {

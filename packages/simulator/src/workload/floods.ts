@@ -33,9 +33,9 @@ export function isRefusedByLimit(operation: Operation | undefined, err: number):
   return 'path' in operation && operation.path.startsWith(root)
 }
 
-/** Whether the administrator has tried to change the limits on a connection that has not authenticated yet. */
-export function isUnauthorizedChange(operation: Operation, err: number): boolean {
-  return err === ErrorCode.NoAuth && 'path' in operation && limitsPath.startsWith(operation.path)
+/** Whether it writes the limits or their parent. The models of the tree leave out `/zookeeper`. */
+export function isLimitChange(operation: Operation): boolean {
+  return 'path' in operation && operation.path.startsWith('/zookeeper/cluster')
 }
 
 export class Floods implements Workload {

@@ -2,7 +2,7 @@ import { ErrorCode, formatSessionId, OpCode } from '@quorate/protocol'
 import type { Checker } from '../../../checkers/checker.ts'
 import { describe, isLinearizable, type Operation } from '../../../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../../../history/observation.ts'
-import { isRefusedByLimit, isUnauthorizedChange } from '../../../workload/floods.ts'
+import { isLimitChange, isRefusedByLimit } from '../../../workload/floods.ts'
 import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
 import { fanOutProblem } from './fan-out-replies.ts'
 import {
@@ -86,7 +86,8 @@ export class CrossGroupOrder implements Checker {
         ? 'its session is open'
         : undefined
     }
-    if (isRefusedByLimit(operation, err) || isUnauthorizedChange(operation, err)) {
+    if (isLimitChange(operation)) return undefined
+    if (isRefusedByLimit(operation, err)) {
       const commit = this.#history.commitOf(session, reply.xid)
       this.#failedWrites.add(`${session} ${reply.xid}`)
       return commit && `${describeCommit(commit)} applied it`

@@ -125,6 +125,8 @@ export class WatchEvents implements Checker {
   }
 
   #notified({ client, session, event, path }: Notified): string | undefined {
+    // The combined tree leaves out the node of the limits.
+    if (path.startsWith('/zookeeper/cluster')) return undefined
     const { watches, restoring, floorByUnit } = this.#watcher(session)
     const mayBeExtra = restoring.some((paths) => paths.includes(path))
     const changes = watches.report(event, path, mayBeExtra)
