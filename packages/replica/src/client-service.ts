@@ -27,6 +27,7 @@ import { Handshakes } from './connection/handshakes.ts'
 import { SessionConnections } from './connection/session-connections.ts'
 import { ConnectionHold, type HoldHost } from './hold/connection-hold.ts'
 import type { ReleaseReason } from './hold/release-reason.ts'
+import { releaseReport } from './hold/release-report.ts'
 import { type JournalEntry, RequestJournal } from './hold/request-journal.ts'
 import type { ChangeJournal } from './journal/change-journal.ts'
 import type { ClientLink, ReplicaReport } from './driver-port.ts'
@@ -230,6 +231,7 @@ export class ClientService
 
   /** A transaction has been applied, in a term or between terms. */
   applied(proposal: Proposal): void {
+    this.admission.applied(proposal.bytes)
     if (this.hold.isEmpty) return
     const connection =
       this.#options.group === undefined
@@ -403,10 +405,13 @@ export class ClientService
 
   requestAnswered(
     connection: ClientConnection,
-    request: { readonly type: number; readonly xid: number; readonly receivedAtMs: number },
+    request: AnsweredRequest & { readonly xid: number },
     frame?: Frame,
   ): void {
-    this.#recordAnswer(connection, request, frame)
+    this.#stats.recordAnswer(connection, request, this)
+    this.admission.replied(connection.admitted, request.type, connection.takeReplyBytes(), frame)
+    if (this.nowMs - request.receivedAtMs >= this.#slowRequestMs)
+      this.#options.observer?.requestSlow(connection, request, this.nowMs)
   }
 
   drop(connection: ClientConnection, code: LogCode, message: string): void {
@@ -548,10 +553,7 @@ export class ClientService
     this.auditor?.abandonClosed()
     const fields = this.#releasedCountByReason
     this.#releasedCountByReason = undefined
-    if (fields === undefined) return
-    const counts = Object.entries(fields).map(([reason, count]) => `${count} (${reason})`)
-    const message = `Closed client connections that could not be kept through a leader change: ${counts.join(', ')}.`
-    this.report({ level: 'info', code: 'CONNECTIONS_RELEASED', message, fields })
+    if (fields !== undefined) this.report(releaseReport(fields))
   }
 
   #endTerm(): void {
@@ -581,21 +583,10 @@ export class ClientService
   #writeAnswered(request: OrderedRequest): void {
     const { connection, type } = request
     if (type === OpCode.reconfig) this.#ports.reconfigAnswered?.(connection)
-    this.#recordAnswer(connection, request)
+    this.requestAnswered(connection, request)
     if (connection.requests.deferred.length > 0) this.#router.resume(connection)
     if (connection.isClosed) this.#router.forget(connection)
     else this.#input.considerParked(connection)
-  }
-
-  #recordAnswer(
-    connection: ClientConnection,
-    request: AnsweredRequest & { readonly xid: number },
-    frame?: Frame,
-  ): void {
-    this.#stats.recordAnswer(connection, request, this)
-    this.admission.replied(connection.admitted, request.type, connection.takeReplyBytes(), frame)
-    if (this.nowMs - request.receivedAtMs >= this.#slowRequestMs)
-      this.#options.observer?.requestSlow(connection, request, this.nowMs)
   }
 
   #disconnecting(connection: ClientConnection, how: Disconnection): void {

@@ -18,12 +18,14 @@ import {
   OpCode,
   type Platform,
   readInt32,
+  txnType,
 } from '@quorate/protocol'
 import { isWrite } from '../roles/write-types.ts'
 import { AdmittedClient, noLimits, type Wait } from './admitted-client.ts'
 import type { ClientDescription } from './client-description.ts'
 import { readCost, replyCost, writeCost } from './costs.ts'
 import { FairQueue } from './fair-queue.ts'
+import { LightClients } from './light-clients.ts'
 import { type EnforcerPorts, LimitEnforcer } from './limit-enforcer.ts'
 import { type Frame, isUpkeep } from './request-operations.ts'
 import { TrafficMeter } from './traffic-meter.ts'
@@ -72,6 +74,7 @@ export class Admission implements AdmissionView {
   /** Undefined if clients are not metered. */
   readonly #meter: TrafficMeter | undefined
   readonly #limits: LimitEnforcer | undefined
+  readonly #light = new LightClients()
   readonly #reads = new FairQueue()
   readonly #windowsByLog = new Map<number, WriteWindow>()
   /** The clients that wait for `room`, in the order of their arrival, and those that wait for a `rate`. */
@@ -79,10 +82,11 @@ export class Admission implements AdmissionView {
   readonly #sleeping = new Set<AdmittedClient>()
   /** Clients whose wait may be over. */
   readonly #due = new Set<AdmittedClient>()
+  #openedCount = 0
   #sliceCost = 0
   #sliceAtMs = 0
   #isWatchingStalls = false
-  readonly #hasSliceRoom = (): boolean => this.#sliceCost < sliceCost
+  readonly #hasSliceRoom = (): boolean => this.#sliceCost < sliceCost * this.#light.slack
 
   constructor(ports: AdmissionPorts) {
     this.#ports = ports
@@ -92,7 +96,7 @@ export class Admission implements AdmissionView {
 
   /** @param resume offers the client's waiting request again, and those after it */
   open(description: ClientDescription, resume: () => void): AdmittedClient {
-    return new AdmittedClient(description, resume)
+    return new AdmittedClient(description, ++this.#openedCount, resume)
   }
 
   close(client: AdmittedClient): void {
@@ -155,7 +159,10 @@ export class Admission implements AdmissionView {
       return 'waits'
     }
     client.reservation = undefined
-    client.hasWorked ||= !isUpkeep(type)
+    if (!isUpkeep(type)) {
+      client.hasWorked = true
+      this.#light.add(client.ordinal, cost)
+    }
     this.#meter?.requested(client, bytes, start, end, cost)
     return isRefused ? 'refused' : 'admitted'
   }
@@ -175,6 +182,7 @@ export class Admission implements AdmissionView {
       // The tag of a waiting client fixes its place in the queue.
       if (client.wait !== 'share') readShare.tag += cost
       this.#sliceCost += cost
+      if (cost > 0) this.#light.add(client.ordinal, cost)
       if (type !== OpCode.ping) client.replyBytes = lengthBytes
       this.#releaseSoon(undefined)
     }
@@ -193,6 +201,13 @@ export class Admission implements AdmissionView {
   ): void {
     this.#meter?.advance(this.#ports.clock.nowMs)
     this.#meter?.notified(client, bytes, start, end, lengthBytes)
+  }
+
+  /** A transaction has been applied. It shows the writers of all servers. */
+  applied(txn: Uint8Array): void {
+    // The session's ID is the first field. Opening and closing sessions is no work of a client, and has a negative type.
+    if (txnType(txn) > 0)
+      this.#light.add(readInt32(txn, 0) ^ readInt32(txn, 4), writeCost(txn.length))
   }
 
   /** Wakes the clients that need not wait any longer. The host must be ready to execute their requests. */
@@ -233,7 +248,9 @@ export class Admission implements AdmissionView {
   }
 
   #advance(): void {
-    this.#meter?.advance(this.#ports.clock.nowMs)
+    const { nowMs } = this.#ports.clock
+    this.#meter?.advance(nowMs)
+    this.#light.advance(nowMs)
     const stored = this.#ports.storedLimits?.()
     if (stored === undefined || !this.#limits!.load(stored)) return
     for (const client of this.#sleeping) {
@@ -244,10 +261,10 @@ export class Admission implements AdmissionView {
   }
 
   #takeRead(client: AdmittedClient, cost: number): boolean {
-    const isUsedUp = this.#sliceCost >= sliceCost
+    const isUsedUp = !this.#hasSliceRoom()
     if (isUsedUp && this.#reads.isEmpty && this.#ports.clock.nowMs - this.#sliceAtMs >= sliceMsMax)
       this.#beginSlice()
-    const isTaken = this.#reads.take(client.readShare, cost, this.#sliceCost < sliceCost)
+    const isTaken = this.#reads.take(client.readShare, cost, this.#hasSliceRoom())
     if (isTaken) this.#sliceCost += cost
     else this.#ports.requestTurnEnd()
     return isTaken
@@ -261,7 +278,7 @@ export class Admission implements AdmissionView {
   #takeWrite(client: AdmittedClient, cost: number, log: number): boolean {
     let window = this.#windowsByLog.get(log)
     if (window === undefined)
-      this.#windowsByLog.set(log, (window = new WriteWindow(this.#ports.clock)))
+      this.#windowsByLog.set(log, (window = new WriteWindow(this.#ports.clock, this.#light)))
     if (window.take(client.writeShare, cost)) return true
     if (window.hasRoom()) this.#ports.requestTurnEnd()
     this.#watchStalls()

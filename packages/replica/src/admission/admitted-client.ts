@@ -22,6 +22,7 @@ export const noLimits: readonly EnforcedLimit[] = []
 export class AdmittedClient {
   readonly peer: AdmittedConnection
   readonly host: ClientDescription
+  readonly ordinal: number
   readonly readShare: Share
   readonly writeShare: WriteShare
   /** Lets the host offer the waiting request again. */
@@ -54,13 +55,14 @@ export class AdmittedClient {
   largeSample: Sample | undefined
   eventSample: Sample | undefined
 
-  constructor(host: ClientDescription, resume: () => void) {
+  constructor(host: ClientDescription, ordinal: number, resume: () => void) {
     const wake = (): void => {
       this.wait = 'none'
       resume()
     }
     this.peer = host.connection
     this.host = host
+    this.ordinal = ordinal
     this.wake = wake
     this.readShare = { tag: 0, wake }
     this.writeShare = {

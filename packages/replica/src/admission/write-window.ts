@@ -28,7 +28,7 @@ export interface WriteShare extends Share {
 }
 
 /** The work that may queue, in the units of `writeCost`. */
-const queuedCost = 3_000
+const queuedCost = 2_000
 /** With group commit, a write also waits for part of the fsync before its own. */
 const groupCommitFactor = 1.5
 const probeLoadMax = 500
@@ -44,7 +44,8 @@ export class WriteWindow {
   /** The number of writes that have entered. */
   addedCount = 0
   readonly #clock: WindowClock
-  #size = 8 * queuedCost
+  readonly #queues: { readonly slack: number }
+  #size = 12 * queuedCost
   #load = 0
   #peakLoad = 0
   #generation = 0
@@ -59,7 +60,9 @@ export class WriteWindow {
   #probedAtWallMs = 0
   #isDraining = false
 
-  constructor(clock: WindowClock) {
+  /** @param queues `slack` multiplies the work that may queue */
+  constructor(clock: WindowClock, queues: { readonly slack: number }) {
+    this.#queues = queues
     this.#clock = clock
   }
 
@@ -139,7 +142,10 @@ export class WriteWindow {
     }
     this.#latencyMs += (sampleMs - this.#latencyMs) / 4
     const ratio = (groupCommitFactor * this.#unloadedMs) / Math.max(this.#latencyMs, 0.1)
-    const size = Math.min(queuedCost + Math.min(peakLoad, this.#size) * Math.min(ratio, 2), sizeMax)
+    const size = Math.min(
+      queuedCost * this.#queues.slack + Math.min(peakLoad, this.#size) * Math.min(ratio, 2),
+      sizeMax,
+    )
     if (size > this.#size || peakLoad > queuedCost) this.#size = size
     this.#isDraining ||= !this.queue.isEmpty && this.#isProbeDue(wallMs)
   }

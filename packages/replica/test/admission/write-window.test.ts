@@ -5,7 +5,7 @@ import { type WriteShare, WriteWindow } from '../../src/admission/write-window.t
 /** A log with group commit: a batch takes an fsync and the work for its writes, and is answered at once. */
 function flooded(fsyncMs: number, usPerCost: number) {
   const clock = { nowMs: 0, wallMs: 0 }
-  const window = new WriteWindow(clock)
+  const window = new WriteWindow(clock, { slack: 1 })
   const cost = 100
   let batch: WriteShare[] = []
   const shares = Array.from({ length: 4 }, () => {

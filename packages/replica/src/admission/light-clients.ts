@@ -1,0 +1,40 @@
+/**
+ * Notices whether any client that sends little has been active lately. Short queues cost throughput, because they make batches small, so
+ * they are kept very short only while such a client gains from it.
+ *
+ * Clients are hashed into a fixed table. A collision can only hide a light client, which then sees the longer queues.
+ */
+
+const periodMs = 250
+/** A light client's cost in one period: about 400 small writes a second. */
+const lightCostMax = 1_000
+const rememberedMs = 3_000
+/** How much longer queues may be while no light client is active. */
+const slackFactor = 8
+
+export class LightClients {
+  /** The factor by which queues may be longer now. */
+  slack = 1
+  readonly #costs = new Float64Array(1_024)
+  #periodEndMs = -Infinity
+  #seenAtMs = -Infinity
+  #hasHeavy = false
+
+  /** @param key any integer that identifies the client or its session */
+  add(key: number, cost: number): void {
+    this.#costs[Math.imul(key, 0x9e37_79b1) >>> 22]! += cost
+  }
+
+  advance(nowMs: number): void {
+    if (nowMs < this.#periodEndMs) return
+    const hadHeavy = this.#hasHeavy
+    this.#hasHeavy = this.#costs.some((cost) => cost >= lightCostMax)
+    // In the period in which a load begins, its clients still look light.
+    if (hadHeavy && this.#costs.some((cost) => cost > 0 && cost < lightCostMax))
+      this.#seenAtMs = nowMs
+    this.slack =
+      hadHeavy && this.#hasHeavy && nowMs - this.#seenAtMs > rememberedMs ? slackFactor : 1
+    this.#periodEndMs = nowMs + periodMs
+    this.#costs.fill(0)
+  }
+}
