@@ -58,14 +58,14 @@ for (const [mode, settings] of Object.entries(modes))
     const addresses = ensemble.members.map((it) => `127.0.0.1:${it.port}`)
     const login = ['--digest-user', 'super', '--digest-password-file', passwordFile]
     const command = async (...args: string[]): Promise<string> => {
-      const { code, stdout, stderr } = await quorate.run([
+      const { status, output, errors } = await quorate.run([
         ...args,
         '--server',
         addresses[0]!,
         ...login,
       ])
-      assert.equal(code, 0, stderr)
-      return stdout
+      assert.equal(status, 0, errors)
+      return output
     }
     const losses: string[] = []
     const connect = (name: string, at: number) =>

@@ -114,20 +114,21 @@ function checkedLimit(value: unknown): Limit {
   return { kind, subject, ...amounts, isReportOnly: isReportOnly === true }
 }
 
-const subjectRules: Record<LimitKind, { isValid(subject: string): boolean; expected: string }> = {
-  identity: {
-    isValid: (subject) => /^(?:digest:[^:]+|(?:sasl|x509):.+)$/.test(subject),
-    expected: 'digest:USER (without a password), sasl:PRINCIPAL or x509:SUBJECT',
-  },
-  address: {
-    isValid: (subject) => parseIpNetwork(subject) !== undefined,
-    expected: 'an IP address or a range such as 10.1.0.0/16',
-  },
-  path: {
-    isValid: (subject) => pathProblem(subject) === undefined,
-    expected: 'an absolute path such as /jobs',
-  },
-}
+const subjectRules: Record<LimitKind, { isValid: (subject: string) => boolean; expected: string }> =
+  {
+    identity: {
+      isValid: (subject) => /^(?:digest:[^:]+|(?:sasl|x509):.+)$/.test(subject),
+      expected: 'digest:USER (without a password), sasl:PRINCIPAL or x509:SUBJECT',
+    },
+    address: {
+      isValid: (subject) => parseIpNetwork(subject) !== undefined,
+      expected: 'an IP address or a range such as 10.1.0.0/16',
+    },
+    path: {
+      isValid: (subject) => pathProblem(subject) === undefined,
+      expected: 'an absolute path such as /jobs',
+    },
+  }
 
 function fieldsOf(value: unknown): Record<string, unknown> {
   return typeof value === 'object' && value !== null ? { ...value } : {}
@@ -137,7 +138,7 @@ function shown(value: unknown): string {
   // What follows the user name of a digest may be a password.
   const safe = typeof value === 'string' ? value.replace(/^([^:]*:[^:]*:).*$/s, '$1…') : value
   const isAddress = typeof value === 'string' && /^[\da-f:./]*$/i.test(value)
-  return String(JSON.stringify(isAddress ? value : safe)).slice(0, 100)
+  return JSON.stringify((isAddress ? value : safe) ?? null).slice(0, 100)
 }
 
 function invalid(message: string): LimitsError {

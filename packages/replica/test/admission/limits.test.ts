@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { digestId, ErrorCode, OpCode, pathWatchRequest, utf8Encode, Xid } from '@quorate/protocol'
 import { formatLimits, type Limit, limitsPath, parseLimits } from '../../src/admission/limits.ts'
 import { operationsOf } from '../../src/admission/request-operations.ts'
@@ -52,7 +52,7 @@ test('clients share a rate equally and in order, and other paths are not delayed
   for (const each of [client, second]) {
     const xids = each.takeXids()
     assert.ok(Math.abs(xids.length - 100) <= 1, `${xids.length} replies`)
-    assert.ok(xids.every((xid, at) => xid === xids[0]! + at))
+    assert.ok(xids.every((xid, at) => xid === xids[0] + at))
   }
   assert.equal(exists(world.connectedClient(), '/ab').err, Ok)
 })
@@ -137,6 +137,20 @@ test('version 1 of the stored limits is read', () => {
   assert.equal(formatLimits(parseLimits(text)), text)
 })
 
+const readsOrRefuses = (text: string): boolean => {
+  try {
+    return parseLimits(formatLimits(parseLimits(text))).length <= 2
+  } catch (error) {
+    return (error as { code?: string }).code === 'LIMITS_UNREADABLE'
+  }
+}
+
+const hasPathsWithin = (type: number, body: number[]): boolean => {
+  const bytes = Uint8Array.of(0, 0, 0, 1, 0, 0, 0, type, ...body)
+  const operations = operationsOf({ bytes, start: 0, end: bytes.length })
+  return operations.every(({ start, end }) => start >= 8 && start <= end && end <= bytes.length)
+}
+
 test('any stored text is read or refused with a code, and any frame has paths within it', () => {
   const seeded = { seed: Number(process.env['PROPERTY_SEED'] ?? 1) }
   const kind = fc.constantFrom('path', 'address', 'identity')
@@ -148,19 +162,7 @@ test('any stored text is read or refused with a code, and any frame has paths wi
   const stored = fc
     .array(limit, { maxLength: 2 })
     .map((limits) => JSON.stringify({ version: 1, limits }))
-  const readsOrRefuses = (text: string): boolean => {
-    try {
-      return parseLimits(formatLimits(parseLimits(text))).length <= 2
-    } catch (error) {
-      return (error as { code?: string }).code === 'LIMITS_UNREADABLE'
-    }
-  }
   fc.assert(fc.property(fc.oneof(fc.json(), stored), readsOrRefuses), seeded)
-  const hasPathsWithin = (type: number, body: number[]): boolean => {
-    const bytes = Uint8Array.of(0, 0, 0, 1, 0, 0, 0, type, ...body)
-    const operations = operationsOf({ bytes, start: 0, end: bytes.length })
-    return operations.every(({ start, end }) => start >= 8 && start <= end && end <= bytes.length)
-  }
   const body = fc.array(fc.constantFrom(0, 0, 0, 0, 1, 4, 255), { size: 'medium' })
   fc.assert(fc.property(fc.nat(22), body, hasPathsWithin), seeded)
 })
