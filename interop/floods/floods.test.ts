@@ -52,7 +52,11 @@ for (const [mode, settings] of Object.entries(modes))
   test(`floods of a ${mode} ensemble`, async (context) => {
     await using ensemble = await Ensemble.start({
       ...threeServers,
-      settings: { ...adminSettings, 'quorate.admin.requestsPerSecond': '0', ...settings },
+      configuration: Object.entries({
+        ...adminSettings,
+        'quorate.admin.requestsPerSecond': '0',
+        ...settings,
+      }).map((it) => it.join('=')),
     })
     await using clients = new AsyncDisposableStack()
     const addresses = ensemble.members.map((it) => `127.0.0.1:${it.port}`)
@@ -92,6 +96,7 @@ for (const [mode, settings] of Object.entries(modes))
         await prepare?.(ordinary[1]!, path)
         const noisy = watched(name, 1)
         const stopped = new AbortController()
+        const beganMs = performance.now()
         let count = 0
         const loops = Array.from({ length: depth }, async () => {
           for (; !stopped.signal.aborted; count++) await send(noisy, path, () => connect(name, 1))
@@ -101,10 +106,13 @@ for (const [mode, settings] of Object.entries(modes))
         })()
         try {
           await eventually({ what: `top to name ${name}`, timeoutMs: 5_000 }, async () => {
-            const { clients: rows, paths } = JSON.parse(await command('top', '--json')) as Traffic
+            const { clients: rows, paths } = JSON.parse(
+              await command('top', '--once', '--json'),
+            ) as Traffic
             const isNamed = rows.slice(0, 3).some((it) => it.name === name && it.path === path)
             return (isNamed && paths.some((it) => it.path === path)) || undefined
           })
+          assert.ok(performance.now() - beganMs <= 5_000, 'top takes at most 5 s')
           await command('limits', 'set', '--path', path, '--requests', String(rate))
           // Requests that were in flight are answered first.
           await eventually(
