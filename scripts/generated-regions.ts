@@ -2,6 +2,7 @@
 import { renderAdminTable } from '../bench/admin/admin-report.ts'
 import { changeTables } from '../bench/changes/changes-report.ts'
 import { renderEngineChart, renderEngineTables } from '../bench/engines/engine-report.ts'
+import { floodTables } from '../bench/floods/flood-report.ts'
 import { renderFsyncTable } from '../bench/fsync/fsync-report.ts'
 import { partitionTables } from '../bench/partitions/partition-report.ts'
 import { peerTables, renderHeadlineFigures, renderPeerChart } from '../bench/peers/peer-report.ts'
@@ -58,6 +59,11 @@ export const generatedRegions: readonly GeneratedRegion[] = [
     page: 'docs/performance.md',
     name: `changes ${part}`,
     render: renderFigures(`changes-${part}`, render, ''),
+  })),
+  ...Object.entries(floodTables).map(([part, render]) => ({
+    page: 'docs/performance.md',
+    name: `floods ${part}`,
+    render: renderFigures(`floods-${part}`, render, ''),
   })),
   { page: 'docs/performance.md', name: 'fsync', render: renderFigures('fsync', renderFsyncTable) },
   { page: 'docs/performance.md', name: 'TLS', render: renderFigures('tls', renderTlsTables) },

@@ -40,7 +40,10 @@ export async function packTarballs(
   const manifestByRoom = withNeededRooms(rooms)
   const folders = [...manifestByRoom.keys()].map((room) => `./packages/${room}`)
   const args = ['pack', '--ignore-scripts', '--json', '--pack-destination', directory, ...folders]
-  const { stdout } = await promisify(execFile)('npm', args, { cwd: rootDirectory })
+  const { stdout } = await promisify(execFile)('npm', args, {
+    cwd: rootDirectory,
+    maxBuffer: 64 * 1_048_576,
+  })
   const reports = Object.values(JSON.parse(stdout) as Readonly<Record<string, PackReport>>)
   return [...manifestByRoom].map(([room, manifest]) => {
     const { filename, files } = reports.find(({ name }) => name === manifest.name)!
