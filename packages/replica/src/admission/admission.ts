@@ -205,7 +205,7 @@ export class Admission implements AdmissionView {
 
   /** A transaction has been applied. It shows the writers of all servers. */
   applied(txn: Uint8Array): void {
-    // The session's ID is the first field. Opening and closing sessions is no work of a client, and has a negative type.
+    // The session's ID is the first field. Negative types (sessions and errors) are not counted.
     if (txnType(txn) > 0)
       this.#light.add(readInt32(txn, 0) ^ readInt32(txn, 4), writeCost(txn.length))
   }

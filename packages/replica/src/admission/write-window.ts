@@ -1,6 +1,6 @@
 /**
  * Bounds the cost of the writes that this server has in flight to one log, so that the leader's queue stays short. A deeper queue adds
- * latency for everybody, and no throughput.
+ * latency for every client, and no throughput.
  *
  * The size follows the latency, as the window of FAST TCP does (Wei et al., 2006): it covers what the network and the disks take without
  * load, plus a little queued work. Every server sees the same queue in its latency, so servers need not coordinate.
