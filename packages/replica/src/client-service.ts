@@ -44,7 +44,7 @@ import type { AnsweredRequest, Disconnection, SessionEnding } from './sessions/s
 import type { Session } from './sessions/session-tracker.ts'
 import { SilentConnections } from './connection/silent-connections.ts'
 import { TransientMap } from './collections/transient-map.ts'
-import { WatchBudget, type WatchBudgetHost } from './watches/watch-budget.ts'
+import type { WatchBudgetHost } from './watches/watch-budget.ts'
 import { WithheldEvents } from './watches/withheld-events.ts'
 import { isClientTxn, type OrderedRequest } from './requests/write.ts'
 
@@ -162,12 +162,7 @@ export class ClientService
       new ChangeRequests(this.changes, this, options, (it) => this.#input.considerParked(it))
     this.#router = new RequestRouter({
       host: this,
-      reads: new ReadHandler(
-        tree,
-        options,
-        new WatchBudget(tree.watches, options, this),
-        this.#output,
-      ),
+      reads: new ReadHandler(tree, options, this, this.#output),
       outcomes: new OutcomeHandler({ tree, host: this, order: this.#order, options }),
       order: this.#order,
       options,

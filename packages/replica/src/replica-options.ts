@@ -63,6 +63,8 @@ export interface ReplicaOptions {
   readonly anySaslUserId?: string | undefined
   readonly extendedTypesEnabled: boolean
   readonly enforceQuota: boolean
+  /** Whether clients may use the operations of ClickHouse Keeper. Default false. */
+  readonly keeperApi?: boolean | undefined
   readonly skipAcl: boolean
   readonly reconfigEnabled: boolean
   /** Whether new sessions are local, that is, known only to the client's server until they are upgraded. */

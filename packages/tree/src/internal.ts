@@ -7,3 +7,6 @@ export {
   parsePeerAddress,
 } from './acl/ip-match.ts'
 export { isAuthenticated } from './acl/identity.ts'
+export { isKeeperWrite, nextOperation } from './prepare/write-request.ts'
+export { keeperPath } from './prepare/reserved-paths.ts'
+export { noResult, resultMarkLength } from './apply/txn-op.ts'

@@ -150,7 +150,7 @@ it('lets an administrator set a limit on a server that admits only SASL clients'
   const enforced = {
     'authProvider.1': 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
     'java.security.auth.login.config': jaasFile,
-    'enforce.auth.enabled': true,
+    'enforce.auth.enabled': 'true',
     'enforce.auth.schemes': 'sasl',
   }
   await using server = await startServer({ admin: true, settings: { ...settings, ...enforced } })
@@ -162,7 +162,7 @@ it('lets an administrator set a limit on a server that admits only SASL clients'
 it('changes no limit in read-only mode', async () => {
   await using server = await startServer({
     admin: true,
-    settings: { ...settings, 'quorate.admin.readOnly': true },
+    settings: { ...settings, 'quorate.admin.readOnly': 'true' },
   })
   const args = ['--path', '/a', '--server', server.connectString, ...login]
   assert.match(await outcome('set', '--sessions', '1', ...args), /^1 .*ADMIN_READ_ONLY/)

@@ -140,6 +140,8 @@ export interface LearnerTerm {
   readonly fencesMoves: boolean
   /** Whether the leader is older than ZooKeeper 3.5. Such a leader never answers write types that it does not know. */
   readonly isLeaderBefore35: boolean
+  /** Whether the leader can prepare the writes of ClickHouse Keeper. Default false. */
+  readonly hasKeeperWrites?: boolean
 }
 
 export type Term = LeaderTerm | LearnerTerm

@@ -18,6 +18,7 @@ export type GatewayOptions = Pick<
   | 'longWatchPathBytesMax'
   | 'enforceAuthSchemes'
   | 'skipAcl'
+  | 'keeperApi'
   | 'anySaslUserId'
   | 'holdsConnections'
   | 'sessionPasswords'

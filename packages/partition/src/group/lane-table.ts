@@ -47,6 +47,7 @@ export class LaneTable {
   identify(lane: ServedLane, session: LaneSession): void {
     // The root group authenticates the client itself, and may already be ahead of the gateway.
     if (!this.#host.units.isRoot) lane.connection!.replaceIdentities(session.identities)
+    lane.connection!.capabilities = session.capabilities
     lane.claim = { generation: session.generation, token: lane.claim.token }
     if (this.#keysByLane.get(lane) === undefined) this.#bind(lane, session.id)
   }

@@ -2,25 +2,40 @@
 import {
   AddWatchMode,
   addWatchRequest,
+  ErrorCode,
   JuteError,
   type JuteReader,
   OpCode,
   setWatches2Request,
 } from '@quorate/protocol'
+import { ReadRequest } from '@quorate/replica/internal'
+import { nextOperation } from '@quorate/tree/internal'
+import { LaneError } from '../model/commands.ts'
 import type { LastUnit, ServedUnits } from './served-units.ts'
 
-/** @param reader stands at the request's record, and is not advanced */
-export function isReadServed(
+const read = new ReadRequest()
+
+/**
+ * @param reader positioned at the request's record, and not advanced
+ * @returns Ok, or the error of the whole request
+ */
+export function readError(
   units: ServedUnits,
   last: LastUnit,
   type: number,
   reader: JuteReader,
-): boolean {
+): number {
   const { position } = reader
   try {
-    return arePathsServed(units, last, type, reader)
+    if (ReadRequest.isKnown(type)) return nodeReadError(units, last, read.read(type, reader))
+    if (type !== OpCode.multiRead)
+      return arePathsServed(units, last, type, reader) ? ErrorCode.Ok : LaneError.retry
+    let err: number = ErrorCode.Ok
+    for (let each; err === ErrorCode.Ok && (each = nextOperation(reader)) !== undefined;)
+      err = nodeReadError(units, last, read.read(each, reader))
+    return err
   } catch (error) {
-    if (error instanceof JuteError) return true
+    if (error instanceof JuteError) return ErrorCode.Ok
     throw error
   } finally {
     reader.position = position
@@ -46,6 +61,17 @@ export function recursiveWatchPaths(type: number, reader: JuteReader): readonly 
   }
 }
 
+/** Compatibility: above the units, a listing with Stats, data or descendants would show placeholders, so it is refused. */
+function nodeReadError(units: ServedUnits, last: LastUnit, request: ReadRequest): number {
+  const { type, bytes, pathStart, pathEnd, withStats, withData } = request
+  const place = units.placeOf(bytes, pathStart, pathEnd, last)
+  if (place === 'served') return ErrorCode.Ok
+  if (place === 'unserved' || !units.isRoot) return LaneError.retry
+  if (type !== OpCode.listRecursive && !withStats && !withData) return ErrorCode.Ok
+  const path = units.platform.utf8Decode(bytes, pathStart, pathEnd) || '/'
+  return units.patterns.isAboveUnits(path) ? ErrorCode.Unimplemented : ErrorCode.Ok
+}
+
 function arePathsServed(
   units: ServedUnits,
   last: LastUnit,
@@ -56,14 +82,6 @@ function arePathsServed(
     case OpCode.whoAmI:
     case OpCode.getEphemerals:
       return true
-    case OpCode.multiRead:
-      for (;;) {
-        reader.readInt()
-        if (reader.readBoolean()) return true
-        reader.readInt()
-        if (!isPathServed(units, last, reader, units.isRoot)) return false
-        reader.readBoolean()
-      }
     case OpCode.setWatches:
     case OpCode.setWatches2:
       reader.readLongBits()

@@ -20,7 +20,7 @@ import type { Identity } from '@quorate/tree'
 import type { Message } from '../channel/messages.ts'
 import { LaneError } from '../model/commands.ts'
 import type { LaneClient } from '../ports/groups.ts'
-import { isReadServed } from './read-gate.ts'
+import { readError } from './read-gate.ts'
 import { LastUnit, type ServedUnits } from './served-units.ts'
 
 const windowBytes = 1_048_576
@@ -200,11 +200,11 @@ export class ServedLane implements ClientLink, LanePort {
 
   admitRead(type: number, reader: JuteReader): number {
     if (type === OpCode.ping) return ErrorCode.Ok
-    const { units } = this.#host
-    if (this.refusal === ErrorCode.Ok && !isReadServed(units, this.#lastUnit, type, reader))
-      this.refusal = LaneError.retry
-    if (this.refusal === ErrorCode.Ok) this.#host.readAdmitted(this, type, reader)
-    return this.refusal
+    if (this.refusal !== ErrorCode.Ok) return this.refusal
+    const err = readError(this.#host.units, this.#lastUnit, type, reader)
+    if (err === LaneError.retry) this.refusal = err
+    else if (err === ErrorCode.Ok) this.#host.readAdmitted(this, type, reader)
+    return err
   }
 
   isVisible(bytes: Uint8Array, start: number, end: number): boolean {

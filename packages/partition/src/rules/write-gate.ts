@@ -14,6 +14,7 @@ import {
 } from '@quorate/protocol'
 import type { LaneClaim } from '@quorate/replica'
 import { isCreate, RequestCheck, type RequestContext, WriteRequest } from '@quorate/tree'
+import { nextOperation } from '@quorate/tree/internal'
 import { LaneError } from '../model/commands.ts'
 import { rootGroup } from '../model/records.ts'
 import { UnitFinder } from '../model/unit-finder.ts'
@@ -64,8 +65,10 @@ export class WriteGate {
     if (this.#term.table.get(writesStoppedKey)) return ErrorCode.NotReadOnly
     if (err !== ErrorCode.Ok || !this.#deletesTop) return err
     reader.reset(reader.bytes, start, reader.end)
+    // A tryRemove has no effect where a delete would fail.
+    const tried = type === OpCode.tryRemove ? OpCode.delete : type
     const wouldFail =
-      this.#term.leader.preparer.dryRun(type, reader, write.context) !== ErrorCode.Ok
+      this.#term.leader.preparer.dryRun(tried, reader, write.context) !== ErrorCode.Ok
     return wouldFail ? ErrorCode.Ok : this.poison(claim, LaneError.mustReturn)
   }
 
@@ -125,10 +128,7 @@ export class WriteGate {
     const count = this.#check.multiCount(reader)
     reader.reset(reader.bytes, start, reader.end)
     for (let i = 0; i < count; i++) {
-      const type = reader.readInt()
-      reader.readBoolean()
-      reader.readInt()
-      this.#request.readMultiOp(type, reader)
+      this.#request.readMultiOp(nextOperation(reader)!, reader)
       const path = this.#path()
       if (i === 0 && this.#createsExistingStub(path)) break
       const err = this.#operationError(path)
@@ -139,14 +139,17 @@ export class WriteGate {
 
   /** Such a create is certain to fail, because the root group has the top node of every unit that is not active in it. */
   #createsExistingStub(path: string): boolean {
-    const { type, isSequential } = this.#request
-    if (!this.#isRoot || !isCreate(type) || isSequential) return false
+    const { type, keeperType, isSequential } = this.#request
+    if (!this.#isRoot || !isCreate(type) || isSequential || keeperType !== 0) return false
     return this.#term.patterns.unitOf(path) === path && !this.#isActive(path)
   }
 
   #operationError(path: string): number {
     const { patterns } = this.#term
-    const { type, isSequential } = this.#request
+    const { type, keeperType, isSequential } = this.#request
+    // Compatibility: a subtree above the units may span groups, which cannot remove it atomically.
+    if (keeperType === OpCode.removeRecursive && patterns.isAboveUnits(path))
+      return ErrorCode.Unimplemented
     // A sequential node's name is not known yet, but its parent's is.
     const known = isCreate(type) && isSequential ? path.slice(0, path.lastIndexOf('/')) : path
     const unit = patterns.unitOf(known)

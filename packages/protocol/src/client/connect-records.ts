@@ -43,6 +43,10 @@ export const Capability = {
   changes: 512,
   /** The client's capabilities are followed by `string name`. Servers leave this bit out. */
   named: 1_024,
+  /** The operations of ClickHouse Keeper. Its writes fail with Unimplemented while the leader does not know them. */
+  keeperApi: 2_048,
+  /** Only between a gateway and a group: the client expects Keeper's encoding of a multiRead. */
+  keeperReplies: 4_096,
 } as const
 
 /**

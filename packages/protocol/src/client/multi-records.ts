@@ -21,6 +21,12 @@ import {
   type SetDataRequest,
   statResponse,
 } from './client-records.ts'
+import {
+  checkStatRequest,
+  type CheckStatRequest,
+  pathLimitRequest,
+  type PathLimitRequest,
+} from './keeper-records.ts'
 import type { Codec } from '../jute/codec.ts'
 import { JuteError } from '../jute/jute-error.ts'
 import type { JuteReader } from '../jute/jute-reader.ts'
@@ -29,17 +35,19 @@ import { OpCode } from './op-code.ts'
 import type { Stat } from './stat.ts'
 
 export type MultiOp =
-  | ({ readonly type: 1 | 15 | 19 } & CreateRequest)
+  | ({ readonly type: 1 | 15 | 19 | 502 } & CreateRequest)
   | ({ readonly type: 21 } & CreateTtlRequest)
-  | ({ readonly type: 2 | 13 } & PathVersionRequest)
+  | ({ readonly type: 2 | 13 | 501 | 505 } & PathVersionRequest)
+  | ({ readonly type: 503 } & PathLimitRequest)
+  | ({ readonly type: 504 } & CheckStatRequest)
   | ({ readonly type: 5 } & SetDataRequest)
   | ({ readonly type: 4 | 8 } & PathWatchRequest)
 
 /** A result has its operation's type, except that every create that returns a Stat has type 15, and an error has type −1. */
 export type MultiResult =
-  | { readonly type: 1; readonly path: string }
+  | { readonly type: 1 | 502; readonly path: string }
   | { readonly type: 15; readonly path: string; readonly stat: Stat }
-  | { readonly type: 2 | 13 }
+  | { readonly type: 2 | 13 | 501 | 503 | 504 | 505 }
   | { readonly type: 5; readonly stat: Stat }
   | { readonly type: 4; readonly data: Uint8Array | null; readonly stat: Stat }
   | { readonly type: 8; readonly children: readonly string[] }
@@ -55,6 +63,11 @@ const requestCodecs = new Map<number, Codec<never>>([
   [OpCode.setData, setDataRequest],
   [OpCode.getData, pathWatchRequest],
   [OpCode.getChildren, pathWatchRequest],
+  [OpCode.checkNotExists, pathVersionRequest],
+  [OpCode.createIfNotExists, createRequest],
+  [OpCode.removeRecursive, pathLimitRequest],
+  [OpCode.checkStat, checkStatRequest],
+  [OpCode.tryRemove, pathVersionRequest],
 ] as [number, Codec<never>][])
 
 const nothing: Codec<object> = { encode() {}, decode: () => ({}) }
@@ -68,6 +81,11 @@ const resultCodecs = new Map<number, Codec<never>>([
   [OpCode.getData, getDataResponse],
   [OpCode.getChildren, getChildrenResponse],
   [OpCode.error, errorResponse],
+  [OpCode.checkNotExists, nothing],
+  [OpCode.createIfNotExists, pathRecord],
+  [OpCode.removeRecursive, nothing],
+  [OpCode.checkStat, nothing],
+  [OpCode.tryRemove, nothing],
 ] as [number, Codec<never>][])
 
 /** @throws JuteError JUTE_UNKNOWN_TYPE for an op that a multi cannot hold */

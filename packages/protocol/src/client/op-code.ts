@@ -30,6 +30,15 @@ export const OpCode = {
   setWatches2: 105,
   addWatch: 106,
   whoAmI: 107,
+  /** 500 to 507 are ClickHouse Keeper's. A server knows them only with `quorate.keeperApi`. */
+  filteredList: 500,
+  checkNotExists: 501,
+  createIfNotExists: 502,
+  removeRecursive: 503,
+  checkStat: 504,
+  tryRemove: 505,
+  listWithData: 506,
+  listRecursive: 507,
   /**
    * An extension, only for clients that announced it: a linearizable read. The body is the read's type as an int, followed by that read's
    * request record. The reply is the same as for the plain read.

@@ -65,6 +65,8 @@ export const PeerCapability = {
   storeFiles: 1_024,
   /** If both sides announce it, each sends BACKLOG when its state changes. */
   backlogs: 2_048,
+  /** The leader can prepare the writes of ClickHouse Keeper. An observer master passes the bit on. */
+  keeperWrites: 4_096,
 } as const
 
 export interface LearnerInfo {

@@ -1,6 +1,8 @@
 /** Finds what limits and accounting need to know about a request, without executing it. */
 import { JuteError, JuteReader, OpCode, readInt32 } from '@quorate/protocol'
 import { isCreate, WriteRequest } from '@quorate/tree'
+import { nextOperation } from '@quorate/tree/internal'
+import { ReadRequest } from '../requests/read-request.ts'
 
 /** A span of bytes: a request's frame without its length, or a path. */
 export interface Frame {
@@ -17,6 +19,7 @@ export interface Operation extends Frame {
 
 const reader = new JuteReader(new Uint8Array(0), 0, 0, { lengthMax: 0x7fff_ffff })
 const write = new WriteRequest()
+const nodeRead = new ReadRequest()
 
 /** Whether requests of this type keep a session or its watches alive, so that no limit may hold them back. */
 export function isUpkeep(type: number): boolean {
@@ -47,10 +50,8 @@ export function operationsOf(
     if (type !== OpCode.multi && type !== OpCode.multiRead) read(type, operations)
     else
       while (operations.length < countMax) {
-        const each = reader.readInt()
-        const isDone = reader.readBoolean()
-        reader.readInt()
-        if (isDone || !read(each, operations)) break
+        const each = nextOperation(reader)
+        if (each === undefined || !read(each, operations)) break
       }
   } catch (error) {
     if (!(error instanceof JuteError)) throw error
@@ -73,21 +74,19 @@ function read(type: number, operations: Operation[]): boolean {
     })
     return true
   }
+  if (ReadRequest.isKnown(type)) {
+    const { pathStart, pathEnd, isWatched } = nodeRead.read(type, reader)
+    operations.push({ bytes, start: pathStart, end: pathEnd, valueBytes: 0, setsWatch: isWatched })
+    return true
+  }
   if (type === OpCode.readChanges) reader.readInt()
-  else if (!typesWithPath.has(type) && !typesWithWatchFlag.has(type)) return false
+  else if (!typesWithPath.has(type)) return false
   const length = Math.max(0, reader.skipBuffer())
   const end = reader.position
-  const setsWatch = typesWithWatchFlag.has(type) ? reader.readBoolean() : type === OpCode.addWatch
+  const setsWatch = type === OpCode.addWatch
   operations.push({ bytes, start: end - length, end, valueBytes: 0, setsWatch })
   return true
 }
-
-const typesWithWatchFlag: ReadonlySet<number> = new Set([
-  OpCode.exists,
-  OpCode.getData,
-  OpCode.getChildren,
-  OpCode.getChildren2,
-])
 
 /** Other types whose record begins with a path. */
 const typesWithPath: ReadonlySet<number> = new Set([

@@ -4,6 +4,8 @@
  * The record codecs are not used: they refuse null strings, which some clients send for empty ones and which the server accepts.
  */
 import { JuteError, type JuteReader, OpCode, Perms, txnHeaderLength } from '@quorate/protocol'
+import { WriteRequest } from '@quorate/tree'
+import { nextOperation, noResult, resultMarkLength } from '@quorate/tree/internal'
 import type { AuditOperation } from './audit-event.ts'
 
 export interface AuditedRequest {
@@ -19,6 +21,8 @@ export interface AppliedOperation {
   readonly type: number
   readonly znode?: string
   readonly acl?: string
+  /** Whether the request has no operation of its own for it, as for the nodes below the path of a removeRecursive. */
+  readonly isImplied?: boolean
 }
 
 /** Limits the request text kept for the audit log, because it stays in memory until the reply and flow control does not count it. */
@@ -53,9 +57,12 @@ export function auditOperationOf(type: number): AuditOperation | undefined {
     case OpCode.create2:
     case OpCode.createContainer:
     case OpCode.createTTL:
+    case OpCode.createIfNotExists:
       return 'create'
     case OpCode.delete:
     case OpCode.deleteContainer:
+    case OpCode.removeRecursive:
+    case OpCode.tryRemove:
       return 'delete'
     case OpCode.setData:
       return 'setData'
@@ -100,20 +107,12 @@ function readZnodeType(reader: JuteReader): string | undefined {
 
 function readZnodeTypes(reader: JuteReader): (string | undefined)[] {
   const types: (string | undefined)[] = []
-  for (;;) {
-    const type = reader.readInt()
-    if (reader.readBoolean()) return types
-    reader.readInt()
-    reader.skipBuffer()
-    if (auditOperationOf(type) === 'create') {
-      types.push(readZnodeType(reader))
-      if (type === OpCode.createTTL) reader.readLongBits()
-    } else {
-      types.push(undefined)
-      if (type === OpCode.setData) reader.skipBuffer()
-      reader.readInt()
-    }
+  const write = new WriteRequest()
+  for (let type; (type = nextOperation(reader)) !== undefined;) {
+    write.read(type, reader)
+    types.push(auditOperationOf(type) === 'create' ? znodeTypeNames[write.flags] : undefined)
   }
+  return types
 }
 
 /** @param reader positioned at a transaction that has been applied, and is therefore well formed */
@@ -125,8 +124,10 @@ export function readAppliedOperations(reader: JuteReader): readonly AppliedOpera
     const partType = reader.readInt()
     const end = Math.max(0, reader.readInt()) + reader.position
     const part = readApplied(partType, reader)
+    const isMarked = partType === OpCode.delete && end - reader.position === resultMarkLength
+    const isImplied = isMarked && reader.readInt() === noResult
     reader.position = end
-    return part
+    return isImplied ? { ...part, isImplied } : part
   })
 }
 

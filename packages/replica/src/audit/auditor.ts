@@ -110,10 +110,11 @@ function changesOf(
     return [attempt(asked, 'failure')]
   // Apache ZooKeeper shows the ACL as it was requested, before `auth` entries are expanded.
   const askedAcl = (asked.acl?.length ?? 0) <= requestTextLengthMax ? asked.acl : undefined
-  return parts.flatMap(({ type, znode, acl }, index) => {
+  let index = 0
+  return parts.flatMap(({ type, znode, acl, isImplied }) => {
+    const znodeType = isImplied === true ? undefined : asked.znodeTypes?.[index++]
     const operation = auditOperationOf(type)
     if (operation === undefined) return []
-    const znodeType = asked.znodeTypes?.[index]
     return [{ operation, znode, znodeType, acl: askedAcl ?? acl, result: 'success' }]
   })
 }

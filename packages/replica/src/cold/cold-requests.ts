@@ -174,6 +174,7 @@ export class ColdRequests {
       this.#isCold ||= !this.#cold.isCachedForWrite(bytes, start, end)
       return
     }
+    this.#mayBlock ||= use === 'scan'
     const node = storage.cachedNode(bytes, start, end)
     if (node === absent) {
       if (storage.isCached(bytes, start, end)) return

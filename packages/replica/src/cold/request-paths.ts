@@ -1,14 +1,17 @@
 /** Finds the paths that a request will look up, without executing it. */
 import { JuteError, JuteReader, lastSlash, OpCode } from '@quorate/protocol'
 import { isCreate, WriteRequest } from '@quorate/tree'
+import { nextOperation } from '@quorate/tree/internal'
+import { ReadRequest } from '../requests/read-request.ts'
 
-/** What a request needs besides the node itself: `data` its data, `list` the names of all its children, and `write` its parent. */
-export type PathUse = 'read' | 'data' | 'list' | 'write'
+/** What a request needs besides the node itself: `data` its data, `list` the names of all its children, `scan` nodes below it, and `write` its parent. */
+export type PathUse = 'read' | 'data' | 'list' | 'scan' | 'write'
 
 export type PathVisitor = (bytes: Uint8Array, start: number, end: number, use: PathUse) => void
 
 export class RequestPaths {
   readonly #reader = new JuteReader(new Uint8Array(0), 0, 0, { lengthMax: 0x7fff_ffff })
+  readonly #read = new ReadRequest()
   readonly #write = new WriteRequest()
   readonly #includesWrites: boolean
 
@@ -29,22 +32,20 @@ export class RequestPaths {
   }
 
   #request(type: number, visitor: PathVisitor): void {
+    if (ReadRequest.isKnown(type)) return this.#anyRead(type, visitor)
     switch (type) {
-      case OpCode.getData:
       case OpCode.getHistory:
         return this.#path('data', visitor)
-      case OpCode.exists:
       case OpCode.getACL:
       case OpCode.getAllChildrenNumber:
       case OpCode.getNodeType:
       case OpCode.getChildrenPage:
       case OpCode.deleteSubtree:
         return this.#path('read', visitor)
-      case OpCode.getChildren:
-      case OpCode.getChildren2:
-        return this.#path('list', visitor)
       case OpCode.multiRead:
-        return this.#multiRead(visitor)
+        for (let each; (each = nextOperation(this.#reader)) !== undefined;)
+          this.#anyRead(each, visitor)
+        return
       case OpCode.setWatches:
       case OpCode.setWatches2:
         return this.#setWatches(visitor)
@@ -59,19 +60,11 @@ export class RequestPaths {
     if (length >= 0) visitor(reader.bytes, reader.position - length, reader.position, use)
   }
 
-  /** The type of the next operation of a multi, or undefined after the last. */
-  #nextOperation(): number | undefined {
-    const type = this.#reader.readInt()
-    const isDone = this.#reader.readBoolean()
-    this.#reader.readInt()
-    return isDone ? undefined : type
-  }
-
-  #multiRead(visitor: PathVisitor): void {
-    for (let type; (type = this.#nextOperation()) !== undefined;) {
-      this.#path(type === OpCode.getChildren ? 'list' : 'data', visitor)
-      this.#reader.readBoolean()
-    }
+  #anyRead(type: number, visitor: PathVisitor): void {
+    const { bytes, pathStart, pathEnd, isList, isScan } = this.#read.read(type, this.#reader)
+    const listUse = isScan ? 'scan' : 'list'
+    const nodeUse = type === OpCode.getData ? 'data' : 'read'
+    visitor(bytes, pathStart, pathEnd, isList ? listUse : nodeUse)
   }
 
   /** Only the first three lists of a setWatches (data, exist and child watches) need nodes. Persistent watches need none. */
@@ -85,7 +78,7 @@ export class RequestPaths {
     if (type === OpCode.setData) return this.#path('write', visitor)
     if (type === OpCode.setACL || WriteRequest.isMultiOp(type)) this.#operation(type, visitor)
     if (type !== OpCode.multi) return
-    for (let op; (op = this.#nextOperation()) !== undefined && WriteRequest.isMultiOp(op);)
+    for (let op; (op = nextOperation(this.#reader)) !== undefined && WriteRequest.isMultiOp(op);)
       this.#operation(op, visitor)
   }
 

@@ -82,6 +82,8 @@ export class ClientConnection
   hasReadOnlyByte = false
   /** The Capability bits that both sides support. Undefined if the connect request had none, in which case the response omits them. */
   capabilities: number | undefined
+  /** The feature flags that the client has read, as ClickHouse does. From then on, its multiRead is Keeper's. */
+  keeperFlags: Readonly<Record<string, boolean>> | undefined
   /** When the last input arrived, on the monotonic clock. Its requests may be processed later. */
   receivedAtMs: number
   /** The cxid of its takeover fence, while that is in flight. */

@@ -9,6 +9,7 @@ import {
   connectResponse,
   JuteError,
   JuteReader,
+  readInt32,
   type SessionId,
   SessionRefusal,
 } from '@quorate/protocol'
@@ -47,6 +48,14 @@ const basicCapabilities =
   Capability.childPages |
   Capability.moves
 
+/** The length that ClickHouse declares for its ConnectRequest, whatever it adds to it. */
+const plainRequestBytes = 45
+/** The protocol versions that change the framing. With version 10, compression, ClickHouse falls back to the plain protocol by itself. */
+const keeperSettingsByVersion: ReadonlyMap<number, string> = new Map([
+  [11, 'use_xid_64'],
+  [12, 'pass_opentelemetry_tracing_context and use_xid_64'],
+])
+
 export class ConnectHandler {
   readonly #tree: Tree
   readonly #options: ReplicaOptions
@@ -54,7 +63,10 @@ export class ConnectHandler {
   readonly #capabilities: number
 
   constructor(tree: Tree, options: ReplicaOptions, offersChanges: boolean) {
-    this.#capabilities = ownCapabilities | (offersChanges ? Capability.changes : 0)
+    this.#capabilities =
+      ownCapabilities |
+      (offersChanges ? Capability.changes : 0) |
+      (options.keeperApi === true ? Capability.keeperApi : 0)
     this.#tree = tree
     this.#options = options
     this.#passwords = options.sessionPasswords ?? computedPasswords
@@ -67,6 +79,12 @@ export class ConnectHandler {
     { isReadOnly, epochZxid }: Pick<Authority, 'isReadOnly' | 'epochZxid'>,
   ): ConnectOutcome {
     const { start, end } = frame
+    const settings =
+      end - start === plainRequestBytes && keeperSettingsByVersion.get(readInt32(bytes, start))
+    if (settings) {
+      const reason = `The client asks for an extension of ClickHouse Keeper's handshake that Quorate does not have. Turn off ${settings} in the <zookeeper> section of ClickHouse's configuration`
+      return { type: 'close', reason }
+    }
     const request = decodeConnectRequest(bytes, start, end)
     if (request === undefined)
       return { type: 'close', reason: 'The first frame is not a valid ConnectRequest' }
@@ -81,7 +99,8 @@ export class ConnectHandler {
     connection.hasReadOnlyByte = request.readOnly !== undefined
     let offered = isReadOnly ? basicCapabilities : this.#capabilities
     // A gateway answers from the groups' journals, so its root replica tells it whether there is one.
-    if (connection.lane !== undefined) offered &= basicCapabilities | Capability.changes
+    if (connection.lane !== undefined)
+      offered &= basicCapabilities | Capability.changes | Capability.keeperApi
     if (request.capabilities !== undefined) connection.capabilities = request.capabilities & offered
     if (isReadOnly && request.readOnly !== true) {
       const reason = 'The server is read-only, and the client does not accept a read-only server'

@@ -14,7 +14,7 @@ export type ReleaseReason =
   | 'handshake'
   /** The withheld replies and events grew too large. */
   | 'output'
-  /** The leader cannot tell whether the writes in flight will still be applied. */
+  /** The leader cannot tell whether the writes in flight will still be applied, or lacks Keeper operations that the client relies on. */
   | 'leader'
   /** This server became read-only, or a leader that serves no clients. */
   | 'role'

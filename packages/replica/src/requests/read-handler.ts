@@ -14,43 +14,41 @@ import {
   nodeTypeNames,
   OpCode,
   Perms,
-  readInt32,
   statLength,
   WatcherType,
   Xid,
 } from '@quorate/protocol'
 import { absent, isAllowed, maskDigests, type Tree, ttlOf } from '@quorate/tree'
+import { nextOperation } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ClientOutput } from '../connection/client-output.ts'
+import { KeeperApi, type KeeperApiParts } from '../keeper/keeper-api.ts'
+import type { ReplicaOptions } from '../replica-options.ts'
 import { catchUpWatches } from '../watches/watch-catch-up.ts'
-import type { WatchBudget } from '../watches/watch-budget.ts'
+import { WatchBudget, type WatchBudgetHost } from '../watches/watch-budget.ts'
 import { asksChildrenPage, childrenPageBytesMax, writeChildrenPage } from './children-page-reply.ts'
-import { type MultiReadAccess, requiredPath, writeMultiRead } from './multi-read-reply.ts'
-import type { SubtreeOptions } from './subtree-plan.ts'
+import { PlannedReads } from './planned-reads.ts'
+import { isKeeperRead, ReadRequest, requiredPath } from './read-request.ts'
 import { SubtreeSteps } from './subtree-steps.ts'
-
-/** The server settings that reads depend on. */
-export interface ReadOptions extends SubtreeOptions {
-  readonly skipAcl: boolean
-  /** A `sasl` ACL entry with this id applies to every SASL user. */
-  readonly anySaslUserId?: string | undefined
-  readonly queuedReplyBytesMax: number
-}
 
 export class ReadHandler {
   /** Plans recursive deletes, which read the tree with the client's permissions. */
   readonly subtrees: SubtreeSteps
+  readonly keeper: KeeperApi
+  readonly #request = new ReadRequest()
   readonly #tree: Tree
-  readonly #options: ReadOptions
+  readonly #options: ReplicaOptions
   readonly #budget: WatchBudget
   readonly #output: Pick<ClientOutput, 'isCongested'>
 
   constructor(
     tree: Tree,
-    options: ReadOptions,
-    budget: WatchBudget,
+    options: ReplicaOptions,
+    host: WatchBudgetHost & KeeperApiParts['host'],
     output: Pick<ClientOutput, 'isCongested'>,
   ) {
+    const budget = new WatchBudget(tree.watches, options, host)
+    this.keeper = new KeeperApi({ options, tree, budget, host })
     this.#output = output
     this.#budget = budget
     this.#tree = tree
@@ -88,37 +86,34 @@ export class ReadHandler {
   }
 
   /**
-   * Estimates the size of a request's reply from the current tree. Returns 0 for types whose size is not estimated.
+   * Estimates the size of a request's reply from the current tree, up to its first malformed field. Returns 0 for types whose size is not
+   * estimated.
    * @param reader positioned after the header
    */
-  expectedBytes(type: number, { bytes, position, end }: JuteReader): number {
-    if (type === OpCode.getChildrenPage)
-      return Math.min(
-        childrenPageBytesMax,
-        this.#expectedBytesAt(OpCode.getChildren, bytes, position, end),
-      )
-    if (type !== OpCode.multiRead) return this.#expectedBytesAt(type, bytes, position, end)
+  expectedBytes(type: number, reader: JuteReader): number {
     let sum = 0
-    // Each read has a 9-byte header, a length-prefixed path and a watch flag. A header with the done flag ends the list.
-    for (let at = position; at + 13 <= end && bytes[at + 4] === 0;) {
-      sum += this.#expectedBytesAt(readInt32(bytes, at), bytes, at + 9, end)
-      at += 14 + Math.max(0, readInt32(bytes, at + 9))
+    try {
+      if (type === OpCode.getChildrenPage)
+        return Math.min(childrenPageBytesMax, this.expectedBytes(OpCode.getChildren, reader))
+      if (ReadRequest.isKnown(type)) return this.#expectedBytesOf(this.#request.read(type, reader))
+      if (type === OpCode.multiRead)
+        for (let each; (each = nextOperation(reader)) !== undefined;)
+          sum += this.#expectedBytesOf(this.#request.read(each, reader))
+    } catch (error) {
+      if (!(error instanceof JuteError)) throw error
     }
     return sum
   }
 
-  #expectedBytesAt(type: number, bytes: Uint8Array, position: number, end: number): number {
-    const isList = type === OpCode.getChildren || type === OpCode.getChildren2
-    if (!isList && type !== OpCode.getData) return 0
-    const start = position + 4
-    const length = start > end ? -1 : readInt32(bytes, position)
-    if (length < 0 || length > end - start) return 0
+  #expectedBytesOf({ type, bytes, pathStart, pathEnd, isList, isScan }: ReadRequest): number {
     const { znodes } = this.#tree
-    const node = znodes.find(bytes, start, start + length)
+    const node = type === OpCode.exists ? absent : znodes.find(bytes, pathStart, pathEnd)
     if (node === absent) return 0
-    return isList
-      ? Math.max(znodes.childCount(node) * childBytes, znodes.childListBytes(node))
-      : Math.max(0, znodes.dataLength(node))
+    if (!isList) return Math.max(0, znodes.dataLength(node))
+    if (!isScan) return Math.max(znodes.childCount(node) * childBytes, znodes.childListBytes(node))
+    const count =
+      type === OpCode.listRecursive ? znodes.descendantCount(node) : znodes.childCount(node)
+    return count * scannedNodeBytes + (this.#request.withData ? znodes.subtreeBytes(node) : 0)
   }
 
   /** Writes the body of a reply and returns its error code, which is MarshallingError if the request cannot be decoded. */
@@ -134,6 +129,8 @@ export class ReadHandler {
   }
 
   #read(connection: ClientConnection, type: number, reader: JuteReader, out: JuteWriter): number {
+    if (this.keeper.answers(type, reader))
+      return this.#planned(connection).writeSingle(type, reader, out)
     switch (type) {
       case OpCode.getData:
         return this.#getData(connection, reader, out)
@@ -148,7 +145,7 @@ export class ReadHandler {
       case OpCode.getACL:
         return this.#getAcl(connection, reader, out)
       case OpCode.multiRead:
-        return writeMultiRead(this.#multiReadAccess(connection), reader, out)
+        return this.#planned(connection).writeMulti(reader, out)
       case OpCode.getAllChildrenNumber:
         return this.#getAllChildrenNumber(connection, reader, out)
       case OpCode.getNodeType:
@@ -282,13 +279,14 @@ export class ReadHandler {
     return ErrorCode.Ok
   }
 
-  #multiReadAccess(connection: ClientConnection): MultiReadAccess {
-    return {
+  #planned(connection: ClientConnection): PlannedReads {
+    return new PlannedReads({
       tree: this.#tree,
       juteMaxBuffer: this.#options.juteMaxBuffer,
       isCongested: this.#output.isCongested,
       errorOf: (node) => this.#readError(connection, node, Perms.read),
-    }
+      keeper: this.keeper.accessOf(connection),
+    })
   }
 
   #addWatch(connection: ClientConnection, reader: JuteReader, out: JuteWriter): number {
@@ -353,6 +351,8 @@ export class ReadHandler {
 
 /** The smallest estimate for a name in a list of children. */
 const childBytes = 32
+/** What a node that a scan visits counts for. It stands for the work too, because a filter may leave little output. */
+const scannedNodeBytes = 1_024
 
 function isRead(type: number): boolean {
   switch (type) {
@@ -373,7 +373,7 @@ function isRead(type: number): boolean {
     case OpCode.setWatches2:
       return true
     default:
-      return false
+      return isKeeperRead(type)
   }
 }
 
@@ -390,7 +390,7 @@ export function isDataRead(type: number): boolean {
     case OpCode.getEphemerals:
       return true
     default:
-      return false
+      return isKeeperRead(type)
   }
 }
 

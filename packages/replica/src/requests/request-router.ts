@@ -23,6 +23,7 @@ import { answerAuth, answerSasl, type AuthReplyHost } from './auth-replies.ts'
 import type { OutcomeHandler } from './outcome-handler.ts'
 import { asksChildrenPage } from './children-page-reply.ts'
 import { isDataRead, type ReadHandler } from './read-handler.ts'
+import { isKeeperRead } from './read-request.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { ReplyOrder } from '../connection/reply-order.ts'
 import type { Authority } from '../roles/authority.ts'
@@ -105,7 +106,7 @@ export class RequestRouter {
     }
     if (connection.flow.phase === 'refused') return
     const isCold = this.#cold !== undefined && this.#cold.hold(connection, bytes, start, end)
-    if (isCold || isLongRead(bytes, start, end) || this.#isLargeMultiRead(bytes, start, end))
+    if (isCold || isLongRead(bytes, start, end) || this.#isLargeRead(bytes, start, end))
       connection.flow.park(bytes.slice(start, end))
     else this.routeParked(connection, bytes, start, end)
   }
@@ -114,7 +115,7 @@ export class RequestRouter {
   routeParked(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
     const type = readInt32(bytes, start + 4)
     if (type === OpCode.auth) this.#authenticate(connection, bytes, start, end)
-    else if (this.#authority.takes(type)) {
+    else if (this.#authority.takes(type) && !this.#reads.keeper.hides(type)) {
       if (this.#isOverdue(type, connection.receivedAtMs) || refusalOf(connection) !== undefined)
         this.#answerInTurn(connection, bytes, start)
       else if (this.#mustWait(connection, type)) connection.flow.park(bytes.slice(start, end))
@@ -169,7 +170,7 @@ export class RequestRouter {
       this.#order.ready(request, () => connection.reply(xid, this.#host.lastZxid, refusal))
     } else {
       try {
-        this.#authority.write(request, reader)
+        this.#submit(request, reader)
       } catch (error) {
         if (!(error instanceof JuteError)) throw error
         this.#authority.fail(request, ErrorCode.MarshallingError)
@@ -208,15 +209,16 @@ export class RequestRouter {
   }
 
   /**
-   * A connection may run one large multiRead per event-loop iteration. A refused one produces almost no output, so back pressure would not
+   * A connection may run one large multiRead or Keeper listing per event-loop iteration. A refused one produces almost no output, so back pressure would not
    * stop a burst of them.
    */
-  #isLargeMultiRead(bytes: Uint8Array, start: number, end: number): boolean {
+  #isLargeRead(bytes: Uint8Array, start: number, end: number): boolean {
     const isWrapped = readInt32(bytes, start + 4) === OpCode.linearizableRead && end - start >= 12
     const bodyStart = start + (isWrapped ? 12 : 8)
-    if (readInt32(bytes, bodyStart - 4) !== OpCode.multiRead) return false
+    const type = readInt32(bytes, bodyStart - 4)
+    if (type !== OpCode.multiRead && !isKeeperRead(type)) return false
     const reader = this.#reader.reset(bytes, bodyStart, end)
-    return this.#reads.expectedBytes(OpCode.multiRead, reader) > this.#options.queuedReplyBytesMax
+    return this.#reads.expectedBytes(type, reader) > this.#options.queuedReplyBytesMax
   }
 
   #delaysHistory(
@@ -270,7 +272,7 @@ export class RequestRouter {
     const request = this.#ordered(connection, xid, type)
     this.#host.auditor?.requested(request, reader)
     try {
-      this.#authority.write(request, reader)
+      this.#submit(request, reader)
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
       if (type === OpCode.multi) this.#authority.fail(request, ErrorCode.MarshallingError)
@@ -281,6 +283,13 @@ export class RequestRouter {
       }
     }
     this.#journal?.add(request, bytes, start + 8, end)
+  }
+
+  /** @throws JuteError if the record cannot be decoded */
+  #submit(request: OrderedRequest, reader: JuteReader): void {
+    const err = this.#reads.keeper.writeError(request.type, reader)
+    if (err === ErrorCode.Ok) this.#authority.write(request, reader)
+    else this.#authority.fail(request, err)
   }
 
   #ordered(connection: ClientConnection, xid: number, type: number): OrderedRequest {
@@ -328,7 +337,10 @@ export class RequestRouter {
   #answerLinearizably(connection: ClientConnection, xid: number, bytes: Uint8Array): void {
     const type = bytes.length < 12 ? undefined : readInt32(bytes, 8)
     if (type === undefined) connection.reply(xid, this.#host.lastZxid, ErrorCode.MarshallingError)
-    else if (!isDataRead(type) && !asksChildrenPage(connection, type))
+    else if (
+      this.#reads.keeper.hides(type) ||
+      (!isDataRead(type) && !asksChildrenPage(connection, type))
+    )
       connection.reply(xid, this.#host.lastZxid, ErrorCode.Unimplemented)
     else this.#reads.answer(connection, xid, type, this.#reader.reset(bytes, 12, bytes.length))
   }
@@ -405,6 +417,7 @@ export class RequestRouter {
     const type = reader.readInt()
     if (type !== OpCode.ping && this.#refuseUnauthenticated(connection, xid)) return
     if (this.#isOverdue(type, receivedAtMs)) this.#refuseOverdue(connection, xid)
+    else if (this.#reads.keeper.hides(type)) this.#refuseUnknown(connection, xid, type)
     // A write comes here only if its gateway connection refuses all requests, or if it could not be decoded.
     else if (isWrite(type))
       connection.reply(

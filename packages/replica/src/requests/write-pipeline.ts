@@ -86,6 +86,7 @@ export class WritePipeline {
     this.#preparer = tree.preparer({
       extendedTypesEnabled: options.extendedTypesEnabled,
       enforceQuota: options.enforceQuota,
+      keeperApi: options.keeperApi,
       skipAcl: options.skipAcl,
       aclSchemes: options.aclSchemes,
       digestEnabled: options.digestEnabled,

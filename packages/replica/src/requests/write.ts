@@ -1,6 +1,7 @@
 /** Write requests, before they are prepared as transactions. */
 import { ErrorCode, OpCode, readInt32, txnType, type Zxid } from '@quorate/protocol'
 import type { Identity, TxnResult } from '@quorate/tree'
+import { isKeeperWrite } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { Session, SessionHalves } from '../sessions/session-tracker.ts'
 
@@ -34,6 +35,7 @@ export interface Write {
   readonly applied?: () => void
 }
 
+const multiHeaderLength = 9
 const noIdentities: readonly Identity[] = []
 
 /** A write that a leader proposes by itself. */
@@ -96,5 +98,8 @@ export function replyWithResult(request: OrderedRequest, zxid: Zxid, result: Txn
   const end = isPathOnly
     ? Math.min(start + 4 + (readInt32(body.bytes, start) >>> 0), body.position)
     : body.position
-  request.connection.beginReply(request.xid, zxid, err).writeBytes(body.bytes, start, end)
+  // A single write of Keeper is logged as a multi, whose result lies between two headers.
+  const margin = isKeeperWrite(request.type) && err === ErrorCode.Ok ? multiHeaderLength : 0
+  const out = request.connection.beginReply(request.xid, zxid, err)
+  out.writeBytes(body.bytes, start + margin, end - margin)
 }

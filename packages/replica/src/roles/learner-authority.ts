@@ -111,6 +111,10 @@ export class LearnerAuthority implements Authority, LearnerHost {
     return makeZxid(this.#term.epoch, 0)
   }
 
+  get lacksKeeperWrites(): boolean {
+    return this.#term.hasKeeperWrites !== true
+  }
+
   get inFlightCount(): number {
     return this.#forwarded.length + this.#syncs.length
   }
@@ -182,6 +186,9 @@ export class LearnerAuthority implements Authority, LearnerHost {
   /** Does not revalidate the session, which would take it from a server that its client has moved to. */
   resume(connection: ClientConnection): ReleaseReason | undefined {
     const session = connection.session!
+    // ClickHouse reads the flags again only in a new session.
+    if (this.lacksKeeperWrites && connection.keeperFlags?.['create_if_not_exists'] === true)
+      return 'leader'
     if (session.isLocal) this.#locals.resume(session)
     else if (!isLogged(session, this.#tree, this.#options)) return 'session'
     else {

@@ -1,4 +1,5 @@
 import { OpCode } from '@quorate/protocol'
+import { isKeeperWrite } from '@quorate/tree/internal'
 
 /** Whether this type of client request goes through the engine, so that later requests of its connection wait for it. */
 export function isWrite(type: number): boolean {
@@ -16,7 +17,7 @@ export function isWrite(type: number): boolean {
     case OpCode.reconfig:
       return true
     default:
-      return false
+      return isKeeperWrite(type)
   }
 }
 

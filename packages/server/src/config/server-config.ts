@@ -75,6 +75,8 @@ export interface ServerConfig extends StorageSettings, SessionSecretConfig {
   readonly throttledOpWaitMs: number
   readonly connectionThrottle: ConnectionThrottleOptions
   readonly enforceQuota: boolean
+  /** `quorate.keeperApi`. Default: false. */
+  readonly keeperApi?: boolean
   readonly skipAcl: boolean
   readonly reconfigEnabled: boolean
   readonly extendedTypesEnabled: boolean
@@ -353,6 +355,7 @@ function requestsOf(settings: Settings) {
     throttledOpWaitMs: settings.integer('throttled_op_wait_time'),
     connectionThrottle: connectionThrottleOf(settings),
     enforceQuota: settings.switch('enforceQuota'),
+    keeperApi: settings.switch('quorate.keeperApi'),
     reconfigEnabled: settings.switch('reconfigEnabled'),
     extendedTypesEnabled: settings.switch('extendedTypesEnabled'),
     containerCheckIntervalMs: settings.integer('znode.container.checkIntervalMs'),

@@ -25,6 +25,7 @@ export function replicaOptionsOf(config: ServerConfig): ReplicaOptions {
     isDigestAuthEnabled: config.isDigestAuthEnabled,
     extendedTypesEnabled: config.extendedTypesEnabled,
     enforceQuota: config.enforceQuota,
+    keeperApi: config.keeperApi,
     skipAcl: config.skipAcl,
     anySaslUserId: config.clientSasl?.anyUserId,
     reconfigEnabled: config.reconfigEnabled,

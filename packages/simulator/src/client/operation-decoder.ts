@@ -187,8 +187,12 @@ function partOf(part: MultiOp): WriteOperation {
       throw new Error('a client sent a read inside a multi of writes')
     case OpCode.createTTL:
       return { ...createOf(part), ttlMs: part.ttl }
-    default:
+    case OpCode.create:
+    case OpCode.create2:
+    case OpCode.createContainer:
       return createOf(part)
+    default:
+      throw new Error(`a client sent an operation of type ${part.type} inside a multi`)
   }
 }
 

@@ -22,7 +22,7 @@ import { UnitImporter } from '../partition/unit-importer.ts'
 import type { QuotaKeeper } from '../quota/quota-keeper.ts'
 import type { TreeState } from '../store/tree-state.ts'
 import type { ChangeRecorder } from './change-recorder.ts'
-import { TxnOp } from './txn-op.ts'
+import { noResult, resultMarkLength, TxnOp } from './txn-op.ts'
 import type { WatchTable } from '../watches/watch-table.ts'
 
 /** Notified right after each operation takes effect, before the tree changes again. */
@@ -100,7 +100,7 @@ export class TxnApplier {
       return
     }
     this.#op.read(type, reader)
-    this.#applyOp(moment, contentCrc)
+    this.#applyOp(moment, contentCrc, this.#op.type)
   }
 
   /**
@@ -136,8 +136,9 @@ export class TxnApplier {
       const length = Math.max(0, reader.skipBuffer())
       const body = this.#body.reset(reader.bytes, reader.position - length, reader.position)
       this.#op.read(type, body)
-      if (!hasFailed) this.#applyOp(moment, -1)
-      else
+      const resultType = body.remaining === resultMarkLength ? body.readInt() : this.#op.type
+      if (!hasFailed) this.#applyOp(moment, -1, resultType)
+      else if (resultType !== noResult)
         this.#observer.operationApplied(
           OpCode.error,
           type === OpCode.error ? this.#op.err : ErrorCode.Ok,
@@ -149,7 +150,7 @@ export class TxnApplier {
     }
   }
 
-  #applyOp(moment: TxnMoment, contentCrc: number): void {
+  #applyOp(moment: TxnMoment, contentCrc: number, resultType: number): void {
     const op = this.#op
     const { type } = op
     let node = absent
@@ -185,8 +186,9 @@ export class TxnApplier {
     }
     if (node !== absent && this.pathObservers.length > 0)
       for (const observe of this.pathObservers) observe(op.bytes, op.pathStart, op.pathEnd, node)
+    if (resultType === noResult) return
     this.#observer.operationApplied(
-      type,
+      resultType,
       type === OpCode.error ? op.err : ErrorCode.Ok,
       node,
       op.bytes,

@@ -21,6 +21,13 @@ export function writeStatMark(writer: JuteWriter): void {
   writer.writeByte(0)
 }
 
+/**
+ * The length of the mark after an operation of a multi that a write of ClickHouse Keeper has become. The mark is the type of the result in
+ * the reply, or {@link noResult}. Other servers ignore the bytes after a record.
+ */
+export const resultMarkLength = 4
+export const noResult = 0
+
 export class TxnOp {
   type = 0
   bytes: Uint8Array = new Uint8Array(0)

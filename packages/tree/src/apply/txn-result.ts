@@ -125,7 +125,8 @@ export class TxnResult implements ApplyObserver {
         body.writeInt(err)
         break
       case OpCode.create:
-        writeMultiHeader(body, OpCode.create, false, ErrorCode.Ok)
+      case OpCode.createIfNotExists:
+        writeMultiHeader(body, type, false, ErrorCode.Ok)
         body.writeSpan(bytes, start, end)
         break
       case OpCode.create2:

@@ -28,7 +28,13 @@ import {
 import type { PendingChanges } from './pending-changes.ts'
 import type { PendingNode } from './pending-node.ts'
 import { isWithin } from '../partition/subtree-order.ts'
-import { configPath, controlPath, isInRegistry, isUndeletable } from './reserved-paths.ts'
+import {
+  configPath,
+  controlPath,
+  isInRegistry,
+  isUndeletable,
+  keeperPath,
+} from './reserved-paths.ts'
 import { type PathSpan, SequentialPath } from './sequential-path.ts'
 import type { NodeDigester } from '../store/node-digest.ts'
 import { absent, IntField, LongField } from '../store/node-store.ts'
@@ -50,6 +56,8 @@ export class OpPreparer {
   #pendingUseByQuota: Map<Quota, QuotaUse> | undefined
   /** The bytes by which the transaction exceeds the request, from expanded `auth` entries and sequence suffixes. */
   #addedBytes = 0
+  /** The same for the deletes that recursive removes add. */
+  #removalBytes = 0
   /** The bytes of paths, data and ACLs so far in the request's operations that have an ACL. */
   #requestedBytes = 0
 
@@ -68,7 +76,14 @@ export class OpPreparer {
   /** Resets the per-request counters. */
   beginRequest(): void {
     this.#addedBytes = 0
+    this.#removalBytes = 0
     this.#requestedBytes = 0
+  }
+
+  /** Counts the deletes that a recursive remove adds to the transaction. @returns false if a follower might then refuse it as too long */
+  addBytes(count: number): boolean {
+    this.#removalBytes += count
+    return count === 0 || this.#addedBytes + this.#removalBytes <= this.#options.juteMaxBuffer / 2
   }
 
   /** Called when proposals were applied or rolled back, or changed nodes other than through {@link prepare} and {@link delete}. */
@@ -87,6 +102,13 @@ export class OpPreparer {
       const isObstruction = isCreate(type) && !isSuper(context.identities)
       if (this.#changes.hasControlTable || isObstruction) return ErrorCode.NoAuth
     }
+    // Compatibility: unlike Keeper, Quorate lets clients delete there, because an application may have used the path earlier.
+    if (
+      this.#options.keeperApi === true &&
+      type !== OpCode.delete &&
+      isWithin(keeperPath, bytes, pathStart, pathEnd)
+    )
+      return ErrorCode.BadArguments
     switch (type) {
       case OpCode.delete:
         return this.#prepareDelete(request, context, writer)
@@ -114,7 +136,7 @@ export class OpPreparer {
     if (aclId === undefined) return ErrorCode.InvalidACL
     const parent = this.#changes.find(bytes, pathStart, cut)
     if (parent === undefined) return ErrorCode.NoNode
-    if (!this.#isAllowed(parent, Perms.create, context)) return ErrorCode.NoAuth
+    if (!this.isAllowed(parent, Perms.create, context)) return ErrorCode.NoAuth
     const path = this.#sequential.of(request, parent.cversion)
     if (!isValidPath(path.bytes, path.start, path.end)) return ErrorCode.BadArguments
     if (this.#changes.find(path.bytes, path.start, path.end) !== undefined)
@@ -195,7 +217,7 @@ export class OpPreparer {
       return ErrorCode.BadArguments
     const parent = this.#changes.find(bytes, pathStart, cut)
     if (parent === undefined) return ErrorCode.NoNode
-    if (!this.#isAllowed(parent, Perms.delete, context)) return ErrorCode.NoAuth
+    if (!this.isAllowed(parent, Perms.delete, context)) return ErrorCode.NoAuth
     const node = this.#changes.find(bytes, pathStart, pathEnd)
     if (node === undefined) return ErrorCode.NoNode
     if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
@@ -224,7 +246,7 @@ export class OpPreparer {
     if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
     const node = this.#changes.find(bytes, pathStart, pathEnd)
     if (node === undefined) return ErrorCode.NoNode
-    if (!this.#isAllowed(node, Perms.write, context)) return ErrorCode.NoAuth
+    if (!this.isAllowed(node, Perms.write, context)) return ErrorCode.NoAuth
     const path = { bytes, start: pathStart, end: pathEnd }
     const growth = { count: 0, bytes: request.dataLength - node.dataLength }
     if (this.#options.enforceQuota && this.#exceedsQuota(path, growth))
@@ -250,7 +272,7 @@ export class OpPreparer {
   prepareReconfig(membership: Uint8Array, context: RequestContext, writer: JuteWriter): number {
     const node = this.#changes.find(configPath, 0, configPath.length)
     if (node === undefined) return ErrorCode.NoNode
-    if (!this.#isAllowed(node, Perms.write, context)) return ErrorCode.NoAuth
+    if (!this.isAllowed(node, Perms.write, context)) return ErrorCode.NoAuth
     const { digester } = this.#state
     this.#changes.edit(node, context.zxid)
     node.version = -1
@@ -276,7 +298,7 @@ export class OpPreparer {
     if (aclId === undefined) return ErrorCode.InvalidACL
     const node = this.#changes.find(bytes, pathStart, pathEnd)
     if (node === undefined) return ErrorCode.NoNode
-    if (!this.#isAllowed(node, Perms.admin, context)) return ErrorCode.NoAuth
+    if (!this.isAllowed(node, Perms.admin, context)) return ErrorCode.NoAuth
     if (request.version !== -1 && request.version !== node.aversion) return ErrorCode.BadVersion
     this.#changes.edit(node, context.zxid)
     this.#changes.setAcl(node, aclId)
@@ -293,7 +315,7 @@ export class OpPreparer {
     if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
     const node = this.#changes.find(bytes, pathStart, pathEnd)
     if (node === undefined) return ErrorCode.NoNode
-    if (!this.#isAllowed(node, Perms.read, context)) return ErrorCode.NoAuth
+    if (!this.isAllowed(node, Perms.read, context)) return ErrorCode.NoAuth
     if (request.version !== -1 && request.version !== node.version) return ErrorCode.BadVersion
     writer.writeSpan(bytes, pathStart, pathEnd)
     writer.writeInt((node.version + 1) | 0)
@@ -313,7 +335,7 @@ export class OpPreparer {
       : 'ttl'
   }
 
-  #isAllowed(node: PendingNode, perms: number, context: RequestContext): boolean {
+  isAllowed(node: PendingNode, perms: number, context: RequestContext): boolean {
     const { acls } = this.#state
     if ((acls.openPerms(node.aclId) & perms) !== 0 || this.#options.skipAcl) return true
     return isAllowed(acls.get(node.aclId), perms, context.identities, this.#options.anySaslUserId)
@@ -329,7 +351,7 @@ export class OpPreparer {
     const { acls } = this.#state
     this.#requestedBytes += request.aclEnd - request.pathStart
     const addedBytesMax = Math.min(
-      this.#options.juteMaxBuffer,
+      this.#options.juteMaxBuffer - this.#removalBytes,
       freeExpansionBytes + expansionFactorMax * this.#requestedBytes,
     )
     if (request.isSequential) this.#addedBytes += sequenceBytes

@@ -17,12 +17,14 @@ import {
   sessionIdLow,
   sessionIdOf,
   type SessionId,
+  writeInt32,
   type Zxid,
 } from '@quorate/protocol'
 import { isCleanable } from '../store/owner-index.ts'
 import type { OwnerKind } from '../store/node-owner.ts'
 import { LongField } from '../store/node-store.ts'
 import { type PartitionChange, partitionTxnOf } from '../partition/partition-change.ts'
+import { KeeperWrites } from './keeper-writes.ts'
 import { OpPreparer } from './op-preparer.ts'
 import { PendingChanges } from './pending-changes.ts'
 import type { PendingNode } from './pending-node.ts'
@@ -31,7 +33,7 @@ import type { PreparerOptions, RequestContext } from './request-context.ts'
 import type { TreeState } from '../store/tree-state.ts'
 import { RequestCheck } from './request-check.ts'
 import { writeStatMark } from '../apply/txn-op.ts'
-import { WriteRequest } from './write-request.ts'
+import { nextOperation, WriteRequest } from './write-request.ts'
 
 /**
  * The maximum bytes of paths in a closeSession transaction. It is below jute.maxbuffer, so that an Apache ZooKeeper server can read the
@@ -48,6 +50,7 @@ export class Preparer {
   readonly #request = new WriteRequest()
   readonly #check = new RequestCheck()
   readonly #ops: OpPreparer
+  readonly #keeper: KeeperWrites
   /** The last proposal that imports or purges nodes of a subtree that moves between consensus groups. */
   #bulkZxid: Zxid = 0
   /** Until this proposal is applied, the future digest is unknown and transactions carry none. 0: it is known. */
@@ -58,6 +61,7 @@ export class Preparer {
     this.#options = options
     this.#changes = new PendingChanges(state)
     this.#ops = new OpPreparer({ state, quotas, changes: this.#changes, options })
+    this.#keeper = new KeeperWrites(state, this.#changes, this.#ops)
   }
 
   /** The total number of node changes queued, and the number that are no longer in flight. */
@@ -114,7 +118,8 @@ export class Preparer {
     try {
       if (type !== OpCode.multi) {
         this.#request.read(type, reader)
-        return this.#ops.prepare(this.#request, context, discarded)
+        const preparer = this.#request.keeperType === 0 ? this.#ops : this.#keeper
+        return preparer.prepare(this.#request, context, discarded)
       }
       let left = this.#check.multiCount(reader)
       reader.reset(reader.bytes, start, reader.end)
@@ -157,6 +162,7 @@ export class Preparer {
     const request = this.#request
     request.read(type, reader)
     this.#begin()
+    if (request.keeperType !== 0) return this.#prepareKeeperWrite(context, writer)
     const start = writer.position
     this.#writeHeader(request.type, context, writer)
     this.#ops.contentCrc = -1
@@ -165,6 +171,18 @@ export class Preparer {
       this.contentCrc = this.#ops.contentCrc
       this.#writeDigest(writer)
     } else this.#rewriteAsError(err, context, writer, start)
+    return err
+  }
+
+  /** Such a write may become any number of operations, so its transaction is a multi. */
+  #prepareKeeperWrite(context: RequestContext, writer: JuteWriter): number {
+    const start = writer.position
+    this.#writeHeader(OpCode.multi, context, writer)
+    const err = this.#prepareSubOps(1, writer, () =>
+      this.#keeper.prepare(this.#request, context, writer),
+    )
+    if (err === ErrorCode.Ok) this.#writeDigest(writer)
+    else this.#rewriteAsError(err, context, writer, start)
     return err
   }
 
@@ -185,22 +203,21 @@ export class Preparer {
     this.#begin()
     const start = writer.position
     this.#writeHeader(OpCode.multi, context, writer)
-    writer.writeInt(count)
-    const failure = this.#prepareSubOps(count, reader, context, writer)
-    if (failure !== ErrorCode.Ok) this.#ops.pendingChanged()
+    const failure = this.#prepareSubOps(count, writer, () =>
+      this.#prepareSubOp(reader, context, writer),
+    )
     // Apache ZooKeeper notices only at this point that it cannot read the operation, and then fails the whole request.
     if (failure === ErrorCode.MarshallingError)
       this.#rewriteAsError(failure, context, writer, start)
     else this.#writeDigest(writer)
   }
 
-  /** @returns the error of the operation that failed, if any; all pending changes of the multi are then rolled back */
-  #prepareSubOps(
-    count: number,
-    reader: JuteReader,
-    context: RequestContext,
-    writer: JuteWriter,
-  ): number {
+  /**
+   * Writes the record of a multi.
+   * @returns the error of the operation that failed, if any; all pending changes of the multi are then rolled back
+   */
+  #prepareSubOps(count: number, writer: JuteWriter, prepareNext: () => number): number {
+    const countAt = writer.reserve(4)
     this.#changes.beginMulti()
     let failure: number = ErrorCode.Ok
     try {
@@ -210,7 +227,7 @@ export class Preparer {
           continue
         }
         const opStart = writer.position
-        failure = this.#prepareSubOp(reader, context, writer)
+        failure = prepareNext()
         if (failure === ErrorCode.Ok) continue
         writer.position = opStart
         writeFailedOp(writer, failure)
@@ -220,8 +237,12 @@ export class Preparer {
       this.#ops.pendingChanged()
       throw error
     }
+    writeInt32(writer.bytes, countAt, count + this.#keeper.addedCount)
     if (failure === ErrorCode.Ok) this.#changes.endMulti()
-    else this.#changes.rollBackMulti()
+    else {
+      this.#changes.rollBackMulti()
+      this.#ops.pendingChanged()
+    }
     return failure
   }
 
@@ -313,6 +334,7 @@ export class Preparer {
     this.contentCrc = -1
     this.#changes.beginRequest()
     this.#ops.beginRequest()
+    this.#keeper.beginRequest()
   }
 
   /**
@@ -321,12 +343,10 @@ export class Preparer {
    * Quorate leader, Apache ZooKeeper followers answer it without the Stat.
    */
   #prepareSubOp(reader: JuteReader, context: RequestContext, writer: JuteWriter): number {
-    const type = reader.readInt()
-    reader.readBoolean()
-    reader.readInt()
     const request = this.#request
-    request.readMultiOp(type, reader)
+    request.readMultiOp(nextOperation(reader)!, reader)
     if (request.lacksTtl) return ErrorCode.MarshallingError
+    if (request.keeperType !== 0) return this.#keeper.prepare(request, context, writer)
     const hasStat = request.type === OpCode.create2
     writer.writeInt(hasStat ? OpCode.create : request.type)
     const lengthAt = writer.reserve(4)

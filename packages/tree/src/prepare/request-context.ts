@@ -16,6 +16,8 @@ export interface PreparerOptions {
   readonly extendedTypesEnabled: boolean
   readonly enforceQuota: boolean
   readonly skipAcl: boolean
+  /** Whether `/keeper` is reserved for the built-in nodes of ClickHouse Keeper. Default false. */
+  readonly keeperApi?: boolean | undefined
   /** A `sasl` ACL entry with this id applies to every SASL user. */
   readonly anySaslUserId?: string | undefined
   /** The schemes that a new ACL may name besides `world` and `auth`. Default: `digest` and `ip`. */

@@ -4,6 +4,8 @@ import { isWithin } from '../partition/subtree-order.ts'
 
 export const configPath: Uint8Array = bytesOf('/zookeeper/config')
 export const controlPath: Uint8Array = bytesOf('/zookeeper/partitions')
+/** Where ClickHouse Keeper has its built-in nodes. */
+export const keeperPath: Uint8Array = bytesOf('/keeper')
 const undeletablePaths = [...['/', '/zookeeper', '/zookeeper/quota'].map(bytesOf), configPath]
 const registryPath = bytesOf('/zookeeper/cluster')
 

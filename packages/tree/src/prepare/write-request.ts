@@ -6,15 +6,19 @@ import {
   CreateMode,
   hasTtl,
   isCreateMode,
+  JuteError,
   JuteReader,
   OpCode,
   readInt32,
+  statLength,
 } from '@quorate/protocol'
 import type { RequestedEntry } from '../acl/null-entries.ts'
 
 export class WriteRequest {
   /** The operation to perform. For a create, the flags can select another one than the request's op code. */
   type = 0
+  /** The op code of a ClickHouse Keeper write, or 0. `type` is then that of the ordinary operation that it builds on. */
+  keeperType = 0
   bytes: Uint8Array = new Uint8Array(0)
   /** A null path has no bytes. */
   isPathNull = false
@@ -32,17 +36,26 @@ export class WriteRequest {
   ttl = 0
   /** Expected version; −1 matches any. */
   version = -1
+  /** For a removeRecursive, the most nodes to remove. */
+  limit = 0
+  /** For a checkStat, where the expected Stat starts. */
+  statStart = 0
 
   /** Whether a multi may contain this type. setACL is not allowed. */
   static isMultiOp(type: number): boolean {
     return (
-      isCreate(type) || type === OpCode.delete || type === OpCode.setData || type === OpCode.check
+      isCreate(type) ||
+      type === OpCode.delete ||
+      type === OpCode.setData ||
+      type === OpCode.check ||
+      isKeeperWrite(type)
     )
   }
 
   /** @throws JuteError when the bytes are not such a record */
   read(type: number, reader: JuteReader): void {
-    this.type = type
+    this.keeperType = isKeeperWrite(type) ? type : 0
+    this.type = this.keeperType === 0 ? type : ordinaryTypeOf(type)
     this.bytes = reader.bytes
     this.data = null
     const pathLength = reader.skipBuffer()
@@ -63,6 +76,12 @@ export class WriteRequest {
     if (type === OpCode.setData) this.#readData(reader)
     if (type === OpCode.setACL) this.#readAcl(reader)
     this.version = reader.readInt()
+    if (type === OpCode.removeRecursive) [this.limit, this.version] = [this.version >>> 0, -1]
+    if (type !== OpCode.checkStat) return
+    if (reader.remaining < statLength)
+      throw new JuteError('JUTE_TRUNCATED', 'a checkStat ends within its Stat')
+    this.statStart = reader.position
+    reader.position += statLength
   }
 
   /** As {@link read}, for an operation of a multi. There, a createTTL without a TTL flag ignores its TTL (Op.create). */
@@ -145,8 +164,28 @@ export function isCreate(type: number): boolean {
     type === OpCode.create ||
     type === OpCode.create2 ||
     type === OpCode.createContainer ||
-    type === OpCode.createTTL
+    type === OpCode.createTTL ||
+    type === OpCode.createIfNotExists
   )
+}
+
+/** Whether the type is one of the writes and checks that ClickHouse Keeper adds. */
+export function isKeeperWrite(type: number): boolean {
+  return type >= OpCode.checkNotExists && type <= OpCode.tryRemove
+}
+
+function ordinaryTypeOf(keeperType: number): number {
+  if (keeperType === OpCode.createIfNotExists) return OpCode.create
+  const isCheck = keeperType === OpCode.checkNotExists || keeperType === OpCode.checkStat
+  return isCheck ? OpCode.check : OpCode.delete
+}
+
+/** Reads the header of the next operation of a multi or a multiRead. @returns its type, or undefined after the last */
+export function nextOperation(reader: JuteReader): number | undefined {
+  const type = reader.readInt()
+  const isDone = reader.readBoolean()
+  reader.readInt()
+  return isDone ? undefined : type
 }
 
 /** Any 64-bit value can arrive. An unsafe integer is also out of range, which a later check reports with the proper error code. */

@@ -22,7 +22,7 @@ import { isFollower } from '../../quorum/membership.ts'
 import type { VotingEligibility } from '../election/voting-eligibility.ts'
 import type { FoundLeader } from '../election/leader-search.ts'
 import { BacklogExchange } from '../../parts/backlogs.ts'
-import { includesBacklogs, includesHeartbeats } from '../network/features.ts'
+import { includesBacklogs, includesHeartbeats, includesKeeperWrites } from '../network/features.ts'
 import { dataOf, hex, Message, type Welcome } from '../network/messages.ts'
 import type { PeerChannel } from '../network/peer-channel.ts'
 import type { Activity, Protocol, Server } from '../protocol.ts'
@@ -226,6 +226,7 @@ export class Follower implements Activity, ReceiverOwner {
       role: this.#role,
       epoch,
       leaderId,
+      hasKeeperWrites: includesKeeperWrites(features),
       packets: channel.packets,
       backlog: this.#backlog,
       turnEnded,

@@ -12,6 +12,7 @@ import type { PacketChannel } from '../../parts/packet-channel.ts'
 import { Message } from '../network/messages.ts'
 
 export interface FollowingTermParts extends Pick<LearnerTerm, 'role' | 'epoch' | 'leaderId'> {
+  readonly hasKeeperWrites: boolean
   readonly packets: PacketChannel
   readonly backlog: BacklogExchange
   readonly turnEnded: () => void
@@ -25,11 +26,14 @@ export class FollowingTerm implements LearnerTerm {
   /** Every learner has its own connection to the leader, which therefore knows where each session is. */
   readonly fencesMoves = true
   readonly isLeaderBefore35 = false
+  readonly hasKeeperWrites: boolean
   readonly #packets: PacketChannel
   readonly #backlog: BacklogExchange
   readonly #turnEnded: () => void
 
-  constructor({ role, epoch, leaderId, packets, backlog, turnEnded }: FollowingTermParts) {
+  constructor(parts: FollowingTermParts) {
+    const { role, epoch, leaderId, packets, backlog, turnEnded } = parts
+    this.hasKeeperWrites = parts.hasKeeperWrites
     this.role = role
     this.epoch = epoch
     this.leaderId = leaderId

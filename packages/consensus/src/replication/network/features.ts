@@ -7,10 +7,11 @@ const heartbeatsBit = 1
 /** Only in `join`: the sender accepts the files of a key-value store in place of a snapshot. */
 const storeFilesBit = 2
 const backlogsBit = 4
+const keeperWritesBit = 8
 
 /** The features that this server offers. */
 export function featuresOf(options: EngineOptions): number {
-  return backlogsBit | (offersHeartbeats(options) ? heartbeatsBit : 0)
+  return backlogsBit | keeperWritesBit | (offersHeartbeats(options) ? heartbeatsBit : 0)
 }
 
 export function joinFeaturesOf(options: EngineOptions, snapshots: SnapshotStore): number {
@@ -27,4 +28,8 @@ export function includesHeartbeats(features: number): boolean {
 
 export function includesBacklogs(features: number): boolean {
   return (features & backlogsBit) !== 0
+}
+
+export function includesKeeperWrites(features: number): boolean {
+  return (features & keeperWritesBit) !== 0
 }

@@ -354,7 +354,8 @@ export class Leader implements HandlerOwner {
       PeerCapability.confirmedSync |
       PeerCapability.steadyPings |
       PeerCapability.cumulative |
-      PeerCapability.backlogs
+      PeerCapability.backlogs |
+      PeerCapability.keeperWrites
     const optional = this.#parts.options.reconfigEnabled ? PeerCapability.reconfigurable : 0
     const files =
       this.#parts.ports.history.acceptsStoreFiles === true ? PeerCapability.storeFiles : 0

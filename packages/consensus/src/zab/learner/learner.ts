@@ -384,6 +384,7 @@ export class Learner implements ChannelOwner {
       fencesMoves:
         !this.#connection.isAtMaster || this.#epoch.leaderHas(PeerCapability.fencesMoves),
       isLeaderBefore35: this.#isLeaderBefore35,
+      hasKeeperWrites: this.#epoch.leaderHas(PeerCapability.keeperWrites),
       servesObservers: this.#observerMaster !== undefined,
       channel: this.#connection.channel!,
       turnEnded: () => this.turnEnded(),

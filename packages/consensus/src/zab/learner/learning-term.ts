@@ -46,6 +46,7 @@ export class LearningTerm implements LearnerTerm {
   readonly hasConfirmedSync: boolean
   readonly fencesMoves: boolean
   readonly isLeaderBefore35: boolean
+  readonly hasKeeperWrites: boolean
   readonly backlog: BacklogExchange = new BacklogExchange()
   host: LearnerHost | undefined
   readonly #parts: LearningTermParts
@@ -63,6 +64,7 @@ export class LearningTerm implements LearnerTerm {
     this.hasConfirmedSync = parts.hasConfirmedSync
     this.fencesMoves = parts.fencesMoves
     this.isLeaderBefore35 = parts.isLeaderBefore35
+    this.hasKeeperWrites = parts.hasKeeperWrites === true
   }
 
   turnEnded(): void {

@@ -170,10 +170,12 @@ export class ObserverMaster implements HandlerOwner {
         )
   }
 
-  #sendLeaderInfo(handler: LearnerHandler, { epoch, hasConfirmedSync }: LearningTerm): void {
+  #sendLeaderInfo(handler: LearnerHandler, term: LearningTerm): void {
     const capabilities =
-      PeerCapability.fencesMoves | (hasConfirmedSync ? PeerCapability.confirmedSync : 0)
-    this.#learners.sendLeaderInfo(handler, epoch, capabilities)
+      PeerCapability.fencesMoves |
+      (term.hasConfirmedSync ? PeerCapability.confirmedSync : 0) |
+      (term.hasKeeperWrites ? PeerCapability.keeperWrites : 0)
+    this.#learners.sendLeaderInfo(handler, term.epoch, capabilities)
   }
 
   /** Synchronises the observer with this follower's history, unless the observer is ahead. */

@@ -75,6 +75,7 @@ export class ClientSession {
   #capabilities: number | undefined
   #identities: readonly Identity[] = []
   #isAuthenticated = false
+  #isKeeperClient = false
   #isCloseRequested = false
   #rootOutageCount = 0
   #ending: 'asked' | undefined
@@ -176,6 +177,13 @@ export class ClientSession {
       isAgent(identities) ||
       identities.some(({ scheme }) => required.includes(scheme))
     for (const lane of this.lanes.all) if (lane.group !== rootGroup) lane.identify(this.#forLane())
+  }
+
+  /** As on an unpartitioned server, a client without capabilities that reads Keeper's flags gets Keeper's multiRead from then on. */
+  keeperFlagsRead(): void {
+    if (this.#capabilities !== undefined || this.#isKeeperClient) return
+    this.#isKeeperClient = true
+    for (const lane of this.lanes.all) lane.identify(this.#forLane())
   }
 
   /**
@@ -327,7 +335,9 @@ export class ClientSession {
     const { id, timeoutMs, identities } = this
     if (id === 0n) return undefined
     const generation = this.#generation
-    const capabilities = this.#capabilities && this.#capabilities & ~gatewayCapabilities
+    const capabilities = this.#isKeeperClient
+      ? Capability.keeperReplies
+      : this.#capabilities && this.#capabilities & ~gatewayCapabilities
     return { id, timeoutMs, generation, capabilities, identities }
   }
 

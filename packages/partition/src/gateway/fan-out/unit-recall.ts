@@ -6,6 +6,7 @@ import type { ClientSession } from '../connection/client-session.ts'
 import type { RequestQueue } from '../connection/request-queue.ts'
 import type { Task } from '../connection/tasks.ts'
 import { emptyReply, failedMultiReply } from '../routing/frames.ts'
+import { isDelete } from '../routing/multi-operations.ts'
 import type { Request } from '../routing/request.ts'
 
 /** How long the unit stays in the root group if the delete fails there after all. */
@@ -47,6 +48,6 @@ function mayDelete({ shared, identities }: ClientSession, unit: string): boolean
 function refusal(requests: RequestQueue, request: Request): Uint8Array {
   if (request.type !== OpCode.multi) return emptyReply(ErrorCode.NoAuth)
   const operations = requests.operationsOf(request)
-  const index = operations.findIndex(({ type, isTopNode }) => type === OpCode.delete && isTopNode)
+  const index = operations.findIndex(({ type, isTopNode }) => isDelete(type) && isTopNode)
   return failedMultiReply({ count: operations.length, index: Math.max(0, index) }, ErrorCode.NoAuth)
 }

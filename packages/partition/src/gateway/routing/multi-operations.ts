@@ -1,5 +1,8 @@
 /** Locates the operations of a multi or a multiRead, without decoding their data. */
-import { isCreateMode, isSequential, JuteError, type JuteReader, OpCode } from '@quorate/protocol'
+import { JuteError, type JuteReader, OpCode } from '@quorate/protocol'
+import { ReadRequest } from '@quorate/replica/internal'
+import { isCreate, WriteRequest } from '@quorate/tree'
+import { nextOperation } from '@quorate/tree/internal'
 import type { UnitFinder } from '../../model/unit-finder.ts'
 
 export interface MultiOperation {
@@ -14,6 +17,9 @@ export interface MultiOperation {
   readonly end: number
 }
 
+const read = new ReadRequest()
+const write = new WriteRequest()
+
 /** @throws JuteError if the request is malformed, or has an operation that its type does not allow */
 export function multiOperations(
   reader: JuteReader,
@@ -21,21 +27,16 @@ export function multiOperations(
   finder: UnitFinder,
 ): MultiOperation[] {
   const operations: MultiOperation[] = []
-  for (;;) {
-    const start = reader.position
-    const type = reader.readInt()
-    const isDone = reader.readBoolean()
-    reader.readInt()
-    if (isDone) return operations
-    const length = reader.skipBuffer()
-    if (length < 0) throw new JuteError('JUTE_NULL', 'the path of an operation is null')
-    const pathEnd = reader.position
-    const pathStart = pathEnd - length
+  const isWrite = multiType === OpCode.multi
+  for (
+    let start = reader.position, type;
+    (type = nextOperation(reader)) !== undefined;
+    start = reader.position
+  ) {
+    const { pathStart, pathEnd } = isWrite ? readWrite(type, reader) : read.read(type, reader)
     const unit = finder.unitOf(reader.bytes, pathStart, pathEnd)
-    const isNamedByServer =
-      multiType === OpCode.multi ? skipWrite(reader, type) : skipRead(reader, type)
+    const isNamedByServer = isWrite && isCreate(type) && write.isSequential
     const { isTopNode } = finder
-    const end = reader.position
     operations.push({
       type,
       unit: isNamedByServer && isTopNode ? undefined : unit,
@@ -43,9 +44,10 @@ export function multiOperations(
       pathStart,
       pathEnd,
       start,
-      end,
+      end: reader.position,
     })
   }
+  return operations
 }
 
 /** The index of the first operation that is in another unit than the first, or -1. */
@@ -53,45 +55,15 @@ export function firstCrossing(operations: readonly MultiOperation[]): number {
   return operations.findIndex(({ unit }) => unit !== operations[0]!.unit)
 }
 
-/** Steps over what follows the path. @returns whether the operation is a sequential create */
-function skipWrite(reader: JuteReader, type: number): boolean {
-  switch (type) {
-    case OpCode.create:
-    case OpCode.create2:
-    case OpCode.createContainer:
-    case OpCode.createTTL:
-      return skipCreate(reader, type)
-    case OpCode.setData:
-      reader.skipBuffer()
-      reader.readInt()
-      return false
-    case OpCode.delete:
-    case OpCode.check:
-      reader.readInt()
-      return false
-    default:
-      throw unknownType(type)
-  }
+/** Whether the operation may delete the node at its path. */
+export function isDelete(type: number): boolean {
+  return type === OpCode.delete || type === OpCode.tryRemove || type === OpCode.removeRecursive
 }
 
-function skipCreate(reader: JuteReader, type: number): boolean {
-  reader.skipBuffer()
-  for (let aclCount = reader.readCount(); aclCount > 0; aclCount--) {
-    reader.readInt()
-    reader.skipBuffer()
-    reader.skipBuffer()
-  }
-  const flags = reader.readInt()
-  if (type === OpCode.createTTL) reader.readLongBits()
-  return isCreateMode(flags) && isSequential(flags)
-}
-
-function skipRead(reader: JuteReader, type: number): false {
-  if (type !== OpCode.getData && type !== OpCode.getChildren) throw unknownType(type)
-  reader.readBoolean()
-  return false
-}
-
-function unknownType(type: number): JuteError {
-  return new JuteError('JUTE_UNKNOWN_TYPE', `invalid operation type ${type} in a multi`)
+function readWrite(type: number, reader: JuteReader): WriteRequest {
+  if (!WriteRequest.isMultiOp(type))
+    throw new JuteError('JUTE_UNKNOWN_TYPE', `invalid operation type ${type} in a multi`)
+  write.read(type, reader)
+  if (write.isPathNull) throw new JuteError('JUTE_NULL', 'the path of an operation is null')
+  return write
 }

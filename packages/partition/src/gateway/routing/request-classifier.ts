@@ -10,7 +10,9 @@ import {
   OpCode,
   readInt32,
 } from '@quorate/protocol'
+import { isKeeperFlagsPath, isKeeperRead, ReadRequest } from '@quorate/replica/internal'
 import { isCreate } from '@quorate/tree'
+import { isKeeperWrite } from '@quorate/tree/internal'
 import { limitedPath } from '../../rules/unit-pins.ts'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { SharedResources } from '../shared-resources.ts'
@@ -24,6 +26,7 @@ export class RequestClassifier {
   readonly #session: ClientSession
   readonly #finder: UnitFinder
   readonly #reader: JuteReader
+  readonly #read = new ReadRequest()
   #pathStart = 0
   #pathEnd = 0
 
@@ -63,7 +66,12 @@ export class RequestClassifier {
   }
 
   #classify(request: Request, reader: JuteReader): void {
+    if (this.#isHidden(request.type)) return
     switch (request.type) {
+      case OpCode.checkNotExists:
+      case OpCode.removeRecursive:
+      case OpCode.checkStat:
+      case OpCode.tryRemove:
       case OpCode.setData:
       case OpCode.delete:
       case OpCode.setACL:
@@ -73,9 +81,11 @@ export class RequestClassifier {
       case OpCode.create2:
       case OpCode.createContainer:
       case OpCode.createTTL:
+      case OpCode.createIfNotExists:
         this.#route(request, reader, 'write')
-        // The root group has the names of all top nodes, and creates the new ones.
-        if (this.#finder.isTopNode) request.unit = undefined
+        // The root group has the names of all top nodes, and creates the new ones. If one exists, only its owner may accept a write.
+        if (this.#finder.isTopNode && request.type !== OpCode.createIfNotExists)
+          request.unit = undefined
         else if (request.unit === undefined)
           this.#findQuotas(request, [
             { type: request.type, pathStart: this.#pathStart, pathEnd: this.#pathEnd },
@@ -124,17 +134,9 @@ export class RequestClassifier {
 
   #classifyRead(request: Request, reader: JuteReader): void {
     const { operation } = request
+    if (this.#isHidden(operation)) return
+    if (ReadRequest.isKnown(operation)) return this.#classifyNodeRead(request, reader)
     switch (operation) {
-      case OpCode.getData:
-      case OpCode.exists:
-      case OpCode.getChildren:
-      case OpCode.getChildren2: {
-        this.#readPath(request, reader)
-        const isOnNode = operation === OpCode.getData || operation === OpCode.exists
-        if (reader.readBoolean()) this.#setWatch(request, isOnNode ? watchBit.data : watchBit.child)
-        request.kind = 'read'
-        break
-      }
       case OpCode.getACL:
         this.#route(request, reader, 'read')
         break
@@ -156,9 +158,33 @@ export class RequestClassifier {
     }
   }
 
+  #classifyNodeRead(request: Request, reader: JuteReader): void {
+    const { type, bytes, pathStart, pathEnd, isWatched, isList } = this.#read.read(
+      request.operation,
+      reader,
+    )
+    this.#setPath(request, pathStart, pathEnd)
+    if (isWatched) this.#setWatch(request, isList ? watchBit.child : watchBit.data)
+    request.kind = 'read'
+    const mayReadFlags = this.#shared.options.keeperApi === true && type === OpCode.getData
+    if (mayReadFlags && isKeeperFlagsPath(bytes, pathStart, pathEnd))
+      this.#session.keeperFlagsRead()
+  }
+
+  /** Whether the type is one of ClickHouse Keeper's, which the root group then refuses. Data groups accept them from any gateway. */
+  #isHidden(type: number): boolean {
+    return this.#shared.options.keeperApi !== true && (isKeeperRead(type) || isKeeperWrite(type))
+  }
+
   #classifyMulti(request: Request, kind: 'read' | 'write'): void {
     request.kind = kind
     const operations = this.operations(this.#reader, request)
+    const isKeepers = ({ type }: MultiOperation): boolean =>
+      kind === 'write'
+        ? isKeeperWrite(type)
+        : type !== OpCode.getData && type !== OpCode.getChildren
+    if (this.#shared.options.keeperApi !== true && operations.some(isKeepers))
+      throw new JuteError('JUTE_UNKNOWN_TYPE', 'a multi has an operation of ClickHouse Keeper')
     if (firstCrossing(operations) >= 0) request.kind = 'composite'
     else request.unit = operations[0]?.unit
     if (request.kind === 'write' && request.unit === undefined)
@@ -204,9 +230,13 @@ export class RequestClassifier {
   #readPath(request: Request, reader: JuteReader): void {
     const length = reader.skipBuffer()
     if (length < 0) throw new JuteError('JUTE_NULL', 'the path of a request is null')
-    this.#pathEnd = reader.position
-    this.#pathStart = reader.position - length
-    request.unit = this.#finder.unitOf(reader.bytes, this.#pathStart, this.#pathEnd)
+    this.#setPath(request, reader.position - length, reader.position)
+  }
+
+  #setPath(request: Request, start: number, end: number): void {
+    this.#pathStart = start
+    this.#pathEnd = end
+    request.unit = this.#finder.unitOf(this.#reader.bytes, start, end)
   }
 
   #setWatch(request: Request, kinds: WatchKinds): void {

@@ -66,6 +66,12 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
     doc: 'Whether a request that would exceed a hard quota fails.',
   },
   {
+    name: 'quorate.keeperApi',
+    kind: onOff,
+    default: 'false',
+    doc: 'Whether clients may use the [operations of ClickHouse Keeper](../guides/clickhouse.md). It reserves the path `/keeper`.',
+  },
+  {
     name: 'skipACL',
     kind: onOff,
     default: 'no',

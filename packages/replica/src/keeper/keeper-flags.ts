@@ -1,0 +1,52 @@
+/**
+ * The feature flags of ClickHouse Keeper that a server advertises. ClickHouse reads them once per session and has no fallback for a flag
+ * that it has seen, so a flag is set only if it works in this mode and with the present leader.
+ */
+import type { Tree } from '@quorate/tree'
+import type { ReplicaOptions } from '../replica-options.ts'
+import type { Authority } from '../roles/authority.ts'
+
+export interface KeeperFlagSources {
+  readonly options: Pick<ReplicaOptions, 'extendedTypesEnabled' | 'group'>
+  readonly tree: Pick<Tree, 'storage'>
+  readonly authority: Pick<Authority, 'lacksKeeperWrites'>
+}
+
+/** By Keeper's names, in the order of their bits. */
+export type KeeperFlags = Readonly<Record<string, boolean>>
+
+/** Clients that do not know the flags read this number instead. It stands for `filtered_list` and `multi_read`. */
+export const keeperApiVersion = 2
+
+export function keeperFlags({ options, tree, authority }: KeeperFlagSources): KeeperFlags {
+  // Such a leader may also be too old for the creates that ZooKeeper has, or answer them without a Stat in a multi.
+  const writes = authority.lacksKeeperWrites !== true
+  // A subtree may span groups, and a gateway follows only one watch per request.
+  const isWhole = options.group === undefined
+  // A stored tree loads the nodes of a multiRead without blocking, but not those of a scan.
+  const scans = isWhole && tree.storage === undefined
+  return {
+    filtered_list: true,
+    multi_read: true,
+    check_not_exists: writes,
+    create_if_not_exists: writes,
+    remove_recursive: writes && isWhole,
+    multi_watches: isWhole,
+    check_stat: writes,
+    persistent_watches: true,
+    create_with_stats: writes,
+    try_remove: writes,
+    list_with_stat_and_data: scans,
+    get_children_recursive: scans,
+    create_ttl: writes && options.extendedTypesEnabled,
+    create_container: writes,
+  }
+}
+
+/** The first flag is the highest bit of the first byte. */
+export function encodeKeeperFlags(flags: KeeperFlags): Uint8Array {
+  const values = Object.values(flags)
+  const bytes = new Uint8Array(Math.ceil(values.length / 8))
+  for (const [bit, isSet] of values.entries()) if (isSet) bytes[bit >> 3]! |= 0x80 >> (bit & 7)
+  return bytes
+}

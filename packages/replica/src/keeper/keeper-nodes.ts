@@ -1,0 +1,65 @@
+/** `/keeper` and its two children. They differ between servers, so they are not in the tree, and the root does not list them. */
+import {
+  ChildFilter,
+  encode,
+  getChildren2Response,
+  getChildrenResponse,
+  getDataResponse,
+  listWithDataResponse,
+  OpCode,
+  type SessionId,
+  spanEquals,
+  type Stat,
+  statResponse,
+  utf8Encode,
+} from '@quorate/protocol'
+import { keeperPath } from '@quorate/tree/internal'
+import type { ReadRequest } from '../requests/read-request.ts'
+import { encodeKeeperFlags, keeperApiVersion, type KeeperFlags } from './keeper-flags.ts'
+
+const names = ['feature_flags', 'api_version']
+const childPaths = names.map((name) => utf8Encode(`/keeper/${name}`))
+
+/** Whether the path is one of those that ClickHouse reads to learn what a server can do. */
+export function isKeeperFlagsPath(bytes: Uint8Array, start: number, end: number): boolean {
+  return childPaths.some((path) => spanEquals(path, bytes, start, end))
+}
+
+/** @returns undefined unless the request's path is one of the three nodes */
+export function keeperNodeResult(request: ReadRequest, flags: KeeperFlags): Uint8Array | undefined {
+  const { type, bytes, pathStart, pathEnd } = request
+  const allValues = [encodeKeeperFlags(flags), utf8Encode(String(keeperApiVersion))]
+  const isTop = spanEquals(keeperPath, bytes, pathStart, pathEnd)
+  const data = isTop
+    ? new Uint8Array(0)
+    : allValues[childPaths.findIndex((path) => spanEquals(path, bytes, pathStart, pathEnd))]
+  if (data === undefined) return undefined
+  const stat = statOf(data, isTop ? names.length : 0)
+  const children = isTop && request.filter !== ChildFilter.ephemeral ? names : []
+  const values = allValues.slice(0, children.length)
+  switch (type) {
+    case OpCode.exists:
+      return encode(statResponse, { stat })
+    case OpCode.getData:
+      return encode(getDataResponse, { data, stat })
+    case OpCode.getChildren:
+      return encode(getChildrenResponse, { children })
+    case OpCode.listRecursive: {
+      const paths = children.slice(0, request.limit).map((name) => `/keeper/${name}`)
+      return encode(getChildrenResponse, { children: paths })
+    }
+    case OpCode.listWithData: {
+      const stats = request.withStats ? values.map((value) => statOf(value, 0)) : []
+      const details = { stats, values: request.withData ? values : [] }
+      return encode(listWithDataResponse, { children, stat, ...details })
+    }
+    default:
+      return encode(getChildren2Response, { children, stat })
+  }
+}
+
+function statOf({ length }: Uint8Array, numChildren: number): Stat {
+  const zxids = { czxid: 0, mzxid: 0, pzxid: 0, ctime: 0, mtime: 0 }
+  const versions = { version: 0, cversion: 0, aversion: 0 }
+  return { ...zxids, ...versions, ephemeralOwner: 0n as SessionId, dataLength: length, numChildren }
+}

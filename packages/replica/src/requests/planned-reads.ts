@@ -1,0 +1,229 @@
+/**
+ * Answers a multiRead, and the listings of ClickHouse Keeper. Each operation of a multiRead has its own result, so an error does not stop
+ * the next one.
+ *
+ * A reply is planned and measured before it is built, so one that is too long takes no memory, and any other takes one buffer.
+ */
+import {
+  ChildFilter,
+  ErrorCode,
+  type JuteReader,
+  type JuteWriter,
+  OpCode,
+  statLength,
+  writeMultiHeader,
+} from '@quorate/protocol'
+import { absent, type Tree } from '@quorate/tree'
+import { nextOperation } from '@quorate/tree/internal'
+import { ReadRequest, unknownRead } from './read-request.ts'
+
+export interface ReadAccess {
+  readonly tree: Tree
+  readonly juteMaxBuffer: number
+  /** Whether clients have left much output unread. */
+  readonly isCongested: boolean
+  /** The error with which the client's read of this node fails, or Ok. */
+  readonly errorOf: (node: number) => number
+  /** Undefined unless the server offers Keeper's operations. */
+  readonly keeper: KeeperAccess | undefined
+}
+
+export interface KeeperAccess {
+  /** Whether the client expects Keeper's multiRead, and not ZooKeeper's. */
+  readonly isKeeperClient: boolean
+  /** Whether the operations of a multiRead set watches. */
+  readonly setsWatches: boolean
+  /** @returns false if the watch is refused */
+  readonly watch: (request: ReadRequest) => boolean
+  /** The result of reading a node that Keeper has and the tree does not. Undefined for any other path. */
+  readonly builtInResult: (request: ReadRequest) => Uint8Array | undefined
+}
+
+interface PlannedRead {
+  readonly request: ReadRequest
+  readonly node: number
+  readonly err: number
+  /** The nodes that a scan lists. */
+  readonly listed?: readonly number[]
+  readonly builtIn?: Uint8Array
+}
+
+const headerBytes = 9
+/**
+ * Compatibility: a multiRead fails with SystemError if the results before its last operation exceed 16 MiB, or `jute.maxbuffer` if that
+ * is more. Apache ZooKeeper has no limit, so one request can exhaust its memory.
+ */
+const resultBytesMax = 16 * 1_048_576
+/** With this limit, a client that does not read ties up about as much memory with a multiRead as with ordinary reads. */
+const congestedResultBytesMax = 4 * 1_048_576
+/** ClickHouse does not split a multiRead that is refused, so its limits are this many times higher. */
+const keeperFactor = 4
+/** The most nodes that the scans of one request visit. In a stored tree, each visit may be a blocking read. */
+const visitsMax = { inMemory: 2_097_152, stored: 16_384 }
+
+/** The reply to one request. Its methods return the error code of the whole request. */
+export class PlannedReads {
+  readonly #access: ReadAccess
+  readonly #tree: Tree
+  readonly #bytesMax: number
+  readonly #listBytesByNode = new Map<number, number>()
+  #visitsLeft: number
+
+  constructor(access: ReadAccess) {
+    const { tree, isCongested, juteMaxBuffer, keeper } = access
+    this.#access = access
+    this.#tree = tree
+    const factor = keeper?.isKeeperClient === true ? keeperFactor : 1
+    const bytesMax = factor * (isCongested ? congestedResultBytesMax : resultBytesMax)
+    this.#bytesMax = Math.max(bytesMax, juteMaxBuffer)
+    this.#visitsLeft = tree.storage === undefined ? visitsMax.inMemory : visitsMax.stored
+  }
+
+  writeSingle(type: number, reader: JuteReader, out: JuteWriter): number {
+    const read = this.#plan(new ReadRequest().read(type, reader))
+    if (this.#isOverLimit(read, this.#resultBytesMin(read))) return ErrorCode.SystemError
+    const err = this.#watch(read)
+    if (err === ErrorCode.Ok) this.#writeResult(read, out)
+    return err
+  }
+
+  writeMulti(reader: JuteReader, out: JuteWriter): number {
+    const { keeper } = this.#access
+    const reads: PlannedRead[] = []
+    let bytes = 0
+    for (let type; (type = nextOperation(reader)) !== undefined;) {
+      if (keeper === undefined && type !== OpCode.getData && type !== OpCode.getChildren)
+        throw unknownRead(type)
+      const request = new ReadRequest().read(type, reader)
+      if (bytes > this.#bytesMax) return ErrorCode.SystemError
+      const read = this.#plan(request)
+      bytes += headerBytes + this.#resultBytesMin(read)
+      if (this.#isOverLimit(read, bytes)) return ErrorCode.SystemError
+      reads.push(read)
+    }
+    const start = out.reserve(bytes + headerBytes)
+    out.position = start
+    for (const read of reads) {
+      // The size of a child list that was not cached is known only once it is written.
+      if (out.position - start > this.#bytesMax) return ErrorCode.SystemError
+      const err = keeper?.setsWatches === true ? this.#watch(read) : read.err
+      // In Keeper's encoding, a failed operation keeps its type and has no body.
+      const hasErrorBody = err !== ErrorCode.Ok && keeper?.isKeeperClient !== true
+      writeMultiHeader(out, hasErrorBody ? OpCode.error : read.request.type, false, err)
+      if (hasErrorBody) out.writeInt(err)
+      else if (err === ErrorCode.Ok) this.#writeResult(read, out)
+    }
+    writeMultiHeader(out, -1, true, -1)
+    return ErrorCode.Ok
+  }
+
+  /** A value or a list of names may exceed the limit, as it may outside a multiRead. The result of a scan may not. */
+  #isOverLimit({ listed }: PlannedRead, bytes: number): boolean {
+    return this.#visitsLeft < 0 || (listed !== undefined && bytes > this.#bytesMax)
+  }
+
+  #plan(request: ReadRequest): PlannedRead {
+    const builtIn = this.#access.keeper?.builtInResult(request)
+    if (builtIn !== undefined) return { request, node: absent, err: ErrorCode.Ok, builtIn }
+    const node = this.#tree.znodes.find(request.bytes, request.pathStart, request.pathEnd)
+    const err = this.#access.errorOf(node)
+    if (err !== ErrorCode.Ok || !request.isScan) return { request, node, err }
+    const listed =
+      request.type === OpCode.listRecursive
+        ? this.#descendants(node, request.limit)
+        : this.#filteredChildren(node, request.filter)
+    return typeof listed === 'number'
+      ? { request, node, err: listed }
+      : { request, node, err, listed }
+  }
+
+  /** @returns an error code if the client may not read one of them */
+  #filteredChildren(node: number, filter: number): readonly number[] | number {
+    if (filter >>> 0 > ChildFilter.ephemeral) return ErrorCode.BadArguments
+    const listed: number[] = []
+    for (const child of this.#visitChildren(node)) {
+      const isEphemeral = this.#tree.ownerKind(child) === 'session'
+      if (filter === (isEphemeral ? ChildFilter.persistent : ChildFilter.ephemeral)) continue
+      if (this.#access.errorOf(child) !== ErrorCode.Ok) return ErrorCode.NoAuth
+      listed.push(child)
+    }
+    return listed
+  }
+
+  /** Breadth first, without the subtrees of the nodes that the client may not read. */
+  #descendants(top: number, limit: number): readonly number[] {
+    const nodes = [top]
+    for (let at = 0; at < nodes.length && nodes.length <= limit && this.#visitsLeft >= 0; at++)
+      for (const child of this.#visitChildren(nodes[at]!))
+        if (this.#access.errorOf(child) === ErrorCode.Ok && nodes.push(child) > limit) break
+    return nodes.slice(1)
+  }
+
+  /** Yields none if the request has used up its visits. */
+  #visitChildren(node: number): Iterable<number> {
+    const count = this.#tree.znodes.childCount(node)
+    this.#visitsLeft -= count
+    return count === 0 || this.#visitsLeft < 0 ? [] : this.#tree.znodes.children(node)
+  }
+
+  /** Sets the watch that the read asks for. As outside a multiRead, `exists` also watches a missing node. @returns the read's error */
+  #watch({ request, err, builtIn }: PlannedRead): number {
+    const isWatchable =
+      err === ErrorCode.Ok || (err === ErrorCode.NoNode && request.type === OpCode.exists)
+    if (!request.isWatched || !isWatchable || builtIn !== undefined) return err
+    return this.#access.keeper!.watch(request) ? err : ErrorCode.SystemError
+  }
+
+  #resultBytesMin({ request, node, err, listed, builtIn }: PlannedRead): number {
+    const { znodes } = this.#tree
+    const { type, withStats, withData } = request
+    if (err !== ErrorCode.Ok) return 4
+    if (builtIn !== undefined) return builtIn.length
+    if (type === OpCode.exists) return statLength
+    if (type === OpCode.getData) return 4 + Math.max(0, znodes.dataLength(node)) + statLength
+    if (listed === undefined) {
+      const bytes = this.#listBytesByNode.get(node) ?? znodes.childListBytesMin(node)
+      this.#listBytesByNode.set(node, bytes)
+      return type === OpCode.getChildren ? bytes : bytes + statLength
+    }
+    const fixedBytes = 4 - this.#nameOffset(type, node) + (withStats ? statLength : 0)
+    let bytes = statLength
+    for (const each of listed) {
+      bytes += fixedBytes + znodes.pathLength(each)
+      if (withData) bytes += 4 + Math.max(0, znodes.dataLength(each))
+    }
+    return bytes
+  }
+
+  #writeResult({ request, node, listed, builtIn }: PlannedRead, out: JuteWriter): void {
+    if (builtIn !== undefined) return out.writeBytes(builtIn)
+    const { znodes } = this.#tree
+    const { type, withStats, withData } = request
+    if (listed !== undefined) {
+      const offset = this.#nameOffset(type, node)
+      writeEach(listed, out, (each) => out.writeBuffer(znodes.pathCopy(each).subarray(offset)))
+    } else if (request.isList) znodes.writeChildren(node, out)
+    else if (type === OpCode.getData) znodes.writeData(node, out)
+    if (type !== OpCode.getChildren && type !== OpCode.listRecursive) this.#writeStat(node, out)
+    if (type !== OpCode.listWithData) return
+    writeEach(withStats ? listed! : [], out, (each) => this.#writeStat(each, out))
+    writeEach(withData ? listed! : [], out, (each) => znodes.writeData(each, out))
+  }
+
+  /** The bytes of each listed path that the reply leaves out. */
+  #nameOffset(type: number, parent: number): number {
+    if (type === OpCode.listRecursive) return 0
+    const length = this.#tree.znodes.pathLength(parent)
+    return length === 1 ? 1 : length + 1
+  }
+
+  #writeStat(node: number, out: JuteWriter): void {
+    const at = out.reserve(statLength)
+    this.#tree.writeStat(node, out.bytes, at)
+  }
+}
+
+function writeEach(nodes: readonly number[], out: JuteWriter, write: (node: number) => void): void {
+  out.writeInt(nodes.length)
+  for (const node of nodes) write(node)
+}

@@ -1,0 +1,72 @@
+/** A read that a multiRead can contain, decoded into spans of the request's bytes. It can be reused, so decoding allocates nothing. */
+import { ChildFilter, JuteError, type JuteReader, OpCode } from '@quorate/protocol'
+
+export class ReadRequest {
+  type = 0
+  bytes: Uint8Array = new Uint8Array(0)
+  pathStart = 0
+  pathEnd = 0
+  isWatched = false
+  /** One of `ChildFilter`, or an invalid value. */
+  filter: number = ChildFilter.all
+  /** Whether the reply has the Stat of each child. */
+  withStats = false
+  /** Whether the reply has the data of each child. */
+  withData = false
+  /** The most paths in the reply to a listRecursive. */
+  limit = 0
+
+  static isKnown(type: number): boolean {
+    return (
+      type === OpCode.getData ||
+      type === OpCode.exists ||
+      type === OpCode.getChildren ||
+      type === OpCode.getChildren2 ||
+      isKeeperRead(type)
+    )
+  }
+
+  /** @throws JuteError when the type is not known, or the bytes are not its record */
+  read(type: number, reader: JuteReader): this {
+    if (!ReadRequest.isKnown(type)) throw unknownRead(type)
+    this.type = type
+    this.bytes = reader.bytes
+    this.pathStart = requiredPath(reader)
+    this.pathEnd = reader.position
+    const hasDetails = type === OpCode.listWithData
+    this.limit = type === OpCode.listRecursive ? reader.readInt() >>> 0 : 0
+    this.isWatched = type !== OpCode.listRecursive && reader.readBoolean()
+    this.filter = hasDetails || type === OpCode.filteredList ? reader.readByte() : ChildFilter.all
+    this.withStats = hasDetails && reader.readBoolean()
+    this.withData = hasDetails && reader.readBoolean()
+    return this
+  }
+
+  get isList(): boolean {
+    return this.type !== OpCode.getData && this.type !== OpCode.exists
+  }
+
+  /** Whether it needs the nodes below its path, and not only their names. */
+  get isScan(): boolean {
+    const { type, filter, withStats, withData } = this
+    return type === OpCode.listRecursive || filter !== ChildFilter.all || withStats || withData
+  }
+}
+
+/** Whether the type is one of the reads that ClickHouse Keeper adds. */
+export function isKeeperRead(type: number): boolean {
+  return (
+    type === OpCode.filteredList || type === OpCode.listWithData || type === OpCode.listRecursive
+  )
+}
+
+export function unknownRead(type: number): JuteError {
+  return new JuteError('JUTE_UNKNOWN_TYPE', `invalid operation type ${type} in a multiRead`)
+}
+
+/** Skips the path and returns its start offset. The path ends at the reader's new position. */
+export function requiredPath(reader: JuteReader): number {
+  const length = reader.skipBuffer()
+  if (length < 0) throw new JuteError('JUTE_NULL', 'the path of a request is null')
+  return reader.position - length
+}
