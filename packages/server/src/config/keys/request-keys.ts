@@ -111,7 +111,7 @@ export const requestKeys: readonly ConfigKey[] = keysOf('requests', [
     kind: milliseconds(0),
     default: '0',
     property: 'znode.container.maxNeverUsedIntervalMs',
-    doc: 'Age at which a container that has never had a child is deleted. 0 means never.',
+    doc: 'Age at which a container that has never had a child is deleted. 0 means never. The default of Apache ZooKeeper is 0 before 3.10, and 300000 (5 minutes) from 3.10.',
   },
   {
     name: 'clientTcpKeepAlive',
