@@ -65,6 +65,14 @@ export interface World {
   readonly random: Random
   /** The platform's functions for text and bytes, such as UTF-8 conversion. */
   readonly platform: Platform
+  /**
+   * Starts to look up the SRV records of a DNS name. `servers` gives their distinct targets, without a final dot, or rejects if the lookup
+   * fails. Without this function, `dns-srv://` connect strings are rejected.
+   */
+  readonly lookupSrv?: (name: string) => {
+    readonly servers: Promise<readonly ServerAddress[]>
+    cancel(): void
+  }
   /** Receives trace events for calls, connections and sessions. */
   readonly tracer?: Tracer
   /** Reports a problem for which the application has no listener. */

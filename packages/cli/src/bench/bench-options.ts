@@ -1,5 +1,4 @@
 /** Parses and validates the options of `quorate bench`. */
-import { parseConnectString } from '@quorate/client'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import {
   type ConnectionFlags,
@@ -7,6 +6,7 @@ import {
   securityOptions,
   serverOption,
 } from '../connection/connection-flags.ts'
+import { parseListedServers } from '../connection/listed-servers.ts'
 import type { Address } from './raw-session.ts'
 
 export interface BenchOptions {
@@ -129,7 +129,7 @@ Modes:
   ],
   exitCodes: { 0: 'success', 1: 'the run failed' },
   parse(values, [mode = ''], { given }): BenchCommandLine {
-    const { servers, chroot } = parseConnectString(values.server ?? '127.0.0.1:2181')
+    const { servers, chroot } = parseListedServers(values.server ?? '127.0.0.1:2181')
     if (chroot !== '') throw new Error(`A benchmark cannot use the chroot ${chroot}. Remove it.`)
     const pids = values['server-pid']?.split(',') ?? []
     return {

@@ -15,6 +15,7 @@ import {
   securityOptions,
   serverOption,
 } from './connection-flags.ts'
+import { srvRefusal } from './listed-servers.ts'
 import { loadConnectionSecurity } from './connection-security.ts'
 import { type SessionOptions, sessionOptions } from './tool-session.ts'
 
@@ -55,6 +56,7 @@ export function adminTargetOf(
   if (server.includes('@'))
     throw new Error('--server must not contain credentials. Use --digest-user')
   const flags = onlyFlags(connectionFlagsOf(values, given), 'digest', 'tls')
+  if (server.startsWith('dns-srv://')) throw srvRefusal(server)
   const addresses = server.includes('://')
     ? []
     : parseConnectString(server.replace(/\/.*/s, '')).servers

@@ -98,7 +98,8 @@ async function openSession(
     const addresses = parseConnectString(servers).servers
     const findings = await diagnoseTls(addresses, tls)
     if (!isWaiting || zk.sessionId !== undefined) return
-    if (findings.filter(isLasting).length < addresses.length)
+    // A dns-srv:// string lists no address to diagnose.
+    if (addresses.length === 0 || findings.filter(isLasting).length < addresses.length)
       return warn(findings[0] ?? message.replace(/^ConnectionLoss: /, ''))
     refusal = findings[0]
     await zk.close({ deadlineMs: 0 })

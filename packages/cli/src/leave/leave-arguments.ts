@@ -1,5 +1,4 @@
 /** The command line of `quorate leave`. */
-import { parseConnectString } from '@quorate/client'
 import type { HostPort } from '@quorate/protocol'
 import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
@@ -12,6 +11,7 @@ import {
   securityOptions,
   serverOption,
 } from '../connection/connection-flags.ts'
+import { parseListedServers } from '../connection/listed-servers.ts'
 import { assignment, type Flag, flagFor } from '../server/server-arguments.ts'
 
 export interface LeaveArguments {
@@ -76,7 +76,7 @@ or not, and uses its join secret or peer certificate. It needs no other login.`,
     if (configFile === undefined && dataDir === undefined && set.length === 0) {
       if (secretFile === undefined)
         throw new Error("Give the server's configuration file, or --secret-file.")
-      const { servers } = parseConnectString(values.server ?? 'localhost')
+      const { servers } = parseListedServers(values.server ?? 'localhost')
       if (servers.length > 1 && serverId === undefined)
         throw new Error(
           'Several servers are listed. Name one with --server, or choose one with --id',

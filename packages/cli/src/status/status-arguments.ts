@@ -1,5 +1,4 @@
 /** The arguments of `quorate status`. */
-import { parseConnectString } from '@quorate/client'
 import type { HostPort } from '@quorate/protocol'
 import { durationOr } from '../arguments/duration.ts'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
@@ -10,6 +9,7 @@ import {
   securityOptions,
   serverOption,
 } from '../connection/connection-flags.ts'
+import { parseListedServers } from '../connection/listed-servers.ts'
 
 export interface StatusArguments {
   readonly addresses: readonly HostPort[]
@@ -56,7 +56,7 @@ names the client ports of the other members.`,
   parse(values, operands, { given }): StatusArguments {
     const { server = '127.0.0.1:2181' } = values
     const hosts = operands.length === 0 || given.has('server') ? [...operands, server] : operands
-    const addresses = hosts.flatMap((text) => parseConnectString(text).servers)
+    const addresses = hosts.flatMap((text) => parseListedServers(text).servers)
     if (addresses.length > addressesMax)
       throw new Error(`HOSTS has ${addresses.length} addresses, but the limit is ${addressesMax}.`)
     return {

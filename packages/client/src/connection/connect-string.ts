@@ -1,27 +1,40 @@
-/** Parses `host1:port1,host2:port2/chroot` into the server addresses and the chroot. */
+/** Parses `host1:port1,host2:port2/chroot` or `dns-srv://name/chroot` into the servers and the chroot. */
 import { pathProblem } from '@quorate/protocol'
 import { kindOf } from '../codecs/value-kind.ts'
 import type { ServerAddress } from '../world.ts'
 import { ZooKeeperError } from '../zookeeper-error.ts'
 
 export interface ConnectString {
+  /** Empty if there is an {@link srvName}. */
   readonly servers: readonly ServerAddress[]
+  /** The DNS name whose SRV records list the servers. Set only for a `dns-srv://` string. */
+  readonly srvName?: string
   /** A path, or '' for none. */
   readonly chroot: string
 }
 
 export const portDefault = 2181
 
-/** @throws ZooKeeperError BadArguments if the argument is not a string, lists no server, or has an invalid port or chroot */
+const srvPrefix = 'dns-srv://'
+const srvNamePattern = /^[\p{L}\p{M}\p{N}_-]+(?:\.[\p{L}\p{M}\p{N}_-]+)*\.?$/u
+
+/** @throws ZooKeeperError BadArguments if the argument is not a string, lists no server, or has an invalid name, port or chroot */
 export function parseConnectString(text: string): ConnectString {
   if (typeof text !== 'string') throw noText(text)
-  const slash = text.indexOf('/')
-  const hosts = slash < 0 ? text : text.slice(0, slash)
+  const isSrv = text.startsWith(srvPrefix)
+  const start = isSrv ? srvPrefix.length : 0
+  const slash = text.indexOf('/', start)
+  const hosts = text.slice(start, slash < 0 ? undefined : slash)
   const chroot = slash < 0 || slash === text.length - 1 ? '' : text.slice(slash)
   if (chroot !== '') {
     const problem = pathProblem(chroot)
     if (problem !== undefined)
       throw invalid(text, `the chroot ${chroot} is not a valid path: ${problem}`)
+  }
+  if (isSrv) {
+    const srvName = hosts.trim()
+    if (srvNamePattern.test(srvName)) return { servers: [], srvName, chroot }
+    throw invalid(text, `${srvPrefix} takes one DNS name and no port, but found "${srvName}"`)
   }
   const servers = hosts
     .split(',')
@@ -54,6 +67,6 @@ function noText(found: unknown): ZooKeeperError {
 
 function invalid(text: string, why: string): ZooKeeperError {
   return new ZooKeeperError('BadArguments', {
-    message: `Invalid connect string "${text}": ${why}. Use the form host1:2181,host2:2181/chroot.`,
+    message: `Invalid connect string "${text}": ${why}. Use the form host1:2181,host2:2181/chroot or ${srvPrefix}name/chroot.`,
   })
 }

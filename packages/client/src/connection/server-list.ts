@@ -23,6 +23,7 @@ export class ServerList {
   #failures = 0
   #preferred: ServerAddress | undefined
   #move: Move | undefined
+  #srvServers: readonly ServerAddress[] = []
 
   constructor(servers: readonly ServerAddress[], random: Random) {
     this.#servers = shuffled(servers, random)
@@ -107,6 +108,14 @@ export class ServerList {
       newProbability: 1 - oldShare,
     }
     return current !== undefined
+  }
+
+  /** Replaces the list only if the SRV records have changed, so that unchanged records do not undo an {@link update}. */
+  updateFromSrv(servers: readonly ServerAddress[]): void {
+    const before = this.#srvServers
+    this.#srvServers = servers
+    if (servers.length !== before.length || !servers.every((server) => isAmong(server, before)))
+      this.update(servers, undefined)
   }
 
   #nextOfMove(): ServerAddress | undefined {

@@ -55,6 +55,7 @@ export interface ZooKeeperOptions<C extends ClientCodec> extends Omit<PlainOptio
 export class ZooKeeper<C extends ClientCodec = 'utf8'> extends PlainZooKeeper<C> {
   /**
    * @param connectString the servers and an optional chroot, such as `host1:2181,host2:2181/app`. The default port is 2181.
+   *   With `dns-srv://name/app`, the servers come from the SRV records of that DNS name.
    * @throws ZooKeeperError `BadArguments` if the connect string or an option is invalid
    */
   constructor(connectString: string, options: ZooKeeperOptions<C> = {}) {

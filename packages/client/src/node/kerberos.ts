@@ -17,7 +17,7 @@ export interface KerberosOptions {
   readonly serviceName?: string
   /** The principal of every server, instead of `serviceName/host`. */
   readonly servicePrincipal?: string
-  /** Whether `host` is the name that a reverse DNS lookup gives, instead of the name in the connect string. Default: true. */
+  /** Whether `host` is the name that a reverse DNS lookup gives, instead of the name in the connect string or SRV record. Default: true. */
   readonly canonicalizeHostName?: boolean
 }
 

@@ -4,6 +4,7 @@ import { hostname } from 'node:os'
 import { purePlatform, type Platform } from '@quorate/protocol'
 import { byAnyAddress } from './any-address.ts'
 import { socketLink } from './socket-link.ts'
+import { lookupSrv } from './srv-lookup.ts'
 import { diagnosticsTracer } from './diagnostics-tracer.ts'
 import type { Clock, Link, LinkListener, ServerAddress, Transport, World } from '../world.ts'
 
@@ -46,12 +47,13 @@ export const nodePlatform: Platform = {
   utf8Encode: (text) => Buffer.from(text, 'utf8'),
 }
 
-/** The client's environment on Node.js: TCP, the monotonic clock, timers, diagnostics channels and process warnings. */
+/** The client's environment on Node.js: TCP, DNS, the monotonic clock, timers, diagnostics channels and process warnings. */
 export const nodeWorld: World = {
   transport: tcpTransport,
   clock: nodeClock,
   random: { next: () => Math.random() },
   platform: nodePlatform,
+  lookupSrv,
   tracer: diagnosticsTracer,
   warn: (error) => process.emitWarning(error.message, 'ZooKeeperWarning'),
   processName: `${hostname()}:${process.pid}`,

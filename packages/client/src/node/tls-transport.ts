@@ -31,7 +31,7 @@ export interface TlsOptions {
   readonly passphrase?: string
   /**
    * The name that the client sends in the SNI extension and expects in the server's certificate. Default: the host as written in the
-   * connect string. An IP address is verified but never sent. An empty string disables SNI, and the host is still verified.
+   * connect string or SRV record. An IP address is verified but never sent. An empty string disables SNI, and the host is still verified.
    */
   readonly servername?: string
   /** Whether the certificate must match the host or `servername`. The certificate chain is always verified. Default: true. */

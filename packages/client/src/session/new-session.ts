@@ -14,6 +14,7 @@ import {
 import type { Rebuild } from './renewal.ts'
 import { SharedSession } from './shared-session.ts'
 import type { World } from '../world.ts'
+import { ZooKeeperError } from '../zookeeper-error.ts'
 
 /** What a view is created from: a shared session and a chroot. */
 export interface ViewOrigin {
@@ -36,10 +37,15 @@ export function newSession(
   rebuild: Rebuild | undefined,
   world: World,
 ): ViewOrigin {
-  const { servers, chroot } = parseConnectString(connectString)
+  const { servers, srvName, chroot } = parseConnectString(connectString)
+  if (srvName !== undefined && world.lookupSrv === undefined)
+    throw new ZooKeeperError('BadArguments', {
+      message: `Cannot use the connect string "${connectString}", because the client's World has no lookupSrv function. Add one, or list the servers.`,
+    })
   const session = {
     timeoutMs: options.timeout ?? timeoutMsDefault,
     name: options.name,
+    srvName,
     acceptsReadOnly: options.readOnly ?? false,
     pendingMax: options.pendingMax ?? pendingMaxDefault,
     pendingBytesMax: options.pendingBytesMax ?? pendingBytesMaxDefault,

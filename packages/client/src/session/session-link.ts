@@ -7,12 +7,14 @@
  * 1. A pause of this process is not a server failure: buffered input is handled before any timeout is checked.
  * 2. The link gives up 4/3 of the session timeout after a server was last heard from.
  * 3. A move begins only when no request is in flight, so it interrupts no call.
+ * 4. The server list is empty only until the first SRV lookup succeeds. Until then, the link pauses instead of dialing.
  */
 import type { MoveNotice, WatcherEvent, Zxid } from '@quorate/protocol'
 import type { Call } from '../calls/call.ts'
 import type { Connection, Credential } from '../connection/connection.ts'
 import { ReadWriteSearch } from '../connection/read-write-search.ts'
 import type { ServerList } from '../connection/server-list.ts'
+import { SrvRefresh, srvRetryMs } from '../connection/srv-refresh.ts'
 import { describeServer, type ServerAddress, type World } from '../world.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 import { Dial, type DialListener, type DialParts } from './dial.ts'
@@ -63,6 +65,7 @@ export class SessionLink {
   readonly #alarm: SessionTimer
   readonly #lossRecorder: LossRecorder
   readonly #listener: DialListener
+  readonly #srv: SrvRefresh | undefined
   #phase: SessionPhase<Dial, Move> = { type: 'unlinked' }
   #lastCause: unknown
   #search: ReadWriteSearch | undefined
@@ -77,6 +80,11 @@ export class SessionLink {
     this.#lossRecorder = new LossRecorder(world.clock, parts.times, this.#alarm)
     this.#parts = { ...parts, lossRecorder: this.#lossRecorder }
     this.#listener = this.#dialListener()
+    const { srvName } = parts.options
+    if (srvName !== undefined)
+      this.#srv = new SrvRefresh(srvName, world, start.servers, () => {
+        if (this.#phase.type === 'pausing') this.dial()
+      })
   }
 
   /** Whether the link is neither connected nor trying to connect, and can be started with {@link dial}. */
@@ -105,7 +113,7 @@ export class SessionLink {
 
   /** Why the last connection or dial failed, or why the link ended. */
   get lastCause(): unknown {
-    return this.#lastCause
+    return this.#lastCause ?? (this.hasEnded ? undefined : this.#srv?.whyNoServer())
   }
 
   /** Why there is no connection yet; undefined if there is one, or if the link has ended. */
@@ -113,17 +121,19 @@ export class SessionLink {
     const phase = this.#phase
     if (phase.type === 'linked' || phase.type === 'ended') return undefined
     if (phase.type === 'moving') return new Error('the client is moving to another server')
-    if (this.#lastCause !== undefined || !('dial' in phase)) return this.#lastCause
+    if (this.#lastCause !== undefined || !('dial' in phase)) return this.lastCause
     return new Error(`${describeServer(phase.dial.server)} has not accepted the session yet`)
   }
 
   /** Explains the loss of the session from what the link has observed. */
   loss(refused: Refusal | undefined): SessionLoss {
-    return this.#lossRecorder.loss(refused, this.#lastCause, this.#servers.size)
+    return this.#lossRecorder.loss(refused, this.lastCause, this.#servers.size)
   }
 
   /** Dials the next server, and keeps trying servers until one accepts the session or the link gives up. */
   dial(): void {
+    this.#srv?.poll(false)
+    if (this.#servers.size === 0) return this.#pause(srvRetryMs)
     const dial = new Dial(this.#parts, this.#servers.next(), this.#listener)
     const untilMs = this.#world.clock.nowMs() + this.#times.dialMs(this.#servers.size)
     this.#phase = { type: 'dialing', dial, untilMs }
@@ -149,6 +159,7 @@ export class SessionLink {
 
   /** Becomes idle again after giving up. */
   reset(): void {
+    this.#srv?.cancel()
     this.#phase = { type: 'unlinked' }
     this.#schedule()
   }
@@ -162,6 +173,7 @@ export class SessionLink {
     const phase = this.#phase
     this.#lastCause = cause
     this.#phase = { type: 'ended' }
+    this.#srv?.cancel()
     this.#schedule()
     ended()
     if (phase.type === 'moving') phase.move.cancel()
@@ -277,11 +289,8 @@ export class SessionLink {
     if (!this.#owner.isClosing()) this.dial()
   }
 
-  #pause(): void {
-    this.#phase = {
-      type: 'pausing',
-      untilMs: this.#world.clock.nowMs() + this.#servers.pauseMs(),
-    }
+  #pause(pauseMs: number = this.#servers.pauseMs()): void {
+    this.#phase = { type: 'pausing', untilMs: this.#world.clock.nowMs() + pauseMs }
     this.#schedule()
   }
 
@@ -293,6 +302,7 @@ export class SessionLink {
   #tick(): void {
     const phase = this.#phase
     if (phase.type === 'moving') return phase.move.tick()
+    if (phase.type === 'linked') this.#srv?.poll(true)
     switch (this.#times.due(phase, this.#world.clock.nowMs())) {
       case 'giveUp':
         if ('dial' in phase) phase.dial.close()

@@ -17,6 +17,8 @@ export interface SessionOptions extends ConnectionLimits, PendingLimits {
   /** Whether to accept a read-only server. */
   readonly acceptsReadOnly: boolean
   readonly name?: string | undefined
+  /** The DNS name whose SRV records list the servers. */
+  readonly srvName?: string | undefined
   readonly sasl: SaslMechanism | AsyncSaslMechanism | undefined
   /** An existing session to take over. */
   readonly identity: SessionIdentity | undefined

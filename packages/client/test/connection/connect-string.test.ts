@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import * as fc from 'fast-check'
 import { parseConnectString } from '../../src/connection/connect-string.ts'
 
 it('reads servers, ports and a chroot', () => {
@@ -32,6 +33,14 @@ for (const text of [
   'a b:1',
   '${ZK}:1',
   '[zk]:1',
+  'dns-srv://',
+  'dns-srv:///x',
+  'dns-srv://a:2181',
+  'dns-srv://a,b',
+  'dns-srv://a..b',
+  'dns-srv://a/x/',
+  'DNS-SRV://a',
+  'a,dns-srv://b',
 ]) {
   it(`refuses ${JSON.stringify(text)} and says how to write it`, () => {
     assert.throws(() => parseConnectString(text), {
@@ -53,4 +62,33 @@ it('says what is no text at all', () => {
     code: 'BadArguments',
     message: /is undefined. Check for an unset environment variable/,
   })
+})
+
+it('reads the name and the chroot of any dns-srv:// string', () => {
+  const name = fc.stringMatching(/^[\wü-]{1,8}(\.[\wü-]{1,8}){0,3}\.?$/)
+  const path = fc.stringMatching(/^(\/[\w:,-]{1,8}){0,3}$/)
+  fc.assert(
+    fc.property(name, path, (srvName, chroot) => {
+      const parsed = parseConnectString(`dns-srv://${srvName}${chroot}`)
+      assert.deepEqual(parsed, { servers: [], srvName, chroot })
+    }),
+  )
+})
+
+it('finds either servers or an SRV name in any text, or refuses it', () => {
+  const part = fc.constantFrom('dns-srv://', 'a', '_b', '.', ':', '1', ',', '/', ' ', '[::1]')
+  fc.assert(
+    fc.property(fc.string({ unit: part, maxLength: 6 }), (text) => {
+      let parsed
+      try {
+        parsed = parseConnectString(text)
+      } catch (error) {
+        assert.equal((error as { code?: string }).code, 'BadArguments')
+        return
+      }
+      assert.equal(parsed.servers.length === 0, text.startsWith('dns-srv://'))
+      assert.equal(parsed.srvName !== undefined, text.startsWith('dns-srv://'))
+    }),
+    { numRuns: 500 },
+  )
 })
