@@ -7,6 +7,7 @@ import {
   type Codec,
   createRequest,
   encode,
+  ErrorCode,
   getEphemeralsRequest,
   multiRequest,
   OpCode,
@@ -26,6 +27,7 @@ import { thisMachine } from '../../src/machine.ts'
 import { LineLog } from '../line-log.ts'
 import { create, placed } from './placed-units.ts'
 import { standaloneConfig, temporaryDirectory, untilClosed } from '../server-fixture.ts'
+import * as keeper from '../../../replica/test/keeper/keeper-fixture.ts'
 import { RawSession } from '../../../../harness/raw-session.ts'
 
 type Request = readonly [type: number, body: Uint8Array]
@@ -122,6 +124,43 @@ function requestsBelow(parent: string): fc.Arbitrary<Request> {
   return fc.oneof({ weight: 10, arbitrary: valid }, truncated)
 }
 
+/** Keeper's writes within one unit, its top node included, and its reads of any unit. */
+function keeperRequestsBelow(parent: string): fc.Arbitrary<Request> {
+  const { checkNotExists, checkStat, createIfNotExists, removeRecursive, tryRemove } = keeper
+  const paths = (...names: string[]) => fc.constantFrom(...names.map((name) => parent + name))
+  const write = fc
+    .tuple(
+      fc.constantFrom(
+        createIfNotExists,
+        createIfNotExists,
+        checkNotExists,
+        checkStat,
+        removeRecursive,
+        tryRemove,
+      ),
+      paths('/a', '/a/x', '/a/x', '/a/x/y', '/a/z'),
+    )
+    .map(([make, path]) => make(path))
+  const read = fc.record({
+    type: fc.constantFrom(3, 4, 8, 12, 500, 506, 507),
+    path: paths('/a', '/a/x', '/b', '/c'),
+    filter: fc.nat(2),
+    withStats: fc.boolean(),
+    withData: fc.boolean(),
+  })
+  const watched = fc.tuple(read, fc.boolean()).map(([each, watch]) => ({ ...each, watch }))
+  return fc.oneof(
+    write.map((each): Request => [each.type, encode(keeper.alone, each)]),
+    fc
+      .array(write, { maxLength: 3 })
+      .map((all): Request => [OpCode.multi, encode(multiRequest, all)]),
+    watched.map((each): Request => [each.type, encode(keeper.readRecord, each)]),
+    fc
+      .array(read, { maxLength: 4 })
+      .map((all): Request => [OpCode.multiRead, encode(keeper.multiReadRecord, all)]),
+  )
+}
+
 /** The replies in order, and then the events. Events from different groups have no mutual order. */
 async function transcript(server: RunningServer, requests: readonly Request[]): Promise<string[]> {
   const client = await RawSession.open(server.port)
@@ -181,7 +220,7 @@ describe('a partitioned server', { timeout: 120_000 }, () => {
     const none = new Uint8Array(0)
     const endings: Request[] = [
       [OpCode.auth, badLogin],
-      ...[77, 601, 604, 605, OpCode.closeSession].map((type): Request => [type, none]),
+      ...[77, 500, 502, 601, 604, 605, OpCode.closeSession].map((type): Request => [type, none]),
     ]
     await prepare('/t')
     for (const [type, body] of endings) {
@@ -197,5 +236,71 @@ describe('a partitioned server', { timeout: 120_000 }, () => {
       assert.deepEqual(errors[1], errors[0], `type ${type}`)
     }
     await create(partitioned, '/t/b/late')
+  })
+
+  it('keeps Keeper’s operations from the data groups unless the setting is on', async () => {
+    await prepare('/t0')
+    const requests: Request[] = [
+      [OpCode.multi, encode(multiRequest, [keeper.createIfNotExists('/t0/a/x')])],
+      [OpCode.multiRead, encode(keeper.multiReadRecord, [{ type: 500, path: '/t0/a' }])],
+    ]
+    assert.deepEqual(await transcript(partitioned, requests), await transcript(plain, requests))
+  })
+})
+
+describe('a partitioned server with quorate.keeperApi', { timeout: 120_000 }, () => {
+  const flags = { path: '/keeper/feature_flags', watch: false }
+  let plain: RunningServer
+  let partitioned: RunningServer
+
+  before(async () => {
+    plain = await start('quorate.keeperApi=true')
+    partitioned = await start(
+      'quorate.keeperApi=true\nquorate.partitions=/t*/*\nquorate.partitions.groups=2',
+    )
+  })
+  after(() => Promise.all([plain.stop(), partitioned.stop()]))
+
+  it('answers within the units as an unpartitioned server does, before and after the client has read the flags', async () => {
+    for (let seed = 1; seed <= 4; seed++) {
+      const units = [`/t${seed}/a`, `/t${seed}/b`]
+      for (const server of [plain, partitioned]) await create(server, `/t${seed}`, ...units)
+      await placed(partitioned, units)
+      const requests = fc.sample(keeperRequestsBelow(`/t${seed}`), {
+        seed,
+        numRuns: 80,
+        unbiased: true,
+      })
+      requests.splice(10 * seed, 0, [OpCode.getData, encode(pathWatchRequest, flags)])
+      assert.deepEqual(
+        await transcript(partitioned, requests),
+        await transcript(plain, requests),
+        `seed ${seed}`,
+      )
+    }
+  })
+
+  it('neither advertises nor performs what would span units', async () => {
+    await create(partitioned, '/t', '/t/a', '/other')
+    await placed(partitioned, ['/t/a'])
+    await using client = await RawSession.open(partitioned.port)
+    const { body } = await client.call(OpCode.getData, pathWatchRequest, flags)
+    assert.deepEqual([...body.subarray(4, 6)], [0xf3, 0xcc])
+    for (const [path, expected] of [
+      ['/t', ErrorCode.Unimplemented],
+      ['/other', ErrorCode.Ok],
+    ] as const) {
+      for (const type of [OpCode.listWithData, OpCode.listRecursive]) {
+        const { err } = await client.call(type, keeper.readRecord, { type, path, withData: true })
+        assert.equal(err, expected)
+      }
+      const { err } = await client.call(
+        OpCode.removeRecursive,
+        keeper.alone,
+        keeper.removeRecursive(path),
+      )
+      assert.equal(err, expected)
+    }
+    assert.equal(await client.get('/t/a'), '/t/a')
   })
 })
