@@ -63,6 +63,25 @@ for (const underTest of serversOfEitherKind)
       assert.equal(second.error?.code, 'NoNode')
     })
 
+    test(
+      'tolerates existing and missing nodes without Keeper operations',
+      { timeout },
+      async () => {
+        const [a, b] = [`${root}/a`, `${root}/b`]
+        assert.deepEqual(
+          [await zk.createIfAbsent(a, 'old'), await zk.createIfAbsent(a)],
+          [true, false],
+        )
+        const both = zk.transaction().createIfAbsent(a, 'new').createIfAbsent(b, 'new')
+        const [, , stat] = await both.set(root, 'x').commit()
+        assert.deepEqual([await zk.get(a), await zk.get(b), stat.version], ['old', 'new', 1])
+        const refusal = { code: 'Unimplemented', message: /quorate\.keeperApi/ }
+        await assert.rejects(zk.transaction().checkAbsent(a).commit(), refusal)
+        await assert.rejects(zk.transaction().deleteIfExists(a).commit(), refusal)
+        assert.deepEqual([await zk.deleteIfExists(a), await zk.deleteIfExists(a)], [true, false])
+      },
+    )
+
     test('deletes what is below a node', { timeout }, async () => {
       const names = Array.from({ length: 300 }, (_, i) => `${root}/${i % 10}`)
       await Promise.all([...new Set(names)].map((path) => zk.create(path)))

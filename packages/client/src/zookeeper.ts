@@ -59,6 +59,7 @@ import type {
 import type { Session } from './session/session.ts'
 import { subtreeOf } from './nodes/subtree-calls.ts'
 import { Transaction } from './nodes/transaction.ts'
+import { commitSteps } from './nodes/transaction-commit.ts'
 import {
   type Change as ValueChange,
   update,
@@ -285,6 +286,18 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
+   * Like {@link create}, but an existing node is not an error. That node keeps its value, ACL and type, and `keep` does not apply to it.
+   * @returns whether this call created the node
+   */
+  createIfAbsent<P extends string, K extends ClientCodec = C>(
+    path: P,
+    value?: ValueAt<K, P>,
+    options: Omit<CreateOptions, 'sequential' | 'protected'> & CodecOption<K> = {},
+  ): Promise<boolean> {
+    return this.#creates.createIfAbsent(path, value, options)
+  }
+
+  /**
    * Reads a node's value. Use {@link getWithStat} to get its version too.
    * @throws ZooKeeperError `NoNode`; `NoAuth`; `InvalidValue` if the codec cannot decode the data
    */
@@ -360,6 +373,14 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     return this.#writes.delete(path, options)
   }
 
+  /**
+   * Like {@link delete}, but a missing node is not an error.
+   * @returns whether the node existed
+   */
+  deleteIfExists(path: string, options: DeleteOptions = {}): Promise<boolean> {
+    return this.#writes.deleteIfExists(path, options)
+  }
+
   /** Returns a node's Stat, or null if the node does not exist. A watch on a missing node reports its creation. */
   exists(path: string, options: WatchOptions = {}): Promise<Stat | null> {
     return this.#reads.exists(path, options)
@@ -407,8 +428,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   }
 
   /**
-   * Reads a node's children and their values, sorted by name. This takes several requests and is not atomic. Children that are deleted in
-   * the meantime are omitted.
+   * Reads a node's children and their values, sorted by name. This can take several requests, and is then not atomic. Children that are
+   * deleted in the meantime are omitted. A server with `quorate.keeperApi` usually answers in one request.
    * @throws ZooKeeperError `NoNode` if the parent does not exist; `InvalidValue` or `NoAuth` if a child cannot be read
    */
   childrenWithValues<P extends string, K extends ClientCodec = C>(
@@ -457,7 +478,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     return new Transaction<C>({
       chroot: this.#caller.chroot,
       codecs: this.#codecs,
-      multi: (ops, options) => this.#caller.multi(ops, options),
+      commit: (steps, options) => commitSteps(this.#caller, steps, options),
     })
   }
 

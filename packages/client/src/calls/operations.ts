@@ -4,6 +4,7 @@ import {
   AddWatchMode,
   type Acl,
   Capability,
+  ChildFilter,
   childrenPageRequest,
   type ChildrenPageResponse,
   childrenPageResponse,
@@ -31,6 +32,9 @@ import {
   historyPage,
   historyRequest,
   type JuteReader,
+  listWithDataRequest,
+  type ListWithDataResponse,
+  listWithDataResponse,
   type MultiOp,
   multiRequest,
   multiResponse,
@@ -196,6 +200,14 @@ export function getChildrenPage(
   return { ...base, capability: Capability.childPages }
 }
 
+/** Errors name the operation `getChildren`, as they do when the client lists the children before it reads them. */
+export function listWithData(path: NodePath): Operation<ListWithDataResponse> {
+  const wanted = { watch: false, filter: ChildFilter.all, withStats: true, withData: true }
+  const request = [listWithDataRequest, { path: path.server, ...wanted }] as const
+  const base = read(OpCode.listWithData, path, request, listWithDataResponse)
+  return { ...base, name: 'getChildren', capability: Capability.keeperApi }
+}
+
 export function getHistory(
   path: NodePath,
   before: Uint8Array | null,
@@ -276,7 +288,9 @@ export function checkWatches(path: NodePath, type: WatcherType): Operation<void>
 }
 
 export function multi(ops: readonly MultiOp[]): Operation<readonly MultiResult[]> {
-  return write(OpCode.multi, undefined, [multiRequest, ops], multiResults)
+  const base = write(OpCode.multi, undefined, [multiRequest, ops], multiResults)
+  const hasKeeperWrite = ops.some(({ type }) => type >= OpCode.checkNotExists)
+  return hasKeeperWrite ? { ...base, capability: Capability.keeperApi } : base
 }
 
 export function multiRead(ops: readonly MultiOp[]): Operation<readonly MultiResult[]> {

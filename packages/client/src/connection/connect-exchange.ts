@@ -26,7 +26,8 @@ const ownCapabilities =
   Capability.outcomeProofs |
   Capability.moves |
   Capability.partitioned |
-  Capability.changes
+  Capability.changes |
+  Capability.keeperApi
 
 /** Servers without Quorate's extensions ignore the bytes that hold the capabilities. */
 export function connectFrame(

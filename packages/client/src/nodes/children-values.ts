@@ -1,8 +1,8 @@
 /**
- * Reads a node's children and their values in as few requests as their size allows. The result is not a consistent snapshot, because other
- * clients may change the children between requests.
+ * Reads a node's children and their values in as few requests as their size allows. If that takes several, the result is not a consistent
+ * snapshot, because other clients may change the children between requests.
  */
-import { type MultiResult, OpCode, type Stat, utf8Length } from '@quorate/protocol'
+import { Capability, type MultiResult, OpCode, type Stat, utf8Length } from '@quorate/protocol'
 import { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
@@ -26,6 +26,13 @@ const requestBytesMax = 512 * 1024
 const readBytesFixed = 14
 /** Limits the concurrent requests, so that a very long list does not fail with Overloaded. */
 const chunksAtOnce = 8
+/** The server declines a single listing, its reply is too large, or its NoAuth does not say which node is unreadable. */
+const fallbackCodes: ReadonlySet<string> = new Set([
+  'Unimplemented',
+  'SystemError',
+  'ReplyTooLarge',
+  'NoAuth',
+])
 
 /** Children that are deleted meanwhile are left out. @throws ZooKeeperError NoNode if the node does not exist */
 export async function readChildren(
@@ -34,23 +41,45 @@ export async function readChildren(
   path: string,
   options: ReadOptions & CodecOption<ClientCodec>,
 ): Promise<readonly Child<unknown>[]> {
-  return caller.inSteps((steps) => readInChunks(steps, codecs, path, options))
+  return caller.inSteps(async (steps) => {
+    const { session, world } = caller.shared
+    const budget = new CallBudget(world.clock, caller.limited(options))
+    const level = options.read === undefined ? {} : { read: options.read }
+    const reading = { caller: steps, codecs, budget, level, codec: options.codec }
+    // Without a connection, assume the common case. A listing that has to fall back would be overtaken by later calls.
+    if (session.server === undefined || session.lacks(Capability.keeperApi))
+      return readInChunks(reading, path)
+    return (await readAtOnce(reading, path)) ?? readInChunks(reading, path)
+  })
 }
 
-async function readInChunks(
-  caller: Caller,
-  codecs: PathCodecs,
-  path: string,
-  options: ReadOptions & CodecOption<ClientCodec>,
-): Promise<readonly Child<unknown>[]> {
-  const budget = new CallBudget(caller.shared.world.clock, caller.limited(options))
+/** @returns undefined if the children must be read in chunks */
+async function readAtOnce(
+  { caller, codecs, budget, level, codec }: Reading,
+  parent: string,
+): Promise<readonly Child<unknown>[] | undefined> {
+  try {
+    const { children, stats, values } = await caller.read({ ...budget.limits, ...level }, () =>
+      operations.listWithData(caller.chroot.resolve(parent)),
+    )
+    const sorted = [...children.entries()].toSorted(([, a], [, b]) => (a < b ? -1 : 1))
+    return sorted.map(([at, name]) => {
+      const path = childPath(parent, name)
+      return { name, path, value: codecs.decode(path, values[at] ?? null, codec), stat: stats[at]! }
+    })
+  } catch (error) {
+    if (error instanceof ZooKeeperError && fallbackCodes.has(error.code)) return undefined
+    throw error
+  }
+}
+
+async function readInChunks(reading: Reading, path: string): Promise<readonly Child<unknown>[]> {
+  const { caller, budget, level } = reading
   const node = caller.chroot.resolve(path)
-  const level = options.read === undefined ? {} : { read: options.read }
   const names = await caller.read({ ...budget.limits, ...level }, () =>
     operations.getChildren(node, false),
   )
   const chunks = chunksOf(names.toSorted(), node.server)
-  const reading = { caller, codecs, budget, level, codec: options.codec }
   const read: (readonly Child<unknown>[])[] = []
   for (let at = 0; at < chunks.length; at += chunksAtOnce) {
     const some = chunks.slice(at, at + chunksAtOnce)

@@ -13,7 +13,7 @@ import { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
 import type { Random } from '../world.ts'
-import { createFlags, requireKeepable } from './create-options.ts'
+import { createFlags, requireFixedName, requireKeepable } from './create-options.ts'
 import * as operations from '../calls/operations.ts'
 import type { CreateArguments, NodePath } from '../calls/operations.ts'
 import type { CreateOptions } from '../options.ts'
@@ -75,6 +75,17 @@ export class CreateCalls {
         return { path: found, stat }
       },
     })
+  }
+
+  async createIfAbsent(path: string, value: unknown, options: Options): Promise<boolean> {
+    requireFixedName(path, options)
+    try {
+      await this.create(path, value, options)
+      return true
+    } catch (error) {
+      if (error instanceof ZooKeeperError && error.code === 'NodeExists') return false
+      throw error
+    }
   }
 
   #run<T>(path: string, value: unknown, options: Options, kind: Kind<T>): Promise<T> {

@@ -63,6 +63,18 @@ export function requireKeepable(
     )
 }
 
+/** @throws ZooKeeperError BadArguments for options that give each new node a name of its own */
+export function requireFixedName(
+  path: string,
+  options: CreateOptions & { readonly protected?: boolean },
+): void {
+  if (options.sequential || options.protected)
+    throw refused(
+      path,
+      'createIfAbsent cannot be combined with sequential or protected, because the node would have a different path',
+    )
+}
+
 function modeWithoutTtl({ ephemeral, sequential, container }: CreateOptions): CreateMode {
   if (container) return CreateMode.container
   if (ephemeral) return sequential ? CreateMode.ephemeralSequential : CreateMode.ephemeral

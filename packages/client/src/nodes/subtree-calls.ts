@@ -1,5 +1,5 @@
 /** The calls of one view that list and delete a node with everything below it. */
-import { Capability, type MultiOp, OpCode } from '@quorate/protocol'
+import { Capability, OpCode } from '@quorate/protocol'
 import type { CallOptions } from '../calls/call.ts'
 import { CallBudget } from '../calls/call-budget.ts'
 import type { Caller } from '../calls/caller.ts'
@@ -7,7 +7,8 @@ import * as operations from '../calls/operations.ts'
 import type { DeleteOptions } from '../options.ts'
 import { deleteOnServer } from './server-subtree.ts'
 import { crossesUnits, deleteSubtree, listSubtree, type SubtreeAccess } from './subtree.ts'
-import { multiFailure } from './transaction.ts'
+import { multiFailure, type TransactionStep } from './transaction.ts'
+import { commitSteps } from './transaction-commit.ts'
 
 const batchSizeDefault = 1000
 
@@ -53,13 +54,13 @@ function accessOf(
   root: { readonly path: string; readonly version: number },
 ): SubtreeAccess {
   const transact = async (guards: readonly string[], paths: readonly string[]): Promise<void> => {
-    const ops = [...guards, ...paths].map((path, index): MultiOp => {
+    const steps = [...guards, ...paths].map((path, index): TransactionStep => {
       const type = index < guards.length ? OpCode.check : OpCode.delete
       const version = path === root.path ? root.version : -1
-      return { type, path: caller.chroot.resolve(path).server, version }
+      return { path, op: { type, path: caller.chroot.resolve(path).server, version } }
     })
-    const results = await caller.multi(ops, budget.limits)
-    const failure = multiFailure(results, [...guards, ...paths], ops)
+    const results = await commitSteps(caller, steps, budget.limits)
+    const failure = multiFailure(results, steps)
     if (failure !== undefined) throw failure
   }
   return {

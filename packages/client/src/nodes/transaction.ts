@@ -3,9 +3,9 @@ import { ErrorCode, type MultiOp, type MultiResult, OpCode, type Stat } from '@q
 import type { CallOptions } from '../calls/call.ts'
 import type { Chroot } from './chroot.ts'
 import type { ClientCodec, CodecOption, PathCodecs, ValueAt } from '../codecs/codecs-by-path.ts'
-import { createFlags, type CreateOptions } from './create-options.ts'
+import { createFlags, type CreateOptions, requireFixedName } from './create-options.ts'
 import { missingNode } from './missing-node.ts'
-import { checkedVersion, createBody, type NodePath, versionOf } from '../calls/operations.ts'
+import { checkedVersion, createBody, versionOf } from '../calls/operations.ts'
 import { errorCodeOf, ZooKeeperError } from '../zookeeper-error.ts'
 
 /** The option that makes a write conditional. */
@@ -14,23 +14,32 @@ export interface VersionOptions {
   readonly version?: number
 }
 
+/** An operation as the caller added it. */
+export interface TransactionStep {
+  /** The path as the caller wrote it. */
+  readonly path: string
+  readonly op: MultiOp
+  /** The method that added the step, if it is not a ZooKeeper operation. `op` is then the create, delete or check that it builds on. */
+  readonly conditional?: 'createIfAbsent' | 'deleteIfExists' | 'checkAbsent'
+}
+
 /** What a transaction needs from its client. */
 export interface TransactionHost {
   readonly chroot: Chroot
   readonly codecs: PathCodecs
-  multi(ops: readonly MultiOp[], options: CallOptions): Promise<readonly MultiResult[]>
+  /** @returns one result for each step */
+  commit(steps: readonly TransactionStep[], options: CallOptions): Promise<readonly MultiResult[]>
 }
 
 /**
  * Collects operations that {@link commit} applies together or not at all. `Results` is the tuple of their results in order: a path for
- * `create`, a Stat for `set`, and undefined for `delete` and `check`.
+ * `create`, a Stat for `set`, and undefined for the others.
  *
  * The methods that add an operation throw `BadArguments` or `InvalidValue` synchronously.
  */
 export class Transaction<C extends ClientCodec, Results extends readonly unknown[] = []> {
   readonly #host: TransactionHost
-  readonly #ops: MultiOp[] = []
-  readonly #paths: string[] = []
+  readonly #steps: TransactionStep[] = []
 
   constructor(host: TransactionHost) {
     this.#host = host
@@ -42,10 +51,23 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     value?: ValueAt<K, P>,
     options: CreateOptions & CodecOption<K> = {},
   ): Transaction<C, [...Results, string]> {
-    const node = this.#host.chroot.resolve(path, options.sequential)
-    const data =
-      value === undefined ? new Uint8Array(0) : this.#host.codecs.encode(path, value, options.codec)
-    return this.#add(node, createBody(node, { ...createFlags(path, options), data }))
+    return this.#add(this.#creation(path, value, options))
+  }
+
+  /**
+   * Adds the creation of a node, unless it exists. An existing node keeps its value, ACL and type.
+   *
+   * Without `quorate.keeperApi` on the server, or with `ttl`, the client sends the transaction again for each such node that exists. It is
+   * still atomic, but later calls can overtake it, and it needs the permission to read that node. It fails with `NodeExists` if other
+   * clients delete and recreate the nodes ten times meanwhile.
+   */
+  createIfAbsent<P extends string, K extends ClientCodec = C>(
+    path: P,
+    value?: ValueAt<K, P>,
+    options: Omit<CreateOptions, 'sequential'> & CodecOption<K> = {},
+  ): Transaction<C, [...Results, undefined]> {
+    requireFixedName(path, options)
+    return this.#add({ ...this.#creation(path, value, options), conditional: 'createIfAbsent' })
   }
 
   /** Adds a write of a node's value. Its result is the new Stat. */
@@ -57,21 +79,37 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     const node = this.#host.chroot.resolve(path)
     const data = this.#host.codecs.encode(path, value, options.codec)
     const depending = { path: node.server, version: checkedVersion(node, versionOf(options)) }
-    return this.#add(node, { type: OpCode.setData, data, ...depending })
+    return this.#add({ path, op: { type: OpCode.setData, data, ...depending } })
   }
 
   /** Adds the deletion of a node. */
   delete(path: string, options: VersionOptions = {}): Transaction<C, [...Results, undefined]> {
-    const node = this.#host.chroot.resolve(path)
-    const depending = { path: node.server, version: checkedVersion(node, versionOf(options)) }
-    return this.#add(node, { type: OpCode.delete, ...depending })
+    return this.#add(this.#versioned(OpCode.delete, path, versionOf(options)))
+  }
+
+  /**
+   * Like {@link delete}, but a missing node does not fail the transaction. Without `quorate.keeperApi` on the server, {@link commit} fails
+   * with `Unimplemented`.
+   */
+  deleteIfExists(
+    path: string,
+    options: VersionOptions = {},
+  ): Transaction<C, [...Results, undefined]> {
+    const step = this.#versioned(OpCode.delete, path, versionOf(options))
+    return this.#add({ ...step, conditional: 'deleteIfExists' })
   }
 
   /** Makes the transaction fail unless the node has this version. The node is not changed. */
   check(path: string, version: number): Transaction<C, [...Results, undefined]> {
-    const node = this.#host.chroot.resolve(path)
-    const depending = { path: node.server, version: checkedVersion(node, version) }
-    return this.#add(node, { type: OpCode.check, ...depending })
+    return this.#add(this.#versioned(OpCode.check, path, version))
+  }
+
+  /**
+   * Makes the transaction fail with `NodeExists` if the node exists. Without `quorate.keeperApi` on the server, {@link commit} fails with
+   * `Unimplemented`.
+   */
+  checkAbsent(path: string): Transaction<C, [...Results, undefined]> {
+    return this.#add({ ...this.#versioned(OpCode.check, path, -1), conditional: 'checkAbsent' })
   }
 
   /**
@@ -80,15 +118,37 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
    * @throws ZooKeeperError with the code and the `index` of the operation that failed
    */
   async commit(options: CallOptions = {}): Promise<Results> {
-    const results = await this.#host.multi(this.#ops, options)
-    const failure = multiFailure(results, this.#paths, this.#ops)
+    const steps = this.#steps
+    const results = await this.#host.commit(steps, options)
+    const failure = multiFailure(results, steps)
     if (failure !== undefined) throw failure
-    return results.map((result) => this.#resultOf(result)) as unknown as Results
+    return results.map((result, at) =>
+      steps[at]?.conditional === undefined ? this.#resultOf(result) : undefined,
+    ) as unknown as Results
   }
 
-  #add<More extends readonly unknown[]>(node: NodePath, op: MultiOp): Transaction<C, More> {
-    this.#paths.push(node.client)
-    this.#ops.push(op)
+  #creation(
+    path: string,
+    value: unknown,
+    options: CreateOptions & CodecOption<ClientCodec>,
+  ): TransactionStep {
+    const node = this.#host.chroot.resolve(path, options.sequential)
+    const data =
+      value === undefined ? new Uint8Array(0) : this.#host.codecs.encode(path, value, options.codec)
+    return { path, op: createBody(node, { ...createFlags(path, options), data }) }
+  }
+
+  #versioned(
+    type: typeof OpCode.delete | typeof OpCode.check,
+    path: string,
+    version: number,
+  ): TransactionStep {
+    const node = this.#host.chroot.resolve(path)
+    return { path, op: { type, path: node.server, version: checkedVersion(node, version) } }
+  }
+
+  #add<More extends readonly unknown[]>(step: TransactionStep): Transaction<C, More> {
+    this.#steps.push(step)
     return this as unknown as Transaction<C, More>
   }
 
@@ -108,13 +168,12 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
 /** @returns the error that made a multi fail, if any, with the path and index of the failed operation */
 export function multiFailure(
   results: readonly MultiResult[],
-  paths: readonly string[],
-  ops: readonly MultiOp[],
+  steps: readonly TransactionStep[],
 ): ZooKeeperError | undefined {
   for (const [index, result] of results.entries()) {
     if (result.type !== -1 || !isCulprit(result.err)) continue
     const code = errorCodeOf(result.err)
-    const [path, op] = [paths[index], ops[index]]
+    const { path, op } = steps[index] ?? {}
     const message =
       code === 'NoNode' && op !== undefined
         ? missingNode({ type: op.type, path, serverPath: op.path })

@@ -5,6 +5,7 @@ import * as operations from '../calls/operations.ts'
 import type { ClientCodec, CodecOption, PathCodecs } from '../codecs/codecs-by-path.ts'
 import type { DeleteOptions, SetOptions } from '../options.ts'
 import { removeSubtree } from './subtree-calls.ts'
+import { ZooKeeperError } from '../zookeeper-error.ts'
 
 export class WriteCalls {
   readonly #caller: Caller
@@ -35,6 +36,18 @@ export class WriteCalls {
     return this.#caller.shared.kept.following(deleted, () => [
       { type: OpCode.delete, path: server, version },
     ])
+  }
+
+  async deleteIfExists(path: string, options: DeleteOptions): Promise<boolean> {
+    try {
+      await this.delete(path, options)
+      return true
+    } catch (error) {
+      // A recursive delete that gives up can report NoNode for a descendant.
+      if (error instanceof ZooKeeperError && error.code === 'NoNode' && error.path === path)
+        return false
+      throw error
+    }
   }
 
   setAcl(path: string, acl: readonly Acl[], options: SetOptions): Promise<Stat> {

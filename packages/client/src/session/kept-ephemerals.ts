@@ -129,7 +129,9 @@ export class KeptEphemerals {
     const entry = this.#nodesByPath.get(op.path)
     if (entry === undefined) return
     if (op.type === OpCode.setData) this.#nodesByPath.set(op.path, { ...entry, data: op.data })
-    else if (op.type === OpCode.delete) this.#nodesByPath.delete(op.path)
+    // The client follows a tryRemove with a check that the node is gone.
+    else if (op.type === OpCode.delete || op.type === OpCode.tryRemove)
+      this.#nodesByPath.delete(op.path)
   }
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { beforeEach, describe, it } from 'node:test'
 import {
+  Capability,
   encode,
   ErrorCode,
   type MultiResult,
@@ -8,9 +9,9 @@ import {
   multiResponse,
   OpCode,
 } from '@quorate/protocol'
-import type { Reply, SeenRequest } from '../support/fake-world.ts'
+import { type Reply, type SeenRequest, typesOf } from '../support/fake-world.ts'
 import { childrenBody, someStat } from '../support/records.ts'
-import { serve } from '../support/scripted-server.ts'
+import { reconnected, serve } from '../support/scripted-server.ts'
 import { settled } from '../support/settled.ts'
 import { setClient, useConnectedClient, world, zk } from '../support/fake-client.ts'
 
@@ -116,5 +117,29 @@ describe('children with values', () => {
     const read = zk.childrenWithValues('/a', { codec: 'json' })
     await serve(world, answers([]))
     assert.deepEqual([await read, sizes], [[], []])
+  })
+})
+
+describe('children with values on a server with Keeper operations', () => {
+  beforeEach(() => {
+    setClient('a:1')
+    return world.connect(zk, { capabilities: Capability.keeperApi })
+  })
+  const expected = [{ name: 'a', path: '/a', value: '/a', stat: someStat }]
+
+  for (const code of ['Unimplemented', 'SystemError'] as const)
+    it(`are read in chunks after ${code}`, async () => {
+      const read = zk.childrenWithValues('/')
+      await world.replyToNext({ err: ErrorCode[code] })
+      await serve(world, answers(['a']))
+      assert.deepEqual(await read, expected)
+    })
+
+  it('are read in chunks after a reconnection to a server without them', async () => {
+    const read = zk.childrenWithValues('/')
+    assert.deepEqual(typesOf(await world.sentRequests()), [OpCode.listWithData])
+    await reconnected(world)
+    await serve(world, answers(['a']))
+    assert.deepEqual(await read, expected)
   })
 })

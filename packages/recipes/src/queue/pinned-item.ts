@@ -36,9 +36,7 @@ export class PinnedItem {
   async read(): Promise<Uint8Array | null> {
     const pinPath = childPath(this.#path, this.#pin)
     if (!this.#isPinned) {
-      await this.#zk.create(pinPath, null, { ephemeral: true }).catch((error: unknown) => {
-        if (codeOf(error) !== 'NodeExists') throw error
-      })
+      await this.#zk.createIfAbsent(pinPath, null, { ephemeral: true })
       this.#isPinned = true
     }
     const { value, stat } = await this.#zk.getWithStat(this.#path)
