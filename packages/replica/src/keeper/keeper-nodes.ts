@@ -7,7 +7,6 @@ import {
   getDataResponse,
   listWithDataResponse,
   OpCode,
-  type SessionId,
   spanEquals,
   type Stat,
   statResponse,
@@ -61,5 +60,5 @@ export function keeperNodeResult(request: ReadRequest, flags: KeeperFlags): Uint
 function statOf({ length }: Uint8Array, numChildren: number): Stat {
   const zxids = { czxid: 0, mzxid: 0, pzxid: 0, ctime: 0, mtime: 0 }
   const versions = { version: 0, cversion: 0, aversion: 0 }
-  return { ...zxids, ...versions, ephemeralOwner: 0n as SessionId, dataLength: length, numChildren }
+  return { ...zxids, ...versions, ephemeralOwner: 0n, dataLength: length, numChildren }
 }
