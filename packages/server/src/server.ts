@@ -17,6 +17,8 @@ import { monotonicMs, Ticker } from './event-loop/timers.ts'
 import { admn } from './four-letter-words/admin-word.ts'
 import { answerWord } from './four-letter-words/answer.ts'
 import type { ServerMode } from './four-letter-words/inspected-server.ts'
+import { KeeperWords } from './four-letter-words/keeper-words.ts'
+import { isKeeperWord } from './four-letter-words/word.ts'
 import { partitionFailure, runningFailure, type ServerError } from './lifecycle/server-error.ts'
 import type { RunningServer } from './lifecycle/running-server.ts'
 import {
@@ -105,6 +107,7 @@ export class Server implements RunningServer {
   readonly #health: ServerHealth
   readonly #inspection: ServerInspection
   readonly #snapshots: RequestedSnapshots
+  readonly #keeperWords: KeeperWords
   readonly #backups: BackupSchedule | undefined
   /** Undefined unless the server is partitioned. It is created together with the replica. */
   #partitions: PartitionHost | undefined
@@ -217,6 +220,7 @@ export class Server implements RunningServer {
     this.#backups = Backups && this.#newBackups(Backups)
     this.#inspection = this.#newInspection(isDiskless)
     this.operations = this.#newOperations(newAgent)
+    this.#keeperWords = new KeeperWords({ ...this.operations, config, log, driver: this.#driver })
   }
 
   #newBackups(Backups: typeof BackupSchedule): BackupSchedule {
@@ -413,10 +417,11 @@ export class Server implements RunningServer {
         this.#diagnosis.eventEnded()
         ensemble?.eventEnded()
       },
-      answerWord: (word, argument) =>
-        word === 'admn'
-          ? admn(config.admin, [this.port, this.securePort])
-          : answerWord(word, argument, this.#inspection, config.fourLetterWords, this.operations),
+      answerWord: (word, argument, remoteAddress) => {
+        if (word === 'admn') return admn(config.admin, [this.port, this.securePort])
+        if (isKeeperWord(word)) return this.#keeperWords.answer(word, remoteAddress)
+        return answerWord(word, argument, this.#inspection, config.fourLetterWords, this.operations)
+      },
       failed: (error) => this.#fail(error),
     })
   }

@@ -1,9 +1,10 @@
 /** The state of a replica that the four-letter words report, and the log that backups read. */
-import type { SessionId } from '@quorate/protocol'
+import type { SessionId, Zxid } from '@quorate/protocol'
 import { type AdmissionView, noTraffic } from '../admission/traffic-report.ts'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import { DiskHistory } from '../history/disk-history.ts'
 import { type LogCursor, type LogPage, readLogPage } from '../history/log-page.ts'
+import { type KeeperFlags, keeperFlags } from '../keeper/keeper-flags.ts'
 import type { Counters, ServerView, SessionsView, WatchesView } from '../monitoring/inspection.ts'
 import type { RequestLatenciesView } from '../monitoring/request-latencies.ts'
 import { LeaderAuthority } from '../roles/leader-authority.ts'
@@ -95,6 +96,18 @@ export class ReplicaInspection {
   /** For the gateway; as unsupported as {@link admission}. Undefined while no clients are served. */
   get storedLimits(): Uint8Array | undefined {
     return this.#terms.service?.storedLimits?.value
+  }
+
+  /** What `/keeper/feature_flags` holds; as unsupported as {@link admission}. Undefined while no clients are served. */
+  get keeperFlags(): KeeperFlags | undefined {
+    const { options, tree, service } = this.#terms
+    return service && keeperFlags({ options, tree, authority: service.authority })
+  }
+
+  /** The last transaction in the log, which may be uncommitted; as unsupported as {@link admission}. */
+  get lastLoggedZxid(): Zxid {
+    const { history } = this.#terms.deployment
+    return (history instanceof DiskHistory ? history : history.tree).lastZxid
   }
 
   requestLatencies(): RequestLatenciesView {

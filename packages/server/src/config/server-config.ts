@@ -62,6 +62,8 @@ export interface ServerConfig extends StorageSettings, SessionSecretConfig {
   readonly clientTcpKeepAlive: boolean
   readonly sessionlessTimeoutMs: number
   readonly fourLetterWords: ReadonlySet<string> | 'all'
+  /** Those of `csnp`, `rqld` and `ydld` that the whitelist names. `'all'` does not include the others. Default: none. */
+  readonly keeperControlWords?: readonly string[]
   readonly juteMaxBuffer: number
   readonly globalOutstandingLimit: number
   readonly outstandingBytesMax: number
@@ -240,7 +242,7 @@ function configOf(settings: Settings, reading: Reading) {
     jaas: jaasSourceOf(settings),
     clientSasl: clientSaslConfigOf(settings),
     kerberos: kerberosConfigOf(settings),
-    fourLetterWords: whitelistOf(settings),
+    ...whitelistOf(settings),
     logLevel: settings.text('quorate.logLevel'),
     drainTimeoutMs: settings.integer('quorate.drainTimeout'),
     ...(found.isEnsemble && { autopilot: autopilotOf(settings, found) }),

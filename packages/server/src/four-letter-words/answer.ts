@@ -4,7 +4,7 @@ import { cons, crst } from './connection-words.ts'
 import { dump, wchc, wchp, wchs } from './list-words.ts'
 import type { EphemeralListing, InspectedServer } from './inspected-server.ts'
 import { conf, dirs, envi, hash, mntr, srvr, stat } from './server-words.ts'
-import type { FourLetterWord } from './word.ts'
+import type { FourLetterWord, KeeperWord } from './word.ts'
 
 export type Whitelist = ReadonlySet<string> | 'all'
 
@@ -19,7 +19,7 @@ export function notWhitelisted(word: FourLetterWord): string {
  * @returns a promise only for `dump` on a partitioned server, which has to ask the groups
  */
 export function answerWord(
-  word: Exclude<FourLetterWord, 'admn'>,
+  word: Exclude<FourLetterWord, KeeperWord | 'admn'>,
   argument: Uint8Array,
   server: InspectedServer,
   whitelist: Whitelist,
@@ -61,7 +61,7 @@ export function answerWord(
 
 type PlainWord = Exclude<
   FourLetterWord,
-  'admn' | 'ruok' | 'envi' | 'gtmk' | 'stmk' | 'isro' | 'hash' | 'auto' | 'dump'
+  KeeperWord | 'admn' | 'ruok' | 'envi' | 'gtmk' | 'stmk' | 'isro' | 'hash' | 'auto' | 'dump'
 >
 
 /** The words that need a serving server and nothing else. */

@@ -97,6 +97,7 @@ export function clientPortOptionsOf(config: ServerConfig): ClientPortOptions {
     keepsAlive: config.clientTcpKeepAlive,
     sessionlessTimeoutMs: config.sessionlessTimeoutMs,
     fourLetterWords: config.fourLetterWords,
+    keeperApi: config.keeperApi,
     juteMaxBuffer: config.juteMaxBuffer,
   }
 }

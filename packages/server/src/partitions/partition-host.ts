@@ -188,8 +188,12 @@ export class PartitionHost implements ClientPortHandler<GatewayConnection> {
     return connection.sessionId !== 0n
   }
 
-  answer(word: FourLetterWord, argument: Uint8Array): string | Promise<string> {
-    return this.#driver().answer(word, argument)
+  answer(
+    word: FourLetterWord,
+    argument: Uint8Array,
+    remoteAddress: string,
+  ): string | Promise<string> {
+    return this.#driver().answer(word, argument, remoteAddress)
   }
 
   report(level: 'info' | 'warn', code: LogCode, message: string): void {

@@ -9,7 +9,11 @@ import type {
   InspectedServer,
   ListedConnection,
 } from '../../src/four-letter-words/inspected-server.ts'
-import { fourLetterWords, type FourLetterWord } from '../../src/four-letter-words/word.ts'
+import {
+  fourLetterWords,
+  type FourLetterWord,
+  type KeeperWord,
+} from '../../src/four-letter-words/word.ts'
 
 const noLatency: LatencyView = { minMs: 0, averageMs: 0, maxMs: 0, count: 0 }
 const session = 0x100001d5eb60000n as SessionId
@@ -117,7 +121,7 @@ function server(fields: Partial<InspectedServer> = {}): InspectedServer {
 }
 
 function answer(
-  word: Exclude<FourLetterWord, 'admn'>,
+  word: Exclude<FourLetterWord, KeeperWord | 'admn'>,
   of: InspectedServer = server(),
   whitelist: Whitelist = 'all',
 ): string {

@@ -21,7 +21,7 @@ export const operationKeys: readonly ConfigKey[] = keysOf('operation', [
     name: '4lw.commands.whitelist',
     kind: list('comma-separated four-letter commands, or *'),
     default: 'srvr',
-    doc: 'Four-letter commands that the server answers. `srvr` is always enabled, `auto` is enabled with autopilot or autoscaling, and `*` enables all.',
+    doc: 'Four-letter commands that the server answers. `srvr` is always enabled, `auto` is enabled with autopilot or autoscaling, and `*` enables all except `csnp`, `rqld` and `ydld`, which [must be named](diagnostics.md#words-of-clickhouse-keeper).',
   },
   {
     name: 'quorate.logLevel',

@@ -46,6 +46,8 @@ export interface ClientPortOptions {
   readonly juteMaxBuffer: number
   /** The whitelist. Any other word is refused without waiting for its argument. Default: all. */
   readonly fourLetterWords?: ReadonlySet<string> | 'all'
+  /** Whether the words of ClickHouse Keeper are known. Default false. */
+  readonly keeperApi?: boolean | undefined
   /** Default: plaintext only. */
   readonly tls?: ClientTls | undefined
   /** A second port, for TLS only. It requires `tls`. */
@@ -75,7 +77,11 @@ export interface ClientPortHandler<C> {
   drained(connection: C): void
   disconnected(connection: C): void
   hasSession(connection: C): boolean
-  answer(word: FourLetterWord, argument: Uint8Array): string | Promise<string>
+  answer(
+    word: FourLetterWord,
+    argument: Uint8Array,
+    remoteAddress: string,
+  ): string | Promise<string>
   report(level: 'info' | 'warn', code: LogCode, message: string): void
 }
 
@@ -86,6 +92,7 @@ const stopLingerMs = 1_000
 
 export class ClientPort<C> implements LinkOwner<C> {
   readonly juteMaxBuffer: number
+  readonly keeperApi: boolean | undefined
   readonly tls: ClientTls | undefined
   readonly acceptJoin: AcceptJoin | undefined
   /** Connections that a limit or the throttle rejected. */
@@ -114,6 +121,7 @@ export class ClientPort<C> implements LinkOwner<C> {
 
   constructor(options: ClientPortOptions, handler: ClientPortHandler<C>) {
     this.juteMaxBuffer = options.juteMaxBuffer
+    this.keeperApi = options.keeperApi
     this.#options = options
     this.#handler = handler
     this.tls = options.tls
@@ -322,8 +330,12 @@ export class ClientPort<C> implements LinkOwner<C> {
     this.#handler.drained(connection)
   }
 
-  answer(word: FourLetterWord, argument: Uint8Array): string | Promise<string> {
-    return this.#handler.answer(word, argument)
+  answer(
+    word: FourLetterWord,
+    argument: Uint8Array,
+    remoteAddress: string,
+  ): string | Promise<string> {
+    return this.#handler.answer(word, argument, remoteAddress)
   }
 
   reportWrongProtocol(link: SocketLink<C>, protocol: WrongProtocol): void {

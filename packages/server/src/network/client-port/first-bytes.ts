@@ -3,7 +3,12 @@
  * other protocols that reach this port read as a length far above any limit.
  */
 import type { LogCode } from '@quorate/consensus'
-import { type FourLetterWord, telnetCloseCode, wordOf } from '../../four-letter-words/word.ts'
+import {
+  type FourLetterWord,
+  isKeeperWord,
+  telnetCloseCode,
+  wordOf,
+} from '../../four-letter-words/word.ts'
 
 export type DetectedProtocol =
   | { readonly kind: 'frames' }
@@ -60,11 +65,16 @@ const httpMethods = new Set(
 /**
  * @param code the first four bytes as a big-endian signed integer
  * @param juteMaxBuffer the longest frame that is read
+ * @param keeperApi whether the words of ClickHouse Keeper are known
  */
-export function detectProtocol(code: number, juteMaxBuffer: number): DetectedProtocol {
+export function detectProtocol(
+  code: number,
+  juteMaxBuffer: number,
+  keeperApi: boolean = false,
+): DetectedProtocol {
   if (code >= 0 && code <= juteMaxBuffer) return frames
   const word = wordOf(code)
-  if (word !== undefined) return { kind: 'word', word }
+  if (word !== undefined && (keeperApi || !isKeeperWord(word))) return { kind: 'word', word }
   if (code === telnetCloseCode) return telnetClose
   if (code === joinCode || code === certifiedJoinCode)
     return { kind: 'join', isCertified: code === certifiedJoinCode }

@@ -20,6 +20,7 @@ export type AcceptJoin = (
 /** The interface that a link needs from its port. `C` is the replica's connection. */
 export interface LinkOwner<C> {
   readonly juteMaxBuffer: number
+  readonly keeperApi?: boolean | undefined
   /** The total over all links. Each link adds to it. */
   receivedBytes: number
   droppedCount: number
@@ -27,7 +28,11 @@ export interface LinkOwner<C> {
   connected(link: SocketLink<C>): C | undefined
   received(connection: C, bytes: Uint8Array, start: number, end: number): void
   isWhitelisted(word: FourLetterWord): boolean
-  answer(word: FourLetterWord, argument: Uint8Array): string | Promise<string>
+  answer(
+    word: FourLetterWord,
+    argument: Uint8Array,
+    remoteAddress: string,
+  ): string | Promise<string>
   reportWrongProtocol(link: SocketLink<C>, protocol: WrongProtocol): void
   drained(connection: C): void
   closing(link: SocketLink<C>): void
@@ -115,7 +120,8 @@ export class SocketLink<C> implements ClientLink, SocketListener {
 
   #receiveOpening(bytes: Uint8Array, start: number, end: number): void {
     if (this.#openingLength === 0 && end - start >= 4) {
-      const protocol = detectProtocol(readInt32(bytes, start), this.#owner.juteMaxBuffer)
+      const { juteMaxBuffer, keeperApi } = this.#owner
+      const protocol = detectProtocol(readInt32(bytes, start), juteMaxBuffer, keeperApi)
       if (protocol.kind === 'frames') {
         this.#connect(bytes, start, end)
         return
@@ -129,7 +135,8 @@ export class SocketLink<C> implements ClientLink, SocketListener {
 
   /** `#opening` holds at least four bytes, and `bytes[start, end)` is the input that follows it. */
   #dispatch(bytes: Uint8Array, start: number, end: number): void {
-    const protocol = detectProtocol(readInt32(this.#opening, 0), this.#owner.juteMaxBuffer)
+    const { juteMaxBuffer, keeperApi } = this.#owner
+    const protocol = detectProtocol(readInt32(this.#opening, 0), juteMaxBuffer, keeperApi)
     switch (protocol.kind) {
       case 'frames': {
         this.#connect(this.#opening, 0, this.#openingLength)
@@ -170,7 +177,7 @@ export class SocketLink<C> implements ClientLink, SocketListener {
     if (this.#openingLength < end) return
     this.isWord = true
     this.pause()
-    const answer = this.#owner.answer(word, this.#opening.subarray(4, end))
+    const answer = this.#owner.answer(word, this.#opening.subarray(4, end), this.remoteAddress)
     if (typeof answer === 'string') return this.#sendAnswer(answer)
     // Netcat ends its output after the word, and then waits for the answer.
     this.#socket.allowHalfOpen?.()
