@@ -59,7 +59,7 @@ import type {
 import type { Session } from './session/session.ts'
 import { subtreeOf } from './nodes/subtree-calls.ts'
 import { Transaction } from './nodes/transaction.ts'
-import { commitSteps } from './nodes/transaction-commit.ts'
+import { commitConditional } from './nodes/transaction-commit.ts'
 import {
   type Change as ValueChange,
   update,
@@ -478,7 +478,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     return new Transaction<C>({
       chroot: this.#caller.chroot,
       codecs: this.#codecs,
-      commit: (steps, options) => commitSteps(this.#caller, steps, options),
+      multi: (ops, options) => this.#caller.multi(ops, options),
+      commitConditional: (steps, options) => commitConditional(this.#caller, steps, options),
     })
   }
 

@@ -74,7 +74,9 @@ describe('a standalone server', () => {
       () => zk.set('/', 'value').then(() => series()),
       (found) => found.some(({ writesPerSecond }) => writesPerSecond > 0),
     )
-    const { time, sessions, latencyP50Ms, latencyP99Ms } = samples.at(-1)!
+    const { time, sessions, latencyP50Ms, latencyP99Ms } = samples.findLast(
+      ({ writesPerSecond }) => writesPerSecond > 0,
+    )!
     assert.equal(sessions, 1)
     assert.ok(latencyP50Ms! >= 1 && latencyP99Ms! >= latencyP50Ms!)
     assert.equal((await series(`?since=${time - 1}`))[0]?.time, time)

@@ -8,7 +8,6 @@ import type { DeleteOptions } from '../options.ts'
 import { deleteOnServer } from './server-subtree.ts'
 import { crossesUnits, deleteSubtree, listSubtree, type SubtreeAccess } from './subtree.ts'
 import { multiFailure, type TransactionStep } from './transaction.ts'
-import { commitSteps } from './transaction-commit.ts'
 
 const batchSizeDefault = 1000
 
@@ -59,7 +58,8 @@ function accessOf(
       const version = path === root.path ? root.version : -1
       return { path, op: { type, path: caller.chroot.resolve(path).server, version } }
     })
-    const results = await commitSteps(caller, steps, budget.limits)
+    const ops = steps.map(({ op }) => op)
+    const results = await caller.multi(ops, budget.limits)
     const failure = multiFailure(results, steps)
     if (failure !== undefined) throw failure
   }

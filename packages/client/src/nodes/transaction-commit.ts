@@ -24,19 +24,15 @@ interface Part {
 const vanishingsMax = 10
 
 /** @returns one result for each step, as in the reply to a multi */
-export function commitSteps(
+export function commitConditional(
   caller: Caller,
   steps: readonly TransactionStep[],
   options: CallOptions,
 ): Promise<readonly MultiResult[]> {
-  if (steps.every(({ conditional }) => conditional === undefined)) {
-    const ops = steps.map(({ op }) => op)
-    return caller.multi(ops, options)
-  }
-  return caller.inSteps((inner) => commitConditional(inner, steps.map(captured), options))
+  return caller.inSteps((inner) => commitInAttempts(inner, steps.map(captured), options))
 }
 
-async function commitConditional(
+async function commitInAttempts(
   caller: Caller,
   steps: readonly TransactionStep[],
   options: CallOptions,

@@ -27,8 +27,12 @@ export interface TransactionStep {
 export interface TransactionHost {
   readonly chroot: Chroot
   readonly codecs: PathCodecs
-  /** @returns one result for each step */
-  commit(steps: readonly TransactionStep[], options: CallOptions): Promise<readonly MultiResult[]>
+  multi(ops: readonly MultiOp[], options: CallOptions): Promise<readonly MultiResult[]>
+  /** Needed only for conditional steps. @returns one result for each step */
+  commitConditional?(
+    steps: readonly TransactionStep[],
+    options: CallOptions,
+  ): Promise<readonly MultiResult[]>
 }
 
 /**
@@ -119,7 +123,10 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
    */
   async commit(options: CallOptions = {}): Promise<Results> {
     const steps = this.#steps
-    const results = await this.#host.commit(steps, options)
+    const ops = steps.map(({ op }) => op)
+    const results = await (steps.every(({ conditional }) => conditional === undefined)
+      ? this.#host.multi(ops, options)
+      : this.#host.commitConditional!(steps, options))
     const failure = multiFailure(results, steps)
     if (failure !== undefined) throw failure
     return results.map((result, at) =>
