@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { Ensemble } from '../../harness/ensemble.ts'
 import { serverState } from '../../harness/four-letter-words.ts'
+import { assertKeeperWritesReplicate } from './keeper-writes.ts'
 import { type Mix, mixedOptions } from './mixed-options.ts'
 
 const timeout = 180_000
@@ -40,8 +41,9 @@ async function lastCounterAt(port: number): Promise<number> {
 }
 
 for (const { name, voters, writesAt, readsAt, txnsPerRead } of cases)
-  test(`for a linearizable read ${name}`, { timeout }, async () => {
-    await using ensemble = await Ensemble.start(mixedOptions({ voters }))
+  test(`for a linearizable read ${name}`, { timeout }, async (t) => {
+    const configuration = ['quorate.keeperApi=true']
+    await using ensemble = await Ensemble.start(mixedOptions({ voters, configuration }))
     await using disposables = new AsyncDisposableStack()
     const [writer, reader] = [writesAt, readsAt].map((id) =>
       disposables.use(new ZooKeeper(`127.0.0.1:${ensemble.member(id).port}`, { timeout: 30_000 })),
@@ -57,4 +59,9 @@ for (const { name, voters, writesAt, readsAt, txnsPerRead } of cases)
     for (let round = 0; round < roundCount; round++)
       assert.equal((await reader.exists('/x', { read: 'linearizable' }))?.version, roundCount)
     assert.equal(await lastCounterAt(port), before + roundCount * txnsPerRead)
+    // This check shares the ensemble, which takes much longer to start than the check takes to run.
+    if (voters.at(-1) === 'quorate')
+      await t.test('Apache ZooKeeper followers apply the writes of ClickHouse Keeper', () =>
+        assertKeeperWritesReplicate(ensemble),
+      )
   })
