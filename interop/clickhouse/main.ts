@@ -162,7 +162,7 @@ for (const consensus of consensusEngines)
 
 await test('ClickHouse works on RocksDB', async () => {
   await using ensemble = await startEnsemble(storedMode)
-  assert.equal(await flagsAt(ensemble.member(1)), 'ffcc')
+  assert.equal(await flagsAt(ensemble.member(1)), '7fcc')
   await using clickhouse = await ClickHouse.start(ensemble.member(1).port)
   await features.useTables(clickhouse)
 })
@@ -171,12 +171,60 @@ await test('ClickHouse works in one unit of a partitioned ensemble, as its chroo
   const settings = ['quorate.partitions=/tenants/*', 'quorate.partitions.groups=2']
   await using ensemble = await startEnsemble(settings)
   const member = ensemble.member(1)
-  assert.equal(await flagsAt(member), 'f3cc')
+  assert.equal(await flagsAt(member), 'e3cc')
   await using client = new ZooKeeper(member.address)
   await client.create('/tenants')
   await client.create('/tenants/a')
   await using clickhouse = await ClickHouse.start(member.port, { root: '/tenants/a' })
   await features.useTables(clickhouse)
+})
+
+await test('a KeeperMap table in a unit of its own can be created', async () => {
+  const settings = ['quorate.partitions=/clickhouse/maps/*', 'quorate.partitions.groups=2']
+  await using ensemble = await startEnsemble(settings)
+  await using clickhouse = await ClickHouse.start(ensemble.member(1).port)
+  await clickhouse.run(features.createMap, 'INSERT INTO map VALUES (1, 2)')
+  assert.equal(await clickhouse.query('SELECT v FROM map'), '2')
+})
+
+await test('ClickHouse keeps writing while ZooKeeper is replaced and the setting is turned on', async () => {
+  await using ensemble = await Ensemble.start(
+    mixedOptions({ voters: ['apache', 'apache', 'apache'] }),
+  )
+  const [node, node2, node3] = ensemble.members.map(({ port }) => ({ host: '127.0.0.1', port }))
+  await using clickhouse = await ClickHouse.start(node!.port, { node2: node2!, node3: node3! })
+  await clickhouse.run(features.createMap)
+  let key = 0
+  /** An insert may fail while its server restarts, as it may with ZooKeeper. The next attempt repeats it. */
+  const insert = (): Promise<unknown> =>
+    clickhouse.run(`INSERT INTO map VALUES (${key}, 1)`).then(
+      () => ++key,
+      () => undefined,
+    )
+  const steps = [
+    (member: EnsembleMember) => member.become('quorate'),
+    (member: EnsembleMember) => member.configure('quorate.keeperApi', 'true'),
+  ]
+  for (const change of steps)
+    for (const member of ensemble.members) {
+      const restart = async (): Promise<void> => {
+        await member.stop()
+        change(member)
+        await member.start()
+        for (const each of ensemble.members) await each.awaitServing()
+      }
+      const progress = { isDone: false }
+      await Promise.all([
+        restart().finally(() => (progress.isDone = true)),
+        until(async () => (await insert()) !== undefined && progress.isDone, {
+          what: 'an insert after the restart',
+          timeoutMs: 60_000,
+        }),
+      ])
+    }
+  await clickhouse.awaitRows('SELECT count() FROM map', String(key))
+  assert.equal(await flagsAt(ensemble.member(1)), 'fffc')
+  await features.useRefreshableView(clickhouse)
 })
 
 await test('ClickHouse works over TLS with a digest identity', async () => {

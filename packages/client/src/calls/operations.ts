@@ -205,7 +205,7 @@ export function listWithData(path: NodePath): Operation<ListWithDataResponse> {
   const wanted = { watch: false, filter: ChildFilter.all, withStats: true, withData: true }
   const request = [listWithDataRequest, { path: path.server, ...wanted }] as const
   const base = read(OpCode.listWithData, path, request, listWithDataResponse)
-  return { ...base, name: 'getChildren', capability: Capability.keeperApi }
+  return { ...base, name: 'getChildren', capability: Capability.keeperScans }
 }
 
 export function getHistory(

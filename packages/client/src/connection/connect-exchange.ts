@@ -27,7 +27,8 @@ const ownCapabilities =
   Capability.moves |
   Capability.partitioned |
   Capability.changes |
-  Capability.keeperApi
+  Capability.keeperApi |
+  Capability.keeperScans
 
 /** Servers without Quorate's extensions ignore the bytes that hold the capabilities. */
 export function connectFrame(

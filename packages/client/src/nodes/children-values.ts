@@ -47,7 +47,7 @@ export async function readChildren(
     const level = options.read === undefined ? {} : { read: options.read }
     const reading = { caller: steps, codecs, budget, level, codec: options.codec }
     // Without a connection, assume the common case. A listing that has to fall back would be overtaken by later calls.
-    if (session.server === undefined || session.lacks(Capability.keeperApi))
+    if (session.server === undefined || session.lacks(Capability.keeperScans))
       return readInChunks(reading, path)
     return (await readAtOnce(reading, path)) ?? readInChunks(reading, path)
   })

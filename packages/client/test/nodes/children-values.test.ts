@@ -123,7 +123,7 @@ describe('children with values', () => {
 describe('children with values on a server with Keeper operations', () => {
   beforeEach(() => {
     setClient('a:1')
-    return world.connect(zk, { capabilities: Capability.keeperApi })
+    return world.connect(zk, { capabilities: Capability.keeperScans })
   })
   const expected = [{ name: 'a', path: '/a', value: '/a', stat: someStat }]
 

@@ -47,6 +47,8 @@ export const Capability = {
   keeperApi: 2_048,
   /** Only between a gateway and a group: the client expects Keeper's encoding of a multiRead. */
   keeperReplies: 4_096,
+  /** OpCode.listWithData does not make the server wait for its disk. */
+  keeperScans: 8_192,
 } as const
 
 /**

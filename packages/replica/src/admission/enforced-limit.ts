@@ -1,5 +1,5 @@
 /** The state of one limit on this server: its rates, its sessions and its counts of watches. */
-import { utf8Encode } from '@quorate/protocol'
+import { slash, utf8Encode } from '@quorate/protocol'
 import {
   type IpNetwork,
   isWithin,
@@ -9,7 +9,7 @@ import {
 } from '@quorate/tree/internal'
 import type { DescribedClient } from './client-description.ts'
 import { type Limit, limitName } from './limits.ts'
-import type { Frame } from './request-operations.ts'
+import type { Frame, Operation } from './request-operations.ts'
 
 /** After a pause, this much of a second's allowance may be used at once. It also makes up for late timers. */
 const burstMs = 100
@@ -85,6 +85,18 @@ export class EnforcedLimit {
   /** True for every path unless the limit is on a subtree. */
   covers({ bytes, start, end }: Frame): boolean {
     return this.#root === undefined || isWithin(this.#root, bytes, start, end)
+  }
+
+  /** Like {@link covers}, but also for an operation that reaches the subtree from above. */
+  isReachedBy(operation: Operation): boolean {
+    const { bytes, start, end, depth = 0 } = operation
+    const isCovered = this.covers(operation)
+    if (isCovered || depth === 0) return isCovered
+    const root = this.#root!
+    // The root's path is the only one that ends in a slash.
+    const above = bytes.subarray(start, end - start === 1 ? start : end)
+    if (!isWithin(above, root, 0, root.length)) return false
+    return root.subarray(above.length).filter((byte) => byte === slash).length <= depth
   }
 
   /** Negative amounts return an unused reservation. */

@@ -80,7 +80,9 @@ export class LimitEnforcer {
     if (type === OpCode.closeSession)
       return client.hasWorked ? unlimited : this.#reserve(client, own, frame, briefWaitMsMax)
     const operations = own.length + this.#pathLimits.length === 0 ? [] : operationsOf(frame)
-    const onPaths = this.#pathLimits.filter((limit) => operations.some((it) => limit.covers(it)))
+    const onPaths = this.#pathLimits.filter((limit) =>
+      operations.some((it) => limit.isReachedBy(it)),
+    )
     const limits = onPaths.length === 0 ? own : [...own, ...onPaths]
     const outstandingMax = this.#outstandingMax(client, limits, operations, isWrite)
     if (client.peer.outstandingCount >= outstandingMax) return outstandingMax

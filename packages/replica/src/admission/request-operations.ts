@@ -15,6 +15,8 @@ export interface Frame {
 export interface Operation extends Frame {
   readonly valueBytes: number
   readonly setsWatch: boolean
+  /** How many levels of nodes below its path it reads or deletes. Default 0. */
+  readonly depth?: number
 }
 
 const reader = new JuteReader(new Uint8Array(0), 0, 0, { lengthMax: 0x7fff_ffff })
@@ -71,12 +73,21 @@ function read(type: number, operations: Operation[]): boolean {
       end: write.pathEnd,
       valueBytes,
       setsWatch: false,
+      depth: type === OpCode.removeRecursive ? Infinity : 0,
     })
     return true
   }
   if (ReadRequest.isKnown(type)) {
-    const { pathStart, pathEnd, isWatched } = nodeRead.read(type, reader)
-    operations.push({ bytes, start: pathStart, end: pathEnd, valueBytes: 0, setsWatch: isWatched })
+    const { pathStart, pathEnd, isWatched, isScan } = nodeRead.read(type, reader)
+    const depth = type === OpCode.listRecursive ? Infinity : Number(isScan)
+    operations.push({
+      bytes,
+      start: pathStart,
+      end: pathEnd,
+      valueBytes: 0,
+      setsWatch: isWatched,
+      depth,
+    })
     return true
   }
   if (type === OpCode.readChanges) reader.readInt()

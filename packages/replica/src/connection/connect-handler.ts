@@ -47,6 +47,7 @@ const basicCapabilities =
   Capability.nodeTypes |
   Capability.childPages |
   Capability.moves
+const keeperCapabilities = Capability.keeperApi | Capability.keeperScans
 
 /** The length that ClickHouse declares for its ConnectRequest, whatever it adds to it. */
 const plainRequestBytes = 45
@@ -63,10 +64,11 @@ export class ConnectHandler {
   readonly #capabilities: number
 
   constructor(tree: Tree, options: ReplicaOptions, offersChanges: boolean) {
+    const keeper = tree.storage === undefined ? keeperCapabilities : Capability.keeperApi
     this.#capabilities =
       ownCapabilities |
       (offersChanges ? Capability.changes : 0) |
-      (options.keeperApi === true ? Capability.keeperApi : 0)
+      (options.keeperApi === true ? keeper : 0)
     this.#tree = tree
     this.#options = options
     this.#passwords = options.sessionPasswords ?? computedPasswords
@@ -100,7 +102,7 @@ export class ConnectHandler {
     let offered = isReadOnly ? basicCapabilities : this.#capabilities
     // A gateway answers from the groups' journals, so its root replica tells it whether there is one.
     if (connection.lane !== undefined)
-      offered &= basicCapabilities | Capability.changes | Capability.keeperApi
+      offered &= basicCapabilities | Capability.changes | keeperCapabilities
     if (request.capabilities !== undefined) connection.capabilities = request.capabilities & offered
     if (isReadOnly && request.readOnly !== true) {
       const reason = 'The server is read-only, and the client does not accept a read-only server'

@@ -1,7 +1,14 @@
 /** Decides which of ClickHouse Keeper's operations a connection may use. ADR 47 gives the reasons. */
-import { Capability, ErrorCode, type JuteReader, OpCode, readInt32 } from '@quorate/protocol'
-import { absent, RequestCheck, type Tree } from '@quorate/tree'
-import { isKeeperWrite, isWithin, keeperPath } from '@quorate/tree/internal'
+import {
+  Capability,
+  ErrorCode,
+  JuteError,
+  type JuteReader,
+  OpCode,
+  readInt32,
+} from '@quorate/protocol'
+import { absent, type Tree, WriteRequest } from '@quorate/tree'
+import { isKeeperWrite, isWithin, keeperPath, nextOperation } from '@quorate/tree/internal'
 import type { ClientConnection } from '../connection/client-connection.ts'
 import type { ReplicaOptions } from '../replica-options.ts'
 import type { KeeperAccess } from '../requests/planned-reads.ts'
@@ -20,7 +27,9 @@ export interface KeeperApiParts {
 
 export class KeeperApi {
   readonly #parts: KeeperApiParts
-  readonly #check = new RequestCheck()
+  readonly #write = new WriteRequest()
+  /** The ordinal of each connection's last recursive remove. */
+  readonly #lastRemovals = new WeakMap<ClientConnection, number>()
   /** A data group serves the gateways of other servers too, and each of those applies its own setting. */
   readonly #isOn: boolean
 
@@ -42,17 +51,25 @@ export class KeeperApi {
     return isWithin(keeperPath, bytes, position + 4, position + 4 + length)
   }
 
-  /**
-   * The error of a write that this server or its leader would not understand, or Ok.
-   * @param reader positioned at the request's record, and not advanced
-   * @throws JuteError when a multi is malformed
-   */
+  /** The error of a write that this server or its leader would not understand, or Ok. */
   writeError(type: number, reader: JuteReader): number {
     if (this.#isOn && this.#parts.host.authority.lacksKeeperWrites !== true) return ErrorCode.Ok
-    const isKeeper =
-      type === OpCode.multi ? this.#check.hasKeeperWrite(reader) : isKeeperWrite(type)
-    if (!isKeeper) return ErrorCode.Ok
+    if (!this.#includes(type, reader, isKeeperWrite)) return ErrorCode.Ok
     return this.#isOn ? ErrorCode.Unimplemented : ErrorCode.MarshallingError
+  }
+
+  /** Whether the write is or contains a recursive remove. */
+  isRemoval(type: number, reader: JuteReader): boolean {
+    return this.#isOn && this.#includes(type, reader, (it) => it === OpCode.removeRecursive)
+  }
+
+  removalSubmitted(connection: ClientConnection): void {
+    this.#lastRemovals.set(connection, connection.requests.submittedCount)
+  }
+
+  /** A connection has one recursive remove in flight at a time. Even one that fails makes the leader visit thousands of nodes. */
+  isRemoving(connection: ClientConnection): boolean {
+    return (this.#lastRemovals.get(connection) ?? 0) > connection.requests.answeredCount
   }
 
   accessOf(connection: ClientConnection): KeeperAccess | undefined {
@@ -69,14 +86,33 @@ export class KeeperApi {
     }
   }
 
+  /**
+   * Whether the write, or an operation of a multi before its first malformed one, has such a type.
+   * @param reader positioned at the request's record, and not advanced
+   */
+  #includes(type: number, reader: JuteReader, matches: (type: number) => boolean): boolean {
+    if (type !== OpCode.multi) return matches(type)
+    const { position } = reader
+    try {
+      for (let each; (each = nextOperation(reader)) !== undefined; this.#write.read(each, reader))
+        if (matches(each)) return true
+    } catch (error) {
+      if (!(error instanceof JuteError)) throw error
+    } finally {
+      reader.position = position
+    }
+    return false
+  }
+
   #builtInResult(connection: ClientConnection, request: ReadRequest): Uint8Array | undefined {
-    const { tree, host } = this.#parts
+    const { options, tree, host } = this.#parts
     const { type, bytes, pathStart, pathEnd } = request
-    if (!isWithin(keeperPath, bytes, pathStart, pathEnd)) return undefined
+    if (options.keeperApi !== true || !isWithin(keeperPath, bytes, pathStart, pathEnd))
+      return undefined
     const isFlags = isKeeperFlagsPath(bytes, pathStart, pathEnd)
     // An application may have had its own `/keeper` before the setting was turned on.
     if (!isFlags && tree.znodes.find(keeperPath, 0, keeperPath.length) !== absent) return undefined
-    const flags = keeperFlags({ ...this.#parts, authority: host.authority })
+    const flags = keeperFlags({ options, tree, authority: host.authority })
     // Quorate's own client announces capabilities, and always gets ZooKeeper's encoding.
     if (isFlags && type === OpCode.getData && connection.capabilities === undefined)
       connection.keeperFlags ??= flags

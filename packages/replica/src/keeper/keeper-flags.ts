@@ -15,8 +15,10 @@ export interface KeeperFlagSources {
 /** By Keeper's names, in the order of their bits. */
 export type KeeperFlags = Readonly<Record<string, boolean>>
 
-/** Clients that do not know the flags read this number instead. It stands for `filtered_list` and `multi_read`. */
-export const keeperApiVersion = 2
+/** Clients that do not know the flags read this number instead. It counts the leading flags that are set, up to two. */
+export function keeperApiVersion(flags: KeeperFlags): string {
+  return flags['filtered_list'] === true ? '2' : '0'
+}
 
 export function keeperFlags({ options, tree, authority }: KeeperFlagSources): KeeperFlags {
   // Such a leader may also be too old for the creates that ZooKeeper has, or answer them without a Stat in a multi.
@@ -24,20 +26,21 @@ export function keeperFlags({ options, tree, authority }: KeeperFlagSources): Ke
   // A subtree may span groups, and a gateway follows only one watch per request.
   const isWhole = options.group === undefined
   // A stored tree loads the nodes of a multiRead without blocking, but not those of a scan.
-  const scans = isWhole && tree.storage === undefined
+  const scans = tree.storage === undefined
   return {
-    filtered_list: true,
+    filtered_list: scans,
     multi_read: true,
     check_not_exists: writes,
-    create_if_not_exists: writes,
+    // With it, ClickHouse creates all ancestors of a path in one multi, which may span units.
+    create_if_not_exists: writes && isWhole,
     remove_recursive: writes && isWhole,
     multi_watches: isWhole,
     check_stat: writes,
     persistent_watches: true,
     create_with_stats: writes,
     try_remove: writes,
-    list_with_stat_and_data: scans,
-    get_children_recursive: scans,
+    list_with_stat_and_data: scans && isWhole,
+    get_children_recursive: scans && isWhole,
     create_ttl: writes && options.extendedTypesEnabled,
     create_container: writes,
   }

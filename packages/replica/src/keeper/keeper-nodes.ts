@@ -27,7 +27,7 @@ export function isKeeperFlagsPath(bytes: Uint8Array, start: number, end: number)
 /** @returns undefined unless the request's path is one of the three nodes */
 export function keeperNodeResult(request: ReadRequest, flags: KeeperFlags): Uint8Array | undefined {
   const { type, bytes, pathStart, pathEnd } = request
-  const allValues = [encodeKeeperFlags(flags), utf8Encode(String(keeperApiVersion))]
+  const allValues = [encodeKeeperFlags(flags), utf8Encode(keeperApiVersion(flags))]
   const isTop = spanEquals(keeperPath, bytes, pathStart, pathEnd)
   const data = isTop
     ? new Uint8Array(0)

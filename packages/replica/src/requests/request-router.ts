@@ -149,9 +149,11 @@ export class RequestRouter {
     else this.#answerOverLimit(connection, header, connection.receivedAtMs)
   }
 
-  /** Whether the reply to the connection's parked request is still being prepared. */
+  /** Whether the connection's parked request waits for its reply to be prepared, or for a recursive remove. */
   isPreparing(connection: ClientConnection): boolean {
-    return this.#changes?.isPreparing(connection) === true
+    return (
+      this.#changes?.isPreparing(connection) === true || this.#reads.keeper.isRemoving(connection)
+    )
   }
 
   /** Submits a request of an earlier term again. It keeps its place among the replies of its connection. */
@@ -269,6 +271,10 @@ export class RequestRouter {
     const xid = reader.readInt()
     reader.readInt()
     if (this.#refuseUnauthenticated(connection, xid)) return
+    const { keeper } = this.#reads
+    const isRemoval = keeper.isRemoval(type, reader)
+    if (isRemoval && keeper.isRemoving(connection))
+      return connection.flow.park(bytes.slice(start, end))
     const request = this.#ordered(connection, xid, type)
     this.#host.auditor?.requested(request, reader)
     try {
@@ -282,6 +288,7 @@ export class RequestRouter {
         return this.#answerInTurn(connection, bytes, start)
       }
     }
+    if (isRemoval) keeper.removalSubmitted(connection)
     this.#journal?.add(request, bytes, start + 8, end)
   }
 

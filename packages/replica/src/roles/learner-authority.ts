@@ -187,7 +187,7 @@ export class LearnerAuthority implements Authority, LearnerHost {
   resume(connection: ClientConnection): ReleaseReason | undefined {
     const session = connection.session!
     // ClickHouse reads the flags again only in a new session.
-    if (this.lacksKeeperWrites && connection.keeperFlags?.['create_if_not_exists'] === true)
+    if (this.lacksKeeperWrites && connection.keeperFlags?.['check_not_exists'] === true)
       return 'leader'
     if (session.isLocal) this.#locals.resume(session)
     else if (!isLogged(session, this.#tree, this.#options)) return 'session'

@@ -14,12 +14,13 @@ import {
   type TestClient,
   TestReplica,
 } from '../replica-fixture.ts'
+import { alone, readRecord, removeRecursive } from '../keeper/keeper-fixture.ts'
 
 const { Ok, NoNode, QuotaExceeded } = ErrorCode
 type Asked = Omit<Limit, 'isReportOnly'> & { readonly isReportOnly?: boolean }
 
 function limited(...limits: Asked[]) {
-  const world = new TestReplica({ superDigest: digestId('super:secret') })
+  const world = new TestReplica({ keeperApi: true, superDigest: digestId('super:secret') })
   const administrator = world.connectedClient()
   authenticate(administrator, 'super:secret')
   for (const path of ['/zookeeper/cluster', limitsPath, '/a', '/ab']) create(administrator, path)
@@ -56,6 +57,22 @@ test('clients share a rate equally and in order, and other paths are not delayed
   }
   assert.equal(exists(world.connectedClient(), '/ab').err, Ok)
 })
+
+for (const [type, path, isLimited] of [
+  [OpCode.listWithData, '/a', true],
+  [OpCode.listWithData, '/', false],
+  [OpCode.filteredList, '/a', false],
+  [OpCode.listRecursive, '/', true],
+  [OpCode.listRecursive, '/ab', false],
+  [OpCode.removeRecursive, '/a', true],
+] as const)
+  test(`a limit on /a/b ${isLimited ? 'applies' : 'does not apply'} to operation ${type} on ${path}`, () => {
+    const { client } = limited({ kind: 'path', subject: '/a/b', requestsPerSecond: 1 })
+    for (let n = 0; n < 5; n++)
+      if (type === OpCode.removeRecursive) client.send(type, alone, removeRecursive(path))
+      else client.send(type, readRecord, { type, path, withData: true })
+    assert.equal(client.takeXids().length < 5, isLimited)
+  })
 
 test('a byte rate counts replies, sends heartbeats, and ends when it is removed', () => {
   const { world, client, administrator, set } = limited({

@@ -15,6 +15,7 @@ import { MemberWorld } from '../member/member-world.ts'
 import { create, exists, joined, TestReplica } from '../replica-fixture.ts'
 import { TestEnsemble } from '../roles/ensemble-fixture.ts'
 import {
+  allPaths,
   alone,
   askAlone,
   askRead,
@@ -53,8 +54,39 @@ test('the flags leave out what the mode lacks', () => {
   assert.equal(readFlags(client), 'fffc')
   const { body } = askRead(client, { type: OpCode.getData, path: '/keeper/api_version' })
   assert.deepEqual(decode(getDataResponse, body).data, utf8Encode('2'))
-  assert.equal(readFlags(sample('stored').client), 'ffcc')
+  const stored = sample('stored').client
+  assert.equal(readFlags(stored), '7fcc')
+  const version = askRead(stored, { type: OpCode.getData, path: '/keeper/api_version' })
+  assert.deepEqual(decode(getDataResponse, version.body).data, utf8Encode('0'))
   assert.equal(readFlags(sample('memory', { extendedTypesEnabled: false }).client), 'fff4')
+})
+
+test('Quorate’s client is offered listings with data only from a tree in memory', () => {
+  const capabilities = Capability.keeperApi | Capability.keeperScans
+  const offered = (['memory', 'stored'] as const).map(
+    (store) => sample(store).world.client().connect({ capabilities }).capabilities,
+  )
+  assert.deepEqual(offered, [capabilities, Capability.keeperApi])
+})
+
+test('a connection has one recursive remove in flight at a time, and its requests keep their order', () => {
+  const world = new TestEnsemble({ keeperApi })
+  const client = world.leading.connectedClient()
+  world.isCommitting = false
+  const xids = [
+    client.send(503, alone, removeRecursive('/a')),
+    client.send(502, alone, createIfNotExists('/a')),
+    client.send(OpCode.multi, multiRequest, [createIfNotExists('/b'), removeRecursive('/a')]),
+    client.send(502, alone, createIfNotExists('/c')),
+  ]
+  assert.equal(world.leading.leader!.inFlightCount, 2)
+  world.isCommitting = true
+  world.settle()
+  assert.deepEqual(
+    client.takeXidsAndErrors(),
+    xids.map((xid) => [xid, ErrorCode.Ok]),
+  )
+  assert.deepEqual(allPaths(world.leading), ['/b', '/c'])
 })
 
 test('under a leader without Keeper’s writes, only the reads are advertised, and no such write is forwarded', () => {

@@ -18,10 +18,10 @@ import * as fc from 'fast-check'
 import { freshTree } from '../../../tree/test/tree-fixture.ts'
 import { createAll, numbered } from '../cold/held-store.ts'
 import {
+  authenticate,
   create,
   createDefaults,
   exists,
-  joined,
   remove,
   setData,
   takeEvents,
@@ -177,6 +177,7 @@ test('a recursive remove fires each watch, children first, and a failed multi ha
     results,
     [0, ErrorCode.NoNode].map((err) => ({ type: -1, err })),
   )
+  assert.deepEqual(decode(txn, world.txns.at(-1)!).body, { type: OpCode.multi, txns: results })
   assert.deepEqual(takeEvents(watcher), [])
   askAlone(client, removeRecursive('/a'))
   assert.deepEqual(
@@ -209,7 +210,7 @@ test('the log has ordinary operations, each followed by the type of its result',
 
 for (const [limit, options, paths] of [
   ['4,096 nodes', {}, numbered('/big/', 4_097)],
-  ['half of jute.maxbuffer', { juteMaxBuffer: 2 * 10 * (16 + 9) }, numbered('/big/', 11)],
+  ['half of jute.maxbuffer', { juteMaxBuffer: 2 * (4 + 10 * (16 + 9)) }, numbered('/big/', 11)],
 ] as const)
   test(`a request removes at most ${limit} below its paths`, () => {
     const world = new TestReplica({ keeperApi: true, ...options })
@@ -222,6 +223,18 @@ for (const [limit, options, paths] of [
     assert.equal(askAlone(client, removeRecursive('/big', -1)).err, ErrorCode.Ok)
     assert.deepEqual(allPaths(world), ['/two', '/two/0000'])
   })
+
+test('result marks count towards the size of a transaction', () => {
+  const world = new TestReplica({ keeperApi: true, juteMaxBuffer: 4_000 })
+  const client = world.connectedClient()
+  authenticate(client, `${'u'.repeat(900)}:secret`)
+  const acl = [{ perms: 31, id: { scheme: 'auth', id: '' } }]
+  const creations = numbered('/n', 4).map((path) => ({ ...creation(path), acl }))
+  const checks = Array.from({ length: 190 }, () => checkNotExists('/x'))
+  assert.ok(askMulti(client, [...creations, ...checks]).every(({ type }) => type === -1))
+  assert.ok(askMulti(client, [...creations.slice(3), ...checks]).every(({ type }) => type !== -1))
+  assert.ok(world.txns.every(({ length }) => length < 2 * 4_000))
+})
 
 test('quotas count the nodes that are really created and removed', () => {
   const { client } = sample('memory', { enforceQuota: true })
@@ -299,12 +312,15 @@ test('writes that are in flight together have the results that they have one aft
     fc.property(batches, (all) => {
       const [pipelined, sequential] = [true, false].map((isPipelined) => {
         const world = new TestReplica({ keeperApi: true })
-        const client = world.connectedClient()
+        // Each write has its own connection, on which a recursive remove need not wait.
+        const clients = Array.from({ length: 20 }, () => world.connectedClient())
         for (const batch of all) {
-          const frames = batch.map((each) => client.frame(OpCode.multi, multiRequest, each))
-          for (const bytes of isPipelined ? [joined(...frames)] : frames) client.sendRaw(bytes)
+          world.isDiskImmediate = !isPipelined
+          for (const [at, each] of batch.entries())
+            clients[at].send(OpCode.multi, multiRequest, each)
+          while (world.isSyncing) world.completeSync()
         }
-        return { replies: client.takeReplies(), log: world.txns.length, paths: allPaths(world) }
+        return { replies: clients.map((it) => it.takeReplies()), paths: allPaths(world) }
       })
       assert.deepEqual(pipelined, sequential)
     }),

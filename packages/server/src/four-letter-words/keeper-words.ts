@@ -24,10 +24,11 @@ export class KeeperWords {
     const { config, inspection, driver } = this.#parts
     const whitelist = config.fourLetterWords
     if (whitelist !== 'all' && !whitelist.has(word)) return notWhitelisted(word)
-    if (word === 'apiv') return String(keeperApiVersion)
-    if (word === 'ftfl' || word === 'lgif') {
+    if (word === 'apiv' || word === 'ftfl' || word === 'lgif') {
       if (!inspection.isServing) return `${notServing}\n`
-      return word === 'ftfl' ? lines(driver.replica.inspection.keeperFlags!) : this.#logInfo()
+      if (word === 'lgif') return this.#logInfo()
+      const flags = driver.replica.inspection.keeperFlags!
+      return word === 'ftfl' ? lines(flags) : keeperApiVersion(flags)
     }
     if (whitelist === 'all' && config.keeperControlWords?.includes(word) !== true)
       return `${notWhitelisted(word)}It changes the server's state without authentication, so * does not enable it. Add ${word} to 4lw.commands.whitelist.\n`

@@ -193,7 +193,7 @@ describe('a partitioned server', { timeout: 120_000 }, () => {
 
   before(async () => {
     plain = await start('')
-    partitioned = await start('quorate.partitions=/t*/*\nquorate.partitions.groups=2')
+    partitioned = await start('quorate.partitions=/t*/*,/keeper\nquorate.partitions.groups=2')
   })
   after(() => Promise.all([plain.stop(), partitioned.stop()]))
 
@@ -240,7 +240,10 @@ describe('a partitioned server', { timeout: 120_000 }, () => {
 
   it('keeps Keeper’s operations from the data groups unless the setting is on', async () => {
     await prepare('/t0')
+    for (const server of [plain, partitioned]) await create(server, '/keeper')
+    await placed(partitioned, ['/keeper'])
     const requests: Request[] = [
+      [OpCode.getData, encode(pathWatchRequest, { path: '/keeper/api_version', watch: false })],
       [OpCode.multi, encode(multiRequest, [keeper.createIfNotExists('/t0/a/x')])],
       [OpCode.multiRead, encode(keeper.multiReadRecord, [{ type: 500, path: '/t0/a' }])],
     ]
@@ -285,7 +288,7 @@ describe('a partitioned server with quorate.keeperApi', { timeout: 120_000 }, ()
     await placed(partitioned, ['/t/a'])
     await using client = await RawSession.open(partitioned.port)
     const { body } = await client.call(OpCode.getData, pathWatchRequest, flags)
-    assert.deepEqual([...body.subarray(4, 6)], [0xf3, 0xcc])
+    assert.deepEqual([...body.subarray(4, 6)], [0xe3, 0xcc])
     for (const [path, expected] of [
       ['/t', ErrorCode.Unimplemented],
       ['/other', ErrorCode.Ok],

@@ -138,7 +138,7 @@ export class TxnApplier {
       this.#op.read(type, body)
       const resultType = body.remaining === resultMarkLength ? body.readInt() : this.#op.type
       if (!hasFailed) this.#applyOp(moment, -1, resultType)
-      else if (resultType !== noResult)
+      else
         this.#observer.operationApplied(
           OpCode.error,
           type === OpCode.error ? this.#op.err : ErrorCode.Ok,

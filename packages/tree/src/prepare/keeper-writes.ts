@@ -15,7 +15,7 @@ import {
   stat,
   writeInt32,
 } from '@quorate/protocol'
-import { noResult } from '../apply/txn-op.ts'
+import { noResult, resultMarkLength } from '../apply/txn-op.ts'
 import { isWithin } from '../partition/subtree-order.ts'
 import { absent } from '../store/node-store.ts'
 import type { TreeState } from '../store/tree-state.ts'
@@ -69,6 +69,8 @@ export class KeeperWrites {
     const { keeperType, bytes, pathStart, pathEnd } = request
     if (request.isPathNull) return ErrorCode.MarshallingError
     if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
+    // Only `auth` entries, or the deletes of an earlier operation, can have added so much.
+    if (!this.#ops.addBytes(resultMarkLength)) return ErrorCode.BadArguments
     const start = writer.position
     const err = this.#prepareEffect(request, context, writer)
     if (harmlessErrors.get(keeperType)?.includes(err) !== true) return err

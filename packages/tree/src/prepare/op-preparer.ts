@@ -56,8 +56,8 @@ export class OpPreparer {
   #pendingUseByQuota: Map<Quota, QuotaUse> | undefined
   /** The bytes by which the transaction exceeds the request, from expanded `auth` entries and sequence suffixes. */
   #addedBytes = 0
-  /** The same for the deletes that recursive removes add. */
-  #removalBytes = 0
+  /** The same for the writes of ClickHouse Keeper: their result marks, and the deletes of recursive removes. */
+  #keeperBytes = 0
   /** The bytes of paths, data and ACLs so far in the request's operations that have an ACL. */
   #requestedBytes = 0
 
@@ -76,14 +76,14 @@ export class OpPreparer {
   /** Resets the per-request counters. */
   beginRequest(): void {
     this.#addedBytes = 0
-    this.#removalBytes = 0
+    this.#keeperBytes = 0
     this.#requestedBytes = 0
   }
 
-  /** Counts the deletes that a recursive remove adds to the transaction. @returns false if a follower might then refuse it as too long */
+  /** Counts what a write of ClickHouse Keeper adds to the transaction. @returns false if a follower might then refuse it as too long */
   addBytes(count: number): boolean {
-    this.#removalBytes += count
-    return count === 0 || this.#addedBytes + this.#removalBytes <= this.#options.juteMaxBuffer / 2
+    this.#keeperBytes += count
+    return this.#addedBytes + this.#keeperBytes <= this.#options.juteMaxBuffer / 2
   }
 
   /** Called when proposals were applied or rolled back, or changed nodes other than through {@link prepare} and {@link delete}. */
@@ -351,7 +351,7 @@ export class OpPreparer {
     const { acls } = this.#state
     this.#requestedBytes += request.aclEnd - request.pathStart
     const addedBytesMax = Math.min(
-      this.#options.juteMaxBuffer - this.#removalBytes,
+      this.#options.juteMaxBuffer - this.#keeperBytes,
       freeExpansionBytes + expansionFactorMax * this.#requestedBytes,
     )
     if (request.isSequential) this.#addedBytes += sequenceBytes

@@ -230,6 +230,12 @@ export class Preparer {
         failure = prepareNext()
         if (failure === ErrorCode.Ok) continue
         writer.position = opStart
+        if (this.#keeper.addedCount > 0) {
+          // Otherwise a short request that fails could log a whole subtree again and again.
+          writer.position = countAt + 4
+          for (let earlier = 0; earlier < i; earlier++) writeFailedOp(writer, ErrorCode.Ok)
+          this.#keeper.addedCount = 0
+        }
         writeFailedOp(writer, failure)
       }
     } catch (error) {

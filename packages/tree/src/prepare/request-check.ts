@@ -3,12 +3,11 @@
  * this before it forwards a write, because an Apache ZooKeeper leader may never answer a request that it cannot read.
  */
 import { isCreateMode, JuteError, type JuteReader, OpCode } from '@quorate/protocol'
-import { isCreate, isKeeperWrite, nextOperation, WriteRequest } from './write-request.ts'
+import { isCreate, nextOperation, WriteRequest } from './write-request.ts'
 
 export class RequestCheck {
   readonly #request = new WriteRequest()
   #createsEphemeral = false
-  #hasKeeperWrite = false
 
   /**
    * @param reader positioned at the request's record; the call advances it past the record
@@ -41,25 +40,12 @@ export class RequestCheck {
     for (let count = 0; ; count++) {
       const type = nextOperation(reader)
       if (type === undefined) return count
-      this.#hasKeeperWrite ||= isKeeperWrite(type)
       const problem = WriteRequest.isMultiOp(type)
         ? this.#multiOpProblem(type, reader)
         : `an operation of type ${type}`
       if (problem !== undefined)
         throw new JuteError('JUTE_UNKNOWN_TYPE', `a multi cannot contain ${problem}`)
     }
-  }
-
-  /**
-   * Whether a multi contains a write of ClickHouse Keeper. The reader is not advanced.
-   * @throws JuteError when an operation is invalid
-   */
-  hasKeeperWrite(reader: JuteReader): boolean {
-    const { position } = reader
-    this.#hasKeeperWrite = false
-    this.multiCount(reader)
-    reader.position = position
-    return this.#hasKeeperWrite
   }
 
   /** The defect in this operation, if any, that makes Apache ZooKeeper 3.9 reject the whole multi while parsing it. */
