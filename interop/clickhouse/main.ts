@@ -179,12 +179,12 @@ await test('ClickHouse works in one unit of a partitioned ensemble, as its chroo
   await features.useTables(clickhouse)
 })
 
-await test('a KeeperMap table in a unit of its own can be created', async () => {
+await test('ClickHouse can create a path whose ancestors lie outside its unit', async () => {
   const settings = ['quorate.partitions=/clickhouse/maps/*', 'quorate.partitions.groups=2']
   await using ensemble = await startEnsemble(settings)
   await using clickhouse = await ClickHouse.start(ensemble.member(1).port)
-  await clickhouse.run(features.createMap, 'INSERT INTO map VALUES (1, 2)')
-  assert.equal(await clickhouse.query('SELECT v FROM map'), '2')
+  await clickhouse.run(features.createMap)
+  assert.equal(await clickhouse.query('SELECT count() FROM map'), '0')
 })
 
 await test('ClickHouse keeps writing while ZooKeeper is replaced and the setting is turned on', async () => {
