@@ -72,9 +72,9 @@ export const recoveryFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'tree/src/apply/txn-applier.ts',
-        original: '      if (!hasFailed) this.#applyOp(moment, -1)\n',
+        original: '      if (!hasFailed) this.#applyOp(moment, -1, resultType)\n',
         planted: `      if (!hasFailed) {
-        this.#applyOp(moment, -1)
+        this.#applyOp(moment, -1, resultType)
         this.#state.lastZxid = moment.zxid
         if (i === 0 && count > 1) this.#watches.halfDone?.()
       }

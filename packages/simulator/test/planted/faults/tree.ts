@@ -8,8 +8,8 @@ export const treeFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'tree/src/apply/txn-applier.ts',
-        original: 'if (!hasFailed) this.#applyOp(moment, -1)',
-        planted: 'if (!hasFailed || type !== OpCode.error) this.#applyOp(moment, -1)',
+        original: 'if (!hasFailed) this.#applyOp(',
+        planted: 'if (!hasFailed || type !== OpCode.error) this.#applyOp(',
       },
     ],
   },
@@ -19,8 +19,8 @@ export const treeFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'tree/src/prepare/preparer.ts',
-        original: 'else this.#changes.rollBackMulti()\n    return failure',
-        planted: 'else this.#changes.endMulti()\n    return failure',
+        original: 'else {\n      this.#changes.rollBackMulti()',
+        planted: 'else {\n      this.#changes.endMulti()',
       },
     ],
   },
