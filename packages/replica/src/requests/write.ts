@@ -82,7 +82,10 @@ export function isTxnOf(
 
 /** Whether the transaction that was applied last shows that the leader accepted a request from the owner of its session. */
 export function isClientTxn(txn: Uint8Array, result: TxnResult): boolean {
-  return !isOfSession(txnType(txn)) && readInt32(txn, 8) !== endedFenceCxid && !result.isMoved
+  const cxid = readInt32(txn, 8)
+  // An observer master replaces a fence or a write from a connection that the session has left with a request that fails in this way.
+  if (result.err === (cxid < 0 ? ErrorCode.InvalidACL : ErrorCode.BadArguments)) return false
+  return !isOfSession(txnType(txn)) && cxid !== endedFenceCxid && !result.isMoved
 }
 
 function isOfSession(type: number): boolean {

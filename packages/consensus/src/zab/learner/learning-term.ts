@@ -18,6 +18,7 @@ import {
   revalidationRequest,
   type SessionId,
   sessionId,
+  setAclRequest,
   writeRequestPacket,
   writeTouch,
   type Zxid,
@@ -132,7 +133,9 @@ export class LearningTerm implements LearnerTerm {
     if (type === OpCode.createSession) this.#origins.forgetLocation(session)
     else if (isTakeoverFence(request.cxid)) this.#origins.claim(session, origin)
     const isAtOrigin = type === OpCode.sync || this.#origins.isAt(session, origin)
-    const sent = isAtOrigin ? request : { ...request, type: OpCode.delete, body: rootDelete }
+    const sent = isAtOrigin
+      ? request
+      : { ...request, ...(request.cxid < 0 ? invalidSetAcl : rootDelete) }
     writeRequestPacket(channel.writer, sent, identities)
     if (isAtOrigin) return
     if (origin === 'self') this.host?.sessionMoved(session)
@@ -182,4 +185,16 @@ export class LearningTerm implements LearnerTerm {
  * A request that must fail, substituted for one whose session has moved. Deleting the root yields BadArguments on every leader, which
  * counts as never applied when the client later asks for the outcome.
  */
-const rootDelete = encode(pathVersionRequest, { path: '/', version: -1 })
+const rootDelete = {
+  type: OpCode.delete,
+  body: encode(pathVersionRequest, { path: '/', version: -1 }),
+}
+
+/**
+ * The same for a fence, which has a negative cxid. It yields InvalidACL on every leader. BadArguments is the result of an accepted fence,
+ * and would make the session's present server conclude that the session has left it.
+ */
+const invalidSetAcl = {
+  type: OpCode.setACL,
+  body: encode(setAclRequest, { path: '/', acl: [], version: -1 }),
+}

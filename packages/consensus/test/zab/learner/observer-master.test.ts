@@ -149,7 +149,8 @@ test('a session that two observers have held belongs to the first that fences it
   }
   const [first, second] = [join(4), join(5)]
   forward(first, takeoverFenceCxid(4, 0), OpCode.delete)
-  forward(second, takeoverFenceCxid(5, 0), OpCode.delete)
+  const refused = forward(second, takeoverFenceCxid(5, 0), OpCode.delete)
+  assert.equal(refused, `REQUEST of session 7, type ${OpCode.setACL}`)
   assert.deepEqual([first.packets, second.packets], [[], ['SESSIONMOVED session 7']])
   assert.equal(forward(second, 1, OpCode.create), `REQUEST of session 7, type ${OpCode.delete}`)
   assert.equal(forward(join(4), 1, OpCode.create), `REQUEST of session 7, type ${OpCode.create}`)
