@@ -1,4 +1,5 @@
 import { OpCode, type SessionId } from '@quorate/protocol'
+import { electorateOf, isQuorum } from '../../history/electorate.ts'
 import type {
   Attached,
   Observation,
@@ -29,6 +30,8 @@ interface Connection extends Attached {
 
 interface Server {
   term: TermStarted | undefined
+  /** Whether the server alone is a quorum of its membership, which weights can make it among several voters. */
+  isQuorum: boolean
   /** The open connections that got their session during a term. */
   readonly connections: Map<number, Connection>
   /** Since the last term ended, when each link from a leader, and each link from a learner, last delivered bytes. */
@@ -60,6 +63,7 @@ export class HeldConnections implements Checker {
     'termStarted',
     'termEnded',
     'serverEnded',
+    'membershipChanged',
     'peerHeard',
     'ticked',
     'loaded',
@@ -110,6 +114,12 @@ export class HeldConnections implements Checker {
         return undefined
       case 'serverEnded':
         this.#servers.delete(observation.server)
+        return undefined
+      case 'membershipChanged':
+        server.isQuorum = isQuorum(
+          electorateOf(observation.text),
+          (it) => it === observation.server,
+        )
         return undefined
       case 'peerHeard':
         server.heardAtUs[observation.from].set(observation.connection, atUs)
@@ -233,6 +243,7 @@ export class HeldConnections implements Checker {
     if (server === undefined) {
       server = {
         term: undefined,
+        isQuorum: false,
         connections: new Map(),
         heardAtUs: { leaders: new Map(), learners: new Map() },
         hasNewHistory: false,
@@ -258,17 +269,18 @@ function endTerm(server: Server, atUs: number): void {
 }
 
 /**
- * A leader's last contact with a quorum lies between its last contacts with any one link and with all of them. A leader that has heard no
- * learner may be a quorum by itself, and is then in contact until its term ends.
+ * A leader's last contact with a quorum lies between its last contacts with any one link and with all of them. A leader that is a
+ * quorum by itself is in contact until its term ends. One that has heard no learner may be such a leader.
  */
 function holdOf(
-  { heardAtUs }: Server,
+  server: Server,
   { role, epoch }: TermStarted,
   { timeoutMs }: Connection,
   endedAtUs: number,
 ): Hold {
-  const contacts = [...heardAtUs[role === 'leading' ? 'learners' : 'leaders'].values()]
-  const lastUs = role === 'leading' && contacts.length === 0 ? endedAtUs : Math.max(...contacts, 0)
+  const contacts = [...server.heardAtUs[role === 'leading' ? 'learners' : 'leaders'].values()]
+  const needsNobody = role === 'leading' && (server.isQuorum || contacts.length === 0)
+  const lastUs = needsNobody ? endedAtUs : Math.max(...contacts, 0)
   const thirdUs = (timeoutMs / 3) * usPerMs
   return {
     earliestUs: Math.min(endedAtUs, ...contacts) - noticeUs + thirdUs * (1 - driftMax),

@@ -94,3 +94,21 @@ test('held-connections: the reason for a release is true', () => {
   assert.match(after(ended, follows(2), released('unreachable'))!, /it is following/)
   assert.match(after(released('handshake'))!, /has a session/)
 })
+
+/** The verdict on a leader that last heard its learner 2 s ago, and whose term ended 1 s ago. */
+function verdictWith(weight: number): string | undefined {
+  const text = `server.1=a,server.2=b,group.1=1:2,weight.1=${weight}`
+  const history: Observation[] = [
+    { type: 'membershipChanged', server, text },
+    { type: 'termStarted', server, role: 'leading', epoch: 1, lastZxid: 1 },
+    attached,
+    { type: 'peerHeard', server, connection: 9, from: 'learners' },
+  ]
+  const later = [...seconds(1), ended, ...seconds(1), ticked]
+  return judged((txns) => new HeldConnections(txns), [created, ...history, ...later])
+}
+
+test('a leader that is a quorum by its weight is in contact until its term ends', () => {
+  assert.equal(verdictWith(2), undefined)
+  assert.match(verdictWith(1)!, /still holds n1/)
+})
