@@ -56,6 +56,7 @@ export class RunSummary {
       `outcomes of writes whose replies were lost: ${describe(this.#outcomes)}`,
       ...this.#countsOf('HOLD', 'held connections'),
       ...this.#countsOf('STREAM', 'change streams'),
+      ...this.#countsOf('KEEPER', 'Keeper writes'),
       ...this.#countsOf('OPERATOR', 'operator'),
       ...this.#countsOf('AUTOPILOT', 'autopilot'),
       ...this.#countsOf('PARTITIONS', 'partitions'),

@@ -6,6 +6,7 @@
  * 2. Every wait has a bound, and promises that do not let the time advance are reported as a hang.
  */
 import { CheckerSet } from './checkers/checker-set.ts'
+import { isKeeperWrite, writesIn } from './client/operation.ts'
 import { EventLog, type LineSink } from './event-log.ts'
 import { FaultCounts } from './faults/fault-counts.ts'
 import type { Observation } from './history/observation.ts'
@@ -22,6 +23,7 @@ export interface RunnerOptions {
   readonly seed: number
   readonly storage?: StorageChoice | undefined
   readonly isJournalOff?: boolean | undefined
+  readonly hasKeeperApi?: boolean | undefined
   readonly trace?: LineSink | undefined
 }
 
@@ -54,7 +56,7 @@ export class Runner {
   readonly #counts = { replyCount: 0, recoveryCount: 0, leaderCount: 0 }
   #violation: Violation | undefined
 
-  constructor({ seed, storage, isJournalOff, trace }: RunnerOptions) {
+  constructor({ seed, storage, isJournalOff, hasKeeperApi, trace }: RunnerOptions) {
     this.#seed = seed
     this.log = new EventLog(trace)
     this.scheduler = new Scheduler(this.log)
@@ -64,6 +66,7 @@ export class Runner {
       faults: new FaultCounts(),
       storage,
       isJournalOff,
+      hasKeeperApi,
       observe: (observation) => this.observe(observation, this.checkers),
       reported: (code, count = 1) => this.#reported(code, count),
     }
@@ -87,6 +90,9 @@ export class Runner {
     if (type === 'replied') {
       counts.replyCount++
       for (const { state } of observation.answer.outcomes ?? []) add(this.#outcomes, state, 1)
+      if (this.world.hasKeeperApi === true && observation.operation !== undefined)
+        for (const write of writesIn(observation.operation).filter(isKeeperWrite))
+          add(this.#reports, `KEEPER ${write.type}`, 1)
     } else if (type === 'recovered') counts.recoveryCount++
     else if (type === 'loaded' && observation.cause === 'recovered') counts.recoveryCount++
     else if (type === 'termStarted' && observation.role === 'leading') counts.leaderCount++

@@ -127,6 +127,11 @@ function isJournalOff({ seed, streamClientCount }: SimulationOptions): boolean {
   return streamClientCount === undefined && new Prng(`journal ${seed}`).chance(0.5)
 }
 
+/** By default, every seventh seed has the writes of ClickHouse Keeper. The others cover the default setting. */
+function hasKeeperApi({ seed, workload }: SimulationOptions): boolean {
+  return workload === undefined ? seed % 7 === 0 : workload === 'keeper'
+}
+
 class Simulation extends Runner {
   readonly #options: SimulationOptions
   readonly #topology: Topology
@@ -136,7 +141,7 @@ class Simulation extends Runner {
   readonly #overdue: OverdueClients
 
   constructor(options: SimulationOptions) {
-    super({ ...options, isJournalOff: isJournalOff(options) })
+    super({ ...options, isJournalOff: isJournalOff(options), hasKeeperApi: hasKeeperApi(options) })
     const { world, network } = this
     const { faults } = options
     const consensus = options.topology.isStandalone === true ? 'zab' : options.consensus
@@ -231,11 +236,14 @@ class Simulation extends Runner {
   #createClients(): readonly ClientProcess[] {
     const { world, network, turns } = this
     const { clientCount, loadPerSecond, autopilot } = this.#options
+    const minimalClients = new Set<string>()
     const workload =
       this.#fleet.workload ??
       createWorkload(world.random.fork('workload'), this.#options.workload, {
         reconfiguration: autopilot === true ? undefined : this.#fleet.ensemble?.reconfiguration,
         isOverdue: (client) => this.#overdue.has(client),
+        isKeeperClient:
+          world.hasKeeperApi === true ? (client) => minimalClients.has(client) : undefined,
       })
     const random = world.random.fork('clients')
     const realCount = this.#realClientCount(world.random.fork('real clients'))
@@ -254,6 +262,7 @@ class Simulation extends Runner {
       }
       const parts = { world, network, settings, workload }
       if (at >= clientCount - realCount) return new RealClient(host, { ...parts, turns })
+      minimalClients.add(host.name)
       return new SimulatedClient(host, parts)
     })
     const { clientHosts: servers, streamPlan } = this.#fleet

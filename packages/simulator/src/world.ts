@@ -14,6 +14,8 @@ export interface World {
   readonly storage?: StorageChoice | undefined
   /** Whether the servers retain no changes, and so offer no streams. */
   readonly isJournalOff?: boolean | undefined
+  /** Whether the servers accept the writes of ClickHouse Keeper, and clients send them. */
+  readonly hasKeeperApi?: boolean | undefined
   /** Passes an observation to the checkers. */
   observe(observation: Observation): void
   /** Counts a server's log entry by its code (and its kind, if it has one). */

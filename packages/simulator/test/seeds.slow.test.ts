@@ -22,7 +22,8 @@ async function findsNothing(
   return result
 }
 
-for (let seed = 1; seed <= 5; seed++) {
+// Seed 14 has the writes of ClickHouse Keeper, and seed 16 has the rare `disk.sync-error`.
+for (const seed of [1, 2, 3, 4, 5, 14, 16]) {
   test(`seed ${seed} finds nothing wrong with a server that is alone`, async () => {
     const result = await findsNothing({
       seed,
@@ -70,6 +71,14 @@ test('streams were resumed, expired, read from disk and served from filled gaps 
   const events = ['resumptions', 'expirations', 'chunks read from disk', 'gaps filled']
   const missed = [...items, ...events].filter((name) =>
     results.every(({ reports }) => (reports.get(`STREAM ${name}`) ?? 0) === 0),
+  )
+  assert.deepEqual(missed, [])
+})
+
+test('each write of ClickHouse Keeper was answered in those runs', () => {
+  const types = ['checkNotExists', 'createIfNotExists', 'removeRecursive', 'checkStat', 'tryRemove']
+  const missed = types.filter((type) =>
+    results.every(({ reports }) => !reports.has(`KEEPER ${type}`)),
   )
   assert.deepEqual(missed, [])
 })

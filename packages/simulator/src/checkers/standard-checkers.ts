@@ -18,6 +18,7 @@ import { FencingTokens } from './recipes/fencing-tokens.ts'
 import { EphemeralOwners } from './sessions/ephemeral-owners.ts'
 import { HardStates } from './consensus/hard-states.ts'
 import { HeldConnections } from './sessions/held-connections.ts'
+import { KeeperResults } from './keeper-results.ts'
 import { KeptNodes } from './recipes/kept-nodes.ts'
 import { LeaderCompleteness } from './consensus/leader-completeness.ts'
 import { LeaderEpochs } from './consensus/leader-epochs.ts'
@@ -87,6 +88,7 @@ export function standardCheckers(options: {
     new WriteOrder(history),
     new WatchOrder(committed),
     new ReadState(committed),
+    new KeeperResults(committed),
     new ReadOnlyService(history),
     new EphemeralOwners(history),
     new SessionLifetimes(history),

@@ -73,7 +73,7 @@ export class WriteOutcomes implements Checker {
 }
 
 /** The errors of a request that was not executed because it arrived too late. */
-const tooLate: ReadonlySet<number> = new Set([
+export const tooLate: ReadonlySet<number> = new Set([
   ErrorCode.SessionMoved,
   ErrorCode.SessionExpired,
   ErrorCode.BadArguments,

@@ -8,12 +8,14 @@ import {
   OpCode,
   type TxnBody,
 } from '@quorate/protocol'
-import type { WriteOperation } from '../client/operation.ts'
+import { hasKeeperWrite, type WriteOperation } from '../client/operation.ts'
 import { textOf } from '../client/operation-codec.ts'
 import type { Replied } from '../history/observation.ts'
 
 export function matchesReply({ operation, err, answer }: Replied, body: TxnBody): boolean {
   if (err !== ErrorCode.Ok) return body.type === OpCode.error && body.err === err
+  // The operations of such a multi depend on the tree, so `keeper-results` checks them.
+  if (operation !== undefined && hasKeeperWrite(operation)) return body.type === OpCode.multi
   switch (operation?.type) {
     case 'create':
     case 'delete':
@@ -37,7 +39,7 @@ function pathOf(result: object | undefined): unknown {
 }
 
 /** @param told the path that the reply names */
-function isDone(operation: WriteOperation, body: TxnBody, told: unknown): boolean {
+export function isDone(operation: WriteOperation, body: TxnBody, told: unknown): boolean {
   switch (operation.type) {
     case 'create':
       return isCreated(operation, body) && told === body.path
@@ -48,7 +50,7 @@ function isDone(operation: WriteOperation, body: TxnBody, told: unknown): boolea
         textOf(body.data) === operation.data
       )
     default:
-      return body.type === OpCode[operation.type] && body.path === operation.path
+      return body.type === OpCode[operation.type] && 'path' in body && body.path === operation.path
   }
 }
 

@@ -137,7 +137,8 @@ function transactionOf(zk: ZooKeeper, operations: readonly WriteOperation[]): An
     else if (operation.type === 'setData')
       transaction.set(path, operation.data, { version: operation.version })
     else if (operation.type === 'delete') transaction.delete(path, { version: operation.version })
-    else transaction.check(path, operation.version)
+    else if (operation.type === 'check') transaction.check(path, operation.version)
+    else throw new Error(`the client library cannot send ${operation.type}`)
   }
   return transaction
 }

@@ -7,7 +7,7 @@ import {
   type SessionId,
   type Zxid,
 } from '@quorate/protocol'
-import { type Answer, isWrite, type Operation } from './operation.ts'
+import { type Answer, isWrite, type Operation, writesIn } from './operation.ts'
 import { decodeOutcomes } from './operation-decoder.ts'
 
 export interface Unanswered {
@@ -52,9 +52,7 @@ export class LostWrites {
 }
 
 function proofOf(operation: Operation): Uint8Array {
-  const creates = (operation.type === 'multi' ? operation.operations : [operation]).filter(
-    (it) => it.type === 'create',
-  )
+  const creates = writesIn(operation).filter((it) => 'mode' in it)
   return createdPathsProof(
     creates.map(({ path, mode }) => (isSequential(mode) ? `${path}0000000000` : path)),
   )

@@ -3,6 +3,7 @@ import {
   AddWatchMode,
   addWatchRequest,
   authPacket,
+  checkStatRequest,
   type Codec,
   create2Response,
   CreateMode,
@@ -22,6 +23,7 @@ import {
   OpCode,
   openAcl,
   outcomesRequest,
+  pathLimitRequest,
   pathRecord,
   pathVersionRequest,
   pathWatchRequest,
@@ -40,7 +42,13 @@ import {
   watchTypeRequest,
   writeInt32,
 } from '@quorate/protocol'
-import { type Answer, isLinearizable, type Operation, type WriteOperation } from './operation.ts'
+import {
+  type Answer,
+  isLinearizable,
+  type Operation,
+  type SingleWrite,
+  type WriteOperation,
+} from './operation.ts'
 
 const noBytes = new Uint8Array(0)
 
@@ -80,6 +88,11 @@ const opCodes: Readonly<Record<Operation['type'], number>> = {
   getData: OpCode.getData,
   exists: OpCode.exists,
   getChildren: OpCode.getChildren2,
+  checkNotExists: OpCode.checkNotExists,
+  createIfNotExists: OpCode.createIfNotExists,
+  removeRecursive: OpCode.removeRecursive,
+  checkStat: OpCode.checkStat,
+  tryRemove: OpCode.tryRemove,
   multi: OpCode.multi,
   multiRead: OpCode.multiRead,
   deleteSubtree: OpCode.deleteSubtree,
@@ -108,14 +121,6 @@ function encodeBody(writer: JuteWriter, operation: Operation): void {
       throw new Error(`only the client library sends ${operation.type}`)
     case 'setAcl':
       return setAclRequest.encode(writer, { ...operation, version: -1 })
-    case 'create':
-      return operation.ttlMs === undefined
-        ? createRequest.encode(writer, createOf(operation))
-        : createTtlRequest.encode(writer, { ...createOf(operation), ttl: operation.ttlMs })
-    case 'delete':
-      return pathVersionRequest.encode(writer, operation)
-    case 'setData':
-      return setDataRequest.encode(writer, { ...operation, data: utf8Encode(operation.data) })
     case 'getData':
     case 'exists':
     case 'getChildren':
@@ -164,10 +169,33 @@ function encodeBody(writer: JuteWriter, operation: Operation): void {
         persistentWatches: operation.watches.persistent,
         persistentRecursiveWatches: operation.watches.recursive,
       })
+    default:
+      return encodeWrite(writer, operation)
   }
 }
 
-function createOf(operation: Extract<WriteOperation, { readonly type: 'create' }>): {
+function encodeWrite(writer: JuteWriter, operation: SingleWrite): void {
+  switch (operation.type) {
+    case 'create':
+      return operation.ttlMs === undefined
+        ? createRequest.encode(writer, createOf(operation))
+        : createTtlRequest.encode(writer, { ...createOf(operation), ttl: operation.ttlMs })
+    case 'createIfNotExists':
+      return createRequest.encode(writer, createOf(operation))
+    case 'removeRecursive':
+      return pathLimitRequest.encode(writer, operation)
+    case 'checkStat':
+      return checkStatRequest.encode(writer, operation)
+    case 'delete':
+    case 'checkNotExists':
+    case 'tryRemove':
+      return pathVersionRequest.encode(writer, operation)
+    case 'setData':
+      return setDataRequest.encode(writer, { ...operation, data: utf8Encode(operation.data) })
+  }
+}
+
+function createOf(operation: Extract<WriteOperation, { readonly mode: CreateMode }>): {
   path: string
   data: Uint8Array
   acl: typeof openAcl
@@ -185,12 +213,12 @@ function multiOpOf(operation: WriteOperation): MultiOp {
       const isContainer = mode === CreateMode.container
       return { type: isContainer ? OpCode.createContainer : OpCode.create2, ...createOf(operation) }
     }
-    case 'delete':
-      return { ...operation, type: OpCode.delete }
-    case 'check':
-      return { ...operation, type: OpCode.check }
-    default:
+    case 'createIfNotExists':
+      return { type: OpCode.createIfNotExists, ...createOf(operation) }
+    case 'setData':
       return { ...operation, type: OpCode.setData, data: utf8Encode(operation.data) }
+    default:
+      return { ...operation, type: OpCode[operation.type] } as MultiOp
   }
 }
 
@@ -221,6 +249,7 @@ export function decodeAnswer(operation: Operation, body: Uint8Array): Answer {
     case 'multiRead':
       return { results: read(multiResponse, body) }
     case 'sync':
+    case 'createIfNotExists':
       return read(pathRecord, body)
     case 'getAllChildrenNumber':
       return { count: read(getAllChildrenNumberResponse, body).totalNumber }

@@ -27,7 +27,13 @@ import {
   type WatcherType,
   watchTypeRequest,
 } from '@quorate/protocol'
-import type { Answer, Operation, Outcome, WriteOperation } from './operation.ts'
+import {
+  type Answer,
+  isKeeperWrite,
+  type Operation,
+  type Outcome,
+  type WriteOperation,
+} from './operation.ts'
 import { decodeAnswer, textOf } from './operation-codec.ts'
 
 export interface SentRequest {
@@ -70,8 +76,16 @@ export function decodeOutcomes(
     const write = writes.get(xid)
     if (write?.operation === undefined)
       throw new Error(`a server reports the outcome of request ${xid}, which is not a write`)
-    const answer = err === 0 ? decodeReply(write, told.body ?? new Uint8Array(0)) : {}
-    return { xid, state: 'applied', zxid, err, operation: write.operation, answer }
+    const { operation } = write
+    // A server records the result of a single Keeper write as that of a multi.
+    const recorded: Operation = isKeeperWrite(operation)
+      ? { type: 'multi', operations: [operation] }
+      : operation
+    const answer =
+      err === 0
+        ? decodeReply({ ...write, operation: recorded }, told.body ?? new Uint8Array(0))
+        : {}
+    return { xid, state: 'applied', zxid, err, operation, answer }
   })
 }
 

@@ -27,6 +27,19 @@ export type WriteOperation =
       readonly version: number
     }
   | { readonly type: 'check'; readonly path: string; readonly version: number }
+  | KeeperWrite
+
+/** The writes that ClickHouse Keeper adds. The client library cannot send them. */
+export type KeeperWrite = { readonly path: string } & (
+  | { readonly type: 'checkNotExists'; readonly version: number }
+  | { readonly type: 'createIfNotExists'; readonly data: string; readonly mode: CreateMode }
+  | { readonly type: 'removeRecursive'; readonly limit: number }
+  | { readonly type: 'checkStat'; readonly version: number; readonly stat: Stat }
+  | { readonly type: 'tryRemove'; readonly version: number }
+)
+
+/** A write that a client can also send outside a multi. */
+export type SingleWrite = Exclude<WriteOperation, { readonly type: 'check' }>
 
 /** The paths that a client watches, as setWatches lists them. */
 export interface WatchLists {
@@ -38,7 +51,7 @@ export interface WatchLists {
 }
 
 export type Operation =
-  | Exclude<WriteOperation, { readonly type: 'check' }>
+  | SingleWrite
   | {
       readonly type: 'getData' | 'exists' | 'getChildren'
       readonly path: string
@@ -115,8 +128,33 @@ export function isWrite(operation: Operation): boolean {
     case 'closeSession':
       return true
     default:
-      return false
+      return isKeeperWrite(operation)
   }
+}
+
+const keeperTypes: ReadonlySet<string> = new Set<KeeperWrite['type']>([
+  'checkNotExists',
+  'createIfNotExists',
+  'removeRecursive',
+  'checkStat',
+  'tryRemove',
+])
+
+export function isKeeperWrite(operation: Operation | WriteOperation): operation is KeeperWrite {
+  return keeperTypes.has(operation.type)
+}
+
+export function hasKeeperWrite(operation: Operation): boolean {
+  return operation.type === 'multi'
+    ? operation.operations.some(isKeeperWrite)
+    : isKeeperWrite(operation)
+}
+
+export function writesIn(operation: Operation): readonly WriteOperation[] {
+  if (operation.type === 'multi') return operation.operations
+  const { type } = operation
+  const isOrdinary = type === 'create' || type === 'delete' || type === 'setData'
+  return isOrdinary || isKeeperWrite(operation) ? [operation] : []
 }
 
 export function isLinearizable(operation: Operation): boolean {
@@ -183,7 +221,14 @@ export function describe(operation: Operation): string {
 function describeWrite(operation: WriteOperation): string {
   switch (operation.type) {
     case 'create':
-      return `create ${operation.path} mode ${operation.mode}`
+    case 'createIfNotExists':
+      return `${operation.type} ${operation.path} mode ${operation.mode}`
+    case 'removeRecursive':
+      return `removeRecursive ${operation.path} limit ${operation.limit}`
+    case 'checkStat': {
+      const fields = Object.entries(operation.stat).filter(([, value]) => Number(value) !== -1)
+      return `checkStat ${operation.path} version ${operation.version} {${fields.map((it) => it.join(' ')).join(', ')}}`
+    }
     case 'setData':
       return `setData ${operation.path}=${operation.data} version ${operation.version}`
     default:

@@ -73,6 +73,16 @@ export class ModelTree {
     return this.#timeoutMsBySession
   }
 
+  /** The paths that have ever held a node. */
+  everyPath(): Iterable<string> {
+    return this.#statesByPath.keys()
+  }
+
+  /** Sets a node's initial state, for a draft of part of another tree. Its parent's counters do not change. */
+  assume(path: string, node: ModelNode | undefined): void {
+    this.#put(path, 0, node)
+  }
+
   /** The node as of transaction `zxid`, which must not be later than the last applied transaction. */
   nodeAt(path: string, zxid: Zxid): ModelNode | undefined {
     const states = this.#statesByPath.get(path)

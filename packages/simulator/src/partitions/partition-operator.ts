@@ -96,6 +96,8 @@ export class PartitionOperator {
     const random = this.#random
     const busy = this.#burst?.areas.filter((area) => lastingUnits.includes(area))
     if (busy === undefined) return
+    // Keeper's writes create and remove the top nodes of the passing units.
+    if (this.#ensemble.runner.world.hasKeeperApi === true) busy.push(...passingUnits)
     const unit = random.pick(random.chance(0.85) ? busy : [...lastingUnits, ...passingUnits])
     random.pick(this.#ensemble.machines).requestMove(unit, this.#pickGroup())
   }

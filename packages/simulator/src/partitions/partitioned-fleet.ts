@@ -15,6 +15,7 @@ import type { Fleet } from '../server/fleet.ts'
 import type { Machine } from '../server/machine.ts'
 import { simulateAsync, type SimulationOptions, type SimulationResult } from '../simulation.ts'
 import { guardedRoot } from '../workload/guarded.ts'
+import { KeeperWrites } from '../workload/keeper-writes.ts'
 import { createWorkload, MixedWorkload } from '../workload/mixed-workload.ts'
 import type { Workload } from '../workload/workload.ts'
 import { usPerMs } from '../world.ts'
@@ -209,13 +210,22 @@ class PartitionedFleet implements Fleet {
     if (isQuiet || this.#random.chance(0.8)) await isCreated
     this.#phase = 'loading'
     const operator = new PartitionOperator(this.#groups, isQuiet ? [] : workers)
+    const tops =
+      this.#runner.world.hasKeeperApi === true
+        ? [...passingUnits, ...areas.map((area) => `${area}/tree`)]
+        : []
+    const keeperWrites = new Map(
+      tops.map((top) => [top, new KeeperWrites(this.#random.fork(top), top)]),
+    )
     this.#runner.spawn(bursts.run(busyShare))
     await Promise.all([
       operator.run(bursts),
       isCreated.then(() => this.#reconfigure(operator, admin)),
       ...workers.map((client, at) => {
         const random = this.#random.fork(`client ${at}`)
-        return new UnitTraffic(client, profiles[at % profiles.length]!, random).run(bursts)
+        return new UnitTraffic(client, profiles[at % profiles.length]!, random, keeperWrites).run(
+          bursts,
+        )
       }),
     ])
     await Promise.all([admin, ...workers].map((client) => this.#finish(client)))

@@ -36,6 +36,7 @@ export function memberOptions(
       reconfigEnabled: true,
       superDigest,
       enforceQuota: true,
+      keeperApi: settings.keeperApi,
       localSessionsEnabled: settings.localSessions !== 'none',
       localSessionsUpgradingEnabled: settings.localSessions === 'upgraded',
       containerCheckIntervalMs: settings.containerCheckIntervalMs,

@@ -35,6 +35,7 @@ export interface EnsembleSettings {
   readonly loadSliceBytes: number
   /** Whether client connections stay open between terms. */
   readonly holdsConnections: boolean
+  readonly keeperApi?: boolean | undefined
   readonly streams: StreamSettings
 }
 

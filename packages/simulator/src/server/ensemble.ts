@@ -73,7 +73,13 @@ export class Ensemble implements EnsembleOperator {
     this.consensus = options.consensus ?? 'zab'
     const random = world.random.fork('settings')
     const streams = drawStreamSettings(world)
-    this.settings = { ...drawSettings(random, this.consensus), streams, ...options.fixedSettings }
+    const keeper = world.hasKeeperApi === true && { keeperApi: true }
+    this.settings = {
+      ...drawSettings(random, this.consensus),
+      streams,
+      ...keeper,
+      ...options.fixedSettings,
+    }
     world.scheduler.note('operator', 'configures servers with %', JSON.stringify(this.settings))
     const voters = Array.from({ length: options.voterCount }, (_, at) => at + 1)
     this.#groupLines = this.settings.hasGroups ? groupLines(voters, random) : []

@@ -64,6 +64,7 @@ export class StandaloneServer extends Machine implements ProcessListener {
     const options = {
       ...serverOptions,
       changeLimits: streams.limits,
+      keeperApi: world.hasKeeperApi,
       random: () => this.random.next(),
     }
     const storage = this.#storage()

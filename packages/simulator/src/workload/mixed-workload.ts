@@ -1,6 +1,7 @@
 import type { Answer, Operation } from '../client/operation.ts'
 import type { Prng } from '../prng.ts'
 import { Barriers } from './barriers.ts'
+import { KeeperWrites } from './keeper-writes.ts'
 import { Members } from './members.ts'
 import { Pairs } from './pairs.ts'
 import { Queue } from './queue.ts'
@@ -48,6 +49,8 @@ export interface WorkloadParts {
   readonly reconfiguration?: ReconfigurationSettings | undefined
   /** Whether a client must now send a request that needs a quorum, because the faults ended long ago and it has sent none. */
   readonly isOverdue?: (client: string) => boolean
+  /** Whether a client can send the writes of ClickHouse Keeper. Undefined where the servers do not accept them. */
+  readonly isKeeperClient?: ((client: string) => boolean) | undefined
 }
 
 interface Kind {
@@ -77,6 +80,11 @@ const kinds: Readonly<Record<string, Kind>> = {
     weight: 1,
     create: (random, { reconfiguration }) =>
       reconfiguration === undefined ? undefined : new Reconfigurations(random, reconfiguration),
+  },
+  keeper: {
+    weight: 24,
+    create: (random, { isKeeperClient }) =>
+      isKeeperClient && new KeeperWrites(random, '/subtree', isKeeperClient),
   },
 }
 

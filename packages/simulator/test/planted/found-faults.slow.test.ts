@@ -9,7 +9,7 @@ import { readResults } from './results.ts'
 /** The budget of this test: the seeds per search, the simulated time of all searches together, and their number. */
 const seedsMost = 3
 const simulatedSecondsMost = 400
-const searchesMost = 48
+const searchesMost = 49
 const wallMsMax = 60_000
 /** Mutants of Raft and Paxos, and those with a scenario. */
 const alwaysSearched = new Set(

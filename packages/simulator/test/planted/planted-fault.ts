@@ -41,6 +41,8 @@ export interface PlantedFault {
   readonly hasPartitions?: boolean
   /** A scripted race that takes the place of the random partitioned runs. */
   readonly race?: Race | undefined
+  /** The runs are those of `--workload`. */
+  readonly workload?: string
   /** The runs are those of `--storage`. */
   readonly storage?: StorageChoice
 }

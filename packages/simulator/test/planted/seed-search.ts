@@ -134,6 +134,7 @@ export async function search(
         autopilot: fault.hasAutopilot,
         partitions: fault.hasPartitions,
         storage: fault.storage,
+        workload: fault.workload,
         durationMs,
         ...(fault.hasRecipes === true ? recipeMix : {}),
         ...(fault.hasMembers === true ? memberMix : {}),

@@ -43,7 +43,10 @@ function asked(workload: Workload, count: number): Operation[] {
 
 test('every workload can be had by its name, and asks for something', () => {
   for (const name of workloadNames) {
-    const workload = createWorkload(random(), name, { reconfiguration: settings })
+    const workload = createWorkload(random(), name, {
+      reconfiguration: settings,
+      isKeeperClient: () => true,
+    })
     assert.ok(asked(workload, 200).length > 50, name)
   }
   assert.throws(() => createWorkload(random(), 'none such'), /workload "none such" does not exist/)

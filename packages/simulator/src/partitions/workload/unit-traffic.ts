@@ -3,6 +3,7 @@ import { CreateMode, ErrorCode, OpCode, WatcherType } from '@quorate/protocol'
 import type { Operation, WriteOperation } from '../../client/operation.ts'
 import { parentOf } from '../../history/txn-steps.ts'
 import type { Prng } from '../../prng.ts'
+import type { KeeperWrites } from '../../workload/keeper-writes.ts'
 import type { Reply, ScriptedClient } from '../bed/scripted-client.ts'
 import { quotaAboveUnits } from '../model/units.ts'
 import { ancestors, create, passingTree, passingUnits } from './areas.ts'
@@ -25,10 +26,18 @@ export class UnitTraffic {
   readonly #random: Prng
   readonly #profile: ClientProfile
   readonly #isPipelining: boolean
+  readonly #keeperWritesByTop: ReadonlyMap<string, KeeperWrites>
   #areas: readonly string[] = []
   #valueCount = 0
 
-  constructor(client: ScriptedClient, profile: ClientProfile, random: Prng) {
+  /** @param keeperWritesByTop the subtrees in which clients use ClickHouse Keeper's writes, if the servers accept them */
+  constructor(
+    client: ScriptedClient,
+    profile: ClientProfile,
+    random: Prng,
+    keeperWritesByTop: ReadonlyMap<string, KeeperWrites>,
+  ) {
+    this.#keeperWritesByTop = keeperWritesByTop
     this.#client = client
     this.#profile = profile
     this.#random = random
@@ -41,6 +50,8 @@ export class UnitTraffic {
       if (this.#profile !== 'single-area') this.#areas = burst.areas
       else if (this.#areas.length === 0) this.#areas = burst.areas.slice(0, 1)
       const role = [random.pick(this.#episodes()), random.pick(this.#episodes())]
+      if (this.#keeperWritesByTop.size > 0 && this.#profile !== 'reader')
+        role.push(() => this.#useKeeper())
       if (this.#profile === 'watcher' && random.chance(0.4)) await this.#watchAlways()
       while (!burst.isOver) await random.pick(role)()
       if (random.chance(0.1)) await this.#send({ type: 'closeSession' })
@@ -194,6 +205,25 @@ export class UnitTraffic {
       if (step!.answer.results?.[0]?.type !== OpCode.check) break
     }
     await this.#send(...passingTree.map((each) => create(each)))
+  }
+
+  /** Works in a subtree of an area or in a whole movable subtree. Rarely, tries to remove a subtree above them. */
+  async #useKeeper(): Promise<void> {
+    const random = this.#random
+    const mayLeave = this.#profile !== 'single-area'
+    if (mayLeave && random.chance(0.02))
+      await this.#send({
+        type: 'removeRecursive',
+        path: random.pick(ancestors.slice(1)),
+        limit: 1_000,
+      })
+    const top = mayLeave && random.chance(0.4) ? random.pick(passingUnits) : `${this.#area()}/tree`
+    const workload = this.#keeperWritesByTop.get(top)!
+    const operations = Array.from({ length: random.between(2, 8) }, () =>
+      workload.next(this.#client.process.host.name),
+    )
+    for (const [at, { err, answer }] of (await this.#send(...operations)).entries())
+      workload.answered(operations[at]!, err, answer)
   }
 
   #spanUnits(): Promise<unknown> {

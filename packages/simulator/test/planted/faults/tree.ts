@@ -60,6 +60,18 @@ export const treeFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'removal-misses-in-flight',
+    explanation: 'A recursive remove overlooks the children whose creation is in flight.',
+    workload: 'keeper',
+    edits: [
+      {
+        file: 'tree/src/prepare/keeper-writes.ts',
+        original: 'if (paths.length === count) continue',
+        planted: 'continue',
+      },
+    ],
+  },
+  {
     name: 'ttl-counts-from-birth',
     explanation: 'A node’s TTL is counted from its creation instead of its last modification.',
     edits: [

@@ -1,9 +1,17 @@
 import { ErrorCode, formatSessionId, OpCode } from '@quorate/protocol'
 import type { Checker } from '../../../checkers/checker.ts'
-import { describe, isLinearizable, type Operation } from '../../../client/operation.ts'
+import { resultsProblem } from '../../../checkers/predicted-writes.ts'
+import {
+  describe,
+  hasKeeperWrite,
+  isLinearizable,
+  type Operation,
+  writesIn,
+} from '../../../client/operation.ts'
 import type { Invoked, Observation, Replied } from '../../../history/observation.ts'
 import { isLimitChange, isRefusedByLimit } from '../../../workload/floods.ts'
 import { type CombinedHistory, type Commit, describeCommit } from '../../model/combined-history.ts'
+import { ancestors } from '../../workload/areas.ts'
 import { fanOutProblem } from './fan-out-replies.ts'
 import {
   crossesUnits,
@@ -13,7 +21,6 @@ import {
   readsIn,
   spansShowing,
   writeProblem,
-  writesIn,
 } from './reply-states.ts'
 import type { SessionView, SessionViews } from './session-views.ts'
 
@@ -36,6 +43,7 @@ type Answered = Replied & { readonly operation: Operation }
  *    request.
  * 5. BadArguments is the result of a multi that crosses the boundary of a unit, of a quota above units, and of nothing else.
  * 6. A step of a recursive delete is a write within its subtree. It reports a missing root only if the root was missing.
+ * 7. Unimplemented is the result of a removeRecursive above the units, and of nothing else.
  */
 export class CrossGroupOrder implements Checker {
   readonly name = 'cross-group-order'
@@ -131,13 +139,22 @@ export class CrossGroupOrder implements Checker {
     const { err, failedAt } = failureOf(reply)
     if (crossesUnits(writes) !== (err === ErrorCode.BadArguments))
       return 'a write must fail with BadArguments exactly if it spans several units'
+    const isAbove = operation.type === 'removeRecursive' && ancestors.includes(operation.path)
+    if (isAbove !== (err === ErrorCode.Unimplemented))
+      return 'a write must fail with Unimplemented exactly if it removes a subtree above the units'
     if (err === ErrorCode.Ok)
       return commit === undefined ? 'no group committed it' : this.#succeeded(reply, commit, view)
     if (commit !== undefined) return `${describeCommit(commit)} applied it`
     this.#failedWrites.add(`${session} ${xid}`)
-    // A later operation of a multi sees the effects of the earlier ones, which the tree does not record.
-    if (err === ErrorCode.BadArguments || failedAt > 0) return undefined
-    const index = firstFailure(this.#history.tree, writes[0]!, { err, floor: view.floor })
+    const isKeepers = hasKeeperWrite(operation)
+    // The multis of recipes use sequential nodes, whose names the prediction does not know.
+    if (err === ErrorCode.BadArguments || isAbove || (failedAt > 0 && !isKeepers)) return undefined
+    const index = firstFailure(
+      this.#history.tree,
+      isKeepers ? writes : writes.slice(0, 1),
+      { floor: view.floor, session },
+      (it) => (isKeepers ? resultsProblem(it, reply) === undefined : it.err === err),
+    )
     if (index === undefined) return `no state from index ${view.floor} on explains error ${err}`
     view.floor = index
     view.shown = { earliest: index, latest: this.#history.index }

@@ -1,10 +1,10 @@
 import type { GroupId } from '@quorate/partition'
 import type { Checker } from '../../../checkers/checker.ts'
+import { writesIn } from '../../../client/operation.ts'
 import type { Invoked, Observation } from '../../../history/observation.ts'
 import { usPerMs } from '../../../world.ts'
 import type { CombinedHistory, Commit } from '../../model/combined-history.ts'
 import { isAtOrBelow, unitOf } from '../../model/units.ts'
-import { writesIn } from './reply-states.ts'
 
 interface Connection {
   readonly units: Set<string>

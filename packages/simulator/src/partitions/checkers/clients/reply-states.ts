@@ -4,11 +4,20 @@ import {
   ErrorCode,
   isSequential as isSequentialMode,
   OpCode,
+  type SessionId,
 } from '@quorate/protocol'
+import { effectsProblem, resultsProblem } from '../../../checkers/predicted-writes.ts'
 import { statProblem } from '../../../checkers/read-state.ts'
-import type { Answer, Operation, WriteOperation } from '../../../client/operation.ts'
+import {
+  type Answer,
+  hasKeeperWrite,
+  type Operation,
+  type WriteOperation,
+  writesIn,
+} from '../../../client/operation.ts'
 import { textOf } from '../../../client/operation-codec.ts'
 import { parentOf } from '../../../history/txn-steps.ts'
+import { pathsInvolved, type Prediction, predictWrites } from '../../../history/write-prediction.ts'
 import type { Commit } from '../../model/combined-history.ts'
 import type { CombinedNode, CombinedTree, NodeSpan } from '../../model/combined-tree.ts'
 import { isAtOrBelow, quotaAboveUnits, unitOf } from '../../model/units.ts'
@@ -62,12 +71,6 @@ export function differenceOf(shown: Shown, node: CombinedNode | undefined): stri
   return isSame ? undefined : `${path} has the children [${node.children.join(', ')}]`
 }
 
-export function writesIn(operation: Operation): readonly WriteOperation[] {
-  if (operation.type === 'multi') return operation.operations
-  const { type } = operation
-  return type === 'create' || type === 'delete' || type === 'setData' ? [operation] : []
-}
-
 export function crossesUnits(writes: readonly WriteOperation[]): boolean {
   return writes.some(
     ({ path }) => path === quotaAboveUnits || unitOf(path) !== unitOf(writes[0]!.path),
@@ -92,8 +95,16 @@ export function writeProblem(
 ): string | undefined {
   if (operation.type === 'deleteSubtree') return stepProblem(operation, answer, commit)
   const asked = writesIn(operation)
+  const before = { tree, position: commit.index - 1, session: commit.header.clientId }
+  if (hasKeeperWrite(operation)) {
+    const prediction = predictWrites(asked, before)
+    return (
+      effectsProblem(prediction, commit.writes) ??
+      resultsProblem(prediction, { operation, err: ErrorCode.Ok, answer })
+    )
+  }
   const first = asked[0]!
-  const err = errorAt(tree, first, commit.index - 1)
+  const { err } = predictWrites([first], before)
   if (err !== ErrorCode.Ok) return `it should have failed with ${err}`
   const changing = asked.filter(({ type }) => type !== 'check')
   const done = commit.writes.filter(({ type }) => type !== OpCode.check)
@@ -128,26 +139,18 @@ function stepProblem(
   return `its transaction changes ${paths.join(', ')}, and the step is ${isLast ? '' : 'not '}the last`
 }
 
-/** The first commit index, at or after `floor`, at which the write would fail with `err`. */
+/** The first commit index, at or after `floor`, at which the model's prediction for the writes explains their failure. */
 export function firstFailure(
   tree: CombinedTree,
-  write: WriteOperation,
-  { err, floor }: { readonly err: number; readonly floor: number },
+  writes: readonly WriteOperation[],
+  { floor, session }: { readonly floor: number; readonly session: SessionId },
+  explains: (prediction: Prediction) => boolean,
 ): number | undefined {
-  const spans = [...tree.spansOf(write.path), ...tree.spansOf(parentOf(write.path))]
+  const spans = [...pathsInvolved(tree, writes)].flatMap((path) => tree.spansOf(path))
   const indexes = spans.filter(({ to }) => to >= floor).map(({ from }) => Math.max(from, floor))
-  return indexes.toSorted((a, b) => a - b).find((index) => errorAt(tree, write, index) === err)
-}
-
-function errorAt(tree: CombinedTree, write: WriteOperation, index: number): number {
-  const node = tree.nodeAt(write.path, index)
-  if (write.type === 'create') {
-    if (tree.nodeAt(parentOf(write.path), index) === undefined) return ErrorCode.NoNode
-    return node === undefined || isSequential(write) ? ErrorCode.Ok : ErrorCode.NodeExists
-  }
-  if (node === undefined) return ErrorCode.NoNode
-  if (write.version !== -1 && write.version !== node.version) return ErrorCode.BadVersion
-  return write.type === 'delete' && node.childCount > 0 ? ErrorCode.NotEmpty : ErrorCode.Ok
+  return indexes
+    .toSorted((a, b) => a - b)
+    .find((position) => explains(predictWrites(writes, { tree, position, session })))
 }
 
 function isFor(write: WriteOperation, path: string): boolean {

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ErrorCode, OpCode, type TxnBody } from '@quorate/protocol'
+import { KeeperResults } from '../../src/checkers/keeper-results.ts'
+import type { Operation } from '../../src/client/operation.ts'
+import type { Observation } from '../../src/history/observation.ts'
+import { applied, createBody, invoked, judged, replied, txnOf } from './wrong-history.ts'
+
+/** The verdict on request 3, which finds the nodes `/a` and `/a/b`. */
+function verdictOn(operation: Operation, body: TxnBody, ...later: Observation[]): string {
+  const nodes = ['/a', '/a/b'].map((path, at) => applied(txnOf(at + 1, createBody(path))))
+  const history = [...nodes, invoked(3, operation), applied(txnOf(3, body)), ...later]
+  return judged((_, committed) => new KeeperResults(committed), history) ?? 'right'
+}
+
+function deletes(...paths: string[]): TxnBody {
+  return { type: OpCode.multi, txns: paths.map((path) => ({ type: OpCode.delete, path })) }
+}
+
+const removal = { type: 'removeRecursive', path: '/a', limit: 2 } as const
+const notEmpty: TxnBody = { type: OpCode.error, err: ErrorCode.NotEmpty }
+
+test('a recursive remove deletes the whole subtree, children first', () => {
+  assert.equal(verdictOn(removal, deletes('/a/b', '/a')), 'right')
+  assert.match(verdictOn(removal, deletes('/a', '/a/b')), /its transaction has/)
+  assert.match(verdictOn(removal, deletes('/a')), /its transaction has/)
+})
+
+test('a recursive remove fails exactly if the subtree exceeds its limit', () => {
+  assert.equal(verdictOn({ ...removal, limit: 1 }, notEmpty), 'right')
+  assert.match(verdictOn({ ...removal, limit: 1 }, deletes('/a/b', '/a')), /should be -111/)
+  assert.match(verdictOn(removal, notEmpty), /should be 0/)
+})
+
+test('a write of a multi sees the effects of those before it, and has one result', () => {
+  const multi: Operation = {
+    type: 'multi',
+    operations: ['/a/b', '/a'].map((path) => ({ type: 'tryRemove', path, version: 0 })),
+  }
+  const verdictWith = (...types: (2 | 505)[]): string => {
+    const answer = { results: types.map((type) => ({ type })) }
+    return verdictOn(multi, deletes('/a/b', '/a'), replied(3, 3, multi, { answer }))
+  }
+  assert.equal(verdictWith(OpCode.tryRemove, OpCode.tryRemove), 'right')
+  assert.match(verdictWith(OpCode.tryRemove, OpCode.delete), /its results are/)
+  assert.match(verdictWith(OpCode.tryRemove), /its results are/)
+})
