@@ -54,7 +54,7 @@ export const createIfNotExists = (path: string, more = {}): MultiOp => ({
 export function checkStat(path: string, fields = {}, version = -1): MultiOp {
   const longs = { czxid: -1, mzxid: -1, ctime: -1, mtime: -1, pzxid: -1, ephemeralOwner: -1n }
   const ints = { version: -1, cversion: -1, aversion: -1, dataLength: -1, numChildren: -1 }
-  return { type: 504, path, version, stat: { ...longs, ...ints, ...fields } } as MultiOp
+  return { type: 504, path, version, stat: { ...longs, ...ints, ...fields } }
 }
 
 /** The record of an operation, as it is sent outside a multi. */
@@ -131,19 +131,21 @@ export const namesOf = ({ body }: Reply): readonly string[] =>
   getChildrenResponse.decode(new JuteReader(body)).children
 
 /**
- * `/a` has the children `b` (with `c` below it) and `e`, which is ephemeral. `/v` is at version 1. `/locked` and its child allow nothing.
+ * `/a` has the child `b`, with `c` below it. `/v` is at version 1. `/locked` and its child allow nothing.
  * Below `/mixed`, `secret` may not be read, and `kept` lacks DELETE.
  */
+function fill(client: TestClient): void {
+  const mixed = ['/mixed', '/mixed/kept', '/mixed/secret', '/mixed/secret/in']
+  for (const path of ['/a', '/a/b', '/a/b/c', '/v', '/locked', '/locked/in', ...mixed])
+    assert.equal(create(client, path, { data: utf8Encode(path) }).err, 0)
+  setData(client, '/v', 'one')
+  setAcl(client, '/mixed/kept', anyone(Perms.all & ~Perms.delete))
+  setAcl(client, '/mixed/secret', anyone(Perms.all & ~Perms.read))
+  for (const path of ['/locked/in', '/locked']) setAcl(client, path, anyone(0))
+}
+
+/** A server with that tree and the ephemeral node `/a/e`, and the client that owns it. */
 export function sample(store: 'memory' | 'stored', options: Partial<ReplicaOptions> = {}) {
-  const fill = (client: TestClient): void => {
-    const mixed = ['/mixed', '/mixed/kept', '/mixed/secret', '/mixed/secret/in']
-    for (const path of ['/a', '/a/b', '/a/b/c', '/v', '/locked', '/locked/in', ...mixed])
-      assert.equal(create(client, path, { data: utf8Encode(path) }).err, 0)
-    setData(client, '/v', 'one')
-    setAcl(client, '/mixed/kept', anyone(Perms.all & ~Perms.delete))
-    setAcl(client, '/mixed/secret', anyone(Perms.all & ~Perms.read))
-    for (const path of ['/locked/in', '/locked']) setAcl(client, path, anyone(0))
-  }
   const settings = { keeperApi: true, ...options }
   const cold = store === 'stored' ? coldServer(fill, settings) : undefined
   const world = cold?.world ?? new TestReplica(settings)
