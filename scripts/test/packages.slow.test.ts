@@ -11,7 +11,8 @@ import { filesBelow, readText, rootDirectory } from '../repository.ts'
 
 /** What users import or run; the other rooms come with them. */
 const rooms = ['client', 'recipes', 'testkit', 'cli']
-const timeout = 180_000
+/** CI runs this file at a low priority, beside other suites. */
+const timeout = 600_000
 
 let project = ''
 let tarballs: readonly Tarball[] = []

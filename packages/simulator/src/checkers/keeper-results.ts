@@ -90,5 +90,6 @@ const refusals: ReadonlySet<number> = new Set([
 /** The error of the transaction, or of its first operation that failed. */
 function errorOf(body: TxnBody): number {
   const parts = body.type === OpCode.multi ? body.txns : [body]
-  return parts.find((it) => it.type === OpCode.error)?.err ?? ErrorCode.Ok
+  const errors = parts.map((it) => (it.type === OpCode.error ? it.err : ErrorCode.Ok))
+  return errors.find((err) => err !== ErrorCode.Ok) ?? ErrorCode.Ok
 }
