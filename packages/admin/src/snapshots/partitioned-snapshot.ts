@@ -6,6 +6,9 @@ import type { AdminContext } from '../admin-context.ts'
 import type { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
 
+/** A replica closes its image when its group changes leader, which the balancer may cause at any time. */
+const attemptsMax = 3
+
 export function isPartitioned(context: AdminContext): boolean {
   return context.requireOperations().partitions !== undefined
 }
@@ -20,14 +23,17 @@ export async function writePartitionedSnapshot(
   const parts = backupPartsOf(context)
   const { disk } = context.requireOperations().snapshots
   const { openConsistentImage } = await import('@quorate/partition')
-  const image = await openConsistentImage(parts).catch((cause: unknown) => {
-    throw failure('Cannot take a consistent snapshot', cause)
-  })
-  try {
-    const place = { disk, dataDir: context.config.dataDir, signal: context.closing }
-    return { zxid: image.zxid, path: await writeMergedSnapshot(image, place), isTemporary: true }
-  } catch (cause) {
-    throw failure('Cannot write the snapshot', cause)
+  const place = { disk, dataDir: context.config.dataDir, signal: context.closing }
+  for (let attempt = 1; ; attempt++) {
+    const image = await openConsistentImage(parts).catch((cause: unknown) => {
+      throw failure('Cannot take a consistent snapshot', cause)
+    })
+    try {
+      return { zxid: image.zxid, path: await writeMergedSnapshot(image, place), isTemporary: true }
+    } catch (cause) {
+      if (!isGroupFailure(cause) || attempt === attemptsMax)
+        throw failure('Cannot write the snapshot', cause)
+    }
   }
 }
 
@@ -50,8 +56,12 @@ function backupPartsOf(context: AdminContext): BackupParts {
   return partitions.node
 }
 
+function isGroupFailure(cause: unknown): boolean {
+  return (cause as { readonly code?: unknown }).code === 'PARTITION_BACKUP_FAILED'
+}
+
 function failure(action: string, cause: unknown): HttpError {
-  const { code, message } = cause as Error & { readonly code?: unknown }
-  const kind = code === 'PARTITION_BACKUP_FAILED' ? 'SNAPSHOT_UNAVAILABLE' : 'SNAPSHOT_NOT_WRITTEN'
+  const { message } = cause as Error
+  const kind = isGroupFailure(cause) ? 'SNAPSHOT_UNAVAILABLE' : 'SNAPSHOT_NOT_WRITTEN'
   return refusal(kind, `${action}: ${message.replace(/\.$/, '')}.`, { cause })
 }
