@@ -45,8 +45,8 @@ export class KeeperApi {
 
   /** Whether this single read is one of Keeper's, or names a path in `/keeper`. @param reader positioned at its record */
   answers(type: number, { bytes, position, remaining }: JuteReader): boolean {
-    if (!this.#isOn || !ReadRequest.isKnown(type)) return false
-    if (isKeeperRead(type)) return true
+    if (isKeeperRead(type)) return this.#isOn
+    if (this.#parts.options.keeperApi !== true || !ReadRequest.isKnown(type)) return false
     const length = remaining < 4 ? -1 : Math.min(readInt32(bytes, position), remaining - 4)
     return isWithin(keeperPath, bytes, position + 4, position + 4 + length)
   }

@@ -105,7 +105,8 @@ export class ReadHandler {
     return sum
   }
 
-  #expectedBytesOf({ type, bytes, pathStart, pathEnd, isList, isScan }: ReadRequest): number {
+  #expectedBytesOf(request: ReadRequest): number {
+    const { type, bytes, pathStart, pathEnd, isList, isScan, withData } = request
     const { znodes } = this.#tree
     const node = type === OpCode.exists ? absent : znodes.find(bytes, pathStart, pathEnd)
     if (node === absent) return 0
@@ -113,7 +114,7 @@ export class ReadHandler {
     if (!isScan) return Math.max(znodes.childCount(node) * childBytes, znodes.childListBytes(node))
     const count =
       type === OpCode.listRecursive ? znodes.descendantCount(node) : znodes.childCount(node)
-    return count * scannedNodeBytes + (this.#request.withData ? znodes.subtreeBytes(node) : 0)
+    return count * scannedNodeBytes + (withData ? znodes.subtreeBytes(node) : 0)
   }
 
   /** Writes the body of a reply and returns its error code, which is MarshallingError if the request cannot be decoded. */

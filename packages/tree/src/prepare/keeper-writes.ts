@@ -70,7 +70,7 @@ export class KeeperWrites {
     if (request.isPathNull) return ErrorCode.MarshallingError
     if (!isValidPath(bytes, pathStart, pathEnd)) return ErrorCode.BadArguments
     // Only `auth` entries, or the deletes of an earlier operation, can have added so much.
-    if (!this.#ops.addBytes(resultMarkLength)) return ErrorCode.BadArguments
+    if (!this.#ops.addKeeperBytes(resultMarkLength)) return ErrorCode.BadArguments
     const start = writer.position
     const err = this.#prepareEffect(request, context, writer)
     if (harmlessErrors.get(keeperType)?.includes(err) !== true) return err
@@ -136,7 +136,7 @@ export class KeeperWrites {
     const below = this.#descendants(path, request.limit, context)
     if (typeof below === 'number') return below
     const bytes = below.reduce((sum, { length }) => sum + deleteBytes + length, 0)
-    if (!this.#ops.addBytes(bytes)) return ErrorCode.NotEmpty
+    if (!this.#ops.addKeeperBytes(bytes)) return ErrorCode.NotEmpty
     for (const each of below.toReversed()) {
       const parent = this.#changes.find(each, 0, lastSlash(each, 0, each.length))!
       this.#ops.delete(this.#find(each)!, parent, context.zxid)

@@ -81,7 +81,7 @@ export class OpPreparer {
   }
 
   /** Counts what a write of ClickHouse Keeper adds to the transaction. @returns false if a follower might then refuse it as too long */
-  addBytes(count: number): boolean {
+  addKeeperBytes(count: number): boolean {
     this.#keeperBytes += count
     return this.#addedBytes + this.#keeperBytes <= this.#options.juteMaxBuffer / 2
   }

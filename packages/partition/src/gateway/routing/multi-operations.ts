@@ -28,11 +28,10 @@ export function multiOperations(
 ): MultiOperation[] {
   const operations: MultiOperation[] = []
   const isWrite = multiType === OpCode.multi
-  for (
-    let start = reader.position, type;
-    (type = nextOperation(reader)) !== undefined;
-    start = reader.position
-  ) {
+  for (;;) {
+    const start = reader.position
+    const type = nextOperation(reader)
+    if (type === undefined) return operations
     const { pathStart, pathEnd } = isWrite ? readWrite(type, reader) : read.read(type, reader)
     const unit = finder.unitOf(reader.bytes, pathStart, pathEnd)
     const isNamedByServer = isWrite && isCreate(type) && write.isSequential
@@ -47,7 +46,6 @@ export function multiOperations(
       end: reader.position,
     })
   }
-  return operations
 }
 
 /** The index of the first operation that is in another unit than the first, or -1. */

@@ -179,11 +179,11 @@ export class RequestClassifier {
   #classifyMulti(request: Request, kind: 'read' | 'write'): void {
     request.kind = kind
     const operations = this.operations(this.#reader, request)
-    const isKeepers = ({ type }: MultiOperation): boolean =>
+    const needsKeeperApi = ({ type }: MultiOperation): boolean =>
       kind === 'write'
         ? isKeeperWrite(type)
         : type !== OpCode.getData && type !== OpCode.getChildren
-    if (this.#shared.options.keeperApi !== true && operations.some(isKeepers))
+    if (this.#shared.options.keeperApi !== true && operations.some(needsKeeperApi))
       throw new JuteError('JUTE_UNKNOWN_TYPE', 'a multi has an operation of ClickHouse Keeper')
     if (firstCrossing(operations) >= 0) request.kind = 'composite'
     else request.unit = operations[0]?.unit

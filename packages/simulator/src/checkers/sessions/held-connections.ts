@@ -30,7 +30,7 @@ interface Connection extends Attached {
 
 interface Server {
   term: TermStarted | undefined
-  /** Whether the server alone is a quorum of its membership, which weights can make it among several voters. */
+  /** Whether this server's own vote is a quorum. With weights, that is possible even among several voters. */
   isQuorum: boolean
   /** The open connections that got their session during a term. */
   readonly connections: Map<number, Connection>
