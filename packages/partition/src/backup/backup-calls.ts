@@ -12,6 +12,9 @@ export interface BackupParts {
   readonly placement: Pick<Placement, 'layout' | 'groups' | 'units'>
 }
 
+const attemptsMax = 6
+const firstDelayMs = 500
+
 export function groupFailure(group: GroupId, problem: string): PartitionError {
   return new PartitionError('PARTITION_BACKUP_FAILED', `group ${group}: ${problem}`)
 }
@@ -43,16 +46,32 @@ export async function settleAll<T>(work: readonly Promise<T>[]): Promise<T[]> {
   return Promise.all(work)
 }
 
+/** Repeats the work for about 15 s while a group fails it. A leader change fails the calls in flight, and the balancer may cause one at any time. */
+export async function withRetries<T>(parts: BackupParts, work: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await work()
+    } catch (error) {
+      if (!(error instanceof PartitionError) || attempt === attemptsMax) throw error
+      await new Promise<void>((resolve) => {
+        parts.environment.clock.after(firstDelayMs * 2 ** (attempt - 1), resolve)
+      })
+    }
+  }
+}
+
 /**
  * Stops or resumes the writes of clients in all groups, durably, so that a last backup misses no write. It can be repeated after a
  * failure. The root group adds no group while it is stopped, so it stops first and resumes last.
  * @throws PartitionError PARTITION_BACKUP_FAILED
  */
-export async function setWritesStopped(parts: BackupParts, isStopped: boolean): Promise<void> {
-  if (isStopped) await ask(parts, rootGroup, 'stopWrites', { isStopped })
-  await catchUp(parts, rootGroup)
-  await settleAll(
-    parts.placement.groups.map(({ id }) => ask(parts, id, 'stopWrites', { isStopped })),
-  )
-  if (!isStopped) await ask(parts, rootGroup, 'stopWrites', { isStopped })
+export function setWritesStopped(parts: BackupParts, isStopped: boolean): Promise<void> {
+  return withRetries(parts, async () => {
+    if (isStopped) await ask(parts, rootGroup, 'stopWrites', { isStopped })
+    await catchUp(parts, rootGroup)
+    await settleAll(
+      parts.placement.groups.map(({ id }) => ask(parts, id, 'stopWrites', { isStopped })),
+    )
+    if (!isStopped) await ask(parts, rootGroup, 'stopWrites', { isStopped })
+  })
 }

@@ -7,32 +7,27 @@
  */
 import { type GroupId, rootGroup, type StatZxid } from '../model/records.ts'
 import { UnitPatterns } from '../model/unit-patterns.ts'
-import { PartitionError } from '../partition-error.ts'
-import { settleAll, ask, type BackupParts, catchUp, groupFailure } from './backup-calls.ts'
+import {
+  settleAll,
+  ask,
+  type BackupParts,
+  catchUp,
+  groupFailure,
+  withRetries,
+} from './backup-calls.ts'
 import type { CutRecord, LogPoint } from './cut-record.ts'
 import { ImageReader } from './image-reader.ts'
 import { MergedImage } from './merged-image.ts'
 
 /** The longest pause if this server dies during a cut. */
 const pauseMsMax = 3_000
-const attemptsMax = 6
-const firstDelayMs = 500
 
 /**
  * Repeats a failed cut for about 15 s, with writes resumed in between. The caller closes the image.
  * @throws PartitionError PARTITION_BACKUP_FAILED
  */
-export async function openConsistentImage(parts: BackupParts): Promise<MergedImage> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await new Cut(parts).take()
-    } catch (error) {
-      if (!(error instanceof PartitionError) || attempt === attemptsMax) throw error
-      await new Promise<void>((resolve) => {
-        parts.environment.clock.after(firstDelayMs * 2 ** (attempt - 1), resolve)
-      })
-    }
-  }
+export function openConsistentImage(parts: BackupParts): Promise<MergedImage> {
+  return withRetries(parts, () => new Cut(parts).take())
 }
 
 class Cut {
