@@ -1,4 +1,5 @@
 /** Runs the `quorate` command, as a server or with any other arguments. */
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ChildProgram, type Command, type ProgramOptions } from './child-program.ts'
 import { propertyFlags } from './foreign-programs.ts'
@@ -18,7 +19,11 @@ export class QuorateProgram implements ServerKind {
   }
 
   command(configurationFile: string, options: ServerOptions): Command {
-    return this.commandLine(['server', configurationFile], options)
+    const command = this.commandLine(['server', configurationFile], options)
+    return {
+      ...command,
+      environment: { ...command.environment, ...threadChoice(configurationFile) },
+    }
   }
 
   commandLine(args: readonly string[], { properties }: ServerOptions = {}): Command {
@@ -37,6 +42,15 @@ export class QuorateProgram implements ServerKind {
   run(args: readonly string[], options: Partial<ProgramRun> = {}): Promise<ProgramResult> {
     return runProgram({ ...this.commandLine(args), timeoutMs: 60_000, ...options })
   }
+}
+
+/** Applies `TEST_PARTITION_THREADS` to a partitioned server whose configuration leaves the choice open. */
+function threadChoice(configurationFile: string): Command['environment'] {
+  const choice = process.env['TEST_PARTITION_THREADS']
+  if (choice === undefined || !existsSync(configurationFile)) return {}
+  const text = readFileSync(configurationFile, 'utf8')
+  const isOpen = /^quorate\.partitions=/m.test(text) && !text.includes('quorate.partitions.threads')
+  return isOpen ? { SERVER_JVMFLAGS: `-Dquorate.partitions.threads=${choice}` } : {}
 }
 
 /** The built command of this checkout, as users run it. */

@@ -12,6 +12,8 @@ export interface TestRun {
   readonly concurrency: number
   /** The time limit of each file, and of each test that sets none. */
   readonly timeoutMs: number
+  /** A regular expression that selects tests by name. It must match a test in each file. */
+  readonly namePattern: string | undefined
 }
 
 /** Every process imports much the same sources. Node keys its cache by their content. */
@@ -24,8 +26,21 @@ export function findTests(patterns: readonly string[]): readonly string[] {
   return files
 }
 
+export function kindOf(file: string): 'fast' | 'slow' | 'interop' {
+  if (file.startsWith('interop/')) return 'interop'
+  return file.endsWith('.slow.test.ts') ? 'slow' : 'fast'
+}
+
+/** @throws Error if no file is of that kind */
+export function testsOfKind(kind: string): readonly string[] {
+  const all = findTests(['{{packages/*,scripts,.ci}/test,interop}/**/*.test.ts'])
+  const files = all.filter((file) => kindOf(file) === kind)
+  if (files.length === 0) throw new Error(`Unknown kind "${kind}". Expected fast, slow or interop.`)
+  return files
+}
+
 /** @returns whether all tests passed */
-export function runTests({ batches, concurrency, timeoutMs }: TestRun): boolean {
+export function runTests({ batches, concurrency, timeoutMs, namePattern }: TestRun): boolean {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-tests-'))
   try {
     // Node starts files in the order of their names.
@@ -40,6 +55,7 @@ await runBatch(${JSON.stringify(files)}, ${timeoutMs})`,
       return entry
     })
     const args = ['--conditions=source', '--test', `--test-concurrency=${concurrency}`, ...entries]
+    if (namePattern !== undefined) args.unshift(`--test-name-pattern=${namePattern}`)
     const env = { NODE_COMPILE_CACHE: compileCache, ...process.env }
     return spawnSync(process.execPath, args, { stdio: 'inherit', env }).status === 0
   } finally {

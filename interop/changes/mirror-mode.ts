@@ -8,6 +8,7 @@ import { storedMode } from '../storage/ballast.ts'
 
 export interface MirrorMode {
   readonly seed: number
+  readonly killCount: number
   readonly isPartitioned: boolean
   readonly configuration: readonly string[]
   readonly clientOptions: { readonly tls?: TlsOptions }
@@ -26,12 +27,15 @@ const common = [
 export function mirrorMode(text: string = process.env['INTEROP_MIRROR'] ?? 'zab'): MirrorMode {
   const words = text.split(',')
   const known = [...consensusEngines, 'rocksdb', 'partitions', 'tls']
-  const unknown = words.find((word) => !known.includes(word) && !/^seed=\d+$/.test(word))
+  const unknown = words.find((word) => !known.includes(word) && !/^(?:seed|kills)=\d+$/.test(word))
   if (unknown !== undefined)
-    throw new Error(`INTEROP_MIRROR has "${unknown}"; expected ${known.join(', ')} or seed=N`)
+    throw new Error(
+      `INTEROP_MIRROR has "${unknown}"; expected ${known.join(', ')}, seed=N or kills=N`,
+    )
   const isPartitioned = words.includes('partitions')
   const mode = {
     seed: Number(/seed=(\d+)/.exec(text)?.[1] ?? 1),
+    killCount: Number(/kills=(\d+)/.exec(text)?.[1] ?? 50),
     isPartitioned,
     configuration: [
       ...common,

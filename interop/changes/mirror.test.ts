@@ -16,7 +16,7 @@ import { Reader } from './reader.ts'
 import { Writers } from './writers.ts'
 
 const mode = mirrorMode()
-const killCount = 50
+const { killCount } = mode
 const root = '/tenants'
 const units = ['a', 'b', 'y', 'z'].map((name) => `${root}/${name}`)
 /** Its children are listed between the units that change, and make the listing several pages long. */

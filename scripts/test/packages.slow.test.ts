@@ -11,7 +11,7 @@ import { filesBelow, readText, rootDirectory } from '../repository.ts'
 
 /** What users import or run; the other rooms come with them. */
 const rooms = ['client', 'recipes', 'testkit', 'cli']
-/** CI runs this file at a low priority, beside other suites. */
+/** CI runs this file beside other suites. */
 const timeout = 600_000
 
 let project = ''

@@ -1,0 +1,79 @@
+/** Chooses the suites of the gate, and decides which of them run at the same time. */
+import type { Rotation } from './rotation.ts'
+import type { Load, Suite } from './suite.ts'
+
+/** The limit for the recorded seconds. The rest of the gate's 20 minutes is a margin for a slow run. */
+export const gateSecondsMax = 1_080
+
+/** A suite takes foreground and background slots. A quiet one takes all of them. */
+const slotsByLoad: Readonly<Record<Load, readonly [number, number]>> = {
+  quiet: [6, 2],
+  alone: [6, 0],
+  heavy: [3, 0],
+  light: [2, 0],
+  background: [0, 1],
+}
+
+export function stopsRun({ stage }: Suite): boolean {
+  return stage === 'static' || stage === 'tests'
+}
+
+function width({ load }: Suite): number {
+  return slotsByLoad[load][0] + slotsByLoad[load][1]
+}
+
+/** A phase starts when the previous one has ended. Within it, the widest and then the longest suites come first. */
+export function phasesOf(suites: readonly Suite[]): Suite[][] {
+  const sorted = suites.toSorted((a, b) => width(b) - width(a) || b.seconds - a.seconds)
+  return [
+    sorted.filter(({ stage }) => stage === 'static'),
+    sorted.filter(({ stage }) => stage === 'tests'),
+    sorted.filter((suite) => !stopsRun(suite)),
+  ]
+}
+
+/** Removes and returns the first waiting suite that fits beside the running ones. */
+export function takeNext(waiting: Suite[], running: readonly Suite[]): Suite | undefined {
+  const index = waiting.findIndex((suite) =>
+    slotsByLoad.quiet.every(
+      (slots, kind) =>
+        [suite, ...running].reduce((sum, { load }) => sum + slotsByLoad[load][kind]!, 0) <= slots,
+    ),
+  )
+  return index < 0 ? undefined : waiting.splice(index, 1)[0]
+}
+
+/** The duration of a run in which each suite takes its recorded seconds. */
+export function plannedSeconds(suites: readonly Suite[]): number {
+  let now = 0
+  for (const waiting of phasesOf(suites)) {
+    const endBySuite = new Map<Suite, number>()
+    while (waiting.length + endBySuite.size > 0) {
+      const next = takeNext(waiting, [...endBySuite.keys()])
+      if (next === undefined) now = Math.min(...endBySuite.values())
+      else endBySuite.set(next, now + next.seconds)
+      for (const [suite, end] of endBySuite) if (end <= now) endBySuite.delete(suite)
+    }
+  }
+  return now
+}
+
+export function gateOf(suites: readonly Suite[], rotation: Rotation): readonly Suite[] {
+  const gate = suites.filter((suite) => stopsRun(suite) || suite.stage === 'always')
+  const candidates = suites
+    .filter(({ stage }) => stage === 'rotating')
+    .toSorted((a, b) => rotation.seed(a.name) - rotation.seed(b.name))
+  for (const suite of candidates)
+    if (plannedSeconds([...gate, suite]) <= gateSecondsMax) gate.push(suite)
+  return gate
+}
+
+/** @param names of suites, or of groups such as `interop` @throws Error if one matches no suite */
+export function suitesNamed(suites: readonly Suite[], names: readonly string[]): readonly Suite[] {
+  const chosen = names.flatMap((name) => {
+    const found = suites.filter((suite) => `${suite.name}/`.startsWith(`${name}/`))
+    if (found.length > 0) return found
+    throw new Error(`No suite is named "${name}". Run .ci/run --full --list to see the names.`)
+  })
+  return [...new Set(chosen)]
+}

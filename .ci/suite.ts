@@ -1,0 +1,39 @@
+/** The columns of the table of suites. */
+
+/**
+ * - `static` and `tests` run first, in this order, and a failure in either stops the run.
+ * - `always` suites are part of every run.
+ * - `rotating` suites share the rest of the gate's time.
+ * - `full` suites run only with `--full`.
+ */
+export type Stage = 'static' | 'tests' | 'always' | 'rotating' | 'full'
+
+/**
+ * - `light` suites mostly wait, so three run at once.
+ * - `heavy` suites keep a core busy, or have sessions that a loaded machine would lose. Two run at once.
+ * - `background` suites do not depend on their speed. Two run at a low priority, in addition to the others.
+ * - `alone` suites run only beside background suites.
+ * - `quiet` suites run beside nothing.
+ */
+export type Load = 'light' | 'heavy' | 'background' | 'alone' | 'quiet'
+
+/** `.ci/install` provides all but `shared`, the folder of reference suites beside the clone. Without it, those are left out. */
+export type Need = 'debian' | 'kubernetes' | 'acceptance' | 'shared'
+
+export interface Check {
+  /** A bash command that runs in the root of the clone. `$WORK` is an empty directory. */
+  readonly command: string
+  readonly needs?: readonly Need[]
+  /** The test files that the command runs completely. */
+  readonly files?: readonly string[]
+  /** How the last line of the output must start, for a command that exits with 0 even if it fails. */
+  readonly lastLine?: string
+}
+
+export interface Suite extends Check {
+  readonly name: string
+  readonly stage: Stage
+  readonly load: Load
+  /** The measured duration on two cores, beside the suites that its load allows. */
+  readonly seconds: number
+}

@@ -1,0 +1,153 @@
+/** The table of suites. A run prints each suite's duration beside the recorded one: update a row when they differ much. */
+import { consensusEngines } from '../harness/consensus.ts'
+import { testsOfKind } from '../scripts/test-runner.ts'
+import {
+  acceptance,
+  cases,
+  interop,
+  interopPart,
+  kazoo,
+  released,
+  simulate,
+  slow,
+} from './checks.ts'
+import type { Rotation } from './rotation.ts'
+import type { Check, Load, Stage, Suite } from './suite.ts'
+
+type Row = readonly [name: string, seconds: number, load: Load, check: Check]
+
+/** Seeds that once failed. */
+const regressions = [
+  '--seed 471050727',
+  '--seed 880001087',
+  '--seed 880001101',
+  '--seed 880001031 --consensus raft',
+  '--seed 251 --consensus paxos --duration-ms 8000 --load 40',
+]
+const short = '--duration-ms 8000'
+const stores = `${short} --storage mixed --clients 6 --load 60`
+
+// prettier-ignore
+const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]>> = {
+  static: () => [
+    ['build', 5, 'quiet', { command: 'npm run -s build && tsc -p .ci' }],
+    ['lint', 60, 'heavy', { command: 'npm run -s lint' }],
+    ['layers', 20, 'heavy', { command: 'npm run -s layers' }],
+  ],
+
+  tests: () => [
+    ['tests', 240, 'quiet', { command: 'npm test', files: testsOfKind('fast') }],
+    ['released/api', 20, 'alone', released('check-api')],
+    ['released/data', 80, 'alone', released('check-data')],
+  ],
+
+  always: (rotation) => [
+    ['short/faults', 100, 'light', interopPart('faults/faults', rotation.pick('faults', ['3 zab', '3 raft', '3 paxos']))],
+    ['short/kills', 70, 'heavy', interopPart('kills/kills', `on ${rotation.pick('kills', consensusEngines)}`)],
+    ['short/cuts', 20, 'heavy', interopPart('cuts/process-cuts', `on ${rotation.pick('cuts', consensusEngines)}`)],
+    ['short/continuity', 40, 'heavy', interopPart('continuity/continuity', `a ${rotation.pick('continuity', consensusEngines)} leader`)],
+    ['short/mirror', 40, 'heavy', shortMirror(rotation)],
+    ['short/differential', 40, 'light', interopPart('differential/differential', '20,000 operations')],
+    ['short/mixed', 50, 'heavy', interopPart('mixed/mixes', rotation.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
+    // kazoo's tests have short waits, and races between their own threads.
+    ['accept/kazoo', 130, 'quiet', kazoo({ passed: 475 })],
+    ['seeds/regressions', 40, 'background', simulate(...regressions)],
+    ['seeds/default', 150, 'background', fresh(rotation, 6, '')],
+    ['seeds/short', 200, 'background', fresh(rotation, 14, short)],
+    ['seeds/stores', 60, 'background', fresh(rotation, 4, stores)],
+    ['seeds/autopilot', 60, 'background', fresh(rotation, 4, '--autopilot')],
+    ['seeds/partitions', 100, 'background', fresh(rotation, 4, '--partitions')],
+  ],
+
+  rotating: () => [
+    ['api-reference', 40, 'heavy', { command: 'npm run -s docs:api' }],
+    ['stored-tree', 20, 'heavy', { command: 'npm run -s test:stored' }],
+    ['cases/general', 150, 'light', cases('.', 22_500)],
+    ['cases/production', 150, 'light', cases('production', 22_700, 'kubernetes')],
+    ['accept/kazoo-partitioned', 90, 'quiet', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
+    ['accept/node-zookeeper', 100, 'light', acceptance('node-zookeeper', { passed: 14 })],
+    ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],
+    ['accept/tooz', 40, 'light', acceptance('tooz', { passed: 83, skipped: 8 })],
+    ['accept/zkcli', 40, 'light', acceptance('zkcli', { passed: 148 })],
+    ['slow/scripts', 150, 'light', slow('{scripts,.ci}/test/*')],
+    ['slow/cli', 150, 'light', slow('packages/cli/test/{.,!(restore|recover)}/*')],
+    ['slow/restore', 150, 'light', slow('packages/cli/test/{restore,recover}/*')],
+    ['slow/server', 150, 'light', slow('packages/{admin,server}/test/**/*')],
+    ['slow/libraries', 150, 'light', slow('packages/!(admin|cli|server|simulator)/test/**/*')],
+    ['slow/seeds', 150, 'light', slow('packages/simulator/test/*seeds')],
+    ['slow/scenarios', 150, 'light', slow('packages/simulator/test/{!(*seeds),client/*,scenarios/*}')],
+    ['slow/partitions', 150, 'light', slow('packages/simulator/test/partitions/**/*')],
+    ['slow/mutants', 150, 'alone', slow('packages/simulator/test/planted/*')],
+    ['interop/chart', 150, 'light', interop('deploy/chart{,-values}', 'kubernetes')],
+    ['interop/chart-upgrade', 150, 'light', interop('deploy/chart-upgrade', 'kubernetes')],
+    ['interop/client', 150, 'light', interop('client/!(installation)')],
+    // Chromium aborts its pending requests when another suite adds a network interface.
+    ['interop/console', 100, 'alone', interop('console/*')],
+    ['interop/continuity', 150, 'heavy', interop('continuity/*')],
+    ['interop/crash', 100, 'light', interop('{crash,ensemble}/!(stall|slow-disk)')],
+    ['interop/cuts', 60, 'heavy', interop('cuts/*')],
+    ['interop/differential', 100, 'light', interop('differential/*')],
+    ['interop/floods', 150, 'alone', interop('floods/*')],
+    ['interop/foreign', 150, 'light', interop('foreign/*')],
+    ['interop/image', 100, 'light', interop('deploy/image')],
+    ['interop/install', 150, 'light', interop('install/*')],
+    ['interop/interchange', 60, 'light', interop('interchange/*')],
+    ['interop/judgement', 10, 'light', interop('*/judgement/*')],
+    ['interop/kills', 200, 'heavy', interop('kills/*')],
+    ['interop/metrics', 40, 'light', interop('metrics/*')],
+    ['interop/migration', 150, 'light', interop('mixed/*/*')],
+    ['interop/mirror', 100, 'heavy', interop('changes/*')],
+    ['interop/mixed', 150, 'light', interop('mixed/!(mixes|observer-masters|reconfiguration|roll-over|synchronisation)')],
+    ['interop/mixed-sync', 150, 'light', interop('mixed/{reconfiguration,roll-over,synchronisation}')],
+    ['interop/mixes', 200, 'heavy', interop('mixed/{mixes,observer-masters}')],
+    ['interop/partitions', 150, 'light', interop('partitions/*')],
+    ['interop/recipes', 150, 'light', interop('recipes/*')],
+    ['interop/scaling', 150, 'heavy', interop('scaling/*')],
+    ['interop/security', 150, 'light', interop('security/!(client-tls)')],
+    ['interop/storage', 100, 'light', interop('storage/*')],
+    ['interop/testkit', 60, 'heavy', interop('testkit/*')],
+    ['interop/timing', 100, 'alone', interop('{client/installation,crash/stall,ensemble/slow-disk,security/client-tls}')],
+  ],
+
+  full: (rotation) => [
+    ['long/faults', 400, 'light', interop('faults/*')],
+    ['long/clickhouse', 300, 'heavy', { command: 'npm run -s --ignore-scripts interop:clickhouse', needs: ['debian'] }],
+    ['long/fixed-seeds', 1200, 'background', eachEngine(`${short} --seeds 1..60`)],
+    ['long/fresh-seeds', 400, 'background', fresh(rotation, 20, short)],
+    ['long/stores', 400, 'background', eachEngine(`${stores} --seeds 1..20`)],
+    ['long/autopilot', 500, 'background', eachEngine('--autopilot --seeds 1..30')],
+    ['long/partitions', 800, 'background', eachEngine('--partitions --seeds 1..30')],
+  ],
+}
+
+export function allSuites(rotation: Rotation): readonly Suite[] {
+  return (Object.keys(rowsByStage) as Stage[]).flatMap((stage) =>
+    rowsByStage[stage](rotation).map(([name, seconds, load, check]) => ({
+      name,
+      stage,
+      seconds,
+      load,
+      ...check,
+    })),
+  )
+}
+
+function eachEngine(options: string): Check {
+  return simulate(...consensusEngines.map((engine) => `--consensus ${engine} ${options}`))
+}
+
+/** `count` seeds for each engine. */
+function fresh(rotation: Rotation, count: number, options: string): Check {
+  const runs = consensusEngines.map((engine) => `--consensus ${engine} --seeds ${count} ${options}`)
+  return simulate(...runs.map((run) => `--seed ${rotation.seed(run)} ${run}`))
+}
+
+function shortMirror(rotation: Rotation): Check {
+  const features = ['rocksdb', 'partitions', 'tls'].filter((it) => rotation.pick(it, [true, false]))
+  const engine = rotation.pick('mirror', consensusEngines)
+  const mode = [engine, ...features, `seed=${rotation.seed('mirror seed')}`, 'kills=13']
+  return {
+    command: `INTEROP_MIRROR=${mode.join()} ${interop('changes/*').command}`,
+    needs: ['debian'],
+  }
+}

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { scratchDirectory } from '../../harness/scratch.ts'
+import { Rotation } from '../rotation.ts'
+import { runPhase } from '../runner.ts'
+import type { Check, Stage } from '../suite.ts'
+
+async function failuresOf(stage: Stage, ...checks: Check[]) {
+  const scratch = scratchDirectory('runner')
+  const failures: Record<string, string | undefined> = {}
+  await runPhase(
+    checks.map((check, at) => ({ name: `s${at}`, stage, load: 'heavy', seconds: 1, ...check })),
+    {
+      scratch,
+      logDirectory: scratch,
+      stop: new AbortController(),
+      ended: ({ suite, failure }) => void (failures[suite.name] = failure),
+    },
+  )
+  return failures
+}
+
+test('a failure in an early stage ends the running suites and starts no other', async () => {
+  const checks = [{ command: 'sleep 1000' }, { command: 'exit 3' }, { command: 'true' }]
+  assert.deepEqual(await failuresOf('static', ...checks), { s1: 'exit 3' })
+})
+
+test('a later stage reports every exit code, wrong last line and process left running', async () => {
+  const failures = await failuresOf(
+    'always',
+    { command: 'exit 3' },
+    { command: 'echo 2 passed', lastLine: '3 passed' },
+    { command: 'echo 3 passed of 3', lastLine: '3 passed' },
+    { command: 'setsid sleep 60 &' },
+  )
+  assert.deepEqual(failures, {
+    s0: 'exit 3',
+    s1: 'expected "3 passed"',
+    s2: undefined,
+    s3: 'left running: sleep 60 ',
+  })
+})
+
+test('the rotation depends only on the contents of packages/ that git does not ignore', () => {
+  const root = scratchDirectory('rotation')
+  execFileSync('git', ['init', '-q', root])
+  mkdirSync(join(root, 'packages'))
+  const keyAfter = (file: string, text: string) => {
+    writeFileSync(join(root, file), text)
+    return Rotation.ofCheckout(root).key
+  }
+  const key = keyAfter('packages/a.ts', 'a')
+  execFileSync('git', ['-C', root, 'add', '.'])
+  assert.equal(keyAfter('.gitignore', 'dist'), key)
+  assert.equal(keyAfter('packages/dist', 'built'), key)
+  assert.notEqual(keyAfter('packages/a.ts', 'b'), key)
+})
