@@ -274,7 +274,8 @@ export class ClientModel {
   }
 
   changeTold({ call, event, path, zxid }: ChangeReported): string | undefined {
-    if (this.#isUntracked) return undefined
+    // Events that arrived before tracking stopped are still due.
+    if (this.#isUntracked && !this.#due.some(({ type }) => type === 'change')) return undefined
     const [due] = this.#due
     const what = `reports ${event} ${path} at ${zxid}`
     if (due?.type !== 'change') return this.#says(`${what}, but ${describeDue(due)} is due`)
@@ -329,7 +330,8 @@ export class ClientModel {
     }
     // While a closing client lets its calls finish, it still reports connection changes and reconnects.
     if (state === 'disconnected' && this.#isClosing && !this.#isConnected) return undefined
-    if (state !== 'expired') return this.#says(`wrongly reports the state ${state}`)
+    if (state !== 'expired')
+      return this.#says(`wrongly reports the state ${state}; ${describeDue(due)} is due`)
     this.#isOver = true
     this.#overAtUs = atUs
     return this.#givenUpProblem(atUs)

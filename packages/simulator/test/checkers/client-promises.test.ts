@@ -256,6 +256,16 @@ test('client-promises: every listener is told of an event, before later replies 
   assert.match(judge(start, ...read, more, both)!, /returns before the change/)
 })
 
+test('client-promises: an event stays due when a call is abandoned before its listeners run', () => {
+  const abandoned = [notified(6), returned(2, 'OperationTimeout')]
+  const lost = [disconnected, stateTold('disconnected')]
+  const verdictWith = (...changes: Observation[]): string | undefined =>
+    judge(start, ...read, [called(2, setX, 1_000)], [...abandoned, ...changes], lost, [ended])
+  assert.equal(verdictWith(changeTold(undefined, 6), changeTold(1, 6)), undefined)
+  assert.match(verdictWith(changeTold(undefined, 7))!, /at 6 .* is due/)
+  assert.match(verdictWith(changeTold(undefined, 6))!, /\(listeners 1\) is due/)
+})
+
 test('client-promises: an event that nobody waits for is told to nobody', () => {
   assert.equal(judge(start, [notified(6)], [ended]), undefined)
   assert.match(judge(start, [notified(6), changeTold(undefined, 6)])!, /nothing is due/)
