@@ -1,4 +1,11 @@
-import { ErrorCode, OpCode, type SessionId, type Txn, type TxnBody } from '@quorate/protocol'
+import {
+  ErrorCode,
+  isEphemeral,
+  OpCode,
+  type SessionId,
+  type Txn,
+  type TxnBody,
+} from '@quorate/protocol'
 import { describe, hasKeeperWrite, type Operation, writesIn } from '../client/operation.ts'
 import type { CommittedTree } from '../history/committed-tree.ts'
 import type { Observation, Replied } from '../history/observation.ts'
@@ -14,14 +21,22 @@ import { tooLate } from './write-outcomes.ts'
  *
  * 1. The transaction has exactly the predicted effects or the predicted error, whether or not the client receives a reply.
  * 2. The reply, or the outcome that a server reports later, has the predicted result for each write.
+ * 3. If sessions cannot own ephemeral nodes, a request that would create one is refused before any of its writes is evaluated. A leader
+ *    refuses it with an error transaction, and other servers without one. No other request fails with `EphemeralOnLocalSession`.
  */
 export class KeeperResults implements Checker {
   readonly name = 'keeper-results'
-  readonly reads: Checker['reads'] = [...committingTypes, 'invoked', 'replied']
+  readonly reads: Checker['reads'] = [
+    ...committingTypes,
+    'invoked',
+    'replied',
+    'ephemeralsDisabled',
+  ]
   readonly #committed: CommittedTree
   readonly #cursor: CommittedCursor
   /** By session and xid. A request has a prediction once it is committed. */
   readonly #requests = new Map<string, { readonly operation: Operation; prediction?: Prediction }>()
+  #areEphemeralsDisabled = false
 
   constructor(committed: CommittedTree) {
     this.#committed = committed
@@ -29,6 +44,7 @@ export class KeeperResults implements Checker {
   }
 
   observe(observation: Observation): string | undefined {
+    if (observation.type === 'ephemeralsDisabled') this.#areEphemeralsDisabled = true
     if (observation.type === 'invoked' && hasKeeperWrite(observation.operation)) {
       const { session, xid, operation } = observation
       this.#requests.set(`${session}/${xid}`, { operation })
@@ -46,8 +62,12 @@ export class KeeperResults implements Checker {
     const request = this.#requests.get(`${session}/${cxid}`)
     const err = errorOf(txn.body)
     if (request === undefined || tooLate.has(err)) return undefined
+    const isRefused = this.#isRefused(request.operation)
+    if (isRefused && err === ephemeralRefusal.err) return undefined
     const before = { tree: this.#committed.now, position: zxid - 1, session }
-    const prediction = predictWrites(writesIn(request.operation), before)
+    const prediction = isRefused
+      ? ephemeralRefusal
+      : predictWrites(writesIn(request.operation), before)
     request.prediction = prediction
     const problem =
       err === prediction.err
@@ -75,15 +95,24 @@ export class KeeperResults implements Checker {
     if (operation === undefined) return undefined
     if (prediction !== undefined) return resultsProblem(prediction, { operation, err, answer })
     const errors = answer.results?.map((it) => ('err' in it ? it.err : ErrorCode.Ok)) ?? [err]
+    if (this.#isRefused(operation) && errors.includes(ephemeralRefusal.err)) return undefined
     return errors.some((it) => refusals.has(it)) ? undefined : 'no transaction has executed it'
+  }
+
+  #isRefused(operation: Operation): boolean {
+    return (
+      this.#areEphemeralsDisabled &&
+      writesIn(operation).some((write) => 'mode' in write && isEphemeral(write.mode))
+    )
   }
 }
 
-/** The errors of a request that the leader did not evaluate. */
+const ephemeralRefusal: Prediction = { err: ErrorCode.EphemeralOnLocalSession, effects: [] }
+
+/** The errors with which any request can fail before the leader evaluates it. */
 const refusals: ReadonlySet<number> = new Set([
   ErrorCode.SessionExpired,
   ErrorCode.SessionMoved,
-  ErrorCode.EphemeralOnLocalSession,
   ErrorCode.NotReadOnly,
 ])
 

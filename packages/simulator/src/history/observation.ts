@@ -267,6 +267,11 @@ export interface LocalSessionsReported {
   readonly sessions: readonly SessionId[]
 }
 
+/** The ensemble is configured with local sessions that are never upgraded, so no session can own an ephemeral node. */
+export interface EphemeralsDisabled {
+  readonly type: 'ephemeralsDisabled'
+}
+
 /** A server stopped without being asked to. */
 export interface ServerFailed {
   readonly type: 'serverFailed'
@@ -479,6 +484,7 @@ export type Observation =
   | Settled
   | SessionExpired
   | LocalSessionsReported
+  | EphemeralsDisabled
   | ServerFailed
   | DigestMismatched
   | ClientOpened

@@ -81,6 +81,8 @@ export class Ensemble implements EnsembleOperator {
       ...options.fixedSettings,
     }
     world.scheduler.note('operator', 'configures servers with %', JSON.stringify(this.settings))
+    if (this.settings.localSessions === 'refused-ephemerals')
+      world.observe({ type: 'ephemeralsDisabled' })
     const voters = Array.from({ length: options.voterCount }, (_, at) => at + 1)
     this.#groupLines = this.settings.hasGroups ? groupLines(voters, random) : []
     const count = options.voterCount + options.observerCount + options.spareCount

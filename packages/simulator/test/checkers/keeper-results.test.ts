@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ErrorCode, OpCode, type TxnBody } from '@quorate/protocol'
+import { CreateMode, ErrorCode, OpCode, type TxnBody } from '@quorate/protocol'
 import { KeeperResults } from '../../src/checkers/keeper-results.ts'
 import type { Operation } from '../../src/client/operation.ts'
 import type { Observation } from '../../src/history/observation.ts'
@@ -10,6 +10,10 @@ import { applied, createBody, invoked, judged, replied, txnOf } from './wrong-hi
 function verdictOn(operation: Operation, body: TxnBody, ...later: Observation[]): string {
   const nodes = ['/a', '/a/b'].map((path, at) => applied(txnOf(at + 1, createBody(path))))
   const history = [...nodes, invoked(3, operation), applied(txnOf(3, body)), ...later]
+  return verdictOnHistory(...history)
+}
+
+function verdictOnHistory(...history: Observation[]): string {
   return judged((_, committed) => new KeeperResults(committed), history) ?? 'right'
 }
 
@@ -44,4 +48,38 @@ test('a write of a multi sees the effects of those before it, and has one result
   assert.equal(verdictWith(OpCode.tryRemove, OpCode.tryRemove), 'right')
   assert.match(verdictWith(OpCode.tryRemove, OpCode.delete), /its results are/)
   assert.match(verdictWith(OpCode.tryRemove), /its results are/)
+})
+
+/** A multi whose first write fails if the leader evaluates it. */
+function multiCreating(mode: CreateMode): Operation {
+  const create = { type: 'createIfNotExists', path: '/b', data: '', mode } as const
+  return { type: 'multi', operations: [{ type: 'delete', path: '/a', version: -1 }, create] }
+}
+
+const ephemeral = multiCreating(CreateMode.ephemeral)
+const persistent = multiCreating(CreateMode.persistent)
+const disabled: Observation = { type: 'ephemeralsDisabled' }
+const refusal = { err: ErrorCode.EphemeralOnLocalSession }
+
+function failed(operation: Operation, { err }: { err: number }): Observation[] {
+  const txn = txnOf(1, { type: OpCode.error, err })
+  return [invoked(1, operation), applied(txn), replied(1, 1, operation, { err })]
+}
+
+function refusedByFollower(operation: Operation): Observation[] {
+  return [invoked(1, operation), replied(1, 0, operation, refusal)]
+}
+
+test('a leader refuses a whole request exactly if it has an ephemeral node that the session cannot own', () => {
+  assert.equal(verdictOnHistory(disabled, ...failed(ephemeral, refusal)), 'right')
+  assert.match(verdictOnHistory(...failed(ephemeral, refusal)), /should be -101/)
+  assert.match(verdictOnHistory(disabled, ...failed(persistent, refusal)), /should be -101/)
+  const evaluated = failed(ephemeral, { err: ErrorCode.NoNode })
+  assert.match(verdictOnHistory(disabled, ...evaluated), /should be -120/)
+})
+
+test('a follower refuses a request only if it has an ephemeral node that the session cannot own', () => {
+  assert.equal(verdictOnHistory(disabled, ...refusedByFollower(ephemeral)), 'right')
+  assert.match(verdictOnHistory(...refusedByFollower(ephemeral)), /wrong result/)
+  assert.match(verdictOnHistory(disabled, ...refusedByFollower(persistent)), /wrong result/)
 })
