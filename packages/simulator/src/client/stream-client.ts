@@ -18,7 +18,12 @@ import { isSystemPath } from '../history/model-tree.ts'
 import type { StreamEvent, StreamItem, StreamTarget } from '../history/stream-observation.ts'
 import { charsOf } from '../history/tree-view.ts'
 import type { Host } from '../host.ts'
-import { changeGuardedNode, guardedRoot } from '../workload/guarded.ts'
+import {
+  addAndRemoveEntry,
+  changeGuardedNode,
+  entryPath,
+  guardedRoot,
+} from '../workload/guarded.ts'
 import { AbortByHand } from './abort-by-hand.ts'
 import type { ApplicationParts } from './application-process.ts'
 import { JobProcess } from './job-process.ts'
@@ -47,6 +52,9 @@ const scopes: readonly StreamTarget['scope'][] = [
   'node',
 ]
 const resumeChance = 0.7
+/** This stream is idle until its reader commits a transaction that begins outside its scope. */
+const entryTarget: StreamTarget = { path: entryPath, scope: 'node', lists: false }
+const entryChance = 0.2
 /** Cursors from within a transaction or a listing, and those of progress items, are rare and are saved more often. */
 const saveChances = { rare: 0.3, common: 0.03 }
 const historyPagesMax = 3
@@ -109,8 +117,9 @@ export class StreamClient extends JobProcess {
   /** Reads one stream. Its events are dropped once the process has replaced this client. */
   async #read(zk: ZooKeeper): Promise<void> {
     const { random } = this
-    const saved = this.#drawSaved()
-    const target = saved?.target ?? this.#drawTarget()
+    const isOfEntry = random.chance(entryChance)
+    const saved = isOfEntry ? undefined : this.#drawSaved()
+    const target = isOfEntry ? entryTarget : (saved?.target ?? this.#drawTarget())
     const report = (event: StreamEvent): void => this.#report(zk, event)
     report({ type: 'begun', target, from: saved?.number })
     if (!this.isResting && random.chance(0.3)) await this.#sync(zk, target.path)
@@ -178,6 +187,7 @@ export class StreamClient extends JobProcess {
     try {
       if (!isLast && (this.isResting || random.chance(0.5))) return
       this.#hurried = stream
+      if (!isLast && target === entryTarget) await addAndRemoveEntry(zk)
       this.#report(zk, { type: 'syncing' })
       await zk.sync(target.path)
       await stream.caughtUp()

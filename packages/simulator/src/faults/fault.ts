@@ -52,4 +52,6 @@ export interface Fault {
    * @returns a function that ends the fault, or undefined if there is nothing to end
    */
   begin(targets: FaultTargets, random: Prng): (() => void) | undefined
+  /** A mild form of the fault that matters only together with others. It is called whenever a fault of any kind is due. */
+  accompany?(targets: FaultTargets, random: Prng): void
 }

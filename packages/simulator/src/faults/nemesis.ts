@@ -42,6 +42,8 @@ const disturbanceChance = 0.25
 export class Nemesis {
   readonly #targets: FaultTargets
   readonly #random: Prng
+  readonly #accompanyingRandom: Prng
+  readonly #faults: readonly Fault[]
   readonly #choices: readonly Fault[]
   readonly #pauseMsMax: number
   /** The function that ends each active fault. Only one fault of each kind is active at a time. */
@@ -51,6 +53,8 @@ export class Nemesis {
   constructor(targets: FaultTargets, faults: readonly Fault[], pauseMsMax: number) {
     this.#targets = targets
     this.#random = targets.world.random.fork(name)
+    this.#accompanyingRandom = targets.world.random.fork('accompanying faults')
+    this.#faults = faults
     const random = targets.world.random.fork('shares of faults')
     const isFew = faults.length > fewKinds && random.chance(fewKindsChance)
     const kinds = isFew ? Array.from({ length: fewKinds }, () => random.pick(faults)) : faults
@@ -65,6 +69,7 @@ export class Nemesis {
     const delayUs = this.#random.below(this.#pauseMsMax * usPerMs)
     const fault = this.#random.pick(this.#choices)
     this.#next = this.#targets.world.scheduler.after(delayUs, name, `plans ${fault.name}`, () => {
+      for (const other of this.#faults) other.accompany?.(this.#targets, this.#accompanyingRandom)
       this.#begin(fault)
       this.start()
     })

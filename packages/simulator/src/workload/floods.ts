@@ -10,7 +10,9 @@ import type { Workload } from './workload.ts'
 
 const root = '/flood'
 const nodeCount = 4
-const largeValue = 'x'.repeat(16_000)
+const largeValue = 'x'.repeat(30_000)
+/** Writes pace the reads between them, so only a run of reads uses up an event-loop iteration and reaches the fair queue. */
+const runLengths = { mixed: 50, reads: 100 }
 
 export const floodSettings: Omit<ClientSettings, 'servers'> = {
   sessionTimeoutMs: 3_000,
@@ -41,6 +43,7 @@ export function isLimitChange(operation: Operation): boolean {
 export class Floods implements Workload {
   readonly #random: Prng
   #hasRoot = false
+  #requestCount = 0
 
   constructor(random: Prng) {
     this.#random = random
@@ -50,6 +53,8 @@ export class Floods implements Workload {
     const random = this.#random
     if (!this.#hasRoot) return { type: 'create', path: root, data: '', mode: 0 }
     const path = `${root}/n${random.below(nodeCount)}`
+    if (this.#requestCount++ % (runLengths.mixed + runLengths.reads) >= runLengths.mixed)
+      return { type: 'getData', path, watch: false }
     const kind = random.next()
     if (kind < 0.05) return { type: 'create', path, data: largeValue, mode: 0 }
     if (kind < 0.4) return { type: 'setData', path, data: largeValue, version: -1 }

@@ -4,6 +4,8 @@ import { type Acl, openAcl, Perms } from '@quorate/protocol'
 import type { Prng } from '../prng.ts'
 
 export const guardedRoot = '/guarded'
+/** A node that is created only by the second change of a transaction. */
+export const entryPath: string = `${guardedRoot}/entry`
 /** The name of each reader's host begins with this. */
 export const readerName = 'reader'
 
@@ -41,6 +43,14 @@ export async function changeGuardedNode(zk: ZooKeeper, random: Prng): Promise<vo
       return zk.create(guardedRoot, '')
     })
   }
+}
+
+/** Changes the parent and creates {@link entryPath} in one transaction, and then deletes the entry. */
+export async function addAndRemoveEntry(zk: ZooKeeper): Promise<void> {
+  await Promise.all([
+    zk.transaction().set(guardedRoot, '').create(entryPath, '').commit(),
+    zk.delete(entryPath),
+  ])
 }
 
 function isMissing(error: unknown): boolean {

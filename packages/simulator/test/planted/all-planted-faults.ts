@@ -1,3 +1,4 @@
+import { admissionFaults } from './faults/admission.ts'
 import { autopilotFaults } from './faults/autopilot.ts'
 import { broadcastFaults } from './faults/broadcast.ts'
 import { clientFaults } from './faults/client.ts'
@@ -28,6 +29,7 @@ export const allPlantedFaults: readonly PlantedFault[] = [
   ...recoveryFaults,
   ...sessionFaults,
   ...holdFaults,
+  ...admissionFaults,
   ...readFaults,
   ...watchFaults,
   ...treeFaults,

@@ -12,7 +12,7 @@ const simulatedSecondsMost = 400
 const searchesMost = 49
 const wallMsMax = 60_000
 /** Mutants of Raft and Paxos, and those with a scenario. */
-const alwaysSearched = new Set(
+const unbudgetedNames = new Set(
   allPlantedFaults
     .filter((it) => (it.consensus ?? it.scenario) !== undefined)
     .map(({ name }) => name),
@@ -31,14 +31,17 @@ function shortSearches(): readonly { readonly name: string; readonly seedCount: 
   return found.filter((it, at) => {
     simulatedSeconds += it.simulatedSeconds
     const isAffordable = at < searchesMost && simulatedSeconds <= simulatedSecondsMost
-    return isAffordable || alwaysSearched.has(it.name)
+    return isAffordable || unbudgetedNames.has(it.name)
   })
 }
 
 describe('the simulator finds', { concurrency: 2 }, () => {
-  for (const { name, seedCount } of shortSearches()) {
-    const fault = allPlantedFaults.find((it) => it.name === name)
-    if (fault === undefined) continue
+  const results = readResults()
+  const shortNames = new Set(shortSearches().map(({ name }) => name))
+  for (const fault of allPlantedFaults) {
+    const { name, isAlwaysSearched = false } = fault
+    if (!isAlwaysSearched && !shortNames.has(name)) continue
+    const { seedCount } = results[name]
     test(`that ${fault.explanation.toLowerCase().replace(/\.$/, '')} (${name})`, async () => {
       // Any change of the code makes other runs of the same seeds: some more may be needed than last time.
       const { found } = await search(fault, undefined, {

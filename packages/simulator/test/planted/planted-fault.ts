@@ -35,6 +35,10 @@ export interface PlantedFault {
   readonly hasMembers?: boolean
   /** Several processes read change streams. Otherwise none does, so that their checker does not report the bug first. */
   readonly hasStreams?: boolean
+  /** Two clients flood the servers while an administrator changes the limits. */
+  readonly hasFloods?: boolean
+  /** Whether found-faults.slow.test.ts searches for it regardless of its budget. */
+  readonly isAlwaysSearched?: boolean
   /** The runs are those of `--autopilot`. */
   readonly hasAutopilot?: boolean
   /** The runs are those of `--partitions`. */

@@ -44,6 +44,8 @@ const recipeMix = { recipeClientCount: 5, dataClientCount: 3 }
 const memberMix = { clientCount: 1, realClientCount: 0, memberClientCount: 3 }
 /** See {@link PlantedFault.hasStreams}. */
 const streamMix = { streamClientCount: 4, clientCount: 4, loadPerSecond: 80, durationMs: 6_000 }
+/** See {@link PlantedFault.hasFloods}. */
+const floodMix = { floodClientCount: 2, clientCount: 4, loadPerSecond: 40, durationMs: 3_000 }
 /** A run that takes longer is given up. */
 const runWallMsMax = 120_000
 
@@ -138,6 +140,7 @@ export async function search(
         durationMs,
         ...(fault.hasRecipes === true ? recipeMix : {}),
         ...(fault.hasMembers === true ? memberMix : {}),
+        ...(fault.hasFloods === true ? floodMix : {}),
         ...(fault.hasStreams === true ? streamMix : { streamClientCount: 0 }),
       }
       const runStartMs = performance.now()

@@ -18,7 +18,9 @@ import { createFrame, joined, noRecord, ping, setData } from '../../replica-fixt
 import {
   caughtUp,
   closes,
+  createOp,
   lineOf,
+  multi,
   pending,
   put,
   scene,
@@ -111,6 +113,21 @@ describe('a waiting stream', () => {
     )
     assert.deepEqual(reader.lines(), ['created /app/b x'])
     assert.deepEqual([waitingCount(leader), leader.member.counters()['changes_delivered']], [1, 2])
+  })
+
+  test('is woken by any change of a transaction', () => {
+    const { leader, writer } = scene()
+    const paths = ['/app/first', '/app/middle', '/app/last']
+    const readers = paths.map((path) => new StreamClient(leader, { path }))
+    for (const reader of readers) reader.ask({ flags: waits })
+    multi(
+      writer,
+      paths.map((path) => createOp(path)),
+    )
+    assert.deepEqual(
+      readers.map((reader) => reader.pushes().flatMap(({ page }) => page.changes.map(lineOf))),
+      paths.map((path) => [`created ${path} x`]),
+    )
   })
 
   test('gets a progress cursor, which never overtakes a change', () => {

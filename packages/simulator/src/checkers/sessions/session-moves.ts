@@ -8,7 +8,7 @@ import type {
   Released,
   Replied,
 } from '../../history/observation.ts'
-import { CommittedCursor, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
+import { CommittedCursor, epochOf, formatZxid, type TxnHistory } from '../../history/txn-history.ts'
 import { usPerMs } from '../../world.ts'
 import { type Checker, committingTypes } from '../checker.ts'
 
@@ -44,6 +44,8 @@ interface Session {
  * 3. In both cases, the later connection is not closed because the session has moved, and neither is a session's only connection. The
  *    exception is a client that has abandoned a handshake since the start of that epoch, because it may reach the leader at any time.
  * 4. No client resumes a session that ended long ago.
+ * 5. A server does not resume a held connection if the client has written or synced on a later one in an earlier epoch. The server has
+ *    applied that transaction, and the new leader would accept a delayed write from the resumed connection.
  *
  * A local session that reconnects to its server is exempt from 1 and 2. It does not involve the leader, so its earlier requests may still
  * arrive.
@@ -62,6 +64,7 @@ export class SessionMoves implements Checker {
     'disconnected',
     'dropped',
     'released',
+    'resumed',
     'proposed',
   ]
   readonly #cursor: CommittedCursor
@@ -124,6 +127,8 @@ export class SessionMoves implements Checker {
         return observation.code === 'SESSION_MOVED' ? this.#taken(observation) : undefined
       case 'released':
         return observation.reason === 'moved' ? this.#taken(observation) : undefined
+      case 'resumed':
+        return this.#resumed(observation.server, observation.connection)
       case 'proposed':
         if (this.#leaders.has(observation.server)) this.#proposed(observation)
         return undefined
@@ -194,6 +199,20 @@ export class SessionMoves implements Checker {
     for (const other of this.#handshakes.values())
       if (other.client === visit.client && other.epoch >= visit.epoch) return undefined
     return `${server} closes n${connection} because session ${visit.session} has moved, but ${visit.client} uses that connection`
+  }
+
+  #resumed(server: string, connection: number): string | undefined {
+    const visit = this.#visitByConnection.get(connection)
+    if (visit === undefined) return undefined
+    const epoch = this.#epochByServer.get(server) ?? -1
+    const { visits } = this.#session(visit.session)
+    const later = visits
+      .slice(visits.indexOf(visit) + 1)
+      .find(({ fencedAt }) => fencedAt !== undefined && epochOf(fencedAt) < epoch)
+    return (
+      later &&
+      `${server} resumes n${connection}, although ${visit.client} had left it and had written or synced on n${later.connection} at ${formatZxid(later.fencedAt!)}`
+    )
   }
 
   /** Flags a proposal for a request from an earlier connection. A deposed leader may propose it, so only a commit is a violation. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OpCode, type Txn } from '@quorate/protocol'
+import { makeZxid, OpCode, type Txn } from '@quorate/protocol'
 import { SessionMoves } from '../../../src/checkers/sessions/session-moves.ts'
 import type { Observation, TermStarted } from '../../../src/history/observation.ts'
 import { TxnHistory } from '../../../src/history/txn-history.ts'
@@ -74,6 +74,19 @@ test('session-moves: a later leader may apply a write from an earlier connection
     const problem = outcome([created, movedElsewhere, fence, ...election], late)
     assert.match(problem!, /request 7 of client1 is applied as 2, .* synced on n2 at 1/)
   }
+})
+
+test('session-moves: a connection is not resumed after its client has synced on a later one in an earlier epoch', () => {
+  const move = [leads, follows, connected(), created, movedElsewhere, ...election]
+  const resumed: Observation = { type: 'resumed', server: 'server1', connection: 1 }
+  const after = (...events: readonly Observation[]): string | undefined =>
+    verdict(new SessionMoves(new TxnHistory()), [...move, ...events, resumed])
+  const [earlier, current] = [1, 2].map((epoch) =>
+    replied(8, makeZxid(epoch, 5), sync, { connection: 2 }),
+  )
+  assert.match(after(earlier)!, /server1 resumes n1, .* synced on n2 at 1:5/)
+  assert.equal(after(current), undefined, 'the new leader knows the owner')
+  assert.equal(after(), undefined, 'the log does not show the move')
 })
 
 /** The verdict on a sync whose reply arrives after a write of the old connection was committed as 2. */

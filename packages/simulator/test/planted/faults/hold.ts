@@ -105,6 +105,13 @@ export const holdFaults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'superseded-connection-resumed',
+    explanation:
+      'A server holds and resumes a connection although it has seen the session move before the term ended.',
+    isAlwaysSearched: true,
+    edits: [{ file: hold, original: 'if (connection.isSuperseded)', planted: 'if (false)' }],
+  },
+  {
     name: 'sync-hides-move',
     explanation:
       'The first `sync` after a reconnection leaves no transaction, so the previous server resumes its connection and resends its writes.',

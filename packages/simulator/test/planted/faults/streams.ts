@@ -41,6 +41,18 @@ const faults: readonly PlantedFault[] = [
     ],
   },
   {
+    name: 'idle-stream-sees-first-change',
+    explanation: 'Only the first change of a transaction wakes the streams that have caught up.',
+    isAlwaysSearched: true,
+    edits: [
+      {
+        file: 'replica/src/changes/serving/idle-streams.ts',
+        original: 'while (entries.nextChange())',
+        planted: 'if (entries.nextChange())',
+      },
+    ],
+  },
+  {
     name: 'journal-kept-after-trunc',
     explanation: 'The change journal keeps the transactions that the log has dropped.',
     edits: [

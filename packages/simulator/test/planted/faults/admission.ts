@@ -1,0 +1,49 @@
+/** Bugs in fair scheduling and in the administrator's limits. */
+import type { PlantedFault } from '../planted-fault.ts'
+
+const admission = 'replica/src/admission/admission.ts'
+
+const faults: readonly PlantedFault[] = [
+  {
+    name: 'queued-reader-starves',
+    explanation:
+      'A client that has exceeded its share of an event-loop iteration never gets its turn.',
+    edits: [
+      { file: admission, original: 'this.#reads.serve(this.#hasSliceRoom)', planted: '' },
+      {
+        file: admission,
+        original: 'if (!this.#reads.isEmpty) this.#ports.requestTurnEnd()',
+        planted: '',
+      },
+    ],
+  },
+  {
+    name: 'limit-change-strands-client',
+    explanation: 'A change of the limits cancels the timer of a delayed client without waking it.',
+    edits: [
+      {
+        file: admission,
+        original: 'client.lastLimits = noLimits\n      this.#wakeSoon(client)',
+        planted: 'client.lastLimits = noLimits',
+      },
+    ],
+  },
+  {
+    name: 'refusal-overtakes-replies',
+    explanation: 'A request that a limit refuses is answered ahead of earlier requests.',
+    edits: [
+      {
+        file: 'replica/src/connection/client-input.ts',
+        original: 'this.#router.refuseOverLimit(connection, bytes, start)',
+        planted:
+          'connection.reply(new DataView(bytes.buffer, bytes.byteOffset).getInt32(start), connection.lastZxid, -125)',
+      },
+    ],
+  },
+]
+
+export const admissionFaults: readonly PlantedFault[] = faults.map((fault) => ({
+  ...fault,
+  hasFloods: true,
+  isAlwaysSearched: true,
+}))
