@@ -122,9 +122,9 @@ const burstChances = [0, 0.3, 0.6]
 /** The time allowed for convergence. A wiped server takes the longest to rejoin. */
 const settleBoundMs = 30_000
 
-/** By default, half of the seeds run without change streams. That covers the setting, and keeps the cost of a seed down. */
+/** By default, a few seeds run without change streams, which covers that setting. */
 function isJournalOff({ seed, streamClientCount }: SimulationOptions): boolean {
-  return streamClientCount === undefined && new Prng(`journal ${seed}`).chance(0.5)
+  return streamClientCount === undefined && new Prng(`journal ${seed}`).chance(1 / 8)
 }
 
 /** By default, every seventh seed has the writes of ClickHouse Keeper. The others cover the default setting. */

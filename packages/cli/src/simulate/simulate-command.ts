@@ -93,7 +93,7 @@ the same event log, and the same printed hash, on every machine.`,
     'stream-clients': {
       value: 'N',
       read: count,
-      help: 'extra clients that read change streams (default: 1 in half of the seeds)',
+      help: 'extra clients that read change streams (default: 1 in most seeds)',
     },
     load: { value: 'N', read: positive, help: 'operations per virtual second (default 150)' },
     'duration-ms': {
