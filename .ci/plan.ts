@@ -5,21 +5,15 @@ import type { Load, Suite } from './suite.ts'
 /** The limit for the recorded seconds. The rest of the gate's 20 minutes is a margin for a slow run. */
 export const gateSecondsMax = 1_080
 
-/** A suite takes foreground and background slots. A quiet one takes all of them. */
-const slotsByLoad: Readonly<Record<Load, readonly [number, number]>> = {
-  quiet: [6, 2],
-  alone: [6, 0],
-  heavy: [3, 0],
-  light: [2, 0],
-  background: [0, 1],
-}
+/** The share of the machine that a suite takes. */
+const slotsByLoad: Readonly<Record<Load, number>> = { alone: 6, heavy: 3, light: 2 }
 
 export function stopsRun({ stage }: Suite): boolean {
   return stage === 'static' || stage === 'tests'
 }
 
 function width({ load }: Suite): number {
-  return slotsByLoad[load][0] + slotsByLoad[load][1]
+  return slotsByLoad[load]
 }
 
 /** A phase starts when the previous one has ended. Within it, the widest and then the longest suites come first. */
@@ -34,12 +28,8 @@ export function phasesOf(suites: readonly Suite[]): Suite[][] {
 
 /** Removes and returns the first waiting suite that fits beside the running ones. */
 export function takeNext(waiting: Suite[], running: readonly Suite[]): Suite | undefined {
-  const index = waiting.findIndex((suite) =>
-    slotsByLoad.quiet.every(
-      (slots, kind) =>
-        [suite, ...running].reduce((sum, { load }) => sum + slotsByLoad[load][kind]!, 0) <= slots,
-    ),
-  )
+  const free = running.reduce((slots, suite) => slots - width(suite), slotsByLoad.alone)
+  const index = waiting.findIndex((suite) => width(suite) <= free)
   return index < 0 ? undefined : waiting.splice(index, 1)[0]
 }
 

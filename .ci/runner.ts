@@ -52,8 +52,7 @@ async function runSuite(suite: Suite, options: RunOptions): Promise<Result> {
   const mark = randomUUID()
   const startMs = performance.now()
   const log = openSync(logFile, 'w')
-  const niceness = suite.load === 'background' ? '10' : '0'
-  const child = spawn('nice', ['-n', niceness, 'bash', '-c', suite.command], {
+  const child = spawn('bash', ['-c', suite.command], {
     env: { ...process.env, QUORATE_CI_RUN: mark, WORK: work },
     stdio: ['ignore', log, log],
   })

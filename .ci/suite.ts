@@ -9,13 +9,11 @@
 export type Stage = 'static' | 'tests' | 'always' | 'rotating' | 'full'
 
 /**
- * - `light` suites mostly wait, so three run at once.
- * - `heavy` suites keep a core busy, or have sessions that a loaded machine would lose. Two run at once.
- * - `background` suites do not depend on their speed. Two run at a low priority, in addition to the others.
- * - `alone` suites run only beside background suites.
- * - `quiet` suites run beside nothing.
+ * - `light` suites tolerate a busy machine. Three run at once.
+ * - `heavy` suites keep many processes busy, or have sessions that a loaded machine would lose. Two run at once.
+ * - `alone` suites use every core, or depend on how fast a server responds.
  */
-export type Load = 'light' | 'heavy' | 'background' | 'alone' | 'quiet'
+export type Load = 'light' | 'heavy' | 'alone'
 
 /** `.ci/install` provides all but `shared`, the folder of reference suites beside the clone. Without it, those are left out. */
 export type Need = 'debian' | 'kubernetes' | 'acceptance' | 'shared'

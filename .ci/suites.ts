@@ -30,15 +30,15 @@ const stores = `${short} --storage mixed --clients 6 --load 60`
 // prettier-ignore
 const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]>> = {
   static: () => [
-    ['build', 5, 'quiet', { command: 'npm run -s build && tsc -p .ci' }],
+    ['build', 5, 'alone', { command: 'npm run -s build && tsc -p .ci' }],
     ['lint', 60, 'heavy', { command: 'npm run -s lint' }],
     ['layers', 20, 'heavy', { command: 'npm run -s layers' }],
   ],
 
   tests: () => [
-    ['tests', 240, 'quiet', { command: 'npm test', files: testsOfKind('fast') }],
-    ['released/api', 20, 'alone', released('check-api')],
-    ['released/data', 80, 'alone', released('check-data')],
+    ['tests', 240, 'alone', { command: 'npm test', files: testsOfKind('fast') }],
+    ['released/api', 20, 'light', released('check-api')],
+    ['released/data', 80, 'light', released('check-data')],
   ],
 
   always: (rotation) => [
@@ -50,13 +50,13 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['short/differential', 40, 'light', interopPart('differential/differential', '20,000 operations')],
     ['short/mixed', 50, 'heavy', interopPart('mixed/mixes', rotation.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
     // kazoo's tests have short waits, and races between their own threads.
-    ['accept/kazoo', 130, 'quiet', kazoo({ passed: 475 })],
-    ['seeds/regressions', 40, 'background', simulate(...regressions)],
-    ['seeds/default', 150, 'background', fresh(rotation, 6, '')],
-    ['seeds/short', 200, 'background', fresh(rotation, 14, short)],
-    ['seeds/stores', 60, 'background', fresh(rotation, 4, stores)],
-    ['seeds/autopilot', 60, 'background', fresh(rotation, 4, '--autopilot')],
-    ['seeds/partitions', 100, 'background', fresh(rotation, 4, '--partitions')],
+    ['accept/kazoo', 130, 'alone', kazoo({ passed: 475 })],
+    ['seeds/regressions', 40, 'light', simulate(...regressions)],
+    ['seeds/default', 150, 'light', fresh(rotation, 6, '')],
+    ['seeds/short', 200, 'light', fresh(rotation, 14, short)],
+    ['seeds/stores', 60, 'light', fresh(rotation, 4, stores)],
+    ['seeds/autopilot', 60, 'light', fresh(rotation, 4, '--autopilot')],
+    ['seeds/partitions', 100, 'light', fresh(rotation, 4, '--partitions')],
   ],
 
   rotating: () => [
@@ -64,7 +64,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['stored-tree', 20, 'heavy', { command: 'npm run -s test:stored' }],
     ['cases/general', 150, 'light', cases('.', 22_500)],
     ['cases/production', 150, 'light', cases('production', 22_700, 'kubernetes')],
-    ['accept/kazoo-partitioned', 90, 'quiet', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
+    ['accept/kazoo-partitioned', 90, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 100, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],
     ['accept/tooz', 40, 'light', acceptance('tooz', { passed: 83, skipped: 8 })],
@@ -112,11 +112,11 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
   full: (rotation) => [
     ['long/faults', 400, 'light', interop('faults/*')],
     ['long/clickhouse', 300, 'heavy', { command: 'npm run -s --ignore-scripts interop:clickhouse', needs: ['debian'] }],
-    ['long/fixed-seeds', 1200, 'background', eachEngine(`${short} --seeds 1..60`)],
-    ['long/fresh-seeds', 400, 'background', fresh(rotation, 20, short)],
-    ['long/stores', 400, 'background', eachEngine(`${stores} --seeds 1..20`)],
-    ['long/autopilot', 500, 'background', eachEngine('--autopilot --seeds 1..30')],
-    ['long/partitions', 800, 'background', eachEngine('--partitions --seeds 1..30')],
+    ['long/fixed-seeds', 1200, 'light', eachEngine(`${short} --seeds 1..60`)],
+    ['long/fresh-seeds', 400, 'light', fresh(rotation, 20, short)],
+    ['long/stores', 400, 'light', eachEngine(`${stores} --seeds 1..20`)],
+    ['long/autopilot', 500, 'light', eachEngine('--autopilot --seeds 1..30')],
+    ['long/partitions', 800, 'light', eachEngine('--partitions --seeds 1..30')],
   ],
 }
 

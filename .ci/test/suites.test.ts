@@ -39,14 +39,8 @@ test('a name selects one suite or a group, and an unknown name is refused', () =
 test('the plan overlaps suites as far as their loads and stages allow', () => {
   const light = { name: 'a', command: '', stage: 'always', load: 'light', seconds: 10 } as const
   const three = [{ ...light }, { ...light }, { ...light }]
-  assert.equal(plannedSeconds([...three, { ...light, load: 'background' }]), 10)
+  assert.equal(plannedSeconds(three), 10)
   assert.equal(plannedSeconds([...three, light]), 20)
   assert.equal(plannedSeconds([light, { ...light, stage: 'static' }]), 20)
-  assert.equal(
-    plannedSeconds([
-      { ...light, load: 'quiet' },
-      { ...light, load: 'background' },
-    ]),
-    20,
-  )
+  assert.equal(plannedSeconds([light, { ...light, load: 'alone' }]), 20)
 })
