@@ -61,6 +61,8 @@ for (const others of ['quorate', 'apache'] as const) {
         return leader !== undefined && leader.id !== 3 ? leader : undefined
       })
       await small.program.awaitOutput(/DISK_FULL/)
+      // An Apache follower refuses connections for a moment after its leader has started to serve.
+      await ensemble.member(1).awaitServing()
       assert.ok(await tryCreate(ensemble.member(1), '/without', data))
     })
 
