@@ -87,6 +87,8 @@ export class StoreLoader implements TreeLoader {
         ? state.createNode(absent, rootPath, 0, 1, initial)
         : state.createNode(parent, bytes, pathStart, pathEnd, initial)
     const { nodes } = state
+    // A stored tree reuses the record of a path that is already indexed.
+    if (node <= this.#previous) throw repeatedNode(nodes.pathText(node))
     nodes.setLong(node, LongField.mzxid, readLong(bytes, statAt + 8))
     nodes.setLong(node, LongField.mtime, readLong(bytes, statAt + 24))
     nodes.setInt(node, IntField.version, readInt32(bytes, statAt + 32))
@@ -152,9 +154,12 @@ export class StoreLoader implements TreeLoader {
   #endBatch(): void {
     const { nodes } = this.#state
     const repeated = nodes.indexDeferred()
-    if (repeated !== absent)
-      throw new TreeError('TREE_CORRUPT', `the node "${nodes.pathText(repeated)}" appears twice`)
+    if (repeated !== absent) throw repeatedNode(nodes.pathText(repeated))
   }
+}
+
+function repeatedNode(path: string): TreeError {
+  return new TreeError('TREE_CORRUPT', `the node "${path}" appears twice`)
 }
 
 function text(bytes: Uint8Array, start: number, end: number): string {
