@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { scratchDirectory } from '../harness/scratch.ts'
-import { gateOf, phasesOf, plannedSeconds, suitesNamed } from './plan.ts'
+import { gatesOf, phasesOf, plannedSeconds, suitesNamed } from './plan.ts'
 import { Rotation } from './rotation.ts'
 import { type Result, runPhase } from './runner.ts'
 import type { Suite } from './suite.ts'
@@ -58,7 +58,7 @@ async function main(): Promise<boolean> {
   const names = last?.unfinished ?? values.only?.flatMap((list) => list.split(','))
   let suites = allSuites(rotation)
   if (names !== undefined) suites = suitesNamed(suites, ['build', ...names])
-  else if (!values.full) suites = gateOf(suites, rotation)
+  else if (!values.full) suites = rotation.pick('share', gatesOf(suites))
 
   const absent = suites.filter(({ needs }) => needs?.includes('shared') && !existsSync('../shared'))
   for (const { name } of absent) say(`${name} is left out, because ../shared does not exist`)

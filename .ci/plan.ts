@@ -1,5 +1,4 @@
 /** Chooses the suites of the gate, and decides which of them run at the same time. */
-import type { Rotation } from './rotation.ts'
 import type { Load, Suite } from './suite.ts'
 
 /** The limit for the recorded seconds. The rest of the gate's 20 minutes is a margin for a slow run. */
@@ -48,14 +47,19 @@ export function plannedSeconds(suites: readonly Suite[]): number {
   return now
 }
 
-export function gateOf(suites: readonly Suite[], rotation: Rotation): readonly Suite[] {
-  const gate = suites.filter((suite) => stopsRun(suite) || suite.stage === 'always')
-  const candidates = suites
+/** The gates that take turns. Each has the fixed suites and one share of the rotating ones, so long and short suites run equally often. */
+export function gatesOf(suites: readonly Suite[]): readonly (readonly Suite[])[] {
+  const fixed = suites.filter((suite) => stopsRun(suite) || suite.stage === 'always')
+  const largestFirst = suites
     .filter(({ stage }) => stage === 'rotating')
-    .toSorted((a, b) => rotation.seed(a.name) - rotation.seed(b.name))
-  for (const suite of candidates)
-    if (plannedSeconds([...gate, suite]) <= gateSecondsMax) gate.push(suite)
-  return gate
+    .toSorted((a, b) => width(b) * b.seconds - width(a) * a.seconds)
+  const gates: Suite[][] = []
+  for (const suite of largestFirst) {
+    const gate = gates.find((each) => plannedSeconds([...each, suite]) <= gateSecondsMax)
+    if (gate === undefined) gates.push([...fixed, suite])
+    else gate.push(suite)
+  }
+  return gates
 }
 
 /** @param names of suites, or of groups such as `interop` @throws Error if one matches no suite */

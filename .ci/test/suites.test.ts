@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { globSync } from 'node:fs'
 import { test } from 'node:test'
-import { gateOf, gateSecondsMax, plannedSeconds, suitesNamed } from '../plan.ts'
+import { gatesOf, gateSecondsMax, plannedSeconds, suitesNamed } from '../plan.ts'
 import { Rotation } from '../rotation.ts'
 import { allSuites } from '../suites.ts'
 
 const suites = allSuites(new Rotation('test'))
-const gates = Array.from({ length: 100 }, (_, key) => gateOf(suites, new Rotation(String(key))))
+const gates = gatesOf(suites)
 
 test('every test file belongs to exactly one suite', () => {
   const files = globSync('{.ci,*}/**/*.test.{ts,tsx,js,mjs,cjs}', {
@@ -17,17 +17,21 @@ test('every test file belongs to exactly one suite', () => {
 
 test('the recorded seconds of the gate are within its budget', () => {
   assert.ok(gateSecondsMax <= 20 * 60)
-  for (const gate of gates) assert.ok(plannedSeconds(gate) <= gateSecondsMax)
+  for (const gate of gates)
+    assert.ok(
+      plannedSeconds(gate) <= gateSecondsMax,
+      `${gate.at(-1)!.name} does not fit: split it, or shorten the fixed suites`,
+    )
 })
 
-test('every rotating suite gets its turn in the gate', () => {
-  const rare = suites
-    .filter(({ stage }) => stage === 'rotating')
-    .filter((suite) => gates.filter((gate) => gate.includes(suite)).length < 2)
-  assert.deepEqual(
-    rare.map(({ name }) => name),
-    [],
-  )
+test('a rotating suite is in one gate, a long one in none, and every other suite in all', () => {
+  const counts: Record<string, number> = { rotating: 1, full: 0 }
+  for (const suite of suites)
+    assert.equal(
+      gates.filter((gate) => gate.includes(suite)).length,
+      counts[suite.stage] ?? gates.length,
+      suite.name,
+    )
 })
 
 test('a name selects one suite or a group, and an unknown name is refused', () => {
