@@ -138,9 +138,10 @@ class MirrorRun implements AsyncDisposable {
   /** The kill may abandon the move. */
   async #move(): Promise<void> {
     if (!mode.isPartitioned) return
-    const [unit, to] = [this.#random.pick(units), this.#random.below(dataGroupCount + 1)]
+    const [unit, distance] = [this.#random.pick(units), 1 + this.#random.below(dataGroupCount)]
     const { group } = await this.#operator.ask('unit', { unit })
-    if (group !== to && (await this.#operator.move(unit, to)) === to) this.moveCount++
+    const to = (group + distance) % (dataGroupCount + 1)
+    if ((await this.#operator.move(unit, to)) === to) this.moveCount++
   }
 
   #until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
