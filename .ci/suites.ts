@@ -115,11 +115,11 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['long/faults', 530, 'light', interop('faults/*')],
     ['long/install', 745, 'light', interop('install/install')],
     ['long/clickhouse', 255, 'heavy', { command: 'npm run -s --ignore-scripts interop:clickhouse', needs: ['debian'] }],
-    ['long/fixed-seeds', 1200, 'light', eachEngine(`${short} --seeds 1..60`)],
-    ['long/fresh-seeds', 400, 'light', fresh(rotation, 20, short)],
-    ['long/stores', 400, 'light', eachEngine(`${stores} --seeds 1..20`)],
-    ['long/autopilot', 500, 'light', eachEngine('--autopilot --seeds 1..30')],
-    ['long/partitions', 800, 'light', eachEngine('--partitions --seeds 1..30')],
+    ['long/fixed-seeds', 700, 'light', eachEngine(`${short} --seeds 1..60`)],
+    ['long/fresh-seeds', 270, 'light', fresh(rotation, 20, short)],
+    ['long/stores', 140, 'light', eachEngine(`${stores} --seeds 1..20`)],
+    ['long/autopilot', 235, 'light', eachEngine('--autopilot --seeds 1..30')],
+    ['long/partitions', 565, 'light', eachEngine('--partitions --seeds 1..30')],
   ],
 }
 
