@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { statSync } from 'node:fs'
 import { test } from 'node:test'
 import { consensusEngines, consensusLine } from '../../../harness/consensus.ts'
+import type { PartitionHost } from '../../server/src/partitions/partition-host.ts'
 import { createEnsemble } from '../../server/test/ensemble/test-ensemble.ts'
 import { create, placed, untilGroupsServe } from '../../server/test/partitions/placed-units.ts'
 import type { AdminContext } from '../src/admin-context.ts'
@@ -22,7 +23,7 @@ for (const engine of consensusEngines)
     await untilGroupsServe(server, 1)
     await create(server, '/t', '/t/a')
     await placed(server, ['/t/a'])
-    const host = server.operations!.partitions!
+    const host = server.operations!.partitions as PartitionHost
     const context = {
       config: ensemble.config(1),
       closing: t.signal,
