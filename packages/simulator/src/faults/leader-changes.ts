@@ -10,8 +10,6 @@ import { disconnect } from './withhold.ts'
 
 /** The time in which the servers or clients send requests that then go unanswered. */
 const busyMsMax = 150
-/** The probability that a single client moves unnoticed when a fault is due. */
-const singleMoveChance = 0.3
 
 /** Deposes several leaders in a row, each soon after it starts to serve. */
 const electionStorm: Fault = {
@@ -91,7 +89,7 @@ const moveUnnoticed: Fault = {
   },
   /** One client moves, and has time to write. Its half-open connection stays until another fault ends the server's term. */
   accompany({ ensemble, network, world }, random) {
-    if (ensemble?.leader === undefined || !random.chance(singleMoveChance)) return
+    if (ensemble?.leader === undefined) return
     const open = network.connections.filter(({ port, isOver }) => port === 'client' && !isOver)
     if (open.length === 0) return
     world.faults.hit('client.move-unnoticed')
