@@ -72,9 +72,11 @@ export class Credentials {
     this.#claimed = this.#claimed.filter((other) => other !== credential)
   }
 
+  /** A duplicate that still awaits its reply must stay, or nothing would settle its call after a lost connection. */
   #predecessorOf(credential: Credential): Credential | undefined {
     return this.#claimed.find(
-      (other) => other !== credential && bytesEqual(other.packet, credential.packet),
+      (other) =>
+        other !== credential && other.call.isSettled && bytesEqual(other.packet, credential.packet),
     )
   }
 

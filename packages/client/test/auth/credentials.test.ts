@@ -53,6 +53,21 @@ describe('an identity', () => {
     assert.deepEqual(await claimed(), [OpCode.getData])
   })
 
+  it('that is claimed twice at once settles both calls, even if only the first reply arrives', async () => {
+    await claimed()
+    void zk.addAuth('digest', 'bob:secret')
+    const second = zk.addAuth('digest', 'bob:secret').then(() => 'accepted')
+    const outcome = settled(second)
+    await world.settle()
+    world.lastLink.reply(-4)
+    await reconnected(world)
+    await world.settle()
+    for (const { type } of world.lastLink.requests())
+      if (type === OpCode.auth) world.lastLink.reply(-4)
+    await world.settle()
+    assert.equal(outcome.value, 'accepted')
+  })
+
   it('that is claimed again and again is claimed once on the next connection', async () => {
     await claimed()
     for (let i = 0; i < 3; i++) {
