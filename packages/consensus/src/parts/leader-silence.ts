@@ -55,10 +55,9 @@ export interface LeaderSilenceParts {
 }
 
 export class LeaderSilence {
-  /** When input last arrived. Unlike the measure of silence, it is not moved by this server's stalls or disk operations. */
-  contactMs: number
   readonly #parts: LeaderSilenceParts
   readonly #intervalMs: number
+  #contactMs: number
   #heardMs: number
   #checkedMs: number
   /** Whether `heard` was called since the last check. */
@@ -70,12 +69,18 @@ export class LeaderSilence {
     this.#intervalMs = heartbeatTiming(parts.options).learnerIntervalMs
     this.#heardMs = parts.clock.nowMs
     this.#checkedMs = this.#heardMs
-    this.contactMs = this.#heardMs
+    this.#contactMs = this.#heardMs
+  }
+
+  /** When input last arrived. Unlike the measure of silence, it is not moved by this server's stalls or disk operations. */
+  get contactMs(): number {
+    const hasUncheckedBytes = this.#parts.receivedBytes() > this.#receivedBytes
+    return hasUncheckedBytes ? Math.max(this.#contactMs, this.#checkedMs) : this.#contactMs
   }
 
   heard(): void {
     this.restart()
-    this.contactMs = this.#heardMs
+    this.#contactMs = this.#heardMs
   }
 
   /** Input is read again after a pause. */

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { consensusNames } from '@quorate/consensus'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { heartbeatTiming } from '../../src/parts/heartbeats.ts'
+import { LeaderSilence } from '../../src/parts/leader-silence.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'
@@ -17,6 +18,28 @@ test('the limit is 900 ms at usual ticks, and scales with others', () => {
     return `${timing.leaderIntervalMs}/${timing.limitMs}`
   })
   assert.deepEqual(timings, ['1/2', '50/300', '100/900', '100/900', '100/900', '300/2700'])
+})
+
+test('part of a packet counts as contact even if the term ends before the next check', () => {
+  const clock = { nowMs: 0 }
+  const checks: (() => void)[] = []
+  let receivedBytes = 0
+  const silence = new LeaderSilence({
+    life: { every: (_: number, check: () => void) => checks.push(check) } as never,
+    clock: clock as never,
+    options: { tickTimeMs, initLimit: 10, syncLimit: 5, silentLeaderLimit: -1 },
+    leader: () => 'serving',
+    receivedBytes: () => receivedBytes,
+    isInputPaused: () => false,
+    timedOut: () => assert.fail('timed out'),
+  })
+  silence.start(() => {})
+  clock.nowMs = 100
+  checks[0]()
+  clock.nowMs = 150
+  assert.equal(silence.contactMs, 0)
+  receivedBytes = 2
+  assert.equal(silence.contactMs, 100)
 })
 
 for (const engine of consensusNames) {
