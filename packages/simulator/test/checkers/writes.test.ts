@@ -138,6 +138,16 @@ test('zxid-order: a session never goes back, not even on another connection', ()
   assert.equal(verdict(new ZxidOrder(), [...history, other]), undefined)
 })
 
+test('zxid-order: a move lasts until the next request of the same session', () => {
+  const opened = connected()
+  const dialled = { type: 'dialled', client: invoked(3, setX).client, server: 'server2' } as const
+  const replies = [replied(1, 5, ping), replied(2, 4, ping, { connection: 2 })]
+  const after = (request: Observation) =>
+    verdict(new ZxidOrder(), [opened, dialled, request, ...replies])
+  assert.match(after(invoked(3, setX))!, /saw 4 after 5/)
+  assert.equal(after({ ...invoked(3, setX), session: 7n as SessionId }), undefined)
+})
+
 test('multi-atomicity: results are all of success or all of failure', () => {
   const multi = {
     type: 'multi',

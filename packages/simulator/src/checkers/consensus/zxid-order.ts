@@ -1,5 +1,5 @@
 import type { SessionId, Zxid } from '@quorate/protocol'
-import type { Observation } from '../../history/observation.ts'
+import type { Connected, Observation } from '../../history/observation.ts'
 import { formatZxid } from '../../history/txn-history.ts'
 import type { Checker } from '../checker.ts'
 
@@ -20,8 +20,8 @@ export class ZxidOrder implements Checker {
     'notified',
   ]
   readonly #lastZxids = new Map<SessionId, Zxid>()
-  readonly #clientByConnection = new Map<number, string>()
-  readonly #movingClients = new Set<string>()
+  readonly #openByConnection = new Map<number, Connected>()
+  readonly #movingSessions = new Set<SessionId>()
 
   observe(observation: Observation): string | undefined {
     this.#trackMoves(observation)
@@ -33,19 +33,20 @@ export class ZxidOrder implements Checker {
     if (observation.type === 'replied' && observation.operation?.type === 'auth') return undefined
     const last = this.#lastZxids.get(session) ?? 0
     if (zxid >= last) {
-      if (!this.#movingClients.has(client)) this.#lastZxids.set(session, zxid)
+      if (!this.#movingSessions.has(session)) this.#lastZxids.set(session, zxid)
       return undefined
     }
     return `${client} saw ${formatZxid(zxid)} after ${formatZxid(last)} in session ${session}`
   }
 
   #trackMoves(observation: Observation): void {
-    const open = this.#clientByConnection
-    if (observation.type === 'connected') open.set(observation.connection, observation.client)
+    const open = this.#openByConnection
+    if (observation.type === 'connected') open.set(observation.connection, observation)
     else if (observation.type === 'disconnected') open.delete(observation.connection)
-    else if (observation.type === 'dialled' && [...open.values()].includes(observation.client))
-      this.#movingClients.add(observation.client)
-    else if (observation.type === 'invoked' && !restoring.has(observation.operation.type))
-      this.#movingClients.delete(observation.client)
+    else if (observation.type === 'dialled') {
+      for (const { client, session } of open.values())
+        if (client === observation.client) this.#movingSessions.add(session)
+    } else if (observation.type === 'invoked' && !restoring.has(observation.operation.type))
+      this.#movingSessions.delete(observation.session)
   }
 }
