@@ -1,4 +1,5 @@
 /** Validates a client's options at construction. An invalid option would otherwise cause an obscure connection failure later. */
+import { type Acl, Perms } from '@quorate/protocol'
 import type { ClientCodec } from './codecs/codecs-by-path.ts'
 import type { ClientOptions } from './options.ts'
 import type { SessionIdentity } from './session/session-state.ts'
@@ -34,6 +35,15 @@ export function checkOptions(options: ClientOptions<ClientCodec>): void {
   if (name !== undefined && (typeof name !== 'string' || name === '' || name.length > 64))
     throw refused('name', 'a string of 1 to 64 characters', name)
   if (options.session !== undefined) checkSession(options.session)
+  const { defaultAcl: acl } = given
+  if (acl !== undefined && !(Array.isArray(acl) && acl.length > 0 && acl.every(isAclEntry)))
+    throw refused('defaultAcl', 'a list of one or more { perms, id: { scheme, id } }', acl)
+}
+
+function isAclEntry(entry: Partial<Acl> | null): boolean {
+  const { perms, id } = entry ?? {}
+  const hasPerms = typeof perms === 'number' && perms === (perms & Perms.all)
+  return hasPerms && typeof id?.scheme === 'string' && typeof id.id === 'string'
 }
 
 function checkSession(session: SessionIdentity): void {

@@ -1,4 +1,5 @@
 /** The options of a client and of its calls. */
+import type { Acl } from '@quorate/protocol'
 import type { ChangeListener } from './watches/change.ts'
 import type { CallOptions } from './calls/call.ts'
 import type { AbortSignalLike } from './calls/calls-by-signal.ts'
@@ -17,6 +18,11 @@ export interface ViewOptions<C extends ClientCodec> {
    * parent's value.
    */
   readonly deadlineMs?: number
+  /**
+   * The ACL of every node that is created without one, including parents and the nodes of transactions and recipes. A view inherits its
+   * parent's value. Default: `openAcl`, which grants all permissions to every client.
+   */
+  readonly defaultAcl?: readonly Acl[]
 }
 
 /** The options of a client, except for `onExpired`. */

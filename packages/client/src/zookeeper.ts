@@ -6,6 +6,7 @@ import {
   type Acl,
   Capability,
   type ClientInfo,
+  openAcl,
   type SessionId,
   type Stat,
   utf8Encode,
@@ -115,7 +116,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     const { shared, chroot } = isViewOrigin(origin)
       ? origin
       : newSession(origin, options, this.#rebuild(options), world)
-    this.#caller = new Caller(shared, chroot, options.deadlineMs)
+    this.#caller = new Caller(shared, chroot, options.deadlineMs, options.defaultAcl ?? openAcl)
     this.#codecs = new PathCodecs(options.codec ?? 'utf8', world.platform)
     this.#creates = new CreateCalls(this.#caller, this.#codecs)
     this.#watchCalls = new WatchCalls(this.#caller, (change) =>
@@ -128,6 +129,11 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
   /** The environment that the client runs in. Recipes use its clock and random numbers. */
   get world(): World {
     return this.#caller.shared.world
+  }
+
+  /** The ACL of nodes that are created without one. */
+  get defaultAcl(): readonly Acl[] {
+    return this.#caller.defaultAcl
   }
 
   /** The current state of the session. */
@@ -228,7 +234,8 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     const origin = { shared, chroot: chroot.below(path) }
     const own = options.deadlineMs ?? deadlineMs
     const limits = own === undefined ? {} : { deadlineMs: own }
-    return new ZooKeeper<V>(origin, { ...options, ...limits }, this.world)
+    const { defaultAcl = this.defaultAcl } = options
+    return new ZooKeeper<V>(origin, { ...options, ...limits, defaultAcl }, this.world)
   }
 
   /**
@@ -478,6 +485,7 @@ export class ZooKeeper<C extends ClientCodec = 'utf8'> implements AsyncDisposabl
     return new Transaction<C>({
       chroot: this.#caller.chroot,
       codecs: this.#codecs,
+      defaultAcl: this.defaultAcl,
       multi: (ops, options) => this.#caller.multi(ops, options),
       commitConditional: (steps, options) => commitConditional(this.#caller, steps, options),
     })

@@ -22,6 +22,8 @@ describe('a client is not made with', () => {
     'a timeout that is text': [{ timeout: '30000' }, /timeout .* of type string/],
     'a timeout of nothing': [{ timeout: Number('x') }, /timeout .* is NaN/],
     'a deadline without an end': [{ deadlineMs: Infinity }, /deadlineMs .* is Infinity/],
+    'an empty default ACL': [{ defaultAcl: [] }, /defaultAcl must be a list/],
+    'a default ACL that is text': [{ defaultAcl: ['auth::cdrwa'] }, /defaultAcl must be a list/],
     'no room for calls': [{ pendingMax: 0 }, /pendingMax .* is 0/],
   }
   for (const [name, [options, message]] of Object.entries(refused))

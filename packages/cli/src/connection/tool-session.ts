@@ -1,10 +1,11 @@
 /** The client session of a command. */
-import { parseConnectString, ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
+import { type Acl, parseConnectString, ZooKeeper, type ZooKeeperOptions } from '@quorate/client'
 import { durationOr } from '../arguments/duration.ts'
 import type { Given, TextOption, Values } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
 import type { Messages } from '../terminal/messages.ts'
+import { aclOf, type AclValues } from './acl-option.ts'
 import {
   type ConnectionFlags,
   connectionFlagsOf,
@@ -43,13 +44,20 @@ export interface SessionArguments {
   readonly chroot: string
   readonly timeoutMs: number
   readonly flags: ConnectionFlags
+  /** From `--acl`. */
+  readonly defaultAcl?: readonly Acl[]
 }
 
 /** @throws Error that says which argument is wrong */
-export function sessionArgumentsOf(values: Values<SessionOptions>, given: Given): SessionArguments {
+export function sessionArgumentsOf(
+  values: Values<SessionOptions> & AclValues,
+  given: Given,
+): SessionArguments {
   const { server: servers = 'localhost:2181', timeout: timeoutMs } = values
   const { chroot } = parseConnectString(servers)
-  return { servers, chroot, timeoutMs, flags: connectionFlagsOf(values, given) }
+  const flags = connectionFlagsOf(values, given)
+  const defaultAcl = aclOf(values)
+  return { servers, chroot, timeoutMs, flags, ...(defaultAcl && { defaultAcl }) }
 }
 
 /** Whether the server keeps this node for itself. */
@@ -62,7 +70,7 @@ export function isSystemPath({ chroot }: SessionArguments, path: string): boolea
  * @throws DataToolError SERVER_UNREACHABLE or LOGIN_FAILED; ConnectionOptionError
  */
 export async function withSession<Result>(
-  { servers, timeoutMs, flags }: SessionArguments,
+  { servers, timeoutMs, flags, defaultAcl }: SessionArguments,
   { warn }: Messages,
   work: (zk: Client, credentials: ConnectionSecurity) => Promise<Result>,
   options: Omit<ZooKeeperOptions<'bytes'>, 'codec'> = {},
@@ -70,7 +78,8 @@ export async function withSession<Result>(
   const credentials = await loadConnectionSecurity(flags, process.env, warn)
   const { digest: _, ...security } = credentials
   const limits = { deadlineMs: timeoutMs, requestBytesMax: 2 ** 31 - 1, replyBytesMax: 2 ** 31 - 1 }
-  const zk = new ZooKeeper(servers, { ...security, ...limits, ...options, codec: 'bytes' })
+  const acl = defaultAcl && { defaultAcl }
+  const zk = new ZooKeeper(servers, { ...security, ...limits, ...acl, ...options, codec: 'bytes' })
   try {
     await openSession(zk, servers, credentials, warn)
     return await work(zk, credentials)

@@ -1,5 +1,6 @@
 /** ACLs as zkCli writes them: `scheme:id:cdrwa`, separated by commas. */
 import { type Acl, Perms } from '@quorate/client'
+import { CommandError } from './command-error.ts'
 
 const letters: readonly (readonly [string, number])[] = [
   ['c', Perms.create],
@@ -9,25 +10,38 @@ const letters: readonly (readonly [string, number])[] = [
   ['a', Perms.admin],
 ]
 
-/** Invalid entries are skipped and reported to `complain`. */
-export function parseAcl(text: string, complain: (text: string) => void): readonly Acl[] {
-  return text.split(',').flatMap((entry) => {
+/**
+ * Compatibility: zkCli ends an entry at every comma, even within a certificate subject, and applies the entries that it can read. Here a
+ * subject stays whole, and one invalid entry fails the list.
+ * @throws CommandError
+ */
+export function parseAcl(text: string): readonly Acl[] {
+  return entriesOf(text).map((entry) => {
     const first = entry.indexOf(':')
     const last = entry.lastIndexOf(':')
-    if (first === last) {
-      complain(`${entry} does not have the form scheme:id:perm`)
-      return []
-    }
+    if (first === last)
+      throw new CommandError(`${entry || 'An empty entry'} does not have the form scheme:id:perm`)
     const id = { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) }
-    return [{ perms: parsePerms(entry.slice(last + 1), complain), id }]
+    return { perms: parsePerms(entry.slice(last + 1)), id }
   })
 }
 
-/** Unlike the shell, this refuses the whole ACL if one entry is invalid. */
+/** Reads the last words of a shell command. Ignoring a second word would apply a part of what the user typed. */
+export function parseAclWords([text, ...surplus]: readonly string[]): readonly Acl[] {
+  if (surplus.length === 0) return parseAcl(text!)
+  throw new CommandError(
+    `Expected one ACL, but found ${surplus.length + 1} words. Separate entries with commas, and quote text that contains spaces.`,
+  )
+}
+
+/** Reads the value of `--acl`. */
 export function readAclOption(text: string): readonly Acl[] {
-  return parseAcl(text, (problem) => {
-    throw new Error(`Invalid --acl: ${problem}. Expected entries such as world:anyone:r`)
-  })
+  try {
+    return parseAcl(text)
+  } catch (cause) {
+    const advice = 'Expected entries such as world:anyone:r or x509:CN=app,O=Example:cdrwa'
+    throw new Error(`Invalid --acl: ${(cause as Error).message}. ${advice}`, { cause })
+  }
 }
 
 export function aclLines(acl: readonly Acl[]): readonly string[] {
@@ -41,12 +55,35 @@ export function permsText(perms: number): string {
     .join('')
 }
 
-function parsePerms(text: string, complain: (text: string) => void): number {
+function entriesOf(text: string): readonly string[] {
+  const entries: string[] = []
+  for (const piece of text.split(','))
+    entries.push(
+      continuesSubject(entries.at(-1) ?? '', piece) ? `${entries.pop()},${piece}` : piece,
+    )
+  return entries
+}
+
+/** In a distinguished name (RFC 2253), a comma is escaped, is quoted, or precedes an attribute such as `O=`. No scheme has an equals sign. */
+function continuesSubject(entry: string, piece: string): boolean {
+  const firstAttribute = attributeOf(entry.slice(entry.indexOf(':') + 1))
+  if (firstAttribute === undefined) return false
+  if (/\\$|="[^"]*$/.test(entry.replaceAll(/\\./g, '_'))) return true
+  const attribute = attributeOf(piece)
+  // `x509:CN=a:r,CN=b:r` is a list whose second entry lacks its scheme.
+  return attribute !== undefined && !(attribute === firstAttribute && /:[cdrwa]+$/.test(entry))
+}
+
+function attributeOf(text: string): string | undefined {
+  return /^ *([\w.-]+) *=/.exec(text)?.[1]
+}
+
+function parsePerms(text: string): number {
   let perms = 0
   for (const letter of text) {
     const bit = letters.find(([known]) => known === letter)?.[1]
-    if (bit === undefined) complain(`Unknown perm type: ${letter}`)
-    else perms |= bit
+    if (bit === undefined) throw new CommandError(`Unknown perm type: ${letter}`)
+    perms |= bit
   }
   return perms
 }

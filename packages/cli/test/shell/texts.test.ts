@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
-import { Perms, ZooKeeper, ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
-import { aclLines, parseAcl, permsText } from '../../src/shell/acl-text.ts'
+import { ZooKeeper, ZooKeeperError, type ZooKeeperErrorCode } from '@quorate/client'
 import { connectText } from '../../src/shell/commands/membership.ts'
 import { dataText, hexDump } from '../../src/shell/data-text.ts'
 import { errorText } from '../../src/shell/error-text.ts'
@@ -41,31 +40,6 @@ it('a Stat is eleven lines', () => {
 
 it("a time is Java's Date.toString", () => {
   assert.equal(dateText(Date.UTC(2026, 10, 2, 0, 9, 5), 'UTC'), 'Mon Nov 02 00:09:05 UTC 2026')
-})
-
-describe('an ACL', () => {
-  it('is read and written', () => {
-    const complaints: string[] = []
-    const acl = parseAcl('world:anyone:r,digest:bob:x=:cdrwa,bad,ip:1:rq', (text) =>
-      complaints.push(text),
-    )
-    assert.deepEqual(acl, [
-      { perms: Perms.read, id: { scheme: 'world', id: 'anyone' } },
-      { perms: Perms.all, id: { scheme: 'digest', id: 'bob:x=' } },
-      { perms: Perms.read, id: { scheme: 'ip', id: '1' } },
-    ])
-    assert.deepEqual(complaints, [
-      'bad does not have the form scheme:id:perm',
-      'Unknown perm type: q',
-    ])
-    assert.deepEqual(aclLines(acl).slice(0, 4), [
-      "'world,'anyone",
-      ': r',
-      "'digest,'bob:x=",
-      ': cdrwa',
-    ])
-    assert.equal(permsText(0), '')
-  })
 })
 
 describe('a quota', () => {

@@ -1,5 +1,5 @@
-/** Submits the calls of one client or chroot view to the shared session, with its chroot and default deadline, until it is closed. */
-import { type MultiOp, type MultiResult, OpCode, type Stat } from '@quorate/protocol'
+/** Submits the calls of one client or chroot view to the shared session, with its chroot and defaults, until it is closed. */
+import { type Acl, type MultiOp, type MultiResult, OpCode, type Stat } from '@quorate/protocol'
 import type { CallOptions, Operation } from './call.ts'
 import type { Chroot } from '../nodes/chroot.ts'
 import * as operations from './operations.ts'
@@ -11,6 +11,7 @@ import { ZooKeeperError } from '../zookeeper-error.ts'
 export class Caller {
   readonly shared: SharedSession
   readonly chroot: Chroot
+  readonly defaultAcl: readonly Acl[]
   readonly #deadlineMs: number | undefined
   /** Whether this caller sends the requests of a multi-request call, which may continue while the client closes. */
   readonly #isWithinCall: boolean
@@ -20,12 +21,14 @@ export class Caller {
     shared: SharedSession,
     chroot: Chroot,
     deadlineMs: number | undefined,
+    defaultAcl: readonly Acl[],
     isWithinCall = false,
   ) {
     this.#isWithinCall = isWithinCall
     this.shared = shared
     this.chroot = chroot
     this.#deadlineMs = deadlineMs
+    this.defaultAcl = defaultAcl
   }
 
   get deadlineMs(): number | undefined {
@@ -56,7 +59,7 @@ export class Caller {
     const { shared, chroot } = this
     shared.openCalls.begin()
     try {
-      return await steps(new Caller(shared, chroot, this.#deadlineMs, true))
+      return await steps(new Caller(shared, chroot, this.#deadlineMs, this.defaultAcl, true))
     } finally {
       shared.openCalls.end()
     }

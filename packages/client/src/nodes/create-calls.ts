@@ -181,7 +181,7 @@ export class CreateCalls {
     if (options.keep) requireKeepable(path, options)
     const data =
       value === undefined ? new Uint8Array(0) : this.#codecs.encode(path, value, options.codec)
-    return [node, { ...createFlags(path, options), data }]
+    return [node, { ...createFlags(path, options, this.#caller.defaultAcl), data }]
   }
 }
 

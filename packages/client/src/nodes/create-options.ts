@@ -15,7 +15,7 @@ export interface CreateOptions {
    * `extendedTypesEnabled=true`.
    */
   readonly ttl?: number
-  /** The node's access control list. Default: `openAcl`, which grants all permissions to every client. */
+  /** The node's access control list. Default: the client's `defaultAcl`. */
   readonly acl?: readonly Acl[]
 }
 
@@ -27,8 +27,18 @@ export interface CreateFlags {
 }
 
 /** @throws ZooKeeperError BadArguments for options that exclude each other and for a ttl out of range */
-export function createFlags(path: string, options: CreateOptions): CreateFlags {
-  const { ephemeral = false, sequential = false, container = false, ttl, acl = openAcl } = options
+export function createFlags(
+  path: string,
+  options: CreateOptions,
+  defaultAcl: readonly Acl[] = openAcl,
+): CreateFlags {
+  const {
+    ephemeral = false,
+    sequential = false,
+    container = false,
+    ttl,
+    acl = defaultAcl,
+  } = options
   if (container && (ephemeral || sequential))
     throw refused(path, 'a container cannot be ephemeral or sequential')
   if (ttl === undefined) return { mode: modeWithoutTtl(options), ttl: 0, acl }

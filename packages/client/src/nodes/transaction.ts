@@ -1,5 +1,12 @@
 /** Builds an atomic transaction and interprets its reply. */
-import { ErrorCode, type MultiOp, type MultiResult, OpCode, type Stat } from '@quorate/protocol'
+import {
+  type Acl,
+  ErrorCode,
+  type MultiOp,
+  type MultiResult,
+  OpCode,
+  type Stat,
+} from '@quorate/protocol'
 import type { CallOptions } from '../calls/call.ts'
 import type { Chroot } from './chroot.ts'
 import type { ClientCodec, CodecOption, PathCodecs, ValueAt } from '../codecs/codecs-by-path.ts'
@@ -27,6 +34,7 @@ export interface TransactionStep {
 export interface TransactionHost {
   readonly chroot: Chroot
   readonly codecs: PathCodecs
+  readonly defaultAcl?: readonly Acl[]
   multi(ops: readonly MultiOp[], options: CallOptions): Promise<readonly MultiResult[]>
   /** Needed only for conditional steps. @returns one result for each step */
   commitConditional?(
@@ -142,7 +150,8 @@ export class Transaction<C extends ClientCodec, Results extends readonly unknown
     const node = this.#host.chroot.resolve(path, options.sequential)
     const data =
       value === undefined ? new Uint8Array(0) : this.#host.codecs.encode(path, value, options.codec)
-    return { path, op: createBody(node, { ...createFlags(path, options), data }) }
+    const flags = createFlags(path, options, this.#host.defaultAcl)
+    return { path, op: createBody(node, { ...flags, data }) }
   }
 
   #versioned(

@@ -1,6 +1,6 @@
 /** Commands about identities and permissions: addauth, whoami, getAcl, setAcl. */
 import { ZooKeeperError } from '@quorate/client'
-import { aclLines, parseAcl } from '../acl-text.ts'
+import { aclLines, parseAclWords } from '../acl-text.ts'
 import type { Command } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import { dataBytes } from '../data-text.ts'
@@ -52,7 +52,7 @@ const setAcl: Command = {
     const { output } = context
     const client = context.client()
     const path = checkPath(invocation.arguments[0]!)
-    const acl = parseAcl(invocation.arguments[1]!, (text) => output.notice(text))
+    const acl = parseAclWords(invocation.arguments.slice(1))
     const version = invocation.integer('v', { kind: 'int' }) ?? -1
     if (!invocation.has('R')) {
       const stat = await client.setAcl(path, acl, { version })

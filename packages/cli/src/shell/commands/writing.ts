@@ -1,6 +1,6 @@
 /** Commands that change nodes: create, set, delete, deleteall, sync. */
 import { ZooKeeperError, type CreateOptions } from '@quorate/client'
-import { parseAcl } from '../acl-text.ts'
+import { parseAclWords } from '../acl-text.ts'
 import type { Command, CommandContext } from '../command.ts'
 import { CommandError } from '../command-error.ts'
 import { dataBytes } from '../data-text.ts'
@@ -19,10 +19,10 @@ const create: Command = {
   argumentsMin: 1,
   async run(context, invocation) {
     const { output } = context
-    const [path, data, acl] = invocation.arguments
+    const [path, data, ...acl] = invocation.arguments
     const options = {
       ...createOptions(invocation),
-      ...(acl === undefined ? {} : { acl: parseAcl(acl, (text) => output.notice(text)) }),
+      ...(acl.length === 0 ? {} : { acl: parseAclWords(acl) }),
     }
     checkPath(path!, options.sequential)
     const value = data === undefined ? null : dataBytes(data)
