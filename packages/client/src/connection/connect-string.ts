@@ -45,6 +45,18 @@ export function parseConnectString(text: string): ConnectString {
   return { servers, chroot }
 }
 
+/**
+ * Detects `a:2181/app,b:2181/app`. Every ZooKeeper client reads that as one server and a long chroot, and applications may have data
+ * there, so the string keeps its meaning.
+ */
+export function chrootWarning(text: string): Error | undefined {
+  const chroot = /\/.*/s.exec(text.replace(srvPrefix, ''))?.[0] ?? ''
+  if (!/,[^,/]*(?:[/.\]]|:\d)/.test(chroot)) return undefined
+  return new ZooKeeperError('BadArguments', {
+    message: `The connect string "${text}" has the chroot "${chroot}", so the servers after the first slash are not used. Write the chroot once, at the end: host1:2181,host2:2181/chroot. Existing nodes stay under the old chroot.`,
+  })
+}
+
 /** Host names may use any script. Anything but a letter, digit, dot, dash or underscore is treated as a typo, as in `host;2181`. */
 const serverPattern = /^(?:\[([\da-f:.]+(?:%[\w.-]+)?)\]|([\p{L}\p{M}\p{N}_.-]+))(?::(\d+))?$/iu
 

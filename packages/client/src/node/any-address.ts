@@ -22,8 +22,16 @@ export const byAnyAddress: Pick<TcpNetConnectOpts, 'lookup' | 'autoSelectFamilyA
   autoSelectFamilyAttemptTimeout: 500,
 }
 
+/** The address that was last tried first. It may be frozen, so the next dial begins with another. */
+let previous: string | undefined
+
 function inAnyOrder(addresses: readonly LookupAddress[]): LookupAddress[] {
   const isFirst = ({ family }: LookupAddress): boolean => family === addresses[0]?.family
   const mixed = shuffled(addresses, { next: () => Math.random() })
-  return [...mixed.filter(isFirst), ...mixed.filter((address) => !isFirst(address))]
+  const preferred = mixed.filter(isFirst)
+  if (preferred.length > 1) {
+    if (preferred[0]!.address === previous) preferred.reverse()
+    previous = preferred[0]!.address
+  }
+  return [...preferred, ...mixed.filter((address) => !isFirst(address))]
 }

@@ -36,6 +36,8 @@ export interface DialParts {
 }
 
 export interface DialListener extends Pick<ConnectionListener, 'notified' | 'answered'> {
+  /** The server has accepted the session. SASL follows. */
+  granted?(dial: Dial): void
   established?(connection: Connection): void
   /** The server reported that the session does not exist. The dial is closed, and `closed` does not follow. */
   sessionRefused?(refusal: Refusal): void
@@ -48,11 +50,12 @@ export interface DialListener extends Pick<ConnectionListener, 'notified' | 'ans
   /** All complete frames of a chunk of input have been handled. */
   inputHandled(): void
   /** @param unanswered the calls in flight, if the connection was established */
-  closed(cause: unknown, unanswered: readonly Call[]): void
+  closed(cause: unknown, unanswered: readonly Call[], dial: Dial): void
 }
 
 export class Dial {
   readonly server: ServerAddress
+  readonly sinceMs: number
   /** A move replaces the listener for as long as it lasts. */
   listener: DialListener
   /** Set once the server or the client wants the session to leave this connection. */
@@ -60,7 +63,6 @@ export class Dial {
   readonly #parts: DialParts
   readonly #link: Link
   readonly #decoder: FrameDecoder
-  readonly #sinceMs: number
   #stage: 'opening' | 'connecting' | 'authenticating' | 'established' | 'closed' = 'opening'
   #connection: Connection | undefined
   #authentication: Authentication | undefined
@@ -79,7 +81,7 @@ export class Dial {
           this.#stage === 'connecting' ? parts.lossRecorder.handshakeFailed(server, cause) : cause,
         ),
     })
-    this.#sinceMs = parts.world.clock.nowMs()
+    this.sinceMs = parts.world.clock.nowMs()
   }
 
   /** Defined once the server has accepted the session, and so has taken it from its previous connection. */
@@ -119,7 +121,7 @@ export class Dial {
   #lost(cause: unknown): void {
     const unanswered = this.#end()
     this.#parts.trace.connectionChanged('lost', this.server, cause)
-    this.listener.closed(cause, unanswered)
+    this.listener.closed(cause, unanswered, this)
   }
 
   #end(): readonly Call[] {
@@ -177,10 +179,11 @@ export class Dial {
     lossRecorder.held()
     times.timeoutMs = response.timeOut
     times.lastHeardAtMs = world.clock.nowMs()
-    this.#confirmed(this.#sinceMs)
+    this.#confirmed(this.sinceMs)
     const connection = this.#connect(response)
     this.#connection = connection
     this.#stage = 'authenticating'
+    this.listener.granted?.(this)
     if (options.sasl === undefined) {
       this.#established(connection)
       return

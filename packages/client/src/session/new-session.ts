@@ -2,7 +2,7 @@
 import { juteMaxBufferDefault } from '@quorate/protocol'
 import { Chroot } from '../nodes/chroot.ts'
 import type { ClientCodec } from '../codecs/codecs-by-path.ts'
-import { parseConnectString } from '../connection/connect-string.ts'
+import { chrootWarning, parseConnectString } from '../connection/connect-string.ts'
 import { followMembership } from '../connection/followed-membership.ts'
 import {
   type ClientOptions,
@@ -42,6 +42,8 @@ export function newSession(
     throw new ZooKeeperError('BadArguments', {
       message: `Cannot use the connect string "${connectString}", because the client's World has no lookupSrv function. Add one, or list the servers.`,
     })
+  const warning = chrootWarning(connectString)
+  if (warning !== undefined) world.warn?.(warning)
   const session = {
     timeoutMs: options.timeout ?? timeoutMsDefault,
     name: options.name,

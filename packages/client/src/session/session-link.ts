@@ -8,6 +8,7 @@
  * 2. The link gives up 4/3 of the session timeout after a server was last heard from.
  * 3. A move begins only when no request is in flight, so it interrupts no call.
  * 4. The server list is empty only until the first SRV lookup succeeds. Until then, the link pauses instead of dialing.
+ * 5. The phase describes the latest dial. Earlier ones may still compete for a new session; see {@link DialRace}.
  */
 import type { MoveNotice, WatcherEvent, Zxid } from '@quorate/protocol'
 import type { Call } from '../calls/call.ts'
@@ -18,6 +19,7 @@ import { SrvRefresh, srvRetryMs } from '../connection/srv-refresh.ts'
 import { describeServer, type ServerAddress, type World } from '../world.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 import { Dial, type DialListener, type DialParts } from './dial.ts'
+import { DialRace } from './dial-race.ts'
 import { LossRecorder, type Refusal } from './loss-recorder.ts'
 import { Move } from './move.ts'
 import type { SessionLoss } from './session-loss.ts'
@@ -65,6 +67,7 @@ export class SessionLink {
   readonly #alarm: SessionTimer
   readonly #lossRecorder: LossRecorder
   readonly #listener: DialListener
+  readonly #race: DialRace
   readonly #srv: SrvRefresh | undefined
   #phase: SessionPhase<Dial, Move> = { type: 'unlinked' }
   #lastCause: unknown
@@ -74,6 +77,7 @@ export class SessionLink {
     const { start, world } = parts
     this.#world = world
     this.#servers = start.servers
+    this.#race = new DialRace(start.servers)
     this.#times = parts.times
     this.#owner = owner
     this.#alarm = new SessionTimer(world.clock, () => this.#tick())
@@ -134,10 +138,15 @@ export class SessionLink {
   dial(): void {
     this.#srv?.poll(false)
     if (this.#servers.size === 0) return this.#pause(srvRetryMs)
-    const dial = new Dial(this.#parts, this.#servers.next(), this.#listener)
+    const dial = new Dial(this.#parts, this.#race.nextServer(), this.#listener)
     const untilMs = this.#world.clock.nowMs() + this.#times.dialMs(this.#servers.size)
     this.#phase = { type: 'dialing', dial, untilMs }
     this.#schedule()
+  }
+
+  /** A call with this deadline waits for a new session. */
+  fitInto(deadlineMs: number): void {
+    if (this.#race.fitInto(deadlineMs)) this.#schedule()
   }
 
   /** Moves to another server as soon as no call is in flight. Without a connection, it does nothing. */
@@ -159,6 +168,7 @@ export class SessionLink {
 
   /** Becomes idle again after giving up. */
   reset(): void {
+    this.#race.end()
     this.#srv?.cancel()
     this.#phase = { type: 'unlinked' }
     this.#schedule()
@@ -173,6 +183,7 @@ export class SessionLink {
     const phase = this.#phase
     this.#lastCause = cause
     this.#phase = { type: 'ended' }
+    this.#race.end()
     this.#srv?.cancel()
     this.#schedule()
     ended()
@@ -191,6 +202,7 @@ export class SessionLink {
     const owner = this.#owner
     const isCatchingUp = (): boolean => this.connection?.isCatchingUp === true
     return {
+      granted: (dial) => this.#granted(dial),
       established: (connection) => this.#established(connection),
       sessionRefused: (refusal) => owner.sessionRefused(refusal),
       saslFailed: (error) => {
@@ -211,8 +223,17 @@ export class SessionLink {
         owner.inputHandled()
         this.#moveIfRequested()
       },
-      closed: (cause, unanswered) => this.#closed(cause, unanswered),
+      closed: (cause, unanswered, dial) => this.#closed(cause, unanswered, dial),
     }
+  }
+
+  #granted(dial: Dial): void {
+    const untilMs = this.#race.take(dial)
+    this.#race.end()
+    if (untilMs === undefined) return
+    if (this.#phase.type === 'dialing') this.#phase.dial.close()
+    this.#phase = { type: 'dialing', dial, untilMs }
+    this.#schedule()
   }
 
   #established(connection: Connection): void {
@@ -230,9 +251,12 @@ export class SessionLink {
     this.#moveIfRequested()
   }
 
-  #closed(cause: unknown, unanswered: readonly Call[]): void {
+  #closed(cause: unknown, unanswered: readonly Call[], dial: Dial): void {
     this.#lastCause = cause
-    if (this.#phase.type === 'dialing') {
+    if (this.#race.take(dial) !== undefined) {
+      this.#lossRecorder.dialFailed()
+      this.#schedule()
+    } else if (this.#phase.type === 'dialing') {
       this.#lossRecorder.dialFailed()
       this.#pause()
     } else if (this.#phase.type === 'linked') {
@@ -296,14 +320,25 @@ export class SessionLink {
 
   /** Sets the session's only timer to the next connection attempt, ping or timeout. */
   #schedule(): void {
-    this.#alarm.set(this.#times.nextAtMs(this.#phase), this.#times.stallRetentionMs)
+    let atMs = this.#times.nextAtMs(this.#phase)
+    if (atMs !== undefined) atMs = Math.min(atMs, this.#overtakeAtMs(), this.#race.timeoutAtMs)
+    this.#alarm.set(atMs, this.#times.stallRetentionMs)
+  }
+
+  #overtakeAtMs(): number {
+    const phase = this.#phase
+    if (phase.type !== 'dialing' || phase.dial.connection !== undefined) return Infinity
+    const isNew = this.#parts.claim.resumable === undefined
+    return isNew ? phase.dial.sinceMs + this.#race.headStartMs : Infinity
   }
 
   #tick(): void {
     const phase = this.#phase
     if (phase.type === 'moving') return phase.move.tick()
     if (phase.type === 'linked') this.#srv?.poll(true)
-    switch (this.#times.due(phase, this.#world.clock.nowMs())) {
+    const nowMs = this.#world.clock.nowMs()
+    for (const dial of this.#race.overdue(nowMs)) dial.leave('did not accept the session in time')
+    switch (this.#times.due(phase, nowMs)) {
       case 'giveUp':
         if ('dial' in phase) phase.dial.close()
         return this.#owner.gaveUp()
@@ -317,7 +352,9 @@ export class SessionLink {
         if (phase.type === 'linked') phase.connection.sendPing()
         return this.#schedule()
       default:
-        this.#schedule()
+        if (phase.type !== 'dialing' || nowMs < this.#overtakeAtMs()) return this.#schedule()
+        this.#race.add(phase.dial, phase.untilMs)
+        this.dial()
     }
   }
 }

@@ -164,6 +164,7 @@ export class Session implements Successor {
       this.#trace.called(call, this.server)
       call.limit(this.#deadlines, options, this.whyNoServer)
       if (!call.isSettled) this.#accept(call)
+      this.#connectWithin(options)
     })
     return this.#stacks.of(answered)
   }
@@ -188,6 +189,7 @@ export class Session implements Successor {
       const { connection } = this.#link
       if (connection !== undefined) connection.sendAuth(credential)
       else this.open()
+      this.#connectWithin(options)
     })
     return this.#stacks.of(claimed)
   }
@@ -248,6 +250,10 @@ export class Session implements Successor {
     }
     this.#calls.submit(call)
     if (this.#calls.size > 0) this.open()
+  }
+
+  #connectWithin({ deadlineMs }: CallOptions): void {
+    if (this.#state === 'connecting' && deadlineMs !== undefined) this.#link.fitInto(deadlineMs)
   }
 
   /** Resends the pending reads of a lost session. */

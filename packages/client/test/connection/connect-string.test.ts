@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import * as fc from 'fast-check'
 import { parseConnectString } from '../../src/connection/connect-string.ts'
+import { ZooKeeper } from '../../src/index.ts'
+import { FakeWorld } from '../support/fake-world.ts'
 
 it('reads servers, ports and a chroot', () => {
   assert.deepEqual(parseConnectString('a:1, b,[::1]:3,[fe80::1]/app/x'), {
@@ -49,6 +51,24 @@ for (const text of [
     })
   })
 }
+
+function warningsOf(text: string): string {
+  let warnings = ''
+  const warn = ({ message }: Error): void => void (warnings += message)
+  void new ZooKeeper(text, {}, Object.assign(new FakeWorld(), { warn }))
+  return warnings
+}
+
+it('warns if servers follow the chroot, and only then', () => {
+  const hosts = fc.array(fc.constantFrom('a', ' b:1', '10.0.0.1', '[::1]:2'), { minLength: 2 })
+  fc.assert(
+    fc.property(hosts, fc.constantFrom('/app', '/a.b/c:1', '/a,b'), (servers, chroot) => {
+      assert.match(warningsOf(servers.map((server) => server + chroot).join()), /chroot once/)
+      assert.equal(warningsOf(servers.join() + chroot), '')
+    }),
+  )
+  assert.match(warningsOf('a:1/app,b:1'), /has the chroot "\/app,b:1"/)
+})
 
 it('takes names of any script', () => {
   assert.equal(

@@ -65,7 +65,7 @@ describe('connecting', () => {
     silent.open()
     await world.advance(timeout / 3 + 100)
     assert.ok(silent.isClosed)
-    assert.equal(world.links.length, 2)
+    assert.equal(world.lastLink.isClosed, false)
   })
 
   it('leaves a read-only server of Apache that gives no session, and says so if there is no other', async () => {
