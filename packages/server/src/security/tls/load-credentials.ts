@@ -53,8 +53,6 @@ export interface LoadedCredentials {
 }
 
 const fixedOptions: SecureContextOptions = {
-  // Java accepts any certificate in the trust store as an anchor, not only a root.
-  allowPartialTrustChain: true,
   honorCipherOrder: true,
   // A resumed session skips certificate verification, so it would outlive a revocation, an expiry or a change of trust.
   secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
@@ -76,9 +74,13 @@ export async function loadCredentials(
   const anchors = trustStore ? await withFile(trustStore, () => anchorsOf(trustStore, warn)) : []
   const trusted = anchors.map(({ certificate }) => certificate)
   const lists = crl ? await withFile(crl, () => listsOf(crl, warn)) : []
+  // Java accepts any certificate in the trust store as an anchor, not only a root. OpenSSL then ends a chain at the first trusted CA,
+  // and cannot verify the revocation list that covers that CA. So with lists, a chain must reach its root.
+  const allowsPartialChain = crl === undefined
   const contextFor = async (identity: Identity): Promise<SecureContext> => {
     const options: SecureContextOptions = {
       ...fixedOptions,
+      allowPartialTrustChain: allowsPartialChain,
       ...cipherOptions,
       ...identityOptions(identity, trusted),
       // Always an array: without this option, Node trusts its built-in public CAs.
@@ -94,20 +96,21 @@ export async function loadCredentials(
   const validities = new Map([[keyStore.label, own]])
   if (trustStore) validities.set(trustStore.label, trusted.map(certificateValidity))
   if (crl) validities.set(crl.label, lists.map(listValidity))
+  if (crl) warnings.push(...missingListWarnings(crl, trusted, lists))
+  if (crl && trustStore) warnings.push(...missingIssuerWarnings(trustStore, trusted))
   return {
     secureContext,
     dialContext: dialling === serving ? secureContext : await contextFor(dialling),
     hasKeyPerRole: dialling !== serving && !allowsRole(dialling.chain[0]!, 'server'),
     trust: {
       anchors,
-      // As with OpenSSL, revocation is checked up to the root.
-      allowsPartialChain: crl === undefined,
+      allowsPartialChain,
       revocationOf: crl && ((certificate, issuer) => revocationOf(certificate, issuer, lists)),
     },
     certificate: serving.chain[0]!,
     expiresAtMs: Math.min(...own.map(({ untilMs }) => untilMs)),
     validities,
-    warnings: [...warnings, ...(crl ? missingListWarnings(crl, trusted, lists) : [])],
+    warnings,
   }
 }
 
@@ -245,5 +248,18 @@ function missingListWarnings(
   const others = missing.length > 1 ? ` and ${missing.length - 1} more trusted CAs` : ''
   return [
     `${crl.label} has no revocation list of "${missing[0]}"${others}. Certificates from a CA without a list are refused. Add the missing lists.`,
+  ]
+}
+
+function missingIssuerWarnings(
+  { label }: StoreFile,
+  anchors: readonly X509Certificate[],
+): string[] {
+  const orphan = anchors.find(
+    (one) => one.subject !== one.issuer && !anchors.some((issuer) => one.checkIssued(issuer)),
+  )
+  if (orphan === undefined) return []
+  return [
+    `${label} lacks the issuer of "${javaDistinguishedName(orphan)}". Revocation is checked up to the root, so the certificates of this chain are refused. Add every CA of the chain.`,
   ]
 }
