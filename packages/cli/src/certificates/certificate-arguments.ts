@@ -9,6 +9,8 @@ export interface CertificateArguments {
   readonly servers: readonly (readonly string[])[]
   readonly clients: readonly string[]
   readonly directory: string
+  /** A client certificate from a new CA is of no use to existing servers, so a new CA needs a host or `--out`. */
+  readonly mayCreateAuthority: boolean
   /** Where the files are on the servers. */
   readonly installDirectory: string
   readonly port: number
@@ -21,8 +23,9 @@ export const certificatesSyntax: Syntax<CertificateArguments> = defineSyntax({
 that turn on TLS. Name each server as the other servers reach it. After commas,
 add the other names, wildcards and addresses by which clients reach it.
 
-Run the command again to add servers or clients. It keeps the CA, and renews the
-named certificates if they expire within 30 days. Certificates last one year.`,
+Run the command again with the same --out to add servers or clients. It keeps the
+CA, and renews the named certificates if they expire within 30 days. Certificates
+last one year.`,
   operandsMax: Infinity,
   options: {
     out: {
@@ -50,7 +53,10 @@ named certificates if they expire within 30 days. Certificates last one year.`,
       help: 'the secureClientPort',
     },
   },
-  examples: ['zk1 zk2 zk3,10.0.0.3 --install-dir /etc/quorate/tls', '--client billing'],
+  examples: [
+    'zk1 zk2 zk3,10.0.0.3 --install-dir /etc/quorate/tls',
+    '--client billing --out ~/quorate',
+  ],
   exitCodes: { 0: 'success', 1: 'the files could not be written' },
   parse(
     { out, client, 'install-dir': installDirectory = out, port },
@@ -62,7 +68,8 @@ named certificates if they expire within 30 days. Certificates last one year.`,
     const servers = hosts.map((names) => names.split(',').map(checkedHost))
     const repeated = servers.find(([name], i) => servers.findIndex(([other]) => other === name) < i)
     if (repeated !== undefined) throw new Error(`The host ${repeated[0]} was given twice.`)
-    return { servers, clients: client, directory: out, installDirectory, port }
+    const mayCreateAuthority = hosts.length > 0 || given.has('out')
+    return { servers, clients: client, directory: out, mayCreateAuthority, installDirectory, port }
   },
 })
 

@@ -25,6 +25,10 @@ export function keyStoreName(kind: 'server' | 'client', name: string): string {
   return `${kind}-${name.replaceAll(':', '_').replaceAll('*', '_')}.pem`
 }
 
+export function hasAuthority(directory: string): boolean {
+  return [trustStoreName, authorityKeyName].some((name) => existsSync(join(directory, name)))
+}
+
 export class CertificateDirectory {
   readonly path: string
   readonly #ca: DevelopmentCa
@@ -38,8 +42,7 @@ export class CertificateDirectory {
   static async open(directory: string): Promise<CertificateDirectory> {
     const path = resolve(directory)
     const [certFile, keyFile] = [join(path, trustStoreName), join(path, authorityKeyName)]
-    if (existsSync(certFile) || existsSync(keyFile))
-      return new CertificateDirectory(path, loadAuthority(certFile, keyFile))
+    if (hasAuthority(path)) return new CertificateDirectory(path, loadAuthority(certFile, keyFile))
     const created = new CertificateDirectory(path, await DevelopmentCa.create())
     created.write(authorityKeyName, created.#ca.key, 0o600)
     created.write(trustStoreName, created.#ca.cert, 0o644)

@@ -6,9 +6,11 @@ import { type CertificateArguments, certificatesSyntax } from './certificate-arg
 import {
   authorityKeyName,
   CertificateDirectory,
+  hasAuthority,
   keyStoreName,
   trustStoreName,
 } from './certificate-directory.ts'
+import { CertificateError } from './certificate-error.ts'
 import { connectCommand, tlsLines } from './tls-instructions.ts'
 import { ignoreClosedOutput } from '../terminal/closed-output.ts'
 
@@ -19,8 +21,18 @@ export const run: Command = defineCommand(certificatesSyntax, async (options) =>
 })
 
 async function writeFiles(options: CertificateArguments): Promise<void> {
+  const isNew = !hasAuthority(options.directory)
+  if (isNew && !options.mayCreateAuthority)
+    throw new CertificateError(
+      'CERTIFICATE_AUTHORITY_MISSING',
+      `There is no CA in ${options.directory}, and your servers would not trust a new one. Pass --out with the directory that holds their ${authorityKeyName}.`,
+    )
   const directory = await CertificateDirectory.open(options.directory)
   say(`Certificates in ${directory.path}`)
+  if (isNew)
+    say(
+      `  created  ${trustStoreName}  a new CA, which existing servers do not trust. To use theirs, name its directory with --out.`,
+    )
   for (const hosts of options.servers) {
     const outcome = await directory.ensureServer(hosts[0]!, hosts)
     say(`  ${outcome.padEnd(8)} ${keyStoreName('server', hosts[0]!)}  for ${hosts.join(', ')}`)

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
-import { readFileSync, rmSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { it } from 'node:test'
 import { DevelopmentCa } from '@quorate/server'
 import { startEnsemble } from '@quorate/testkit'
+import { quorateFromSource } from '../../../../harness/quorate-server.ts'
 import { certificatesSyntax } from '../../src/certificates/certificate-arguments.ts'
 import { CertificateDirectory } from '../../src/certificates/certificate-directory.ts'
 import { runCommand } from '../command-run.ts'
@@ -31,6 +32,17 @@ it('writes private files and settings with which an ensemble serves TLS', async 
   const store = join(out, 'client-admin.pem')
   const zk = await ensemble.client({ tls: { ca: join(out, 'ca.pem'), cert: store, key: store } })
   assert.match(JSON.stringify(await zk.whoAmI()), /CN=admin/)
+})
+
+it('issues a client certificate only from an existing CA by default, and announces a new CA', async () => {
+  const run = (...args: string[]) =>
+    quorateFromSource.run(['certificates', ...args], { directory: scratch })
+  const refused = await run('--client', 'billing')
+  assert.equal(refused.status, 1)
+  assert.match(refused.errors, /--out.*CERTIFICATE_AUTHORITY_MISSING/)
+  assert.ok(!existsSync(join(scratch, 'quorate-certificates')))
+  assert.match((await run('--client', 'a', '--out', 'quorate-certificates')).output, /a new CA/)
+  assert.match((await run('--client', 'billing')).output, /^.*\n +created +client-billing/)
 })
 
 it('keeps the CA and current certificates, and renews the others', async () => {
