@@ -17,6 +17,7 @@ import { readTextFile } from '../config/sources/config-text.ts'
 import { ExitCode, ServerError } from '../lifecycle/server-error.ts'
 import { replicaOptionsOf } from '../lifecycle/server-options.ts'
 import type { LogSink } from '../logging/server-log.ts'
+import { accessNotice } from './administrator-access.ts'
 import { replaceSecretFile } from './secret-file.ts'
 
 const userName = 'admin'
@@ -26,15 +27,17 @@ export class Administrator implements AdminPasswordStore {
   readonly #config: ServerConfig
   /** Undefined if the configuration leaves no place for this administrator. */
   readonly #path: string | undefined
+  /** The file in `dataDir`, unless the server does not join or has a configured superuser. */
+  readonly #storedPath: string | undefined
   #password: string | undefined
 
   /** @throws ServerError SECURITY_UNUSABLE */
   constructor(config: ServerConfig) {
     const { adminPasswordFile, superDigest, x509SuperUser } = config
     const isStored = config.join !== undefined && (superDigest ?? x509SuperUser) === undefined
-    const stored = isStored ? resolve(config.dataDir, 'admin-password') : undefined
+    this.#storedPath = isStored ? resolve(config.dataDir, 'admin-password') : undefined
     this.#config = config
-    this.#path = config.isDigestAuthEnabled ? (adminPasswordFile ?? stored) : undefined
+    this.#path = config.isDigestAuthEnabled ? (adminPasswordFile ?? this.#storedPath) : undefined
     if (this.#path === undefined) return
     this.#password = readPassword(this.#path)
     if (this.#password === undefined && adminPasswordFile !== undefined)
@@ -60,8 +63,15 @@ export class Administrator implements AdminPasswordStore {
     this.#write(Buffer.from(passwordHex, 'hex').toString())
   }
 
-  /** Logs where the password is. */
+  /** Logs why no administrator can use the admin server, if none can. */
+  checkAccess(log: LogSink<LogCode>): void {
+    const notice = accessNotice(this.#config, this.#storedPath)
+    if (notice !== undefined) log.write(notice)
+  }
+
+  /** Logs where the password is, or why it cannot be used. */
   report(log: LogSink<LogCode>): void {
+    this.checkAccess(log)
     if (this.#password === undefined) return
     log.write({
       level: 'info',

@@ -103,6 +103,7 @@ export async function checkSecurity(config: ServerConfig, log: LogSink): Promise
     return undefined
   })
   security.close()
+  security.administrator?.checkAccess(log)
   const secretFile = config.join?.secretFile
   if (secretFile !== undefined) (await import('../join/join-secret.ts')).readJoinSecret(secretFile)
   const https = config.admin?.https && (await openHttps(config.admin.https.tls, log))

@@ -65,6 +65,10 @@ describe('the administrator', { concurrency: true, timeout: 60_000 }, () => {
     rmSync(storedPath(servers, 0))
     const upgraded = await servers.start(0, bootstrap)
     assert.equal(upgraded.operations!.superDigest, undefined)
+    const warning = servers.logs[0].lines.findLast(
+      ({ code }) => code === 'ADMINISTRATOR_UNAVAILABLE',
+    )
+    assert.match(warning!.message, /admin-password is missing/)
     await upgraded.stop()
     writeFileSync(storedPath(servers, 0), '\ufeffwalnüt\r\n# changed in May\r\n')
     await servers.start(0, bootstrap)

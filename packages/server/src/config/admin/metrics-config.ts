@@ -19,6 +19,7 @@ const providersWithoutPort = new Set([
 export function metricsPortOf(settings: Settings): MetricsPortConfig | undefined {
   const className = bareText(settings, 'metricsProvider.className')
   if (className === prometheusProvider) {
+    noticeJvmMetrics(settings)
     return {
       address: bareText(settings, 'metricsProvider.httpHost').replace(/^\[(.*)\]$/, '$1'),
       port: settings.integer('metricsProvider.httpPort'),
@@ -30,10 +31,25 @@ export function metricsPortOf(settings: Settings): MetricsPortConfig | undefined
     ? portKeys.flatMap(({ name }) => settings.raw(name))
     : settings.raw('metricsProvider.className')
   if (ignored !== undefined) {
+    const reason = providersWithoutPort.has(className)
+      ? ''
+      : ', because Quorate cannot load Java classes. Monitoring that depends on this provider gets no metrics'
     settings.warn(
       'CONFIG_KEY_INERT',
-      `${describeSetting(ignored)} has no effect. To open a metrics port, set metricsProvider.className=${prometheusProvider}.`,
+      `${describeSetting(ignored)} has no effect${reason}. To open a metrics port, set metricsProvider.className=${prometheusProvider}.`,
     )
   }
   return undefined
+}
+
+/** Apache ZooKeeper exports them by default. That is only a note, because new Quorate servers select this provider too. */
+function noticeJvmMetrics(settings: Settings): void {
+  const [setting] = settings.raw('metricsProvider.exportJvmInfo')
+  if (setting !== undefined && settings.bare(setting).toLowerCase() !== 'true') return
+  settings.notice({
+    level: setting === undefined ? 'info' : 'warn',
+    code: 'CONFIG_MONITORING_LOST',
+    message:
+      'The metrics port has no jvm_ metrics, because Quorate has no JVM. Move any alerts on them to the process_ metrics, and set metricsProvider.exportJvmInfo=false.',
+  })
 }

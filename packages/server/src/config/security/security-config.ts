@@ -70,13 +70,21 @@ function x509SuperUserOf(settings: Settings, clientTls: TlsConfig | undefined): 
     settings.warn('CONFIG_KEY_INERT', `${found} has no effect: ${reason}.`)
     return undefined
   }
-  if (!/^[A-Z\d.]+=/.test(setting.value) || /[^\\], /.test(setting.value)) {
+  if (!isJavaSubject(setting.value)) {
     settings.warn(
       'CONFIG_AUTH_UNUSABLE',
-      `${found} matches no certificate. Write the subject without quotes and without blanks after the commas, for example CN=admin,O=Example.`,
+      `${found} matches no certificate. Write the subject without quotes and without blanks after the commas, for example CN=admin,O=Example. The shell's whoami command prints it.`,
     )
   } else noticeIfInferred(settings, x509SuperUserKey, 'this user bypasses all ACLs')
   return setting.value
+}
+
+/** Whether every attribute has a name that `javaName` can produce. */
+export function isJavaSubject(subject: string): boolean {
+  return subject
+    .replaceAll(/\\./gs, '_')
+    .split(/[,+]/)
+    .every((attribute) => /^(?:CN|C|L|ST|STREET|O|OU|UID|DC|[\d.]+)=/.test(attribute))
 }
 
 function ensembleNamesOf(settings: Settings, isOffered: boolean): readonly string[] | undefined {
@@ -141,7 +149,10 @@ function adminPasswordFileOf(
   if (file === undefined) return {}
   if (superDigest === undefined && isDigestAuthEnabled) return { adminPasswordFile: resolve(file) }
   const reason = isDigestAuthEnabled ? `${superDigestKey} is set` : 'the digest scheme is off'
-  settings.warn('CONFIG_KEY_INERT', `${key} has no effect, because ${reason}.`)
+  settings.warn(
+    'CONFIG_KEY_INERT',
+    `${key} has no effect, because ${reason}. The administrator cannot log in with that password.`,
+  )
   return {}
 }
 

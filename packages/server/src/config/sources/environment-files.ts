@@ -36,6 +36,8 @@ export class EnvironmentFiles {
   readonly variables: ShellVariables
   /** The assignments to the option variables, in order. */
   readonly assignments: Assignment[] = []
+  /** The assignments to any variable that are ignored because they depend on a condition. */
+  readonly conditionalAssignments: Assignment[] = []
   readonly notices: ConfigNotice<LogCode>[] = []
   readonly #optionVariables: ReadonlySet<string>
   readonly #readFile: ReadFile
@@ -126,6 +128,9 @@ export class EnvironmentFiles {
     const word = assignment[3]!
     const isOption = this.#optionVariables.has(variable)
     if (isConditional) {
+      // An expansion can assign to variables, so it gets a copy.
+      const value = expandWord(word, new Map(this.variables)).slice(0, valueLengthMax)
+      this.conditionalAssignments.push({ variable, value, source })
       if (!isOption) this.variables.set(variable, unknownText)
       else this.#warnOfCondition(variable, word, source)
       return

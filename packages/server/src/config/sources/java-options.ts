@@ -12,6 +12,7 @@ import {
 import { shownName } from '../secrets.ts'
 import type { ReadFile } from './config-text.ts'
 import { EnvironmentFiles } from './environment-files.ts'
+import { type JvmOption, monitoringNotices } from './java-monitoring.ts'
 import { unknownText } from './shell-syntax.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -81,10 +82,21 @@ export function findJavaOptions(
   }
   const finder = new PropertyFinder(environment, files, readFile)
   const properties = finder.find()
+  const monitoring = monitoringNotices([...conditionalOptions(files), ...finder.options], variables)
   return {
     properties,
-    notices: [...files.notices, ...finder.notices, ...imageNotices(environment)],
+    notices: [...files.notices, ...finder.notices, ...imageNotices(environment), ...monitoring],
   }
+}
+
+/** JMX is often turned on under a condition, so that only the server opens its port. */
+function conditionalOptions({ conditionalAssignments }: EnvironmentFiles): readonly JvmOption[] {
+  return conditionalAssignments
+    .filter(({ variable }) => variable !== 'CLIENT_JVMFLAGS')
+    .flatMap(({ variable, value, source }) => {
+      const origin = `${variable} in ${describeSource(source)}`
+      return splitOptions(value).map(({ text }) => ({ text, origin }))
+    })
 }
 
 /** Debian's package reads `environment` and then its defaults file; zkEnv.sh reads the other two. */
@@ -106,6 +118,8 @@ function imageNotices(environment: Environment): readonly ConfigNotice<LogCode>[
 
 class PropertyFinder {
   readonly notices: ConfigNotice<LogCode>[] = []
+  /** Every option that {@link find} has seen, whether or not it is a property. */
+  readonly options: JvmOption[] = []
   readonly #environment: Environment
   readonly #files: EnvironmentFiles
   readonly #readFile: ReadFile
@@ -159,6 +173,7 @@ class PropertyFinder {
       const origin = isInherited
         ? variable
         : (origins.get(word.text) ?? `${variable} in an environment file`)
+      this.options.push({ text: word.text, origin })
       if (!this.#isUsable(word.text, words[at - 1]?.text, origin)) return []
       const property = propertyOf(word.text, origin)
       if (property === undefined) return this.#propertiesInFile(word.text, origin)
@@ -220,8 +235,10 @@ class PropertyFinder {
       this.#warn(`${origin}: the option file ${path} cannot be read. Its settings are ignored.`)
       return []
     }
+    const fileOrigin = `${path}, named in ${origin}`
+    for (const { text } of words) this.options.push({ text, origin: fileOrigin })
     return words
-      .flatMap(({ text }) => propertyOf(text, `${path}, named in ${origin}`) ?? [])
+      .flatMap(({ text }) => propertyOf(text, fileOrigin) ?? [])
       .map((property) => ({ ...property, isDirect: false, apacheIgnores: undefined }))
   }
 

@@ -31,7 +31,7 @@ describe('option variables', () => {
 
   it('cause no warning if they agree or hold only options for the JVM', () => {
     const environment = {
-      JVMFLAGS: `${flag(16)} -Xmx1g -Dcom.sun.management.jmxremote -Dzookeeper.log.dir=/l -cp /a.jar`,
+      JVMFLAGS: `${flag(16)} -Xmx1g -Djava.awt.headless=true -Dzookeeper.log.dir=/l -cp /a.jar`,
       KAFKA_OPTS: `${flag('0x10')} -Dssl.protocol=TLS`,
       EXTRA_ARGS: '-name zookeeper -loggc',
     }
