@@ -135,19 +135,19 @@ async function leaderKill({ ui }: Shared, { members }: LocalEnsemble): Promise<v
 async function maintenance({ ui }: Shared, { members, password }: LocalEnsemble): Promise<void> {
   const page = await ui.open(members[0]!.url)
   await page.getByText('3 of 3 servers serving.').waitFor()
-  const crowns = page.getByRole('button', { name: /^Make server \d the leader$/ })
+  const crowns = page.getByRole('button', { name: /^Make server \d \(.+\) the leader$/ })
   assert.equal(await crowns.count(), 0)
   await signIn(page, 'admin', password)
 
   const [id] = /\d/.exec((await crowns.first().getAttribute('aria-label'))!)!
-  await page.getByRole('button', { name: `Make server ${id} the leader` }).click()
+  await crowns.first().click()
   await page.getByRole('button', { name: 'Transfer leadership' }).click()
   await page.getByRole('img', { name: `Server ${id}: leader` }).waitFor()
   await page.getByText('3 of 3 servers serving.').waitFor()
 
   await page.getByRole('button', { name: 'Drain this server' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Drain', exact: true }).click()
-  await page.getByText('This server is drained').waitFor()
+  await page.getByText(/^This server \(.+\) is drained/).waitFor()
   await page.getByText('1 server draining.').waitFor()
   await assertAccessible(page)
   await screenshot(page, 'ensemble-drained')

@@ -1,3 +1,4 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
 export * from './quorum/health.ts'
 export { takeoverFenceCxid } from './parts/takeover-fence.ts'
+export { labelsIn, serverLabel, shownAddressOf } from './quorum/server-label.ts'

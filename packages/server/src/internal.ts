@@ -1,4 +1,5 @@
 /** What only Quorate's other packages need. It is unsupported, and may change in any release. */
+export { labelsIn, serverLabel, shownAddressOf } from '@quorate/consensus/internal'
 export { describeStrayCharacters } from './config/values/stray-characters.ts'
 export { Administrator } from './security/administrator.ts'
 export { type AdminListing, parseAdminListing } from './four-letter-words/admin-word.ts'

@@ -6,6 +6,8 @@
  */
 import { createHash } from 'node:crypto'
 import { formatZxid } from '@quorate/protocol'
+import type { Membership } from '@quorate/server'
+import { labelsIn } from '@quorate/server/internal'
 import type { HistoryDecision, HistoryReport, Roster, ServerReport } from './conversion-files.ts'
 import { ConvertError } from './convert-error.ts'
 
@@ -17,8 +19,8 @@ export function rosterText({ voters, observers }: Roster): string {
   return `voters ${voters.join(', ')}${others}`
 }
 
-export function serversText(ids: readonly number[]): string {
-  return `server${ids.length === 1 ? '' : 's'} ${ids.join(', ')}`
+export function serversText(ids: readonly number[], membership?: Membership): string {
+  return `server${ids.length === 1 ? '' : 's'} ${labelsIn(membership, ...ids)}`
 }
 
 /** The ids of all servers that take part. */

@@ -171,7 +171,7 @@ export class Conversion {
     if (absent.length === 0) return
     throw new ConvertError(
       'CONVERT_MEMBERS_MISSING',
-      `The conversion also needs ${serversText(absent)}. List the zoo.cfg or the data directory of every member, or use --exchange DIR if the members are on different machines. A member that is lost can be left out with --without ID.`,
+      `The conversion also needs ${serversText(absent, this.servers[0]?.configured.committed)}. List the zoo.cfg or the data directory of every member, or use --exchange DIR if the members are on different machines. A member that is lost can be left out with --without ID.`,
     )
   }
 

@@ -21,7 +21,7 @@ export function planLines({ plan, servers }: Conversion, { to }: Request): reado
       ? `; gets the chosen history, and keeps its own in version-2/${replacedFolderName(decision)}`
       : ''
     lines.push(
-      `  server ${serverId}: epoch ${historyEpoch}, last zxid 0x${formatZxid(lastZxid)}${fate}`,
+      `  ${hostsText([serverId], servers)}: epoch ${historyEpoch}, last zxid 0x${formatZxid(lastZxid)}${fate}`,
     )
     for (const notice of servers.find(({ id }) => id === serverId)?.notices ?? [])
       lines.push(`    note: ${notice}`)
@@ -34,7 +34,7 @@ export function planLines({ plan, servers }: Conversion, { to }: Request): reado
   const folders = best.partitions === undefined ? 'version-2' : 'version-2 and groups'
   if (best.without.length > 0)
     lines.push(
-      `Left out: ${serversText(best.without)}. Before such a server starts again, move ${folders} out of its dataDir and dataLogDir, and set quorate.consensus=${to}.`,
+      `Left out: ${hostsText(best.without, servers)}. Before such a server starts again, move ${folders} out of its dataDir and dataLogDir, and set quorate.consensus=${to}.`,
     )
   return lines
 }
@@ -56,9 +56,14 @@ function groupLines(chosen: GroupDecision, reports: readonly ServerReport[]): re
   return lines
 }
 
-export function dryRunLines({ plan }: Conversion, { command }: Request): readonly string[] {
+export function dryRunLines(
+  { plan, servers }: Conversion,
+  { command }: Request,
+): readonly string[] {
   return [
-    ...(plan.missing.length === 0 ? [] : [`No report yet from ${serversText(plan.missing)}.`]),
+    ...(plan.missing.length === 0
+      ? []
+      : [`No report yet from ${hostsText(plan.missing, servers)}.`]),
     `Nothing was changed. To proceed, run: ${command}`,
   ]
 }
@@ -68,7 +73,7 @@ export function outcomeLines({ plan, servers }: Conversion, request: Request): r
   const local = serversText(servers.map(({ id }) => id))
   if (plan.missing.length > 0)
     return [
-      `Not finished: ${local} cannot start until the conversion has the reports of ${serversText(plan.missing)}.`,
+      `Not finished: ${local} cannot start until the conversion has the reports of ${hostsText(plan.missing, servers)}.`,
       `Share or copy ${exchange} to their machines, and run this command there with their zoo.cfg or data directory.`,
       'Then bring the directory back here, and run this command again.',
     ]
@@ -84,7 +89,15 @@ export function outcomeLines({ plan, servers }: Conversion, request: Request): r
     ...(remote.length === 0
       ? []
       : [
-          `If you have not yet done so, finish ${serversText(remote.toSorted((a, b) => a - b))}: run this command there again, with ${exchange} as it is now.`,
+          `If you have not yet done so, finish ${hostsText(
+            remote.toSorted((a, b) => a - b),
+            servers,
+          )}: run this command there again, with ${exchange} as it is now.`,
         ]),
   ]
+}
+
+/** Names servers with their hosts, which a local server knows. */
+function hostsText(ids: readonly number[], [local]: Conversion['servers']): string {
+  return serversText(ids, local?.configured.committed)
 }

@@ -45,7 +45,7 @@ or not, and uses its join secret or peer certificate. It needs no other login.`,
     id: {
       value: 'N',
       read: whole({ min: 0, max: Number.MAX_SAFE_INTEGER }),
-      help: 'remove member N instead, for example one that is down',
+      help: 'remove member N instead, for example one that is down; "quorate status" shows the ID of each host',
     },
     'dry-run': { help: 'print the steps and change nothing' },
     'data-dir': { value: 'DIR', help: 'data directory, as for "quorate server"' },

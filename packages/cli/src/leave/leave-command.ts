@@ -4,12 +4,14 @@ import {
   ConfigError,
   ExitCode,
   type LeaveTarget,
+  type Membership,
   openJoinEndpoint,
   openLeaveTarget,
   readConfigFile,
   resolveConfig,
   ServerError,
 } from '@quorate/server'
+import { labelsIn } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { UsageError } from '../arguments/usage-error.ts'
 import { loadConnectionSecurity } from '../connection/connection-security.ts'
@@ -18,27 +20,33 @@ import { type LeaveArguments, leaveSyntax } from './leave-arguments.ts'
 
 export const run: Command = defineCommand(
   leaveSyntax,
-  async (options, messages) => linesOf(await leave(options, messages)).forEach(messages.say),
+  async (options, messages) => (await leave(options, messages)).forEach(messages.say),
   (error) =>
     error instanceof ConfigError || error instanceof ServerError
       ? ExitCode.invalidInvocation
       : undefined,
 )
 
-async function leave(command: LeaveArguments, { say, warn }: Messages): Promise<LeaveResult> {
+/** @returns the lines that report the result */
+async function leave(command: LeaveArguments, { say, warn }: Messages): Promise<readonly string[]> {
   const { endpoint, isAbsent, servers, ...own } = await targetOf(command, warn)
   const { serverId, dryRun, timeoutMs } = command
-  if (serverId === undefined && isAbsent) return { type: 'absent', serverId }
+  if (serverId === undefined && isAbsent) return linesOf({ type: 'absent', serverId })
+  let membership: Membership | undefined
   try {
-    return await leaveCluster(endpoint.caller, {
+    const result = await leaveCluster(endpoint.caller, {
       ...endpoint.addressChoice,
       ...(serverId === undefined ? own : { serverId }),
       servers,
       dryRun,
       timeoutMs,
+      membershipFound: (found) => void (membership = found),
       progress: (phase, id) =>
-        say(phase === 'draining' ? `Draining server ${id}.` : `Removing server ${id}.`),
+        say(
+          `${phase === 'draining' ? 'Draining' : 'Removing'} server ${labelsIn(membership, id)}.`,
+        ),
     })
+    return linesOf(result, membership)
   } catch (error) {
     if (error instanceof JoinError && error.code === 'JOIN_UNAUTHORIZED' && endpoint.secretNote)
       error.message += ` ${endpoint.secretNote}`
@@ -67,12 +75,14 @@ async function targetOf({ target }: LeaveArguments, warn: Messages['warn']): Pro
   return await openLeaveTarget(config, ensemble)
 }
 
-function linesOf(result: LeaveResult): readonly string[] {
-  const name = result.serverId === undefined ? 'The server' : `Server ${result.serverId}`
+function linesOf(result: LeaveResult, membership?: Membership): readonly string[] {
+  const name =
+    result.serverId === undefined ? 'The server' : `Server ${labelsIn(membership, result.serverId)}`
   if (result.type === 'absent') return [`${name} is not a member.`]
   if (result.type === 'removed') return [`${name} has left the ensemble.`]
   const steps = result.steps.map(
-    ({ action, serverId, reason }) => `  ${action} server ${serverId}: ${reason}`,
+    ({ action, serverId, reason }) =>
+      `  ${action} server ${labelsIn(membership, serverId)}: ${reason}`,
   )
   return [`${name} can leave safely. The leader would take these steps:`, ...steps]
 }

@@ -1,9 +1,10 @@
 /** `quorate drain`: prepares a server for a stop, or returns it to service. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Drain } from '@quorate/admin/contract'
+import { formatHostPort } from '@quorate/protocol'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
-import { whole } from '../arguments/values.ts'
+import { shellWord, whole } from '../arguments/values.ts'
 import type { AdminRequest } from '../connection/admin-request.ts'
 import {
   adminOptions,
@@ -15,6 +16,7 @@ import { counted } from '../terminal/counted.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { DataToolError } from '../backup/data-tool-error.ts'
 import { askForMaintenance } from './maintenance-request.ts'
+import { hostOf } from './member-addresses.ts'
 
 const pollMs = 100
 
@@ -23,6 +25,8 @@ interface DrainArguments {
   readonly isUndo: boolean
   readonly serverId: number | undefined
   readonly target: AdminTarget
+  /** The command that ends the drain of the same server. */
+  readonly undoCommand: string
 }
 
 const syntax = defineSyntax({
@@ -54,12 +58,17 @@ a restart. The command needs an administrator's credentials.`,
     3: 'stopping the server would lose a quorum, so it was not drained',
   },
   parse(values, _, { given }): DrainArguments {
-    const { force, undo, id } = values
+    const { force, undo, id, server } = values
     if (force && undo) throw new Error('--force cannot be combined with --undo')
     const target = adminTargetOf(values, given, '/v1/drain')
     if (target.addresses.length > 1 && id === undefined)
       throw new Error('Several servers are listed. Name one with --server, or choose one with --id')
-    return { isForced: force, isUndo: undo, serverId: id, target }
+    const undoCommand = [
+      'quorate drain --undo',
+      ...(server === undefined ? [] : ['--server', shellWord(server)]),
+      ...(id === undefined ? [] : ['--id', id]),
+    ].join(' ')
+    return { isForced: force, isUndo: undo, serverId: id, target, undoCommand }
   },
 })
 
@@ -68,23 +77,25 @@ export const run: Command = defineCommand(syntax, work, ({ code }) =>
 )
 
 async function work(
-  { isForced, isUndo, serverId, target }: DrainArguments,
+  { isForced, isUndo, serverId, target, undoCommand }: DrainArguments,
   messages: Messages,
 ): Promise<void> {
   const request = await choose(await requestsTo(target, messages), serverId)
   if (isUndo) {
     const drain = await askAboutDrain({ ...request, method: 'DELETE' })
-    return messages.say(`${nameOf(drain)} is no longer draining.`)
+    return messages.say(`${nameOf(drain, request, target)} is no longer draining.`)
   }
   const deadlineMs = performance.now() + target.timeoutMs
   let drain = await askAboutDrain({ ...request, method: 'POST', body: { force: isForced } })
-  const name = nameOf(drain)
+  const name = nameOf(drain, request, target)
   if (drain.warning !== null) messages.warn(drain.warning)
   if (drain.state === 'draining')
     messages.say(`${name} is draining. It has ${counted(drain.clientCount, 'client')}.`)
   while (drain.state === 'draining' && performance.now() < deadlineMs) {
     await delay(pollMs)
-    drain = await askAboutDrain(request)
+    const answer = await askAboutDrain(request)
+    // Behind a load balancer, another server may answer.
+    if (answer.serverId === drain.serverId) drain = answer
   }
   if (drain.state === 'active')
     throw new DataToolError(
@@ -100,7 +111,7 @@ async function work(
     )
   }
   if (stillLeads) messages.warn(`No other server has taken over. ${remainderOf(drain)}`)
-  messages.say(`${name} is drained. Stop it, or return it to service with "quorate drain --undo".`)
+  messages.say(`${name} is drained. Stop it, or return it to service with "${undoCommand}".`)
 }
 
 async function choose(
@@ -126,8 +137,16 @@ function askAboutDrain(request: AdminRequest): Promise<Drain> {
   return askForMaintenance<Drain>(request, 'clientCount')
 }
 
-function nameOf({ serverId }: Drain): string {
-  return serverId === 0 ? 'The server' : `Server ${serverId}`
+/** Includes the operator's name for the server, if the ensemble knows it by another. */
+function nameOf(
+  { serverId, address }: Drain,
+  { url }: AdminRequest,
+  { addresses }: AdminTarget,
+): string {
+  const typed = addresses.length === 1 ? formatHostPort(addresses[0]!) : url.host
+  const isSameHost = address === undefined || hostOf(address) === hostOf(typed)
+  const where = isSameHost ? (address ?? typed) : `${address}, reached as ${typed}`
+  return `${serverId === 0 ? 'The server' : `Server ${serverId}`} (${where})`
 }
 
 function remainderOf({ clientCount, ledGroups }: Drain): string {

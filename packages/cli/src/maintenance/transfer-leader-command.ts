@@ -1,5 +1,6 @@
 /** `quorate transfer-leader`: makes another voter the leader. */
 import type { Transfer } from '@quorate/admin/contract'
+import { serverLabel } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
@@ -11,27 +12,30 @@ import {
 } from '../connection/admin-target.ts'
 import type { Messages } from '../terminal/messages.ts'
 import { askForMaintenance } from './maintenance-request.ts'
+import { type AddressById, memberAddresses, memberAt } from './member-addresses.ts'
 
 interface TransferArguments {
-  readonly to: number | undefined
+  /** An ID, or an address. */
+  readonly to: number | string | undefined
   readonly target: AdminTarget
 }
 
 const syntax = defineSyntax({
   name: 'transfer-leader',
-  usage: ['[--to ID] [options]'],
+  usage: ['[--to SERVER] [options]'],
   description: `Makes another voter the leader, and waits until it serves. Clients stay
 connected. The command needs an administrator's credentials, and works through
 any member.`,
   options: {
     to: {
-      value: 'ID',
-      read: whole({ min: 0, max: Number.MAX_SAFE_INTEGER }),
-      help: 'the new leader, which must be a voter that has caught up (default: the leader chooses one)',
+      value: 'SERVER',
+      read: (text: string, flag: string) =>
+        /^-?\d*$/.test(text) ? whole({ min: 0, max: Number.MAX_SAFE_INTEGER })(text, flag) : text,
+      help: 'the host, HOST:PORT or ID of the new leader, which must be a voter that has caught up (default: the leader chooses one)',
     },
     ...adminOptions,
   },
-  examples: ['--to 2 --server zk1,zk2,zk3 --digest-user admin'],
+  examples: ['--to zk2 --server zk1,zk2,zk3 --digest-user admin'],
   exitCodes: {
     0: 'the server leads',
     1: 'a failure',
@@ -49,13 +53,23 @@ export const run: Command = defineCommand(syntax, work, ({ code }) =>
 
 async function work({ to, target }: TransferArguments, messages: Messages): Promise<void> {
   const request = await requestTo(target, messages)
+  const addressById = await memberAddresses(request).catch((error: unknown): AddressById => {
+    if (typeof to === 'string') throw error
+    // The addresses would only have been shown.
+    return new Map()
+  })
+  const label = (id: number): string => serverLabel(id, addressById.get(id))
   const done = await askForMaintenance<Transfer>(
-    { ...request, method: 'POST', body: { to } },
+    {
+      ...request,
+      method: 'POST',
+      body: { to: typeof to === 'string' ? memberAt(to, addressById) : to },
+    },
     'durationMs',
   )
   messages.say(
     done.from === done.to
-      ? `Server ${done.to} is already the leader.`
-      : `Server ${done.to} is the leader. It took over from server ${done.from} in ${Math.round(done.durationMs)} ms.`,
+      ? `Server ${label(done.to)} is already the leader.`
+      : `Server ${label(done.to)} is the leader. It took over from server ${label(done.from)} in ${Math.round(done.durationMs)} ms.`,
   )
 }

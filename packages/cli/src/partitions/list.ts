@@ -1,6 +1,8 @@
 /** `quorate partitions list`. */
 import { printableText } from '@quorate/log'
 import type { GroupSummary, PartitionOverview, UnitSummary } from '@quorate/partition'
+import { parseMembership } from '@quorate/server'
+import { labelsIn } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import {
@@ -61,9 +63,17 @@ function work(options: ListArguments, messages: Messages, output: TextOutput): P
     }
     const units = listsUnits ? await allUnits(zk, group) : undefined
     if (isJson) output.line(JSON.stringify({ ...overview, units }))
-    else for (const line of textLines(overview, units)) output.line(line)
+    else for (const line of textLines(overview, units, await serverLines(zk))) output.line(line)
     output.flush()
   })
+}
+
+/** The host of each server ID, unless the server is standalone or the user may not read the membership. */
+async function serverLines(zk: Client): Promise<readonly string[]> {
+  const { config } = await zk.getConfig().catch(() => ({ config: '' }))
+  if (!config.includes('server.')) return []
+  const membership = parseMembership(config, { multiAddressEnabled: true })
+  return [printableText(`Servers: ${labelsIn(membership, ...membership.memberById.keys())}.`)]
 }
 
 async function allUnits(zk: Client, group: number | undefined): Promise<UnitSummary[]> {
@@ -80,11 +90,12 @@ async function allUnits(zk: Client, group: number | undefined): Promise<UnitSumm
 function* textLines(
   { patterns, groupsSetting, groups, decisions }: PartitionOverview,
   units: readonly UnitSummary[] | undefined,
+  servers: readonly string[],
 ): Iterable<string> {
   yield printableText(
     `Units match ${patterns.join(', ')}. The number of groups is set to ${groupsSetting}.`,
   )
-  yield ''
+  yield* [...servers, '']
   const head = ['GROUP', 'STATE', 'LEADER', 'SERVERS', 'UNITS', 'WRITES/S', 'ZNODES', 'BYTES']
   yield* alignedLines([head, ...groups.map(groupRow)])
   if (units?.length === 0) yield* ['', 'No units.']

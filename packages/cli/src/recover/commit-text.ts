@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { formatZxid } from '@quorate/protocol'
 import { dynamicFilePath } from '@quorate/server'
-import { membershipFileName } from '@quorate/server/internal'
+import { membershipFileName, labelsIn } from '@quorate/server/internal'
 import { recordFolder } from './commit-record.ts'
 import { fencingLines } from './fencing-text.ts'
 import type { RecoveryPlan } from './recovery-plan.ts'
@@ -11,7 +11,7 @@ import type { Survivor } from './survivor.ts'
 export function commitLines(plan: RecoveryPlan): readonly string[] {
   const { survivors, start, epoch, newMembership } = plan
   return [
-    `Done. The survivors continue from zxid 0x${formatZxid(start.history.lastZxid)}, the history of server ${start.serverId}, in an epoch after ${epoch}, with voters ${newMembership.quorums.voterIds.join(', ')}.`,
+    `Done. The survivors continue from zxid 0x${formatZxid(start.history.lastZxid)}, the history of server ${start.serverId}, in an epoch after ${epoch}, with voters ${labelsIn(newMembership, ...newMembership.quorums.voterIds)}.`,
     'The original versions of the changed files are in:',
     ...survivors.map(({ dataDir }) => `  ${join(recordFolder(dataDir, epoch), 'before')}`),
     ...startLines(plan),

@@ -6,6 +6,7 @@
  * the old membership whose servers never reach a survivor or do not adopt memberships. With Raft and Paxos, the survivors have a new
  * consensus ID, so they refuse a returning server instead.
  */
+import { labelsIn } from '@quorate/server/internal'
 import { hasJoined, isReconfigEnabled } from './plan-report.ts'
 import type { RecoveryPlan } from './recovery-plan.ts'
 
@@ -15,7 +16,7 @@ export function fencingLines(
 ): readonly string[] {
   const voters = plan.lost.filter(({ isVoter }) => isVoter).map(({ id }) => id)
   if (voters.length === 0) return []
-  const names = voters.join(', ')
+  const names = labelsIn(plan.membership, ...voters)
   const isZab = plan.consensus === 'zab'
   const joined = plan.survivors.filter(hasJoined).length
   const hasLines = joined < plan.survivors.length
@@ -31,6 +32,7 @@ export function fencingLines(
     `  WARNING: The survivors cannot prevent the old voters from forming a quorum. If enough of servers ${names} start ${condition}, they run as the OLD ENSEMBLE with the OLD HISTORY, in parallel with the new one. Disable their automatic start.`,
     ...(joined > 0 ? [rejoinLine] : []),
     ...(hasLines ? resetLines(isPartitioned) : []),
+    '  With datadir.autocreate=false, each emptied directory needs an empty version-2 that the server owns.',
   ]
 }
 

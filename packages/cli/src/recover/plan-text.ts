@@ -2,6 +2,7 @@
 import { printableJson } from '@quorate/log'
 import { formatZxid, type Zxid } from '@quorate/protocol'
 import type { Member, Membership } from '@quorate/server'
+import { labelsIn, serverLabel, shownAddressOf } from '@quorate/server/internal'
 import { fencingLines } from './fencing-text.ts'
 import type { UniqueTransactions } from './unique-transactions.ts'
 import { hasSameHistory } from './new-membership.ts'
@@ -51,21 +52,24 @@ function observersText({ memberById }: Membership): string {
   return ids.length === 0 ? '' : ` and observers ${ids.join(', ')}`
 }
 
-function memberText({ id, isVoter }: Member): string {
-  return isVoter ? `server ${id}` : `server ${id} (an observer)`
+function memberText(member: Member): string {
+  return `${member.isVoter ? 'server' : 'observer'} ${serverLabel(member.id, shownAddressOf(member))}`
 }
 
-function survivorLines({ survivors, start }: PlanReport): readonly string[] {
-  return ['Survivors, best history first:', ...survivors.flatMap((one) => survivorText(one, start))]
+function survivorLines(plan: PlanReport): readonly string[] {
+  return [
+    'Survivors, best history first:',
+    ...plan.survivors.flatMap((one) => survivorText(one, plan)),
+  ]
 }
 
-function survivorText(survivor: Survivor, start: Survivor): readonly string[] {
+function survivorText(survivor: Survivor, { start, membership }: PlanReport): readonly string[] {
   const { serverId, dataDir, history } = survivor
   const { lastZxid, snapshotZxid } = history
   const chosen = survivor === start ? '  <- the best history' : ''
   const snapshot = snapshotZxid === undefined ? 'none' : hex(snapshotZxid)
   return [
-    `  server ${serverId}  ${dataDir}`,
+    `  server ${labelsIn(membership, serverId)}  ${dataDir}`,
     `    last zxid ${hex(lastZxid)}${timeText(history.lastTimeMs)}, ${epochsText(history)}, newest snapshot ${snapshot}${chosen}`,
     ...history.notices.map((notice) => `    note: ${notice}`),
     ...(history.problem === undefined ? [] : [`    CANNOT BE USED: ${history.problem}`]),

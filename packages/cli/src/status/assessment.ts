@@ -46,7 +46,7 @@ export function assess(survey: Survey, lagMax: number): Assessment {
     notes.push('The configuration lacks the client address of some members. List every member.')
   if (members.some(({ serving }) => serving?.notReady === 'DRAINING'))
     notes.push(
-      'A draining server accepts no clients. Unless it is stopping or leaving, restart it or run "quorate drain --undo".',
+      'A draining server accepts no clients. Unless it is stopping or leaving, restart it or run "quorate drain --undo --server ADDRESS".',
     )
   // A follower or observer serves only while it has a leader.
   if (!has('ok', 'lagging', 'not-ready'))

@@ -53,7 +53,7 @@ describe('quorate convert', () => {
     for (const [at, to] of ['raft', 'paxos', 'zab', 'paxos', 'raft', 'zab'].entries()) {
       const { code, output, notices } = await convert('--to', to, '--yes', ...files)
       assert.deepEqual([code, notices], [0, []])
-      assert.match(output, /server 3: .* gets the chosen history/)
+      assert.match(output, /server 3 \(.+\): .* gets the chosen history/)
       assert.match(output, new RegExp(`Done: servers 1, 2, 3, 4 can now start with ${to}`))
       await runOnce(ensemble, written, `/${to}-${at}`)
     }

@@ -35,14 +35,21 @@ test('a server that leaves exits with code 0', { timeout: 120_000 }, async (t) =
 
   assert.match((await leave(0, '--id', '2', '--dry-run')).stdout, /safely[^]*remove server 2/)
   const { code, stdout } = await leave(3)
+  const name = `2 (127.0.0.1:${ports[3]})`
   assert.deepEqual(
     [code, stdout],
-    [0, 'Draining server 2.\nRemoving server 2.\nServer 2 has left the ensemble.\n'],
+    [
+      0,
+      `Draining server ${name}.\nRemoving server ${name}.\nServer ${name} has left the ensemble.\n`,
+    ],
   )
   assert.equal((await joiner.exited).code, 0)
   const last = await leave(0)
   assert.equal(last.code, 1)
-  assert.match(last.stderr, /^quorate leave: Server 1 cannot leave now\..*\(LEAVE_UNSAFE\)\n$/)
+  assert.match(
+    last.stderr,
+    /^quorate leave: Server 1 \(127\S+\) cannot leave now\..*\(LEAVE_UNSAFE\)\n$/,
+  )
 })
 
 test('invalid arguments are refused', () => {

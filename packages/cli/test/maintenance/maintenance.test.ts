@@ -70,7 +70,7 @@ it('needs an administrator', async () => {
 it('finds the admin port of each member, and still takes an admin address', async () => {
   await roles()
   for (const { id, connectString, adminUrl } of ensemble.members) {
-    const undone = `0 Server ${id} is no longer draining.\n`
+    const undone = `0 Server ${id} (${connectString}) is no longer draining.\n`
     for (const server of [connectString, adminUrl, new URL(adminUrl).host])
       assert.equal(await ask(drain, server, '--undo', ...login), undone)
     assert.equal(await ask(drain, ensemble, '--undo', '--id', `${id}`, ...login), undone)
@@ -80,19 +80,28 @@ it('finds the admin port of each member, and still takes an admin address', asyn
 
 it('transfers the leadership through any member, and refuses an unknown target', async () => {
   const { leader, first, second } = await roles()
-  const transfer = (to: number) => ask(transferLeader, first, '--to', String(to), ...login)
+  const transfer = (to: number | string) => ask(transferLeader, first, '--to', String(to), ...login)
   assert.match(await transfer(9), /^3 .*\(TRANSFER_REFUSED\)$/)
-  assert.equal(await transfer(leader.id), `0 Server ${leader.id} is already the leader.\n`)
+  assert.equal(
+    await transfer(leader.id),
+    `0 Server ${leader.id} (${leader.connectString}) is already the leader.\n`,
+  )
+  assert.match(await transfer('127.0.0.1'), /^2 .*exactly one of the servers 1 \(127/)
   assert.match(
-    await transfer(second.id),
-    new RegExp(`^0 Server ${second.id} is the leader. It took over from server ${leader.id} in`),
+    await transfer(second.connectString),
+    new RegExp(
+      `^0 Server ${second.id} \\(${second.connectString}\\) is the leader. It took over from server ${leader.id} \\(${leader.connectString}\\) in`,
+    ),
   )
   assert.equal(await ensemble.leader(), second)
 })
 
 it('drains the leader, shows that in the status, and undoes it', async () => {
   const { leader } = await roles()
-  assert.match(await ask(drain, leader, ...login), /^0 .*Server \d is drained\./s)
+  assert.match(
+    await ask(drain, leader, ...login),
+    /^0 .*Server \d \((\S+)\) is drained\..*--undo --server \1/s,
+  )
   assert.notEqual(await ensemble.leader(), leader)
   const { code, output } = await runTool(status, [ensemble.connectString])
   assert.equal(code, 1)
@@ -100,7 +109,11 @@ it('drains the leader, shows that in the status, and undoes it', async () => {
   const alone = await runTool(status, [leader.connectString])
   assert.match(alone.output, /a draining server opens no session/)
 
-  assert.match(await ask(drain, leader, '--undo', ...login), /^0 Server \d is no longer draining/)
+  const alias = leader.connectString.replace('127.0.0.1', 'localhost')
+  assert.equal(
+    await ask(drain, alias, '--undo', ...login),
+    `0 Server ${leader.id} (${leader.connectString}, reached as ${alias}) is no longer draining.\n`,
+  )
   assert.equal((await send(`${leader.adminUrl}/readyz`)).status, 200)
 })
 

@@ -35,3 +35,10 @@ it('a plan for servers that joined does not mention zoo.cfg or myid', () => {
   assert.match(text(listed(1)), /in zoo\.cfg, replace the old server lines/)
   assert.doesNotMatch(text(listed(1)), /--join/)
 })
+
+it('a plan names the hosts of the survivors and of the servers to disable', () => {
+  assert.match(
+    text(survivor(1, { lastZxid: makeZxid(5, 10) }, membershipWith([1, 2, 3]))),
+    /survivors: server 2 \(\S+\),[^]* server 1 \(\S+\) [^]*servers 2 \(\S+\), 3 \(\S+\) start/,
+  )
+})

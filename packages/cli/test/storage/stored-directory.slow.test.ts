@@ -216,7 +216,7 @@ describe('an ensemble in the rocksdb mode', () => {
     })
     await members.stopAll()
     const said = await succeeds(runTool(convert, ['--to', 'raft', '--yes', ...files]))
-    assert.match(said, /server 3: .* gets the chosen history/)
+    assert.match(said, /server 3 \(.+\): .* gets the chosen history/)
     await members.start(1, 2, 3)
     await assertWritten(3)
     await members.stopAll()

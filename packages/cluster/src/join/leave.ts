@@ -1,5 +1,6 @@
 /** Removes a member: asks the leader whether that is safe, drains the member, has the leader remove it, and waits until it is gone. */
 import type { Membership } from '@quorate/consensus'
+import { labelsIn } from '@quorate/consensus/internal'
 import type { HostPort } from '@quorate/protocol'
 import {
   type AddressChoice,
@@ -21,6 +22,8 @@ export interface LeaveOptions extends AddressChoice {
   readonly uuid?: string | undefined
   readonly dryRun: boolean
   readonly timeoutMs: number
+  /** Reports the ensemble's members, before the first phase. */
+  readonly membershipFound?: (membership: Membership) => void
   /** Reports each phase as it begins. */
   readonly progress?: (phase: 'draining' | 'removing', serverId: number) => void
 }
@@ -51,6 +54,7 @@ export async function leaveCluster(
   const deadlineMs = caller.clock.nowMs() + options.timeoutMs
   const target = await findTarget(caller, options)
   if (target === undefined) return { type: 'absent', serverId: undefined }
+  options.membershipFound?.(target.membership)
   return await new Departure(caller, options, target, deadlineMs).run()
 }
 
@@ -108,7 +112,7 @@ class Departure {
   async #askLeader(mode: {
     readonly dryRun: boolean
   }): Promise<readonly PlannedStep[] | undefined> {
-    const { serverId, uuid } = this.#target
+    const { serverId, uuid, membership } = this.#target
     for (;;) {
       const request = { type: 'leave', serverId, uuid, ...mode } as const
       const answers = await this.#caller.survey(this.#addresses, request, { isDecisive: isFinal })
@@ -116,7 +120,10 @@ class Departure {
       if (outcome?.type === 'planned') return outcome.steps
       if (outcome?.type === 'absent') return undefined
       if (outcome?.type === 'refused')
-        throw new JoinError(outcome.code, `Server ${serverId} cannot leave now. ${outcome.reason}`)
+        throw new JoinError(
+          outcome.code,
+          `Server ${labelsIn(membership, serverId)} cannot leave now. ${outcome.reason}`,
+        )
       await this.#pause(`No leader accepted the request (${describeAnswers(answers)}).`)
     }
   }
@@ -131,7 +138,7 @@ class Departure {
       for (;;) {
         const outcome = await this.#caller.call(address, { type: 'drain', serverId }, pollTimeoutMs)
         if (outcome.type !== 'draining' || outcome.isDrained) break
-        await this.#pause(`Server ${serverId} still has clients.`)
+        await this.#pause(`Server ${labelsIn(membership, serverId)} still has clients.`)
       }
     }
   }
@@ -145,7 +152,7 @@ class Departure {
     const survey = { isDecisive: isGone, timeoutMs: pollTimeoutMs }
     while (!(await this.#caller.survey(this.#addresses, request, survey)).some(isGone)) {
       await this.#pause(
-        `Server ${serverId} is marked as leaving, and the leader removes it as soon as that is safe. Run "quorate status" for the reason.`,
+        `Server ${labelsIn(membership, serverId)} is marked as leaving, and the leader removes it as soon as that is safe. Run "quorate status" for the reason.`,
       )
     }
   }

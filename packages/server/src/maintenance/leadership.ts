@@ -6,7 +6,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { EngineStatus, LogCode } from '@quorate/consensus'
-import { contactTicks } from '@quorate/consensus/internal'
+import { contactTicks, labelsIn } from '@quorate/consensus/internal'
 import type { GroupStatus } from '@quorate/partition'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import { monotonicMs } from '../event-loop/timers.ts'
@@ -71,12 +71,12 @@ export class Leadership {
     if (answer === 'unsupported')
       throw new MaintenanceError(
         'TRANSFER_UNSUPPORTED',
-        `The leader, server ${leaderId}, does not accept transfer requests. It runs Apache ZooKeeper or an earlier release of Quorate. Restart it to elect another leader.`,
+        `The leader, server ${this.#label(leaderId)}, does not accept transfer requests. It runs Apache ZooKeeper or an earlier release of Quorate. Restart it to elect another leader.`,
       )
     if (typeof answer === 'string')
       throw new MaintenanceError(
         answer === 'silent' ? 'TRANSFER_FAILED' : 'NO_LEADER',
-        `The leader, server ${leaderId}, does not answer on its quorum port. Run "quorate status", and try again.`,
+        `The leader, server ${this.#label(leaderId)}, does not answer on its quorum port. Run "quorate status", and try again.`,
       )
     const result = answer as TransferAnswer
     if ('code' in result) throw new MaintenanceError(result.code, result.message)
@@ -136,23 +136,24 @@ export class Leadership {
     if (term?.leaderId !== from)
       throw new MaintenanceError(
         'NO_LEADER',
-        `Server ${from} has no leader, or an election has just ended. Run "quorate status", and try again.`,
+        `Server ${this.#label(from)} has no leader, or an election has just ended. Run "quorate status", and try again.`,
       )
     if (requested === from) return { from, to: from, durationMs: 0 }
     const successor = await this.#successorFor(requested, this.#successorsIn(term))
     const startedAtMs = performance.now()
     if (!(await this.#begin(rootGroup, successor)))
       throw refused(
-        `Server ${from} cannot hand over to server ${successor} now: the leadership is already changing, or too few other voters are in sync.`,
+        `Server ${this.#label(from)} cannot hand over to server ${this.#label(successor)} now: the leadership is already changing, or too few other voters are in sync.`,
       )
     await this.#until(() => (this.#term?.epoch ?? term.epoch) !== term.epoch)
     const to = this.leaderId
     if (to !== undefined && to !== from && to === (requested ?? to))
       return { from, to, durationMs: Math.round(performance.now() - startedAtMs) }
-    const outcome = to === undefined ? 'no leader has been elected yet' : `server ${to} leads`
+    const outcome =
+      to === undefined ? 'no leader has been elected yet' : `server ${this.#label(to)} leads`
     throw new MaintenanceError(
       'TRANSFER_FAILED',
-      `Server ${from} began to hand over to server ${successor}, but ${outcome}. Check the log of server ${successor}.`,
+      `Server ${this.#label(from)} began to hand over to server ${this.#label(successor)}, but ${outcome}. Check the log of server ${this.#label(successor)}.`,
     )
   }
 
@@ -160,20 +161,24 @@ export class Leadership {
   async #successorFor(requested: number | undefined, caughtUp: readonly number[]): Promise<number> {
     const candidates = caughtUp.filter((id) => id === (requested ?? id))
     if (requested !== undefined && candidates.length === 0)
-      throw refused(`Server ${requested} cannot lead: ${this.#obstacleOf(requested)}.`)
+      throw refused(`Server ${this.#label(requested)} cannot lead: ${this.#obstacleOf(requested)}.`)
     const successor = (await this.#chooser(candidates))(candidates)
     if (successor !== undefined) return successor
     throw refused(
       requested === undefined
         ? 'No other voter can lead: each is down, not caught up, or draining.'
-        : `Server ${requested} cannot lead: it is draining.`,
+        : `Server ${this.#label(requested)} cannot lead: it is draining.`,
     )
+  }
+
+  #label(...serverIds: readonly number[]): string {
+    return labelsIn(this.#parts.ensemble.memberships.committed, ...serverIds)
   }
 
   #obstacleOf(serverId: number): string {
     const { memberById, quorums } = this.#parts.ensemble.memberships.committed
     if (!memberById.has(serverId))
-      return `it is not a member. The voters are ${quorums.voterIds.join(', ')}`
+      return `it is not a member. The voters are ${this.#label(...quorums.voterIds)}`
     if (!quorums.isVoter(serverId)) return 'it is an observer'
     if (quorums.weightOf(serverId) === 0) return 'its weight is 0'
     return this.#term?.learners.some((learner) => learner.serverId === serverId) === true
@@ -231,7 +236,7 @@ export class Leadership {
     else hasBegun = !!(await partitions!.call(group, 'transferLeadership', { to }, this.#serverId))
     if (!hasBegun) return false
     const what = partitions === undefined ? '' : ` of group ${group}`
-    const message = `Handing over the leadership${what} to server ${to}.`
+    const message = `Handing over the leadership${what} to server ${this.#label(to)}.`
     log.write({ level: 'info', code: 'TRANSFER_STARTED', message, fields: { group, to } })
     return true
   }

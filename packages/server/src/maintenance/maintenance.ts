@@ -9,6 +9,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LogCode } from '@quorate/consensus'
+import { labelsIn } from '@quorate/consensus/internal'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerHealth } from '../monitoring/server-health.ts'
@@ -177,14 +178,15 @@ export class Maintenance {
     if (ensemble === undefined)
       return 'This server is standalone, so its clients have no other server to move to.'
     const { serverId } = ensemble.config
-    if (partitions === undefined && !ensemble.memberships.lastSeen.quorums.isVoter(serverId))
-      if (!ensemble.memberships.committed.quorums.isVoter(serverId)) return undefined
-    const unknown = `Cannot tell whether a quorum remains if server ${serverId} stops`
+    const { committed, lastSeen } = ensemble.memberships
+    if (partitions === undefined && !lastSeen.quorums.isVoter(serverId))
+      if (!committed.quorums.isVoter(serverId)) return undefined
+    const unknown = `Cannot tell whether a quorum remains if server ${labelsIn(committed, serverId)} stops`
     const { leaderId } = this.#leadership!
     if (leaderId === undefined) return `${unknown}: it has no leader.`
     const groups = leaderId === serverId ? health.groups : await this.#peers!.groupsAt(leaderId)
     if (groups !== undefined) return await this.#peers!.quorumLoss(groups)
-    return `${unknown}: the leader, server ${leaderId}, did not report the ensemble's health. Apache ZooKeeper, earlier releases of Quorate and ensembles with weighted quorums do not report it.`
+    return `${unknown}: the leader, server ${labelsIn(committed, leaderId)}, did not report the ensemble's health. Apache ZooKeeper, earlier releases of Quorate and ensembles with weighted quorums do not report it.`
   }
 
   #begin(warning: string | null): Drain {

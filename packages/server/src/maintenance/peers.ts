@@ -1,5 +1,5 @@
 /** What a member learns about the others for a transfer or a drain, by asking them. */
-import { type GroupHealth, toleranceOf } from '@quorate/consensus/internal'
+import { type GroupHealth, toleranceOf, labelsIn } from '@quorate/consensus/internal'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import type { NoAnswer } from '../ensemble/peer-questions.ts'
 
@@ -68,6 +68,7 @@ export class Peers {
   /** Which quorum is lost if this server stops, if any. Servers that drain or do not answer count as stopped. */
   async quorumLoss(groups: readonly GroupHealth[]): Promise<string | undefined> {
     const { serverId } = this.#ensemble.config
+    const { committed } = this.#ensemble.memberships
     const others = groups.flatMap(({ inSync }) => inSync).filter((id) => id !== serverId)
     const presenceById = await this.survey(others, carefulAnswerMs)
     const isDraining = (id: number): boolean => presenceById.get(id) === 'draining'
@@ -81,10 +82,13 @@ export class Peers {
       if (toleranceOf({ ...group, inSync }) >= 0) continue
       const missing = [...voters]
         .filter((id) => !inSync.includes(id))
-        .map((id) => `server ${id} is ${isDraining(id) ? 'draining' : 'down or not in sync'}`)
+        .map(
+          (id) =>
+            `server ${labelsIn(committed, id)} is ${isDraining(id) ? 'draining' : 'down or not in sync'}`,
+        )
       const cause = missing.join(', and ') || `it has fewer than three voters`
       const subject = groups.length === 1 ? 'the ensemble' : `group ${group.id}`
-      return `If server ${serverId} stops, ${subject} loses its quorum: ${cause}.`
+      return `If server ${labelsIn(committed, serverId)} stops, ${subject} loses its quorum: ${cause}.`
     }
     return undefined
   }

@@ -32,7 +32,7 @@ describe('maintenance', { timeout: 60_000, concurrency: true }, () => {
       assert.rejects(transfer(to), { code: 'TRANSFER_REFUSED', message })
 
     assert.deepEqual(await transfer(leader), { from: leader, to: leader, durationMs: 0 })
-    await refused(4, /Server 4 cannot lead: it is an observer/)
+    await refused(4, /Server 4 \(127\.0\.0\.1.*\) cannot lead: it is an observer/)
     await refused(9, /not a member\. The voters are 1, 2, 3/)
     await maintenanceOf(ensemble, third).drain()
     await refused(third, /it is draining/)
@@ -60,7 +60,9 @@ describe('maintenance', { timeout: 60_000, concurrency: true }, () => {
     assert.notEqual(next, leader)
     assert.match(await fourLetterWord(ensemble.port(leader), 'srvr'), /^Not ready: DRAINING$/m)
     await assert.rejects(ensemble.client(leader))
-    const message = new RegExp(`the ensemble loses its quorum: server ${leader} is draining`)
+    const message = new RegExp(
+      `the ensemble loses its quorum: server ${leader} \\(127.+\\) is draining`,
+    )
     for (const id of [follower, 6 - leader - follower])
       await assert.rejects(maintenanceOf(ensemble, id).drain(), { code: 'DRAIN_UNSAFE', message })
 

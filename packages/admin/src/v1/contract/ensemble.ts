@@ -20,6 +20,10 @@ export const ensembleMemberSchema = z.object({
   isVoter: z.boolean(),
   role: memberRoleSchema,
   clientAddress: z.string().nullable().describe('host:port'),
+  address: z
+    .string()
+    .optional()
+    .describe('The host in its server line, with the client port if the line has one.'),
   consoleUrl: z.string().nullable().describe('Known only in a local `quorate ensemble`.'),
   zxid: z.string().nullable().describe('The last transaction, in hexadecimal with 0x.'),
   lag: z.number().nullable().describe('Transactions behind the leader.'),

@@ -25,6 +25,10 @@ export const drainBodySchema = z
 
 export const drainSchema = z.object({
   serverId: z.number().describe('The server that answers; 0 for a standalone server.'),
+  address: z
+    .string()
+    .optional()
+    .describe('The host in its server line, with the client port if the line has one.'),
   state: z.enum(['active', 'draining', 'drained']),
   clientCount: z.number().describe('Network connections that have a session.'),
   ledGroups: z

@@ -1,6 +1,7 @@
 /** Combines what this server knows of the members with the results of probes. Its own knowledge comes first. */
 import { formatZxid, type HostPort, type Zxid } from '@quorate/protocol'
 import { type ServerOperations, zxidLag } from '@quorate/server'
+import { shownAddressOf } from '@quorate/server/internal'
 import type { AdminContext } from '../../admin-context.ts'
 import type { Ensemble, EnsembleMember } from '../contract/ensemble.ts'
 import { memberIdsOf } from './member-poll.ts'
@@ -48,6 +49,7 @@ export function ensembleView(
       isVoter: member?.isVoter ?? membership === undefined,
       role,
       clientAddress: address === undefined ? null : addressText(address),
+      address: shownAddressOf(member),
       consoleUrl: context.admin.memberUrls?.get(id) ?? null,
       zxid: zxid === undefined ? null : `0x${formatZxid(zxid)}`,
       lag: hasLag ? zxidLag(leaderZxid, zxid) : null,

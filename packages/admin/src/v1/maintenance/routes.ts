@@ -1,5 +1,6 @@
 /** `/v1/leader/transfer` and `/v1/drain`. Any member accepts a transfer, and a drain concerns the server that answers. */
 import { type Maintenance, MaintenanceError, type MaintenanceErrorCode } from '@quorate/server'
+import { shownAddressOf } from '@quorate/server/internal'
 import type { FastifyRequest } from 'fastify'
 import { authenticate } from '../../access/access.ts'
 import type { AdminApp, AdminContext } from '../../admin-context.ts'
@@ -68,7 +69,9 @@ export function registerMaintenance(app: AdminApp, context: AdminContext): void 
 
   function status(): Drain {
     const { diagnosis, maintenance } = context.requireOperations()
-    return { serverId: diagnosis.serverId, ...maintenance.status }
+    const { serverId, membership } = diagnosis
+    const address = shownAddressOf(membership?.memberById.get(serverId))
+    return { serverId, address, ...maintenance.status }
   }
 
   app.post('/v1/leader/transfer', { config, schema: schemas.transfer }, (request) => {

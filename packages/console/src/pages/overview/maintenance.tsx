@@ -10,7 +10,12 @@ import { Notice } from '../../components/states.tsx'
 import { toast } from '../../components/toast.tsx'
 import { useWrite, WriteError } from '../../components/use-write.tsx'
 import { formatPlural } from '../../format/format.ts'
-import { serverName } from '../../format/roles.ts'
+
+/** Such as ` (zk2:2181)`. An ID alone does not tell which machine is meant. */
+function addressSuffix(id: number | undefined): string {
+  const address = ensemble.value.data?.members.find((member) => member.id === id)?.address
+  return address === undefined ? '' : ` (${address})`
+}
 
 export function TransferButton({ member }: { readonly member: EnsembleMember }) {
   const [isOpen, setOpen] = useState(false)
@@ -21,7 +26,7 @@ export function TransferButton({ member }: { readonly member: EnsembleMember }) 
         <Button
           variant="quiet"
           icon="crown"
-          label={`Make server ${member.id} the leader`}
+          label={`Make server ${member.id}${addressSuffix(member.id)} the leader`}
           onClick={() => setOpen(true)}
         />
       )}
@@ -34,11 +39,11 @@ function TransferDialog({ to, onClose }: { readonly to: number; readonly onClose
   const write = useWrite(ensemble.value.reload)
   const transfer = async (): Promise<void> => {
     const done = await request<Transfer>('v1/leader/transfer', { method: 'POST', body: { to } })
-    toast(`${serverName(done.to)} is the leader`)
+    toast(`Server ${done.to}${addressSuffix(done.to)} is the leader`)
   }
   return (
     <Confirmation
-      title={`Make server ${to} the leader?`}
+      title={`Make server ${to}${addressSuffix(to)} the leader?`}
       action="Transfer leadership"
       {...{ write, change: transfer, onClose }}
     >
@@ -72,7 +77,7 @@ function DrainDialog({
   const begin = (): Promise<unknown> => request('v1/drain', { method: 'POST', body: { force } })
   return (
     <Confirmation
-      title="Drain this server?"
+      title={`Drain this server${addressSuffix(ensemble.value.data?.serverId)}?`}
       action={force ? 'Drain anyway' : 'Drain'}
       isDangerous={force}
       {...{ write, change: begin, onClose }}
@@ -101,7 +106,7 @@ export function DrainNotice({ drain: { data, reload }, canUndo }: DrainNoticePro
     <>
       <Notice
         tone={warning === null ? 'info' : 'warning'}
-        title={`This server is ${isDone ? 'drained' : 'draining'}`}
+        title={`This server${addressSuffix(data.serverId)} is ${isDone ? 'drained' : 'draining'}`}
       >
         <div class="row">
           <p>

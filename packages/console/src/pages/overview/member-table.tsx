@@ -75,7 +75,7 @@ function MemberName({ member, isStandalone }: MemberNameProps) {
         </a>
       )}
       {member.isSelf && !isStandalone && <span class="member-detail"> (this one)</span>}
-      <p class="member-detail mono">{member.clientAddress}</p>
+      <p class="member-detail mono">{member.address ?? member.clientAddress}</p>
     </div>
   )
 }

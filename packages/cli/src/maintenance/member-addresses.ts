@@ -1,0 +1,39 @@
+/** Translates between the IDs of members and their hosts. */
+import { isIPv6 } from 'node:net'
+import type { Ensemble } from '@quorate/admin/contract'
+import { serverLabel } from '@quorate/server/internal'
+import { UsageError } from '../arguments/usage-error.ts'
+import type { AdminRequest } from '../connection/admin-request.ts'
+import { askForMaintenance } from './maintenance-request.ts'
+
+export type AddressById = ReadonlyMap<number, string | null>
+
+/** @throws DataToolError */
+export async function memberAddresses(request: AdminRequest): Promise<AddressById> {
+  const url = new URL('/v1/ensemble', request.url)
+  const { members } = await askForMaintenance<Ensemble>({ ...request, url }, 'serverId')
+  // Earlier releases report only the client address.
+  return new Map(members.map(({ id, address, clientAddress }) => [id, address ?? clientAddress]))
+}
+
+/** @param address `HOST` or `HOST:PORT` */
+export function hostOf(address: string): string {
+  return (isIPv6(address) ? address : address.replaceAll(/:\d+$|[[\]]/g, '')).toLowerCase()
+}
+
+/**
+ * @param name the value of `--to`: a host, or a host and its client port
+ * @throws UsageError unless exactly one member has that address
+ */
+export function memberAt(name: string, addressById: AddressById): number {
+  const members = [...addressById]
+  const found = members.filter(
+    ([, address]) =>
+      address && [address.toLowerCase(), hostOf(address)].includes(name.toLowerCase()),
+  )
+  if (found.length === 1) return found[0]![0]
+  const labels = members.map(([id, address]) => serverLabel(id, address)).join(', ')
+  throw new UsageError(
+    `Invalid --to "${name}": expected the ID or address of exactly one of the servers ${labels}.`,
+  )
+}
