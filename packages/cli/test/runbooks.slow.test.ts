@@ -121,7 +121,7 @@ describe('the runbook', { timeout: 600_000 }, () => {
   it('takes a backup, and brings back a deleted subtree', async () => {
     await run(blocks('backup', 'quorate backup before'))
     const rescue = blocks('backup', 'rescue').replace('/var/backups/quorate', 'before-upgrade.snap')
-    await asAdministrator(`trap 'kill $!' EXIT; unset -f quorate; quorate rm /app\n${rescue}`)
+    await asAdministrator(`trap 'kill $!' EXIT; unset -f quorate; quorate delete /app\n${rescue}`)
     assert.match(await asAdministrator('quorate get /app'), /kept/)
   })
 

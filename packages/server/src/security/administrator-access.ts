@@ -40,7 +40,7 @@ export function accessNotice(
 }
 
 function digestLogin(config: ServerConfig, storedPath: string | undefined): Login | undefined {
-  const { superDigest, adminPasswordFile, join, ensemble } = config
+  const { superDigest, adminPasswordFile, join, ensemble, digestAlgorithm = 'sha1' } = config
   const hasPassword =
     (superDigest ?? adminPasswordFile) !== undefined ||
     (storedPath !== undefined && existsSync(storedPath))
@@ -50,9 +50,12 @@ function digestLogin(config: ServerConfig, storedPath: string | undefined): Logi
       obstacle:
         "The administrator's password needs the digest scheme. Remove DigestAuthenticationProvider.enabled=false, or name a certificate in X509AuthenticationProvider.superUser.",
     }
-  if (superDigest !== undefined && !isDigestOf(config, superDigest))
+  if (
+    superDigest !== undefined &&
+    !hasHashOfLength(superDigest, createHash(digestAlgorithm).digest().length)
+  )
     return {
-      obstacle: `No password matches DigestAuthenticationProvider.superDigest, which must be USER:HASH with a base64 ${config.digestAlgorithm} hash (digestAlg). Compute it again, or replace it with quorate.adminPasswordFile.`,
+      obstacle: `No password matches DigestAuthenticationProvider.superDigest, which must be USER:HASH with a base64 ${digestAlgorithm} hash (digestAlg). Compute it again, or replace it with quorate.adminPasswordFile.`,
     }
   // A server gets the password when it creates or joins its ensemble.
   if (hasPassword || ensemble?.serverId === 0) return {}
@@ -61,12 +64,10 @@ function digestLogin(config: ServerConfig, storedPath: string | undefined): Logi
   }
 }
 
-function isDigestOf({ digestAlgorithm }: ServerConfig, identity: string): boolean {
+function hasHashOfLength(identity: string, lengthBytes: number): boolean {
   const text = /:(.*)/s.exec(identity)?.[1] ?? ''
   const hash = Buffer.from(text, 'base64')
-  return (
-    hash.toString('base64') === text && hash.length === createHash(digestAlgorithm).digest().length
-  )
+  return hash.toString('base64') === text && hash.length === lengthBytes
 }
 
 function certificateLogin({ x509SuperUser, admin }: ServerConfig): Login | undefined {
