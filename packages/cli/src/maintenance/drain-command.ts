@@ -145,7 +145,8 @@ function nameOf(
 ): string {
   const typed = addresses.length === 1 ? formatHostPort(addresses[0]!) : url.host
   const isSameHost = address === undefined || hostOf(address) === hostOf(typed)
-  const where = isSameHost ? (address ?? typed) : `${address}, reached as ${typed}`
+  const withPort = address?.includes(':') ? address : typed
+  const where = isSameHost ? withPort : `${address}, reached as ${typed}`
   return `${serverId === 0 ? 'The server' : `Server ${serverId}`} (${where})`
 }
 

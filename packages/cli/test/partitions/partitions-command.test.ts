@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, it } from 'node:test'
 import { openAcl, Perms, ZooKeeper } from '@quorate/client'
 import type { PartitionOverview, UnitSummary } from '@quorate/partition'
-import { startServer } from '@quorate/testkit'
+import { startEnsemble, startServer } from '@quorate/testkit'
 import { run } from '../../src/partitions/partitions-command.ts'
 import { runTool, type ToolRun } from '../tool-run.ts'
 
@@ -98,4 +98,11 @@ it('needs READ on / for a list, and ADMIN for a move', async () => {
   await zk.setAcl('/', [{ id, perms: Perms.read }])
   assert.match(await failure('move', '/t/a', '1'), /^1 .*ADMIN permission on \/.*PARTITION_DENIED/)
   assert.equal((await partitions('list', '--no-units')).code, 0)
+})
+
+it('lists the host of each server ID', async () => {
+  const settings = { 'quorate.partitions': '/t/*', 'quorate.partitions.groups': 0 }
+  await using ensemble = await startEnsemble(2, { settings })
+  const { output } = await runTool(run, ['list', '--server', ensemble.connectString])
+  assert.ok(output.includes(`Servers: 1 (${ensemble.members[0].connectString}), 2 (`), output)
 })

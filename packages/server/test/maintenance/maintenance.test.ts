@@ -33,7 +33,7 @@ describe('maintenance', { timeout: 60_000, concurrency: true }, () => {
 
     assert.deepEqual(await transfer(leader), { from: leader, to: leader, durationMs: 0 })
     await refused(4, /Server 4 \(127\.0\.0\.1.*\) cannot lead: it is an observer/)
-    await refused(9, /not a member\. The voters are 1, 2, 3/)
+    await refused(9, /not a member\. The voters are 1 \(127.+, 2 .+, 3 /)
     await maintenanceOf(ensemble, third).drain()
     await refused(third, /it is draining/)
     const { from, to } = await transfer()
