@@ -26,18 +26,26 @@ export interface QuorumContactParts {
   readonly isQuorum: (isIn: (serverId: number) => boolean) => boolean
 }
 
+interface Heard {
+  /** The leader's heartbeat at which the server was last heard, and how much it had sent by then. */
+  readonly beat: number
+  readonly bytes: number
+  readonly contactMs: number
+}
+
 export class QuorumContact {
   readonly #parts: QuorumContactParts
   readonly #beatsMax: number
-  /** For each recently connected server: at which of the leader's heartbeats it was last heard, and how much it had sent by then. */
-  readonly #heardByServerId = new Map<number, { readonly beat: number; readonly bytes: number }>()
+  /** For each recently connected server. */
+  readonly #heardByServerId = new Map<number, Heard>()
   #beat = 0
+  #beatMs: number
   #contactMs: number
 
   constructor(parts: QuorumContactParts) {
     this.#parts = parts
     this.#beatsMax = Math.ceil(parts.timing.limitMs / parts.timing.leaderIntervalMs)
-    this.#contactMs = parts.clock.nowMs
+    this.#contactMs = this.#beatMs = parts.clock.nowMs
   }
 
   /** Call this at each of the leader's heartbeats. @returns why the leader must step down, if it must */
@@ -45,9 +53,12 @@ export class QuorumContact {
     const { serverId: ownId, contacts, isQuorum, timing } = this.#parts
     const beat = ++this.#beat
     const connected = contacts()
-    for (const { serverId, receivedBytes: bytes, hasHeartbeats } of connected)
+    for (const contact of connected) {
+      const { serverId, receivedBytes: bytes, hasHeartbeats } = contact
       if (!hasHeartbeats || bytes !== this.#heardByServerId.get(serverId)?.bytes)
-        this.#heardByServerId.set(serverId, { beat, bytes })
+        this.#heardByServerId.set(serverId, { beat, bytes, contactMs: this.#contactMsOf(contact) })
+    }
+    this.#beatMs = this.#parts.clock.nowMs
     for (const id of this.#heardByServerId.keys())
       if (this.isSilent(id) && !connected.some(({ serverId }) => serverId === id))
         this.#heardByServerId.delete(id)
@@ -68,7 +79,9 @@ export class QuorumContact {
    */
   update(): number {
     const { serverId, clock, contacts, isQuorum } = this.#parts
-    const newestFirst = contacts().toSorted((a, b) => b.lastContactMs - a.lastContactMs)
+    const newestFirst = contacts()
+      .map((it) => ({ serverId: it.serverId, lastContactMs: this.#contactMsOf(it) }))
+      .toSorted((a, b) => b.lastContactMs - a.lastContactMs)
     const heard = new Set<number>()
     for (const contact of [{ serverId, lastContactMs: clock.nowMs }, ...newestFirst]) {
       if (contact.lastContactMs <= this.#contactMs) break
@@ -76,5 +89,12 @@ export class QuorumContact {
       if (isQuorum((id) => heard.has(id))) this.#contactMs = contact.lastContactMs
     }
     return this.#contactMs
+  }
+
+  /** Part of a packet counts from the heartbeat before its arrival. */
+  #contactMsOf({ serverId, lastContactMs, receivedBytes }: Contact): number {
+    const heard = this.#heardByServerId.get(serverId)
+    if (heard === undefined) return lastContactMs
+    return Math.max(lastContactMs, receivedBytes > heard.bytes ? this.#beatMs : heard.contactMs)
   }
 }

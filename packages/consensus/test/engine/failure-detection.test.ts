@@ -5,6 +5,7 @@ import { consensusNames } from '@quorate/consensus'
 import { Prng } from '../../../simulator/src/prng.ts'
 import { heartbeatTiming } from '../../src/parts/heartbeats.ts'
 import { LeaderSilence } from '../../src/parts/leader-silence.ts'
+import { QuorumContact } from '../../src/parts/quorum-contact.ts'
 import { Ensemble } from '../replication/ensemble.ts'
 import { MemoryEnsemble } from '../world/memory-ensemble.ts'
 import { membershipOf } from '../world/memberships.ts'
@@ -18,6 +19,23 @@ test('the limit is 900 ms at usual ticks, and scales with others', () => {
     return `${timing.leaderIntervalMs}/${timing.limitMs}`
   })
   assert.deepEqual(timings, ['1/2', '50/300', '100/900', '100/900', '100/900', '300/2700'])
+})
+
+test('part of a packet from a learner counts as contact with the quorum', () => {
+  const clock = { nowMs: 0 }
+  const learner = { serverId: 2, lastContactMs: 0, receivedBytes: 20, hasHeartbeats: true }
+  const contact = new QuorumContact({
+    serverId: 1,
+    clock,
+    timing: heartbeatTiming({ tickTimeMs, syncLimit: 5 }),
+    contacts: () => [learner],
+    isQuorum: (isIn) => isIn(1) && isIn(2),
+  })
+  for (clock.nowMs = 100; clock.nowMs <= 500; clock.nowMs += 100) {
+    contact.beat()
+    if (clock.nowMs === 200) learner.receivedBytes += 12
+  }
+  assert.equal(contact.update(), 200)
 })
 
 test('part of a packet counts as contact even if the term ends before the next check', () => {
