@@ -25,6 +25,8 @@ const regressions = [
   '--seed 912303102',
   '--seed 912301304 --consensus raft',
   '--seed 912302232 --consensus paxos',
+  '--seed 912401058 --consensus raft',
+  '--seed 912402060 --consensus paxos',
   '--seed 251 --consensus paxos --duration-ms 8000 --load 40',
 ]
 const short = '--duration-ms 8000'
@@ -54,7 +56,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['short/mixed', 45, 'heavy', interopPart('mixed/mixes', rotation.pick('mixed', ['^apache, apache', '^apache, quorate', '^quorate, apache', '^quorate, quorate']))],
     // kazoo's tests have short waits, and races between their own threads.
     ['accept/kazoo', 115, 'alone', kazoo({ passed: 475 })],
-    ['seeds/regressions', 65, 'light', simulate(...regressions)],
+    ['seeds/regressions', 73, 'light', simulate(...regressions)],
     ['seeds/default', 140, 'light', fresh(rotation, 6, '')],
     ['seeds/short', 180, 'light', fresh(rotation, 14, short)],
     ['seeds/stores', 70, 'light', fresh(rotation, 4, stores)],

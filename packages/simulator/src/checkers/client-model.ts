@@ -90,6 +90,8 @@ export class ClientModel {
   /** Includes those of the session that queries outcomes after an expiry. */
   #connectionCount = 0
   #lastServer: string | undefined
+  /** Whether the last dial was made while another connection was open. */
+  #wasLastDialBeside = false
   #heardAtUs: number
   #lostAtUs: number | undefined
 
@@ -109,6 +111,7 @@ export class ClientModel {
     const choiceCount = this.#servers.length - Math.min(1, this.#connectionCount)
     const again = server === this.#lastServer && choiceCount > 1
     this.#lastServer = server
+    this.#wasLastDialBeside = this.#connectionCount > 0
     if (again) return this.#says(`connects to ${server} twice in a row`)
     // A client that is already connected dials only to look for a server that is not read-only.
     if (this.#isOver || this.#isConnected) return undefined
@@ -156,6 +159,8 @@ export class ClientModel {
 
   disconnected(atUs: number): void {
     this.#connectionCount--
+    // The server that has just been lost was in use after that dial.
+    if (this.#wasLastDialBeside) this.#lastServer = undefined
     this.#isConnected = false
     this.#lostAtUs = atUs
     for (const call of this.#calls.values()) {

@@ -330,4 +330,6 @@ test('client-promises: another server is tried after one that was lost', () => {
   const lost = [disconnected, stateTold('disconnected')]
   assert.equal(judge(start, lost, [dialled('server2')]), undefined)
   assert.match(judge(start, lost, [dialled('server1')])!, /twice in a row/)
+  // The first dial belongs to a move that failed.
+  assert.equal(judge(start, [dialled('server2')], lost, [dialled('server2')]), undefined)
 })
