@@ -5,12 +5,14 @@ import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
 import { ZooKeeper } from '@quorate/client'
 import { Mutex } from '@quorate/recipes'
+import { startServer, type TestServer } from '@quorate/testkit'
 import { ChildProgram } from '../../harness/child-program.ts'
 import { Ensemble, threeServers } from '../../harness/ensemble.ts'
 import { quorate } from '../../harness/quorate-server.ts'
 import { scratchDirectory } from '../../harness/scratch.ts'
 import type { ServerProcess } from '../../harness/server-process.ts'
 import { serversOfEitherKind } from '../../harness/servers-under-test.ts'
+import { type ProxyOptions, TcpProxy } from '../../harness/tcp-proxy.ts'
 import { until } from '../../harness/wait.ts'
 
 const directory = scratchDirectory('scripts')
@@ -38,11 +40,10 @@ function isRunning(pid: string): boolean {
 writeFileSync(
   join(directory, 'stubborn.sh'),
   `trap '' TERM HUP
-trap 'echo notified' USR2
 orphan=$(sleep 120 >/dev/null & echo $!)
 sleep 120 &
 echo "job $QUORATE_LOCK_NODE $$ $! $orphan."
-wait; wait`,
+wait`,
 )
 
 async function stubbornJob(holder: ChildProgram) {
@@ -173,9 +174,6 @@ describe('quorate lock on a partitioned ensemble', { timeout }, () => {
     const script = 'exec "$Q" lock /locks/killed -- sh stubborn.sh'
     await using holder = await start(ensemble.connectString, script)
     const { pids } = await stubbornJob(holder)
-    // The command may print before its guard is started, but no signal is forwarded before that.
-    holder.signal('SIGUSR2')
-    await holder.awaitOutput(/notified/)
     await holder.kill()
     await until(() => !pids.some(isRunning))
   })
@@ -216,5 +214,118 @@ describe('quorate lock on a partitioned ensemble', { timeout }, () => {
     const turns = readFileSync(join(directory, 'turns'), 'utf8')
     assert.equal(turns, `begin ${firstToken}\nend\nbegin ${secondToken}\nend\n`)
     assert.ok(Number(secondToken) > Number(firstToken))
+  })
+})
+
+describe('lock and elect under a service manager', { timeout }, () => {
+  let server: TestServer
+  before(async () => {
+    server = await startServer({ settings: { tickTime: '100', maxSessionTimeout: '30000' } })
+  })
+  after(() => server.close())
+
+  it('keep a standby and its login through an outage that outlasts two sessions', async () => {
+    let isDown = false
+    await using proxy = await TcpProxy.start(server.port, {
+      forward: (client, dial) => (isDown ? client.destroy() : client.pipe(dial()).pipe(client)),
+    })
+    const zk = await server.client()
+    const held = await new Mutex(zk, '/outage').acquire()
+    const options = '--session-timeout 3s --digest-user a --acl auth::cdr --acl world:anyone:r'
+    const script = `QUORATE_DIGEST_PASSWORD=b exec "$Q" elect /outage ${options} -- true 2>&1`
+    await using standby = await start(proxy.address, script)
+    await standby.eventually('its node', async () => (await zk.children('/outage')).at(1))
+    isDown = true
+    proxy.cut()
+    await standby.awaitOutput(/Still waiting/)
+    isDown = false
+    await held.release()
+    assert.equal((await standby.exited).code, 0)
+  })
+
+  it('ignore reload signals while waiting, and then pass them to the command alone', async () => {
+    const names = ['HUP', 'USR1', 'USR2', 'ALRM', 'WINCH', 'TTIN'] as const
+    const zk = await server.client()
+    const held = await new Mutex(zk, '/reload').acquire()
+    const traps = names.map((name) => `trap "echo ${name}" ${name}`).join('; ')
+    const command = `${traps}; sleep 120 & echo ready; while kill -0 $!; do wait; done`
+    const script = `exec "$Q" elect /reload -- sh -c '${command}'`
+    await using holder = await start(server.connectString, script)
+    await holder.eventually('its node', async () => (await zk.children('/reload')).at(1))
+    for (const name of names) holder.signal(`SIG${name}`)
+    await held.release()
+    await holder.awaitOutput(/ready/)
+    for (const name of names) {
+      holder.signal(`SIG${name}`)
+      await holder.awaitOutput(new RegExp(name))
+    }
+    holder.signal('SIGTERM')
+    assert.deepEqual([(await holder.exited).code, holder.errors], [143, ''])
+  })
+
+  it('pass on the inherited descriptors, and no others', async () => {
+    const command = 'cat <&3; echo nine >&9; test $LISTEN_PID = $$ && ls -m /proc/$$/fd; true'
+    await using shell = await start(
+      server.connectString,
+      `echo three > input; LISTEN_PID=$$ exec "$Q" lock /fds -- sh -c '${command}' 3<input 9>&1`,
+    )
+    await shell.awaitOutput(/^three\nnine\n0, 1, 2, 3, 9\b/)
+  })
+
+  for (const [victim, onTerminal] of [
+    ['lock', false],
+    ['lock', true],
+    ['command', false],
+  ] as const)
+    it(`stop orphans in other groups after kill -9 of the ${victim}, terminal: ${onTerminal}`, async () => {
+      writeFileSync(join(directory, 'worker.sh'), 'echo "pids $1 $$."; exec sleep 120')
+      const target = victim === 'lock' ? '$PPID' : '$$'
+      const command = `(timeout 120 setsid sh worker.sh ${target} &); sleep 120`
+      const script = `"$Q" lock /orphans/$$ -- sh -c '${command}'; read line`
+      await using shell = await start(server.connectString, script, onTerminal)
+      const [, pid, worker] = await shell.awaitOutput(/pids (\d+) (\d+)\./)
+      process.kill(Number(pid), 'SIGKILL')
+      await until(() => !isRunning(worker!))
+      shell.write('\n')
+      assert.equal((await shell.exited).code, 0)
+    })
+
+  it('share a lock and an election with kazoo', async () => {
+    writeFileSync(
+      join(directory, 'contend.py'),
+      `import os, subprocess
+from kazoo.client import KazooClient
+zk = KazooClient(os.environ['QUORATE_SERVERS'])
+zk.start()
+lock = zk.Lock('/kazoo', 'python')
+for name in 'lock', 'elect':
+    words = [os.environ['Q'], name, '/kazoo', '--layout', 'kazoo']
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as holder:
+        holder.stdout.readline()
+        print(lock.acquire(blocking=False), len(zk.Election('/kazoo').contenders()))
+        holder.terminate()
+with lock:
+    print(subprocess.call(words + ['--wait', '0']), flush=True)
+    subprocess.call(words + ['--leader'])
+zk.stop()`,
+    )
+    await using python = await start(server.connectString, 'exec /usr/bin/python3 contend.py')
+    await python.exited
+    assert.equal(python.output, 'False 1\nFalse 1\n124\npython\n')
+  })
+
+  it('pass over a frozen server with TLS and SASL', async () => {
+    await using secure = await startServer({ tls: true, saslUsers: { user: 'secret' } })
+    let dialCount = 0
+    const forward: ProxyOptions['forward'] = (client, dial) =>
+      dialCount++ > 0 && client.pipe(dial()).pipe(client)
+    await using first = await TcpProxy.start(secure.port, { forward })
+    await using second = await TcpProxy.start(secure.port, { forward })
+    await using zk = new ZooKeeper(`${first.address},${second.address}`, {
+      tls: await secure.certificate(),
+      sasl: { username: 'user', password: 'secret' },
+      deadlineMs: 9_000,
+    })
+    assert.notEqual(await zk.exists('/'), null)
   })
 })

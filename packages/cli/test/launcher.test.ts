@@ -47,13 +47,14 @@ function install({
   oldestNode = '22.15',
   hasOptionalPackages = false,
   isBuilt = true,
+  program = reporter,
 } = {}): string {
   const root = mkdtempSync(join(scratch, 'package-'))
   cpSync(new URL('../bin', import.meta.url), join(root, 'bin'), { recursive: true })
   const manifest = { type: 'module', engines: { node: `>=${oldestNode}` } }
   writeFileSync(join(root, 'package.json'), JSON.stringify(manifest))
   mkdirSync(join(root, 'dist', 'bundle'), { recursive: true })
-  if (isBuilt) writeFileSync(join(root, 'dist', 'bundle', 'main.js'), reporter)
+  if (isBuilt) writeFileSync(join(root, 'dist', 'bundle', 'main.js'), program)
   if (hasOptionalPackages)
     symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(root, 'node_modules'))
   symlinkSync(join(root, 'bin', 'quorate'), `${root}.link`)
@@ -95,6 +96,29 @@ describe('the launcher', () => {
     const command = install({ oldestNode: '999.0', hasOptionalPackages: true })
     if (process.platform === 'linux' && process.arch === 'x64') assertReplacesItself(command)
     else assert.match(launch(command).stderr, /needs Node 999\.0 or later/)
+  })
+
+  it('keeps SIGUSR1 and the inherited descriptors for lock, with either Node', () => {
+    const hasPinnedNode = process.platform === 'linux' && process.arch === 'x64'
+    for (const oldestNode of hasPinnedNode ? ['22.15', '999.0'] : ['22.15']) {
+      const program = `
+        import { writeSync } from 'node:fs'
+        const timer = setTimeout(() => {}, 30_000)
+        process.on('SIGUSR1', () => {
+          writeSync(4, 'signalled')
+          clearTimeout(timer)
+        })
+        process.kill(process.pid, 'SIGUSR1')`
+      const { output } = spawnSync(
+        install({ oldestNode, hasOptionalPackages: true, program }),
+        ['lock'],
+        {
+          env: { PATH: path },
+          stdio: ['ignore', 'ignore', 'ignore', 'ignore', 'pipe'],
+        },
+      )
+      assert.equal(String(output[4]), 'signalled')
+    }
   })
 
   it('says in one sentence which Node it needs', () => {

@@ -1,15 +1,20 @@
 /** Waits for a lock, and holds it until a command has exited or, without a command, until this process is interrupted. */
-import { type HeldLock, Mutex } from '@quorate/recipes'
+import { setTimeout as delay } from 'node:timers/promises'
+import { ZooKeeperError } from '@quorate/client'
+import { type HeldLock, type LockLayout, Mutex } from '@quorate/recipes'
 import type { Client } from '../../connection/tool-session.ts'
 import type { Messages } from '../../terminal/messages.ts'
-import { stopSignals } from '../../terminal/signals.ts'
+import { withoutDeadline } from '../script-command.ts'
 import { ScriptError } from '../script-error.ts'
 import { Job, signalExitCode } from './job.ts'
+import { controlSignals, endingSignals, onSignals } from './job-signals.ts'
 import { Lease } from './lease.ts'
+import { ensurePersistent } from './lock-path.ts'
 
 export interface HolderOptions {
   readonly path: string
   readonly id: string
+  readonly layout: LockLayout
   /** What is held, for messages. */
   readonly subject: 'lock' | 'leadership'
   /** Undefined to wait without a limit. */
@@ -20,8 +25,7 @@ export interface HolderOptions {
 
 type Held = HeldLock<'bytes'>
 
-const endingSignals: readonly NodeJS.Signals[] = [...stopSignals, 'SIGQUIT']
-const userSignals: readonly NodeJS.Signals[] = ['SIGUSR1', 'SIGUSR2']
+const retryAfterMs = 250
 /** For the processes that outlive an interrupted command. */
 const leftoverGraceMs = 10_000
 const closeAfterFailureMs = 1_000
@@ -46,9 +50,8 @@ export class Holder {
    * @throws ScriptError; ZooKeeperError
    */
   async run(announce: (held: Held) => void): Promise<number> {
-    const signals = [...endingSignals, ...userSignals]
-    const listener = (signal: NodeJS.Signals): void => this.#signalled(signal)
-    for (const signal of signals) process.on(signal, listener)
+    using _ending = onSignals(endingSignals, (signal) => this.#interrupt(signal))
+    using _control = onSignals(controlSignals(), (signal) => this.#job?.notify(signal))
     try {
       const held = await this.#acquire()
       if (held === undefined || this.#signal !== undefined) return signalExitCode(this.#signal!)
@@ -58,14 +61,12 @@ export class Holder {
       })
       return exitCode
     } finally {
-      for (const signal of signals) process.off(signal, listener)
       // Ending the session removes any node that is left. The servers may be unreachable, and then they expire it.
       await this.#zk.close({ deadlineMs: closeAfterFailureMs })
     }
   }
 
-  #signalled(signal: NodeJS.Signals): void {
-    if (userSignals.includes(signal)) return this.#job?.notify(signal)
+  #interrupt(signal: NodeJS.Signals): void {
     this.#signal = signal
     this.#interruption.resolve()
     this.#job?.forward(signal)
@@ -73,15 +74,17 @@ export class Holder {
 
   /** @returns undefined after an interruption */
   async #acquire(): Promise<Held | undefined> {
-    const { path, id, subject, waitMs } = this.#options
-    const mutex = new Mutex(this.#zk, path, { id })
+    const { path, subject, waitMs } = this.#options
     const waiting = new AbortController()
     const abort = (): void => waiting.abort()
     const { signal } = waiting
     const timer = waitMs === undefined || waitMs === 0 ? undefined : setTimeout(abort, waitMs)
     void this.#interruption.promise.then(abort)
     try {
-      const held = await (waitMs === 0 ? mutex.tryAcquire({ signal }) : mutex.acquire({ signal }))
+      const held =
+        waitMs === 0
+          ? await (await this.#mutex(this.#zk, signal)).tryAcquire({ signal })
+          : await this.#wait(signal)
       if (held !== undefined) return held
     } catch (error) {
       if (!signal.aborted) throw error
@@ -93,6 +96,32 @@ export class Holder {
       throw new ScriptError('ConnectionLoss', `The connection was lost while waiting for ${path}.`)
     const message = `The ${subject} at ${path} was not granted within ${waitMs} ms.`
     throw new ScriptError('LOCK_TIMEOUT', message)
+  }
+
+  /** Waits through outages of any length. A slow reply must not cost the place in the queue, so --timeout does not apply. */
+  async #wait(signal: AbortSignal): Promise<Held> {
+    const zk = withoutDeadline(this.#zk)
+    let reported: string | undefined
+    using _ = { [Symbol.dispose]: zk.on('renewed', () => void (reported = undefined)) }
+    for (;;) {
+      try {
+        return await (await this.#mutex(zk, signal)).acquire({ signal })
+      } catch (error) {
+        if (!isTemporary(error)) throw error
+        if (error.code !== reported)
+          this.#messages.warn(
+            `Cannot join the queue at ${this.#options.path} (${error.code}). Still waiting.`,
+          )
+        reported = error.code
+      }
+      await delay(retryAfterMs, undefined, { signal })
+    }
+  }
+
+  async #mutex(zk: Client, signal: AbortSignal): Promise<Mutex<'bytes'>> {
+    const { path, id, layout } = this.#options
+    if (layout === 'kazoo') await ensurePersistent(zk, path, signal)
+    return new Mutex(zk, path, { id, layout })
   }
 
   async #hold(held: Held, announce: (held: Held) => void): Promise<number> {
@@ -117,7 +146,7 @@ export class Holder {
     })
     this.#job = job
     const exitCode = await Promise.race([job.exited, lease.ending])
-    if (lease.problem === undefined && this.#signal === undefined) return exitCode
+    if (lease.problem === undefined && this.#signal === undefined && !job.wasKilled) return exitCode
     // An interrupted shell exits before its children do. They must not run beside the next holder.
     const endMs = performance.now() + leftoverGraceMs
     const survivors = await job.stop(() => Math.min(lease.killInMs, endMs - performance.now()))
@@ -125,4 +154,10 @@ export class Holder {
       this.#messages.warn(`Cannot stop these processes of the command: ${survivors.join(', ')}.`)
     return exitCode
   }
+}
+
+/** A server with a full disk is read-only. */
+function isTemporary(error: unknown): error is ZooKeeperError {
+  if (!(error instanceof ZooKeeperError)) return false
+  return error.retryable || error.code === 'SessionExpired' || error.code === 'NotReadOnly'
 }

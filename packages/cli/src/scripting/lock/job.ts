@@ -8,28 +8,17 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { closeSync, constants as fileConstants, openSync } from 'node:fs'
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import { stopSignals } from '../../terminal/signals.ts'
 import { ScriptError } from '../script-error.ts'
-import { hasVariable, type ProcessEntry, processTable } from './process-table.ts'
+import { Guard } from './guard.ts'
+import { inheritance } from './inheritance.ts'
+import { environmentOf, hasTerminal, type ProcessEntry, processTable } from './process-table.ts'
 
 const pollMs = 50
 /** A process of another user, or one that waits for a disk, may survive SIGKILL. */
 const killRoundsMax = 40
 const markerName = 'QUORATE_JOB_ID'
-
-/** Kills process $1, its descendants and their groups if its input ends without a line, which means that this process has died. */
-const guardScript = `end() {
-  kill -s STOP "$1"
-  for child in $(cat /proc/"$1"/task/*/children || pgrep -P "$1"); do end "$child"; done
-  kill -s KILL -- "-$1" "$1"
-}
-read -r line || end "$1"`
-
-/** Node resets ignored signals in its children, which would undo nohup. */
-const ignoringHangUp = ['/bin/sh', '-c', 'trap "" HUP; exec "$@"', 'quorate']
 
 /** The exit code that a shell reports for a process that this signal has ended. */
 export function signalExitCode(signal: NodeJS.Signals): number {
@@ -40,30 +29,42 @@ export class Job implements Disposable {
   /** The command's exit code. Rejects with a ScriptError if the command cannot be started. */
   readonly exited: Promise<number>
   readonly #child: ChildProcess
-  readonly #guard: ChildProcess | undefined
+  readonly #guard: Guard
   readonly #id = randomUUID()
   readonly #isOnTerminal = hasTerminal()
+  readonly #sharedSession = this.#isOnTerminal
+    ? processTable().find(({ pid }) => pid === process.pid)?.session
+    : undefined
   /** The processes that were found before. They still belong to the job after their parents have exited. */
   #identities = new Set<string>()
   #isTerminated = false
 
   constructor(command: readonly string[], variables: Readonly<Record<string, string>>) {
-    const isUnderNohup = this.#isOnTerminal && !stopSignals.includes('SIGHUP')
-    const [program, ...args] = isUnderNohup ? [...ignoringHangUp, ...command] : command
+    const { prefix, stdio, env } = inheritance(this.#isOnTerminal)
+    const [program, ...args] = [...prefix, ...command]
+    // Under nested locks, a process belongs to several jobs.
+    const marker = `${env[markerName] ?? ''} ${this.#id}`.trim()
+    this.#guard = new Guard(this.#id, this.#sharedSession)
     try {
       this.#child = spawn(program!, args, {
-        stdio: 'inherit',
-        env: { ...process.env, ...variables, [markerName]: this.#id },
+        stdio,
+        env: { ...env, ...variables, [markerName]: marker },
         detached: !this.#isOnTerminal && process.platform !== 'win32',
       })
     } catch (cause) {
+      this.#guard[Symbol.dispose]()
       throw startError(program!, cause)
     }
     this.exited = once(this.#child, 'exit').then(
       ([code, signal]) => (code as number | null) ?? signalExitCode(signal as NodeJS.Signals),
       (cause: unknown) => Promise.reject(startError(program!, cause)),
     )
-    if (this.#child.pid !== undefined) this.#guard = startGuard(this.#child.pid)
+    if (this.#child.pid !== undefined) this.#guard.watch(this.#child.pid)
+  }
+
+  /** Whether a signal has ended the command, which then had no chance to stop its children. */
+  get wasKilled(): boolean {
+    return this.#child.signalCode !== null
   }
 
   /** Sends a signal to the command alone. */
@@ -75,6 +76,7 @@ export class Job implements Disposable {
   forward(signal: NodeJS.Signals): void {
     const table = processTable()
     const pids = this.#pids(table)
+    if (this.#child.pid !== undefined) this.#guard.watch(this.#child.pid, this.#identities)
     const isKey = signal === 'SIGINT' || signal === 'SIGQUIT'
     if (isKey && table.some(({ pid, isForeground }) => pid === process.pid && isForeground)) return
     this.#isTerminated ||= signal === 'SIGTERM'
@@ -98,7 +100,7 @@ export class Job implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#guard?.stdin?.end('\n')
+    this.#guard[Symbol.dispose]()
     this.#child.unref()
   }
 
@@ -110,41 +112,22 @@ export class Job implements Disposable {
   /** The job's running processes, parents first, so that a shell does not continue with its next command. */
   #pids(table = processTable()): readonly number[] {
     const pids = new Set(this.#isRunning ? [this.#child.pid!] : [])
-    const ownSession = table.find(({ pid }) => pid === process.pid)?.session
     const isMember = ({ pid, session, identity }: ProcessEntry): boolean =>
       this.#identities.has(identity) ||
       (this.#isOnTerminal
-        ? session === ownSession && hasVariable(pid, `${markerName}=${this.#id}`)
+        ? session === this.#sharedSession && environmentOf(pid).includes(this.#id)
         : session === this.#child.pid)
     for (const entry of table) if (isMember(entry)) pids.add(entry.pid)
     const childrenByParent = Map.groupBy(table, ({ parent }) => parent)
-    for (const parent of pids)
-      for (const { pid } of childrenByParent.get(parent) ?? []) pids.add(pid)
+    const membersBySession = Map.groupBy(table, ({ session }) => session)
+    for (const found of pids)
+      for (const relatives of [childrenByParent, membersBySession])
+        for (const { pid } of relatives.get(found) ?? []) pids.add(pid)
     this.#identities = new Set(
       table.flatMap(({ pid, identity }) => (pids.has(pid) ? identity : [])),
     )
     return [...pids]
   }
-}
-
-function hasTerminal(): boolean {
-  try {
-    closeSync(openSync('/dev/tty', fileConstants.O_RDONLY | fileConstants.O_NONBLOCK))
-    return true
-  } catch {
-    return false
-  }
-}
-
-/** A system without a shell gets no guard. */
-function startGuard(pid: number): ChildProcess {
-  const guard = spawn('/bin/sh', ['-c', guardScript, 'quorate-guard', String(pid)], {
-    stdio: ['pipe', 'ignore', 'ignore'],
-    detached: true,
-  })
-  guard.on('error', () => {}).unref()
-  guard.stdin?.on('error', () => {})
-  return guard
 }
 
 function sendSignal(pid: number, signal: NodeJS.Signals): void {

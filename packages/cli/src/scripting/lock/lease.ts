@@ -21,7 +21,7 @@ export class Lease implements Disposable {
   readonly #zk: Client
   readonly #held: Pick<HeldLock<'bytes'>, 'path' | 'lost'>
   readonly #clock: Clock
-  readonly #timeoutMs: number
+  #timeoutMs: number
   readonly #ending = Promise.withResolvers<undefined>()
   #confirmedAtMs: number
   #lostAtMs = Infinity
@@ -91,7 +91,16 @@ export class Lease implements Disposable {
     } catch {
       // The lease ends unless a later heartbeat is answered.
     }
+    this.#followTimeout()
     this.#scheduleHeartbeat()
+  }
+
+  /** Each server that the session moves to applies its own maximum. */
+  #followTimeout(): void {
+    if (this.#isDisposed || this.#zk.timeout >= this.#timeoutMs) return
+    this.#timeoutMs = this.#zk.timeout
+    this.#expiry?.cancel()
+    this.#watchExpiry()
   }
 
   #lose(): void {

@@ -4,7 +4,8 @@ import { printableJson, printableText } from '@quorate/log'
 import { type Contender, LeaderLatch, Mutex } from '@quorate/recipes'
 import type { Command } from '../../arguments/command.ts'
 import { duration } from '../../arguments/duration.ts'
-import { defineSyntax } from '../../arguments/syntax.ts'
+import { defineSyntax, type Given, type Values } from '../../arguments/syntax.ts'
+import { aclOf, aclOption } from '../../connection/acl-option.ts'
 import type { Client } from '../../connection/tool-session.ts'
 import type { Messages } from '../../terminal/messages.ts'
 import { printLines, type TextOutput } from '../../terminal/text-output.ts'
@@ -18,9 +19,12 @@ import {
 } from '../script-command.ts'
 import { exitCodesWith, ScriptError } from '../script-error.ts'
 import { Holder, type HolderOptions } from './holder.ts'
+import { closeUnwantedDebugger, controlSignals, onSignals } from './job-signals.ts'
+import { checkLockAcl, isMoreOpen } from './lock-path.ts'
 
 interface HoldArguments extends ScriptArguments, HolderOptions {
   readonly sessionTimeoutMs: number
+  readonly isSessionTimeoutGiven: boolean
 }
 
 const holdOptions = {
@@ -35,7 +39,29 @@ const holdOptions = {
     default: '30s',
     help: 'how long a holder that has crashed or is unreachable blocks the others',
   },
+  layout: {
+    value: 'NAME',
+    choices: ['curator', 'kazoo'] as const,
+    default: 'curator',
+    help: 'the library whose clients share PATH',
+  },
+  acl: aclOption(),
   ...scriptOptions,
+}
+
+function holdArgumentsOf(
+  values: Values<typeof holdOptions>,
+  operands: readonly string[],
+  given: Given,
+): Omit<HoldArguments, 'subject' | 'id' | 'command'> {
+  checkLockAcl(aclOf(values))
+  return {
+    ...scriptArgumentsOf(values, operands, given),
+    layout: values.layout,
+    waitMs: values.wait,
+    sessionTimeoutMs: values['session-timeout'],
+    isSessionTimeoutGiven: given.has('session-timeout'),
+  }
 }
 
 const holdExitCodes = {
@@ -62,11 +88,9 @@ this prints the token and holds the lock until it is interrupted.`,
     exitCodes: holdExitCodes,
     normalize: withCommandChecked,
     parse: (values, operands, { given, trailing }): HoldArguments => ({
-      ...scriptArgumentsOf(values, ownOperands(operands, trailing, 1), given),
+      ...holdArgumentsOf(values, ownOperands(operands, trailing, 1), given),
       subject: 'lock',
       id: values.id ?? defaultId,
-      waitMs: values.wait,
-      sessionTimeoutMs: values['session-timeout'],
       command: trailing,
     }),
   }),
@@ -99,12 +123,10 @@ NAME and leads until it is interrupted.`,
       if ((leader || observe) && (operands.length > 1 || wait !== undefined))
         throw new Error('--leader and --observe take no name, command or --wait')
       return {
-        ...scriptArgumentsOf(values, own, given),
+        ...holdArgumentsOf(values, own, given),
         work: leader ? printLeader : observe ? observeLeader : hold,
         subject: 'leadership' as const,
         id: own[1] ?? defaultId,
-        waitMs: wait,
-        sessionTimeoutMs: values['session-timeout'],
         command: trailing,
       }
     },
@@ -131,16 +153,42 @@ function withCommandChecked(args: readonly string[]): readonly string[] {
   return args
 }
 
-function hold(options: HoldArguments, messages: Messages, output: TextOutput): Promise<number> {
-  const { path, id, subject, command, isJson } = options
-  const work = (zk: Client): Promise<number> =>
-    new Holder(zk, options, messages).run(({ token, path: node }) => {
+async function hold(
+  options: HoldArguments,
+  messages: Messages,
+  output: TextOutput,
+): Promise<number> {
+  const { path, id, subject, command, isJson, defaultAcl } = options
+  // A reload must not end a standby that is still connecting.
+  using _ignored = onSignals(controlSignals(), () => {})
+  closeUnwantedDebugger()
+  const work = async (zk: Client): Promise<number> => {
+    if (options.isSessionTimeoutGiven) warnOfShortSessions(zk, options.sessionTimeoutMs, messages)
+    if (defaultAcl !== undefined && (await isMoreOpen(zk, path, defaultAcl)))
+      messages.warn(
+        `${path} already exists and keeps its ACL, so anyone can take or break the ${subject}. Change that with setAcl in "quorate shell".`,
+      )
+    return new Holder(zk, options, messages).run(({ token, path: node }) => {
       if (isJson) printLines(output, [printableJson({ path, id, node, token })])
       else if (command.length === 0) messages.say(subject === 'lock' ? String(token) : id)
     })
+  }
   // A waiter whose session expires joins the queue again.
   const client = { timeout: options.sessionTimeoutMs, onExpired: 'renew' } as const
-  return inSession(options, messages, work, client)
+  return await inSession(options, messages, work, client)
+}
+
+function warnOfShortSessions(zk: Client, requestedMs: number, { warn }: Messages): void {
+  let shortestMs = requestedMs
+  const check = (): void => {
+    if (zk.timeout >= shortestMs) return
+    shortestMs = zk.timeout
+    warn(
+      `The server shortened --session-timeout from ${requestedMs} ms to ${shortestMs} ms. To survive longer outages, raise its maxSessionTimeout.`,
+    )
+  }
+  check()
+  zk.on('state', check)
 }
 
 function printLeader(options: HoldArguments, messages: Messages, output: TextOutput) {

@@ -1,6 +1,6 @@
 /** The running processes of this machine, from /proc on Linux and from ps(1) elsewhere. */
 import { spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { closeSync, constants, openSync, readdirSync, readFileSync } from 'node:fs'
 
 export interface ProcessEntry {
   readonly pid: number
@@ -18,9 +18,19 @@ export function processTable(): readonly ProcessEntry[] {
   return process.platform === 'linux' ? tableFromProc() : tableFromPs()
 }
 
-/** Whether the process was started with this `NAME=value`. Only Linux shows that. */
-export function hasVariable(pid: number, variable: string): boolean {
-  return readProc(pid, 'environ').split('\0').includes(variable)
+/** The variables with which the process was started. Only Linux shows them. */
+export function environmentOf(pid: number): string {
+  return readProc(pid, 'environ')
+}
+
+/** Whether this process has a controlling terminal. */
+export function hasTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', constants.O_RDONLY | constants.O_NONBLOCK))
+    return true
+  } catch {
+    return false
+  }
 }
 
 function tableFromProc(): ProcessEntry[] {

@@ -19,13 +19,20 @@ function leaseOf(answersForMs: number) {
     exists: () => (elapsedMs() <= answersForMs ? Promise.resolve({}) : new Promise(() => {})),
   }
   const lease = new Lease(zk as unknown as Client, { path: '/lock/node', lost: loss.signal })
-  return { world, lease, loss, endedAfterMs: lease.ending.then(elapsedMs) }
+  return { zk, world, lease, loss, endedAfterMs: lease.ending.then(elapsedMs) }
 }
 
 it('a lease without heartbeats stops and kills before the session can expire', async () => {
   const { world, lease, endedAfterMs } = leaseOf(30_000)
   await world.advance(48_000)
   assert.deepEqual([await endedAfterMs, lease.killInMs], [46_000, 0])
+})
+
+it('a lease shrinks when another server shortens the session timeout', async () => {
+  const { zk, world, endedAfterMs } = leaseOf(3_000)
+  zk.timeout = 10_000
+  await world.advance(30_000)
+  assert.equal(await endedAfterMs, 11_000)
 })
 
 it('a lease whose node is deleted ends at once, and leaves one second', async () => {
