@@ -264,12 +264,12 @@ describe('lock and elect under a service manager', { timeout }, () => {
   })
 
   it('pass on the inherited descriptors, and no others', async () => {
-    const command = 'cat <&3; echo nine >&9; test $LISTEN_PID = $$ && ls -m /proc/$$/fd; true'
+    const command = 'cat <&3; echo nine >&9; test $LISTEN_PID = $$ && ls -mv /proc/$$/fd; true'
     await using shell = await start(
       server.connectString,
       `echo three > input; LISTEN_PID=$$ exec "$Q" lock /fds -- sh -c '${command}' 3<input 9>&1`,
     )
-    await shell.awaitOutput(/^three\nnine\n0, 1, 2, 3, 9\b/)
+    await shell.awaitOutput(/^three\nnine\n0, 1, 2, 3, 9(?!, 1\d\b)/)
   })
 
   for (const [victim, onTerminal] of [

@@ -15,7 +15,7 @@ import {
   securityOptions,
   serverOption,
 } from './connection-flags.ts'
-import { srvRefusal } from './listed-servers.ts'
+import { srvRefusal, warnOfMisplacedChroot } from './listed-servers.ts'
 import { loadConnectionSecurity } from './connection-security.ts'
 import { type SessionOptions, sessionOptions } from './tool-session.ts'
 
@@ -57,6 +57,7 @@ export function adminTargetOf(
     throw new Error('--server must not contain credentials. Use --digest-user')
   const flags = onlyFlags(connectionFlagsOf(values, given), 'digest', 'tls')
   if (server.startsWith('dns-srv://')) throw srvRefusal(server)
+  if (!server.includes('://')) warnOfMisplacedChroot(server)
   const addresses = server.includes('://')
     ? []
     : parseConnectString(server.replace(/\/.*/s, '')).servers

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { after, before, it, mock } from 'node:test'
 import { freePort } from '../../../../harness/ports.ts'
+import { byAnyAddress } from '../../src/node/any-address.ts'
 import { ZooKeeper } from '../../src/node/index.ts'
 import { refusalOf } from '../support/refusal.ts'
 import { serveOver } from '../support/socket-server.ts'
@@ -96,6 +97,18 @@ it('finds the server that serves behind a name of several, in whichever order th
     lookup.mock.restore()
     server.off('connection', turnAway)
     serving.close()
+  }
+})
+
+it('begins consecutive dials of a name with different addresses', async (context) => {
+  context.mock.method(dns, 'lookup', lookUpBoth as unknown as typeof dns.lookup)
+  let previous: unknown
+  for (let dial = 0; dial < 20; dial++) {
+    const first = await new Promise((resolve) => {
+      byAnyAddress.lookup!('zookeeper.example', { all: true }, (_, found) => resolve(found[0]))
+    })
+    assert.notDeepEqual(first, previous)
+    previous = first
   }
 })
 

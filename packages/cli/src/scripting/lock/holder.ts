@@ -50,8 +50,7 @@ export class Holder {
    * @throws ScriptError; ZooKeeperError
    */
   async run(announce: (held: Held) => void): Promise<number> {
-    using _ending = onSignals(endingSignals, (signal) => this.#interrupt(signal))
-    using _control = onSignals(controlSignals(), (signal) => this.#job?.notify(signal))
+    using _ = onSignals([...endingSignals, ...controlSignals()], (name) => this.#signalled(name))
     try {
       const held = await this.#acquire()
       if (held === undefined || this.#signal !== undefined) return signalExitCode(this.#signal!)
@@ -66,7 +65,8 @@ export class Holder {
     }
   }
 
-  #interrupt(signal: NodeJS.Signals): void {
+  #signalled(signal: NodeJS.Signals): void {
+    if (!endingSignals.includes(signal)) return this.#job?.notify(signal)
     this.#signal = signal
     this.#interruption.resolve()
     this.#job?.forward(signal)

@@ -14,7 +14,7 @@ const pidVariables = ['LISTEN_PID', 'WATCHDOG_PID']
 
 export function inheritance(isOnTerminal: boolean): Inheritance {
   // `bin/quorate` lists the descriptors. LISTEN_PIDFDID names this process too, but is optional and cannot be rewritten.
-  const { QUORATE_INHERITED_FDS: listed = '', LISTEN_PIDFDID: _id, ...env } = process.env
+  const { QUORATE_INHERITED_FDS: listed = '', LISTEN_PIDFDID: _, ...env } = process.env
   const descriptors = new Set([0, 1, 2, ...(listed.match(/\d+/g) ?? []).map(Number)])
   const length = Math.max(...descriptors) + 1
   const stdio = Array.from({ length }, (_, fd) => (descriptors.has(fd) ? fd : 'ignore'))

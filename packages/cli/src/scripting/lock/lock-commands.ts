@@ -43,7 +43,7 @@ const holdOptions = {
     value: 'NAME',
     choices: ['curator', 'kazoo'] as const,
     default: 'curator',
-    help: 'the library whose clients share PATH',
+    help: 'the library whose clients share PATH: curator or kazoo',
   },
   acl: aclOption(),
   ...scriptOptions,
@@ -160,7 +160,7 @@ async function hold(
 ): Promise<number> {
   const { path, id, subject, command, isJson, defaultAcl } = options
   // A reload must not end a standby that is still connecting.
-  using _ignored = onSignals(controlSignals(), () => {})
+  using _ = onSignals(controlSignals(), () => {})
   closeUnwantedDebugger()
   const work = async (zk: Client): Promise<number> => {
     if (options.isSessionTimeoutGiven) warnOfShortSessions(zk, options.sessionTimeoutMs, messages)
