@@ -17,7 +17,7 @@ export function inheritance(isOnTerminal: boolean): Inheritance {
   const { QUORATE_INHERITED_FDS: listed = '', LISTEN_PIDFDID: _, ...env } = process.env
   const descriptors = new Set([0, 1, 2, ...(listed.match(/\d+/g) ?? []).map(Number)])
   const length = Math.max(...descriptors) + 1
-  const stdio = Array.from({ length }, (_, fd) => (descriptors.has(fd) ? fd : 'ignore'))
+  const stdio = Array.from({ length }, (_item, fd) => (descriptors.has(fd) ? fd : 'ignore'))
   const steps = pidVariables
     .filter((name) => env[name] === String(process.pid))
     .map((name) => `${name}=$$`)
