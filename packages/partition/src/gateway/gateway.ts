@@ -7,6 +7,7 @@ import { type ClientLink, ReplyBuffers, SilentConnections, UnreadOutput } from '
 import {
   Admission,
   type AdmissionView,
+  BatchReads,
   changeLimitDefaults,
   noAdmissions,
 } from '@quorate/replica/internal'
@@ -48,6 +49,7 @@ export class Gateway {
         ...changeLimitDefaults,
         ...parts.options.changeLimits,
       }),
+      batchReads: new BatchReads(options),
       inFlight: { count: 0, bytes: 0 },
       held: { bytes: 0 },
     }

@@ -1,12 +1,13 @@
 /** What all connections of a gateway use: its dependencies, its buffer pool and its totals. It has no state of any one connection. */
 import { Latency, type ReplyBuffers, RequestLatencies } from '@quorate/replica'
-import type { Admission } from '@quorate/replica/internal'
+import type { Admission, BatchReads } from '@quorate/replica/internal'
 import type { ChangeFeeds } from './changes/change-feeds.ts'
 import type { GatewayCounters, GatewayParts } from './gateway-parts.ts'
 
 export interface SharedResources extends GatewayParts {
   readonly counters: GatewayCounters
   readonly admission: Admission
+  readonly batchReads: BatchReads
   readonly traffic: GatewayTraffic
   readonly buffers: ReplyBuffers
   readonly changeFeeds: ChangeFeeds

@@ -60,12 +60,14 @@ export class GatewayBed extends VirtualEnvironment {
   readonly groups: FakeGroups = new FakeGroups()
   readonly placement: FakePlacement = new FakePlacement()
   readonly gateway: Gateway
+  storedLimits: Uint8Array | undefined
   readonly #deferred: (() => void)[] = []
 
   constructor(options: Partial<GatewayOptions> = {}, admin?: GatewayParts['admin']) {
     super()
     this.gateway = new Gateway({
       admin,
+      storedLimits: () => this.storedLimits,
       groups: this.groups,
       placement: this.placement,
       patterns: new UnitPatterns(['/t/*']),

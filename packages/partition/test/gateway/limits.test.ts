@@ -12,6 +12,7 @@ import {
   setDataRequest,
   Xid,
 } from '@quorate/protocol'
+import { formatLimits } from '@quorate/replica/internal'
 import * as fc from 'fast-check'
 import { inFlightCountMax } from '../../src/gateway/connection/request-queue.ts'
 import { LaneError } from '../../src/model/commands.ts'
@@ -202,4 +203,18 @@ test('stopping closes all connections and their lanes', () => {
   bed.gateway.stop()
   assert.deepEqual([client.isClosed, bed.groups.lanes.some(({ isOpen }) => isOpen)], [true, false])
   assert.equal(bed.gateway.connected(client), undefined)
+})
+
+test('latency leaves out the wait for a rate, but not that for the group', () => {
+  const bed = new GatewayBed()
+  const limit = { kind: 'path', subject: '/t', requestsPerSecond: 2, isReportOnly: false } as const
+  bed.storedLimits = Buffer.from(formatLimits([limit]))
+  const client = bed.connect()
+  client.set('/t/a')
+  bed.lane(1).reply()
+  client.set('/t/a')
+  bed.pass(400)
+  bed.pass(100)
+  bed.lane(1).reply()
+  assert.deepEqual([client.take(), client.connection.lastLatencyMs], [['Ok', 'Ok'], 100])
 })

@@ -140,7 +140,7 @@ export class Admission implements AdmissionView {
     let isLogged = isWrite(type)
     if (client.reservation === undefined && (this.#limits?.limits.length ?? 0) > 0) {
       const reservation = this.#limits!.reserve(client, { bytes, start, end }, isLogged)
-      if (typeof reservation === 'number') return this.#awaitReplies(client, 'replies', reservation)
+      if (typeof reservation === 'number') return this.#awaitReplies(client, 'limit', reservation)
       client.reservation = reservation
     }
     if (client.reservation !== undefined && this.#sleeps(client)) return 'waits'
@@ -188,7 +188,8 @@ export class Admission implements AdmissionView {
     }
     this.#meter?.replied(client, lengthBytes, cost, request)
     if (client.lastLimits.length > 0) this.#limits!.replied(client, lengthBytes)
-    if (client.wait === 'replies' || client.wait === 'room') this.#wakeSoon(client)
+    const { wait } = client
+    if (wait === 'replies' || wait === 'limit' || wait === 'room') this.#wakeSoon(client)
   }
 
   /** An event of this length has been sent for the path `bytes[start, end)`. Events are neither delayed nor limited. */
@@ -341,6 +342,8 @@ export class Admission implements AdmissionView {
   }
 
   #wake(client: AdmittedClient): void {
+    if (client.wait === 'rate' || client.wait === 'limit')
+      client.limitedUntilMs = this.#ports.clock.nowMs
     this.#stopWaiting(client)
     client.wake()
   }

@@ -14,6 +14,8 @@ export type Wait =
   | 'room'
   /** Until it has fewer than `outstandingMax` requests in flight itself. */
   | 'replies'
+  /** The same, because a limit can judge its request only then. */
+  | 'limit'
   /** Until `startAtMs`, for a rate limit. */
   | 'rate'
 
@@ -47,6 +49,8 @@ export class AdmittedClient {
   lastLimits: readonly EnforcedLimit[] = noLimits
   /** Defined from the moment that the limits have passed the next request until it is admitted. */
   reservation: Reservation | undefined
+  /** When its last wait for a limit ended. The latency of the requests that had arrived by then counts from there. */
+  limitedUntilMs: number = -Infinity
   exceeded: { readonly name: string; readonly atMs: number } | undefined
 
   // The samples to which its traffic is added.

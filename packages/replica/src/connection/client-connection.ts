@@ -150,6 +150,11 @@ export class ClientConnection
     return this.session?.timeoutMs ?? 0
   }
 
+  /** When the latency of the next request began. It leaves out a wait that an administrator's limit has imposed. */
+  get requestedAtMs(): number {
+    return Math.max(this.receivedAtMs, this.admitted.limitedUntilMs)
+  }
+
   get outstandingCount(): number {
     return this.requests.count
   }

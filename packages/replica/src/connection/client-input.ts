@@ -4,19 +4,24 @@
  * 1. A connection's frames are routed in order. While one request has to wait (is parked), no later one is routed.
  * 2. Input that waited for a transaction is routed after that transaction has been applied, never while it is being applied.
  */
+import { readInt32 } from '@quorate/protocol'
 import type { WatchTable } from '@quorate/tree'
 import type { Admission, Verdict } from '../admission/admission.ts'
 import { descriptionOf } from './connection-admission.ts'
 import type { ColdRequests } from '../cold/cold-requests.ts'
+import { BatchReads } from '../keeper/batch-reads.ts'
+import { isKeeperClient } from '../keeper/keeper-api.ts'
 import type { ReplicaStats } from '../monitoring/replica-stats.ts'
 import { isLongRead, type RequestRouter } from '../requests/request-router.ts'
 import type { Authority, AuthorityHost } from '../roles/authority.ts'
 import { type ClientConnection, earlyBytesMax } from './client-connection.ts'
 import type { ClientOutput } from './client-output.ts'
+import { invalidLength } from './frame-splitter.ts'
 import type { Handshakes } from './handshakes.ts'
 
 export interface InputHost extends Pick<AuthorityHost, 'drop' | 'requestTurnEnd'> {
   readonly authority: Authority
+  readonly juteMaxBuffer: number
   requestTurnEndIfNeeded(): void
 }
 
@@ -40,6 +45,7 @@ export class ClientInput {
   readonly #output: ClientOutput
   readonly #stats: ReplicaStats
   readonly #cold: ColdRequests | undefined
+  readonly #batches: BatchReads
   /** Connections whose input may continue. */
   #resumable: ClientConnection[] = []
 
@@ -52,12 +58,17 @@ export class ClientInput {
     this.#cold = parts.cold
     this.#admission = parts.admission
     this.#watches = parts.watches
+    this.#batches = new BatchReads(parts.host)
   }
 
   connected(connection: ClientConnection): void {
     connection.admitted = this.#admission.open(descriptionOf(connection, this.#watches), () =>
       this.#continueReading(connection),
     )
+    connection.splitter.longFrameProblem = (bytes, start, end) =>
+      isKeeperClient(connection) && !connection.isClosed
+        ? this.#batches.problemOf(connection.splitter, { bytes, start, end })
+        : invalidLength(readInt32(bytes, start), this.#host.juteMaxBuffer)
   }
 
   received(connection: ClientConnection, bytes: Uint8Array, start: number, end: number): void {
@@ -92,6 +103,7 @@ export class ClientInput {
   forget(connection: ClientConnection): void {
     this.#admission.close(connection.admitted)
     this.#cold?.forget(connection)
+    this.#batches.forget(connection.splitter)
   }
 
   /** Resumes a connection's delayed request once its nodes are loaded and the syncs and reads before it have been answered. */

@@ -9,7 +9,15 @@ const noBytes = new Uint8Array(0)
 /** @returns whether to go on, or `later` to stop and be given the same frame again */
 export type FrameHandler = (bytes: Uint8Array, start: number, end: number) => boolean | 'later'
 
+export function invalidLength(length: number, lengthMax: number): string {
+  return `Invalid frame length ${length}; expected 1 to ${lengthMax} bytes (jute.maxbuffer)`
+}
+
 export class FrameSplitter {
+  /** Judges a frame above the maximum length, from its length prefix to the end of the input so far. It returns undefined to accept it. */
+  longFrameProblem:
+    | ((bytes: Uint8Array, start: number, end: number) => string | undefined)
+    | undefined
   readonly #lengthMax: number
   #kept: Uint8Array = noBytes
   #keptLength = 0
@@ -31,12 +39,14 @@ export class FrameSplitter {
   take(bytes: Uint8Array, start: number, end: number, handle: FrameHandler): string | undefined {
     if (this.#keptLength === 0) return this.#split(bytes, start, end, handle)
     const kept = this.#append(bytes, start, end)
-    if (this.#isFirstIncomplete(kept) && start < end) return undefined
     const length = this.#keptLength
+    const isIncomplete = start < end && length >= 4 && length - 4 < readInt32(kept, 0)
+    const problem = isIncomplete ? this.#lengthProblem(kept, 0, length) : undefined
+    if (isIncomplete && problem === undefined) return undefined
     // Release the buffer now, so that one large frame does not hold its memory for the life of the connection.
     this.#kept = noBytes
     this.#keptLength = 0
-    return this.#split(kept, 0, length, handle, true)
+    return problem ?? this.#split(kept, 0, length, handle, true)
   }
 
   /** Buffers input for the next {@link take}, without splitting it. */
@@ -66,7 +76,8 @@ export class FrameSplitter {
     while (next === true && end - at >= 4) {
       const length = readInt32(bytes, at)
       if (length <= 0 || length > this.#lengthMax) {
-        return `Invalid frame length ${length}; expected 1 to ${this.#lengthMax} bytes (jute.maxbuffer)`
+        const problem = this.#lengthProblem(bytes, at, end)
+        if (problem !== undefined) return problem
       }
       if (end - at - 4 < length) break
       next = handle(bytes, at + 4, at + 4 + length)
@@ -81,11 +92,11 @@ export class FrameSplitter {
     return undefined
   }
 
-  /** A frame with an invalid length counts as complete, so that it is rejected at once. */
-  #isFirstIncomplete(kept: Uint8Array): boolean {
-    if (this.#keptLength < 4) return true
-    const length = readInt32(kept, 0)
-    return length <= this.#lengthMax && this.#keptLength - 4 < length
+  #lengthProblem(bytes: Uint8Array, start: number, end: number): string | undefined {
+    const length = readInt32(bytes, start)
+    if (length > 0 && length <= this.#lengthMax) return undefined
+    if (length > 0 && this.longFrameProblem) return this.longFrameProblem(bytes, start, end)
+    return invalidLength(length, this.#lengthMax)
   }
 
   #append(bytes: Uint8Array, start: number, end: number): Uint8Array {

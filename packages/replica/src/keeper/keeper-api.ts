@@ -25,6 +25,14 @@ export interface KeeperApiParts {
   readonly host: { readonly authority: Authority }
 }
 
+/** Whether the client has read Keeper's flags, here or through its gateway. */
+export function isKeeperClient({
+  keeperFlags: flags,
+  capabilities = 0,
+}: ClientConnection): boolean {
+  return flags !== undefined || (capabilities & Capability.keeperReplies) !== 0
+}
+
 export class KeeperApi {
   readonly #parts: KeeperApiParts
   readonly #write = new WriteRequest()
@@ -74,12 +82,9 @@ export class KeeperApi {
 
   accessOf(connection: ClientConnection): KeeperAccess | undefined {
     if (!this.#isOn) return undefined
-    const { capabilities = 0, lane } = connection
-    const isKeeperClient =
-      connection.keeperFlags !== undefined || (capabilities & Capability.keeperReplies) !== 0
     return {
-      isKeeperClient,
-      setsWatches: isKeeperClient && lane === undefined,
+      isKeeperClient: isKeeperClient(connection),
+      setsWatches: isKeeperClient(connection) && connection.lane === undefined,
       watch: ({ isList, bytes, pathStart, pathEnd }) =>
         this.#parts.budget.add(isList ? 'child' : 'data', bytes, pathStart, pathEnd, connection),
       builtInResult: (request) => this.#builtInResult(connection, request),

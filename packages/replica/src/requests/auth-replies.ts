@@ -36,7 +36,7 @@ export function answerAuth(
       'Authentication failed: the scheme is unknown or the credentials were rejected',
     )
   }
-  const { receivedAtMs } = connection
+  const receivedAtMs = connection.requestedAtMs
   host.requestAnswered(connection, { type: OpCode.auth, xid, receivedAtMs })
 }
 
@@ -60,6 +60,6 @@ export function answerSasl(
         fields: connection.logFields,
       })
   }
-  const { receivedAtMs } = connection
+  const receivedAtMs = connection.requestedAtMs
   host.requestAnswered(connection, { type: OpCode.sasl, xid, receivedAtMs })
 }

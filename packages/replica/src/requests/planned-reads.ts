@@ -56,8 +56,8 @@ const headerBytes = 9
 const resultBytesMax = 16 * 1_048_576
 /** With this limit, a client that does not read ties up about as much memory with a multiRead as with ordinary reads. */
 const congestedResultBytesMax = 4 * 1_048_576
-/** ClickHouse does not split a multiRead that is refused, so its limits are this many times higher. */
-const keeperFactor = 4
+/** ClickHouse does not split a multiRead that is refused, so its limit does not depend on other clients. `UnreadOutput` bounds the total. */
+export const keeperResultBytesMax: number = 128 * 1_048_576
 /** The most nodes that the scans of one request visit. In a stored tree, each visit may be a blocking read. */
 const visitsMax = { inMemory: 2_097_152, stored: 16_384 }
 
@@ -73,8 +73,8 @@ export class PlannedReads {
     const { tree, isCongested, juteMaxBuffer, keeper } = access
     this.#access = access
     this.#tree = tree
-    const factor = keeper?.isKeeperClient === true ? keeperFactor : 1
-    const bytesMax = factor * (isCongested ? congestedResultBytesMax : resultBytesMax)
+    const usualBytesMax = isCongested ? congestedResultBytesMax : resultBytesMax
+    const bytesMax = keeper?.isKeeperClient === true ? keeperResultBytesMax : usualBytesMax
     this.#bytesMax = Math.max(bytesMax, juteMaxBuffer)
     this.#visitsLeft = tree.storage === undefined ? visitsMax.inMemory : visitsMax.stored
   }

@@ -116,7 +116,7 @@ export class RequestRouter {
     const type = readInt32(bytes, start + 4)
     if (type === OpCode.auth) this.#authenticate(connection, bytes, start, end)
     else if (this.#authority.takes(type) && !this.#reads.keeper.hides(type)) {
-      if (this.#isOverdue(type, connection.receivedAtMs) || refusalOf(connection) !== undefined)
+      if (this.#isOverdue(type, connection.requestedAtMs) || refusalOf(connection) !== undefined)
         this.#answerInTurn(connection, bytes, start)
       else if (this.#mustWait(connection, type)) connection.flow.park(bytes.slice(start, end))
       else this.#write(connection, type, bytes, start, end)
@@ -133,7 +133,7 @@ export class RequestRouter {
     } else if (type === OpCode.getHistory && this.#delaysHistory(connection, bytes, start, end)) {
       connection.flow.park(bytes.slice(start, end))
     } else if (!connection.requests.hasInFlight) {
-      this.#answer(connection, bytes, start, end, connection.receivedAtMs)
+      this.#answer(connection, bytes, start, end, connection.requestedAtMs)
     } else {
       const reader = this.#reader.reset(bytes, start + 8, end)
       const answerBytes = this.#reads.expectedBytes(type, reader)
@@ -146,7 +146,7 @@ export class RequestRouter {
     if (connection.flow.phase === 'refused') return
     const header = bytes.slice(start, start + 8)
     if (connection.requests.hasInFlight) this.#defer(connection, header, { isOverLimit: true })
-    else this.#answerOverLimit(connection, header, connection.receivedAtMs)
+    else this.#answerOverLimit(connection, header, connection.requestedAtMs)
   }
 
   /** Whether the connection's parked request waits for its reply to be prepared, or for a recursive remove. */
@@ -305,7 +305,7 @@ export class RequestRouter {
       session: connection.session!,
       xid,
       type,
-      receivedAtMs: connection.receivedAtMs,
+      receivedAtMs: connection.requestedAtMs,
       submittedAtMs: this.#host.nowMs,
       timeMs: this.#host.wallMs,
       identities: connection.identities,
@@ -366,7 +366,7 @@ export class RequestRouter {
       xid,
       this.#reader.reset(bytes, start + 8, end),
     )
-    const { receivedAtMs } = connection
+    const receivedAtMs = connection.requestedAtMs
     if (multi !== undefined) this.routeParked(connection, multi, 0, multi.length)
     else this.#host.requestAnswered(connection, { type: OpCode.deleteSubtree, xid, receivedAtMs })
   }
@@ -390,7 +390,7 @@ export class RequestRouter {
   #answerInTurn(connection: ClientConnection, bytes: Uint8Array, start: number): void {
     const header = bytes.slice(start, start + 8)
     if (!connection.requests.hasInFlight)
-      this.#answer(connection, header, 0, 8, connection.receivedAtMs)
+      this.#answer(connection, header, 0, 8, connection.requestedAtMs)
     else this.#defer(connection, header)
   }
 
@@ -405,7 +405,7 @@ export class RequestRouter {
     connection.requests.defer({
       afterWrites: connection.requests.submittedCount,
       bytes,
-      receivedAtMs: connection.receivedAtMs,
+      receivedAtMs: connection.requestedAtMs,
       ...more,
       answerBytes,
     })

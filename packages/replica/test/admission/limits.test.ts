@@ -58,6 +58,17 @@ test('clients share a rate equally and in order, and other paths are not delayed
   assert.equal(exists(world.connectedClient(), '/ab').err, Ok)
 })
 
+test('latency leaves out the wait for a rate, but not that for the disk', () => {
+  const { world, client } = limited({ kind: 'path', subject: '/a', requestsPerSecond: 1 })
+  client.sendRaw(joined(...['/a/1', '/a/2', '/b', '/a/3'].map((path) => createFrame(client, path))))
+  pass(world, 1_500)
+  assert.deepEqual([client.takeErrors(), client.connection.lastLatencyMs], [[Ok, Ok, Ok], 0])
+  world.isDiskImmediate = false
+  pass(world, 1_100)
+  world.completeSync()
+  assert.deepEqual([client.takeErrors(), client.connection.lastLatencyMs], [[Ok], 700])
+})
+
 for (const [type, path, isLimited] of [
   [OpCode.listWithData, '/a', true],
   [OpCode.listWithData, '/', false],

@@ -162,8 +162,8 @@ test('a listing with data has the size limit of a multiRead, which is higher for
   const keeper = world.connectedClient()
   readFlags(keeper)
   assert.equal(namesOf(askRead(keeper, read)).length, 17)
-  const four = [read, read, read, read]
-  assert.equal(keeper.ask(OpCode.multiRead, multiReadRecord, four).err, ErrorCode.SystemError)
+  const eight = Array.from({ length: 8 }, () => read)
+  assert.equal(keeper.ask(OpCode.multiRead, multiReadRecord, eight).err, ErrorCode.SystemError)
 })
 
 test('the scans of one request visit at most 16,384 nodes of a stored tree, however little they return', () => {

@@ -283,6 +283,23 @@ describe('a partitioned server with quorate.keeperApi', { timeout: 120_000 }, ()
     }
   })
 
+  it('answers a batch of 10,000 reads above jute.maxbuffer, in one unit and across units', async () => {
+    const units = ['/tb/a', '/tb/b'].map((path) => path.padEnd(130, 'x'))
+    await create(partitioned, '/tb', ...units)
+    await placed(partitioned, units)
+    await using client = await RawSession.open(partitioned.port)
+    await client.call(OpCode.getData, pathWatchRequest, flags)
+    const data = new Uint8Array(1_800)
+    for (const path of units)
+      await client.call(OpCode.setData, setDataRequest, { path, data, version: -1 })
+    for (const last of units) {
+      const paths = [...Array.from({ length: 9_999 }, () => units[0]), last]
+      const reads = paths.map((path) => ({ type: OpCode.getData, path }))
+      const { err, body } = await client.call(OpCode.multiRead, keeper.multiReadRecord, reads)
+      assert.deepEqual([err, body.length], [ErrorCode.Ok, 10_000 * (81 + data.length) + 9])
+    }
+  })
+
   it('neither advertises nor performs what would span units', async () => {
     await create(partitioned, '/t', '/t/a', '/other')
     await placed(partitioned, ['/t/a'])

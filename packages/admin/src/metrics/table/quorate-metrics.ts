@@ -89,7 +89,7 @@ export const quorateMetrics: MetricGroup = {
       name: 'quorate_request_duration_seconds',
       type: 'histogram',
       labels: ['kind'],
-      help: `Time from reading a request to queuing its reply, by kind: ${requestKinds.join(', ')}. The resolution is 1 ms, and a read that waits for nothing counts as 0.`,
+      help: `Time from reading a request to queuing its reply, by kind: ${requestKinds.join(', ')}. The resolution is 1 ms, and a read that waits for nothing counts as 0. A wait that a limit imposes is left out.`,
       read: ({ metrics }) =>
         requestKinds.map((kind) => [{ kind }, metrics?.requestLatencies[kind]]),
     },

@@ -165,7 +165,7 @@ export class ClientOutput {
     return this.#headerZxid
   }
 
-  /** A group's reply of this length is about to be written. */
+  /** A reply of this length is about to be written. */
   countLargeReply(lengthBytes: number): void {
     if (lengthBytes <= this.#shared.options.queuedReplyBytesMax) return
     this.#largeReplyCount++

@@ -179,6 +179,10 @@ export class ClientSession {
     for (const lane of this.lanes.all) if (lane.group !== rootGroup) lane.identify(this.#forLane())
   }
 
+  get isKeeperClient(): boolean {
+    return this.#isKeeperClient
+  }
+
   /** As on an unpartitioned server, a client without capabilities that reads Keeper's flags gets Keeper's multiRead from then on. */
   keeperFlagsRead(): void {
     if (this.#capabilities !== undefined || this.#isKeeperClient) return

@@ -229,6 +229,7 @@ export class Dispatcher {
       this.#requests.inFlightCount === 0,
       'the gateway answers a request itself only while none is in flight',
     )
+    this.#output.countLargeReply(reply.length)
     this.#reply(request, reply, 0, reply.length)
   }
 

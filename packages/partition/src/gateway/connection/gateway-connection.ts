@@ -370,6 +370,7 @@ export class GatewayConnection implements ConnectionView, LaneEvents {
     for (const lane of this.#session.lanes.all) this.#removeLane(lane)
     this.#requests.abandon()
     this.#session.shared.admission.close(this.#client)
+    this.#session.shared.batchReads.forget(this.#requests)
     assertInvariant(this.#order.heldBytes === 0, 'a closed connection holds no output')
     this.#output.flush()
     this.#host.closed(this)

@@ -13,7 +13,7 @@
  */
 import { assertInvariant, JuteReader, readInt32, writeInt32, Xid } from '@quorate/protocol'
 import { Queue } from '@quorate/replica'
-import type { AdmittedClient, Verdict } from '@quorate/replica/internal'
+import { type AdmittedClient, invalidLength, type Verdict } from '@quorate/replica/internal'
 import { isAtOrBelow } from '../../model/owners.ts'
 import type { GroupId } from '../../model/records.ts'
 import type { Handover } from '../../ports/groups.ts'
@@ -96,6 +96,11 @@ export class RequestQueue {
     return this.#hasFrame() ? this.#end - this.#cursor : 0
   }
 
+  /** The input that has not been answered. */
+  get keptLength(): number {
+    return this.#end - this.#released
+  }
+
   append(bytes: Uint8Array, start: number, end: number, foreignEventAt: Moment): void {
     const { clock, platform } = this.#shared.environment
     const length = end - start
@@ -149,6 +154,7 @@ export class RequestQueue {
       this.#admittedEnd = request.end
       this.#isLastRefused = verdict === 'refused'
     }
+    request.receivedAtMs = Math.max(request.receivedAtMs, this.#client.limitedUntilMs)
     return this.#isLastRefused && request.end === this.#admittedEnd ? 'refused' : 'admitted'
   }
 
@@ -297,26 +303,31 @@ export class RequestQueue {
   #hasFrame(): boolean {
     const waitingBytes = this.#end - this.#cursor
     if (waitingBytes < 4) return false
+    return this.#nextLength() <= waitingBytes - 4 || this.#lengthProblem() !== undefined
+  }
+
+  #lengthProblem(): string | undefined {
     const length = this.#nextLength()
-    return length <= waitingBytes - 4 || length > this.#shared.options.juteMaxBuffer
+    const { juteMaxBuffer } = this.#shared.options
+    if (length > 0 && length <= juteMaxBuffer) return undefined
+    if (length <= 0 || !this.#session.isKeeperClient || this.#session.isClosed)
+      return invalidLength(length, juteMaxBuffer)
+    const [start, end] = [this.#cursor - this.#base, this.#end - this.#base]
+    return this.#shared.batchReads.problemOf(this, { bytes: this.#bytes, start, end })
   }
 
   /** An invalid frame closes the connection, after the earlier requests have been answered. */
   #checkLength(lengthMin: number): boolean {
     const length = this.#nextLength()
-    const lengthMax = this.#shared.options.juteMaxBuffer
-    if (length >= lengthMin && length <= lengthMax) return true
+    const problem = this.#lengthProblem()
+    if (length >= lengthMin && problem === undefined) return true
     if (this.#inFlight.length > 0) return false
-    if (length > 0 && length < lengthMin)
+    if (problem === undefined)
       this.#session.drop(
         'FRAME_TOO_SHORT',
         `A frame of ${length} bytes is shorter than the 8-byte request header`,
       )
-    else
-      this.#session.drop(
-        'FRAME_LENGTH',
-        `Invalid frame length ${length}; expected 1 to ${lengthMax} bytes (jute.maxbuffer)`,
-      )
+    else this.#session.drop('FRAME_LENGTH', problem)
     return false
   }
 
@@ -330,7 +341,7 @@ export class RequestQueue {
 
   #makeRoom(length: number): void {
     const { buffers } = this.#shared
-    const keptLength = this.#end - this.#released
+    const { keptLength } = this
     const start = this.#released - this.#base
     // The spare half bounds the copying per byte of input. More would take a client with 64 KiB in flight out of the pool's sizes.
     const lengthMin = keptLength + (keptLength >>> 1) + length

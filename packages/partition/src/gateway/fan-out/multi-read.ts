@@ -6,6 +6,7 @@ import {
   replyHeaderLength,
   writeMultiHeader,
 } from '@quorate/protocol'
+import { keeperResultBytesMax } from '@quorate/replica/internal'
 import type { ClientSession } from '../connection/client-session.ts'
 import type { Task } from '../connection/tasks.ts'
 import { beginReply, emptyReply, errorOf } from '../routing/frames.ts'
@@ -22,7 +23,10 @@ export function* readAcrossUnits(
   bytes: Uint8Array,
   operations: readonly MultiOperation[],
 ): Task<Uint8Array> {
-  const bytesMax = Math.max(replyBytesMax, session.shared.options.juteMaxBuffer)
+  const bytesMax = Math.max(
+    session.isKeeperClient ? keeperResultBytesMax : replyBytesMax,
+    session.shared.options.juteMaxBuffer,
+  )
   const out = beginReply()
   for (const { unit, request } of runsOf(bytes, operations)) {
     if (out.position > bytesMax) return emptyReply(ErrorCode.SystemError)

@@ -62,9 +62,9 @@ export const readFaults: readonly PlantedFault[] = [
       {
         file: 'replica/src/requests/request-router.ts',
         original: `} else if (!connection.requests.hasInFlight) {
-      this.#answer(connection, bytes, start, end, connection.receivedAtMs)`,
+      this.#answer(connection, bytes, start, end, connection.requestedAtMs)`,
         planted: `} else if (true) {
-      this.#answer(connection, bytes, start, end, connection.receivedAtMs)`,
+      this.#answer(connection, bytes, start, end, connection.requestedAtMs)`,
       },
     ],
   },
