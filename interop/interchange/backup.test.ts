@@ -32,14 +32,14 @@ test(
     )
     assert.doesNotMatch(whole.notices.join(), /ephemeral/)
     const imported = await runTool(importCommand, [
-      fixturePath('export-v1.json'),
+      fixturePath('export-v2.json'),
       '--to',
       '/copy',
       ...address,
     ])
     assert.deepEqual(imported.notices, [])
     const { output, notices } = await runTool(exportCommand, ['/copy', ...address])
-    const sample = fixture('export-v1.json').toString().replaceAll('"/app', '"/copy')
+    const sample = fixture('export-v2.json').toString().replaceAll('"/app', '"/copy')
     assert.equal(output, sample.replaceAll(/"type":"\w+",("ttl":\d+,)?/g, ''))
     assert.match(notices.join(), /does not report node types/)
   },

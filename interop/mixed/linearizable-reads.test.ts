@@ -59,7 +59,14 @@ for (const { name, voters, writesAt, readsAt, txnsPerRead } of cases)
     for (let round = 0; round < roundCount; round++)
       assert.equal((await reader.exists('/x', { read: 'linearizable' }))?.version, roundCount)
     assert.equal(await lastCounterAt(port), before + roundCount * txnsPerRead)
-    // This check shares the ensemble, which takes much longer to start than the check takes to run.
+    // These checks share the ensemble, which takes much longer to start than they take to run.
+    await t.test('all servers agree on a sequence counter after a marker child', async () => {
+      const marker = '/x/.quorate-sequence-0001000000'
+      await writer.transaction().create(marker).delete(marker).commit()
+      await reader.sync('/x')
+      for (const zk of [writer, reader])
+        assert.equal((await zk.exists('/x'))?.cversion, voters.at(-1) === 'quorate' ? 2_000_000 : 2)
+    })
     if (voters.at(-1) === 'quorate')
       await t.test('Apache ZooKeeper followers apply the writes of ClickHouse Keeper', () =>
         assertKeeperWritesReplicate(ensemble),

@@ -1,19 +1,22 @@
 /**
  * The file that `quorate export` writes and `quorate import` reads. It is one JSON object, in which each node follows its parent:
  *
- *     {"format":"quorate-export","version":1,"root":"/app","nodes":[
- *     {"path":"/app","data":"text","acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]},
+ *     {"format":"quorate-export","version":2,"root":"/app","nodes":[
+ *     {"path":"/app","data":"text","sequence":7,"acl":[{"scheme":"world","id":"anyone","perms":"cdrwa"}]},
  *     {"path":"/app/a","dataBase64":"AP8=","type":"ttl","ttl":60000}
  *     ]}
+ *
+ * Version 1 has no `sequence`.
  */
-import type { Acl } from '@quorate/client'
+import type { Acl, Stat } from '@quorate/client'
 import { dataFields } from '@quorate/client/internal'
 import { printableJson } from '@quorate/log'
 import { pathProblem, ttlMax } from '@quorate/protocol'
+import { sequenceMax } from '@quorate/tree/internal'
 import { permsText } from '../shell/acl-text.ts'
 
 export const formatName = 'quorate-export'
-export const formatVersion = 1
+export const formatVersion = 2
 /** An import keeps all paths in memory to validate the file. */
 export const nodeCountMax = 5_000_000
 
@@ -24,6 +27,13 @@ export interface ExportedNode {
   readonly acl: readonly Acl[] | undefined
   readonly type: 'persistent' | 'container' | 'ttl'
   readonly ttl?: number | undefined
+  /** The number of its next sequential child. Default 0. */
+  readonly sequence?: number | undefined
+}
+
+/** The counter counts the creates of children. A Stat's `cversion` also counts their deletes, and overflows sooner. */
+export function sequenceOf({ cversion, numChildren }: Stat): number {
+  return (cversion + numChildren) >>> 1
 }
 
 const allPerms = 31
@@ -33,11 +43,12 @@ export function headLine(root: string): string {
   return `{"format":"${formatName}","version":${formatVersion},"root":${printableJson(root)},"nodes":[`
 }
 
-export function nodeToJson({ path, data, acl, type, ttl }: ExportedNode): string {
+export function nodeToJson({ path, data, acl, type, ttl, sequence = 0 }: ExportedNode): string {
   return printableJson({
     path,
     ...dataFields(data, 'data'),
     ...(type !== 'persistent' && { type, ttl }),
+    ...(sequence > 0 && { sequence }),
     acl: acl?.map(({ id, perms }) => ({
       scheme: id.scheme,
       id: id.id,
@@ -48,8 +59,8 @@ export function nodeToJson({ path, data, acl, type, ttl }: ExportedNode): string
 
 /** @throws Error that says which field is wrong */
 export function nodeFromJson(value: unknown): ExportedNode {
-  const fields = fieldsOf(value, ['path', 'data', 'dataBase64', 'type', 'ttl', 'acl'])
-  const { type = 'persistent', ttl, acl } = fields
+  const fields = fieldsOf(value, ['path', 'data', 'dataBase64', 'type', 'ttl', 'sequence', 'acl'])
+  const { type = 'persistent', ttl, sequence = 0, acl } = fields
   const path = checkedPath('path', fields['path'])
   if (type !== 'persistent' && type !== 'container' && type !== 'ttl')
     throw new Error('"type" must be "persistent", "container" or "ttl"')
@@ -58,6 +69,8 @@ export function nodeFromJson(value: unknown): ExportedNode {
     throw new Error(
       `"ttl" goes with the type "ttl", and must be a whole number from 1 to ${ttlMax}`,
     )
+  if (typeof sequence !== 'number' || sequence !== (sequence & sequenceMax))
+    throw new Error(`"sequence" must be a whole number from 0 to ${sequenceMax}`)
   if (acl !== undefined && !(Array.isArray(acl) && acl.length > 0))
     throw new Error('"acl" must be a list with at least one entry')
   return {
@@ -65,6 +78,7 @@ export function nodeFromJson(value: unknown): ExportedNode {
     data: dataOf(fields),
     type,
     ttl: isTtl ? ttl : undefined,
+    sequence,
     acl: acl?.map(aclEntryOf),
   }
 }

@@ -1,7 +1,7 @@
 /** Reads a subtree depth first, in sorted order, with a bounded number of requests in flight. It is not an atomic view. */
 import { childPath, type NodeType, ZooKeeperError } from '@quorate/client'
 import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
-import type { ExportedNode } from './export-format.ts'
+import { type ExportedNode, sequenceOf } from './export-format.ts'
 import type { Client } from '../connection/tool-session.ts'
 
 export interface ReaderOptions {
@@ -66,9 +66,10 @@ export class SubtreeReader {
   async #read(path: string): Promise<Reading> {
     const zk = this.#zk
     try {
-      const [{ value: data, stat }, children, secured, kind] = await Promise.all([
-        zk.getWithStat(path),
+      // The Stat is read after the children, so that its counter covers them all.
+      const [children, { value: data, stat }, secured, kind] = await Promise.all([
         zk.children(path),
+        zk.getWithStat(path),
         this.#options.readsAcls ? zk.getAcl(path) : undefined,
         this.#typeOf(path),
       ])
@@ -84,7 +85,14 @@ export class SubtreeReader {
       const ttl = kind?.type === 'ttl' ? kind.ttl : undefined
       return {
         type: 'node',
-        node: { path, data, acl, type: kind?.type ?? 'persistent', ttl },
+        node: {
+          path,
+          data,
+          acl,
+          type: kind?.type ?? 'persistent',
+          ttl,
+          sequence: sequenceOf(stat),
+        },
         children,
       }
     } catch (cause) {

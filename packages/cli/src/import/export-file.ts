@@ -16,8 +16,9 @@ import { type JsonPiece, JsonSplitter } from './json-splitter.ts'
 
 export interface Outline {
   readonly root: string
-  /** Every path, and whether it has children. */
-  readonly hasChildrenByPath: ReadonlyMap<string, boolean>
+  readonly version: number
+  /** Every path, with the number of its children. */
+  readonly childCountByPath: ReadonlyMap<string, number>
 }
 
 const chunkBytes = 262_144
@@ -65,26 +66,26 @@ export class ExportFile {
 
   #validate(check: (node: ExportedNode, root: string) => void, progress: Progress): Outline {
     const splitter = new JsonSplitter()
-    const hasChildrenByPath = new Map<string, boolean>()
+    const childCountByPath = new Map<string, number>()
     let first: string | undefined
     // The version may follow the nodes, and an unknown version explains any problem with them.
     let problem: Error | undefined
     for (const { text, line } of this.#pieces(splitter, progress)) {
       if (problem !== undefined) continue
-      if (hasChildrenByPath.size === nodeCountMax)
+      if (childCountByPath.size === nodeCountMax)
         throw new Error(`it has more than ${nodeCountMax} nodes`)
       try {
         const node = nodeFromJson(parseJson(text))
-        addPath(hasChildrenByPath, node.path)
+        addPath(childCountByPath, node.path)
         check(node, (first ??= node.path))
       } catch (error) {
         problem = new Error(`in the node on line ${line}, ${reasonOf(error)}`)
       }
     }
-    const root = rootOf(parseJson(splitter.end()), splitter.runCount)
+    const { root, version } = headOf(parseJson(splitter.end()), splitter.runCount)
     if (problem !== undefined) throw problem
     if (first !== root) throw new Error(`the first node is ${first}, but the root is ${root}`)
-    return { root, hasChildrenByPath }
+    return { root, version, childCountByPath }
   }
 
   *#pieces(splitter: JsonSplitter, progress?: Progress): Generator<JsonPiece> {
@@ -140,30 +141,30 @@ function parseJson(text: string): unknown {
   }
 }
 
-function addPath(hasChildrenByPath: Map<string, boolean>, path: string): void {
-  if (hasChildrenByPath.has(path)) throw new Error(`${path} appears twice`)
-  if (hasChildrenByPath.size > 0) {
+function addPath(childCountByPath: Map<string, number>, path: string): void {
+  if (childCountByPath.has(path)) throw new Error(`${path} appears twice`)
+  if (childCountByPath.size > 0) {
     const parent = parentOf(path)
-    if (!hasChildrenByPath.has(parent)) throw new Error(`${path} does not follow its parent`)
-    hasChildrenByPath.set(parent, true)
+    if (!childCountByPath.has(parent)) throw new Error(`${path} does not follow its parent`)
+    childCountByPath.set(parent, childCountByPath.get(parent)! + 1)
   }
-  hasChildrenByPath.set(path, false)
+  childCountByPath.set(path, 0)
 }
 
 export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/'
 }
 
-function rootOf(frame: unknown, runCount: number): string {
+function headOf(frame: unknown, runCount: number): Pick<Outline, 'root' | 'version'> {
   const { format, version } = (frame ?? {}) as Record<string, unknown>
   if (format !== formatName)
     throw new Error(`it lacks "format": "${formatName}", so it is not an export`)
-  if (version !== formatVersion)
+  if (version !== 1 && version !== formatVersion)
     throw new Error(
-      `its version is ${JSON.stringify(version)?.slice(0, 20)}, and this Quorate reads version ${formatVersion}`,
+      `its version is ${JSON.stringify(version)?.slice(0, 20)}, and this Quorate reads versions 1 to ${formatVersion}`,
     )
   const { root, nodes } = fieldsOf(frame, ['format', 'version', 'root', 'nodes'])
   if (runCount !== 1 || JSON.stringify(nodes) !== '[{}]')
     throw new Error('"nodes" must be one list of objects, starting with the root')
-  return checkedPath('root', root)
+  return { root: checkedPath('root', root), version }
 }

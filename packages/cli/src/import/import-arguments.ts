@@ -2,6 +2,7 @@
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import { checkInputName } from '../backup/piped-input.ts'
+import { aclOption } from '../connection/acl-option.ts'
 import {
   type SessionArguments,
   sessionArgumentsOf,
@@ -17,6 +18,7 @@ export interface ImportArguments extends SessionArguments {
   readonly existing: Existing
   readonly writesAcls: boolean
   readonly requestBytesMax: number
+  readonly sequenceStepsMax: number
   readonly isDryRun: boolean
 }
 
@@ -26,7 +28,7 @@ export const importSyntax: Syntax<ImportArguments> = defineSyntax({
   description: `Creates the nodes in a file from "quorate export", which may be gzipped. "-"
 reads standard input, through a temporary file in TMPDIR. The whole file is
 validated before anything is written. The import is not atomic, and never
-deletes a node.`,
+deletes a node or lowers a sequence counter.`,
   operandsMax: 1,
   options: {
     to: { value: 'PATH', help: 'the new path of the root (default: as exported)' },
@@ -36,12 +38,23 @@ deletes a node.`,
       default: 'fail',
       help: 'for nodes that exist: fail, skip or overwrite',
     },
-    'without-acls': { help: 'ignore the ACLs in the file; new nodes are open to all' },
+    acl: aclOption(
+      'the ACL of all imported nodes and missing parents, in place of those in the file',
+    ),
+    'without-acls': {
+      help: 'ignore the ACLs in the file; without --acl, new nodes are open to all',
+    },
     'jute-maxbuffer': {
       value: 'BYTES',
       read: whole(),
       default: '1048575',
       help: "the server's request limit",
+    },
+    'sequence-steps': {
+      value: 'N',
+      read: whole({ min: 0 }),
+      default: '1000000',
+      help: 'the most that a sequence counter is raised one by one, as Apache ZooKeeper requires',
     },
     'dry-run': { help: 'validate the file and look for conflicts; write nothing' },
     ...sessionOptions,
@@ -58,6 +71,7 @@ deletes a node.`,
       existing: values.existing,
       writesAcls: !values['without-acls'],
       requestBytesMax: values['jute-maxbuffer'],
+      sequenceStepsMax: values['sequence-steps'],
       isDryRun: values['dry-run'],
     }
   },

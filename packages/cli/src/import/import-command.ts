@@ -9,6 +9,7 @@ import { withInputFile } from '../backup/piped-input.ts'
 import type { ExportedNode } from '../export/export-format.ts'
 import { ExportFile, type Outline, parentOf } from './export-file.ts'
 import { type ImportArguments, importSyntax } from './import-arguments.ts'
+import { MissingSequences, sequenceAfter } from './sequence-counters.ts'
 import { hasCode, nodeExists, SubtreeWriter } from './subtree-writer.ts'
 import { startProgress } from '../terminal/progress.ts'
 
@@ -27,7 +28,7 @@ async function work(path: string, options: ImportArguments, messages: Messages):
         options.existing,
         (digest ?? sasl ?? tls?.cert) !== undefined,
       )
-      const total = outline.hasChildrenByPath.size
+      const total = outline.childCountByPath.size
       const progress = startProgress('Importing')
       try {
         if (options.existing === 'fail') await checkAbsent(zk, outline, options)
@@ -35,12 +36,13 @@ async function work(path: string, options: ImportArguments, messages: Messages):
           return messages.say(
             `Dry run: the file is valid, and has ${counted(total, 'node')} for ${root}.`,
           )
-        await createAncestors(zk, root, messages)
+        await createAncestors(writer, root, options, messages)
+        const sequences = new MissingSequences(outline)
         for (const node of file.nodes()) {
           if (writer.failure !== undefined) break
           await writer.write(
-            placed(node, outline.root, options),
-            outline.hasChildrenByPath.get(node.path) === true,
+            { ...placed(node, outline.root, options), sequence: sequences.of(node) },
+            outline.childCountByPath.get(node.path) !== 0,
           )
           progress.update({
             done: writer.createdCount + writer.existingCount,
@@ -48,6 +50,7 @@ async function work(path: string, options: ImportArguments, messages: Messages):
             unit: 'nodes',
           })
         }
+        await writer.raiseCounters(options)
       } catch (error) {
         if (error instanceof DataToolError) throw error
         writer.failure ??= error
@@ -55,6 +58,10 @@ async function work(path: string, options: ImportArguments, messages: Messages):
         await writer.finish()
         progress.end()
       }
+      for (const low of writer.lowCounters)
+        messages.warn(
+          `Could not restore the sequence counter of ${low.path}, so new sequential nodes there may fail or sort before old ones. ${low.reason}`,
+        )
       if (writer.failure !== undefined) throw incomplete(writer, options)
       const verb = options.existing === 'overwrite' ? 'overwrote' : 'kept'
       const others =
@@ -75,9 +82,13 @@ function movedPath(path: string, root: string, to = root): string {
 function placed(
   node: ExportedNode,
   root: string,
-  { to, writesAcls }: ImportArguments,
+  { to, defaultAcl: acl, writesAcls }: ImportArguments,
 ): ExportedNode {
-  return { ...node, path: movedPath(node.path, root, to), acl: writesAcls ? node.acl : undefined }
+  return {
+    ...node,
+    path: movedPath(node.path, root, to),
+    acl: acl ?? (writesAcls ? node.acl : undefined),
+  }
 }
 
 /** A server closes the connection of a request that is too large, without a reason. */
@@ -102,12 +113,12 @@ function checkNode(
 /** The root of the whole tree always exists, so there only its children can conflict. */
 async function checkAbsent(
   zk: Client,
-  { root, hasChildrenByPath }: Outline,
+  { root, childCountByPath }: Outline,
   { to = root }: ImportArguments,
 ): Promise<void> {
   const paths =
     to === '/'
-      ? [...hasChildrenByPath.keys()].filter((path) => path !== root && parentOf(path) === root)
+      ? [...childCountByPath.keys()].filter((path) => path !== root && parentOf(path) === root)
       : [root]
   for (const path of paths.map((each) => movedPath(each, root, to)))
     if (await nodeExists(zk, path))
@@ -117,11 +128,15 @@ async function checkAbsent(
       )
 }
 
-async function createAncestors(zk: Client, root: string, { say }: Messages): Promise<void> {
-  const parent = parentOf(root)
-  if (parent === '/' || (await nodeExists(zk, parent))) return
-  await zk.create(parent, new Uint8Array(0), { createParents: true })
-  say(`Created the missing parent ${parent} with an open ACL.`)
+async function createAncestors(
+  writer: SubtreeWriter,
+  root: string,
+  { defaultAcl: acl }: ImportArguments,
+  { say }: Messages,
+): Promise<void> {
+  const path = parentOf(root)
+  if (await writer.writeAncestor({ path, acl, sequence: sequenceAfter(root, false) }))
+    say(`Created the missing parent ${path} with ${acl ? 'the given' : 'an open'} ACL.`)
 }
 
 function incomplete(

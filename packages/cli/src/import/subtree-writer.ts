@@ -2,13 +2,15 @@
  * Writes imported nodes, with a bounded number of requests in flight. A session's requests are executed in order, so a parent exists
  * before its children.
  *
- * A node's ACL may forbid creating its children. Such a node is created with one more entry, for the importing user alone, and gets
+ * A node's ACL may forbid creating its children or raising its counter. Such a node is created with one more entry, for the importing user alone, and gets
  * its exact ACL at the end.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { type Acl, openAcl, Perms, ZooKeeperError } from '@quorate/client'
 import type { ExportedNode } from '../export/export-format.ts'
 import type { Client } from '../connection/tool-session.ts'
+import { parentOf } from './export-file.ts'
+import { type CounterLimits, raiseCounter } from './sequence-counters.ts'
 
 export const existingChoices = ['fail', 'skip', 'overwrite'] as const
 export type Existing = (typeof existingChoices)[number]
@@ -22,6 +24,9 @@ export class SubtreeWriter {
   failure: unknown
   /** The nodes whose final ACL could not be set. */
   readonly unsecuredPaths: string[] = []
+  /** The sequence counters that could not be raised. */
+  readonly lowCounters: { readonly path: string; readonly reason: string }[] = []
+  readonly #counters: { readonly path: string; readonly sequence: number }[] = []
   readonly #zk: Client
   readonly #existing: Existing
   readonly #inFlight: Promise<void>[] = []
@@ -36,15 +41,36 @@ export class SubtreeWriter {
 
   /** Resolves when another write may be started. */
   async write(node: ExportedNode, hasChildren: boolean): Promise<void> {
-    const { acl = openAcl } = node
-    const isOpen = acl.some(
-      ({ id, perms }) => id.scheme === 'world' && (perms & Perms.create) !== 0,
-    )
-    const grant =
-      hasChildren && !isOpen
-        ? { perms: Perms.create | Perms.admin, id: await this.#identity() }
-        : undefined
-    await this.#track(this.#put(node, grant))
+    await this.#track(this.#put(node, await this.#prepare(node, hasChildren)))
+  }
+
+  /** Creates a node above the imported ones, unless it exists. It is not counted. @returns whether it was missing */
+  async writeAncestor(node: Pick<ExportedNode, 'path' | 'acl' | 'sequence'>): Promise<boolean> {
+    const { path, acl = openAcl } = node
+    const grant = await this.#prepare(node, true)
+    if (path === '/' || (await nodeExists(this.#zk, path))) return false
+    await this.writeAncestor({ path: parentOf(path), acl })
+    try {
+      await this.#zk.create(path, new Uint8Array(0), { acl: grant ? [...acl, grant] : acl })
+    } catch (error) {
+      if (hasCode(error, 'NodeExists')) return false
+      throw error
+    }
+    if (grant !== undefined) this.#finalAcls.push({ path, acl })
+    return true
+  }
+
+  /** Call it after the last node, because each create raises a counter too. */
+  async raiseCounters(limits: CounterLimits): Promise<void> {
+    await Promise.all(this.#inFlight.splice(0))
+    for (const counter of this.#counters) {
+      if (this.failure !== undefined) return
+      const raise = async (): Promise<void> => {
+        const reason = await raiseCounter(this.#zk, counter, limits)
+        if (reason !== undefined) this.lowCounters.push({ path: counter.path, reason })
+      }
+      await this.#track(raise())
+    }
   }
 
   /** Waits for all writes, and sets the final ACLs. Call it after a failure too. */
@@ -66,6 +92,18 @@ export class SubtreeWriter {
       await this.#track(set())
     }
     await Promise.all(this.#inFlight.splice(0))
+  }
+
+  /** Notes the node's counter. @returns the temporary ACL entry that the node needs, if any */
+  async #prepare(
+    { path, acl = openAcl, sequence = 0 }: Pick<ExportedNode, 'path' | 'acl' | 'sequence'>,
+    hasChildren: boolean,
+  ): Promise<Acl | undefined> {
+    if (sequence > 0) this.#counters.push({ path, sequence })
+    else if (!hasChildren) return undefined
+    const needed = sequence > 0 ? Perms.all & ~Perms.write : Perms.create
+    const isOpen = acl.some(({ id, perms }) => id.scheme === 'world' && (perms & needed) === needed)
+    return isOpen ? undefined : { perms: needed | Perms.admin, id: await this.#identity() }
   }
 
   async #track(work: Promise<void>): Promise<void> {

@@ -20,7 +20,7 @@ after(async () => {
   await server[Symbol.asyncDispose]()
 })
 
-const sample = fixture('export-v1.json').toString()
+const sample = fixture('export-v2.json').toString()
 const empty = new Uint8Array(0)
 
 function exported(...args: string[]): Promise<ToolRun> {
@@ -41,7 +41,7 @@ describe('export and import', () => {
     assert.deepEqual(await zk.nodeType('/app/ttl'), { type: 'ttl', ttl: 86_400_000_000 })
     await zk.create('/app/binary/lock', empty, { ephemeral: true })
     const { output, notices } = await exported('/app')
-    assert.equal(output, sample)
+    assert.equal(output, sample.replace('"sequence":3', '"sequence":4'))
     assert.deepEqual(notices, ['quorate export: Left out 1 ephemeral node.'])
     assert.equal((await imported(sample, '--existing', 'overwrite')).code, 0)
   })
@@ -66,7 +66,9 @@ describe('export and import', () => {
 
   it('validate the whole file before the first write', async () => {
     const edits = [
-      ['"version":1', '"version":2', /version is 2/],
+      ['"version":2', '"version":3', /version is 3/],
+      [':700', ':-1', /"sequence" must be/],
+      [':700', ':2147483648', /"sequence" must be/],
       ['\n]}', '', /before the JSON is complete/],
       ['\n]}', ',\n]}', /not valid JSON/],
       ['\n]}', ',7]}', /one list of objects/],
@@ -114,6 +116,14 @@ describe('export and import', () => {
     const invalid = sample.replace('127.0.0.1', 'nonsense')
     const { notices } = await imported(invalid, '--to', '/kept', '--existing', 'skip')
     assert.match(notices[0], /repeat the import with --existing skip.*IMPORT_INCOMPLETE/)
+  })
+
+  it('give every node and missing parent the ACL of --acl', async () => {
+    const args = ['--to', '/own/er/app', '--acl', 'ip:127.0.0.1:r']
+    assert.deepEqual((await imported(fixture('export-v1.json'), ...args)).notices, [])
+    const acl = [{ perms: Perms.read, id: { scheme: 'ip', id: '127.0.0.1' } }]
+    for (const path of ['/own', '/own/er', '/own/er/app', '/own/er/app/container/null'])
+      assert.deepEqual((await zk.getAcl(path)).acl, acl)
   })
 
   it('never write a silently incomplete export', async () => {

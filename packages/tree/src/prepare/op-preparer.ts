@@ -35,7 +35,7 @@ import {
   isUndeletable,
   keeperPath,
 } from './reserved-paths.ts'
-import { type PathSpan, SequentialPath } from './sequential-path.ts'
+import { markedSequence, type PathSpan, SequentialPath } from './sequential-path.ts'
 import type { NodeDigester } from '../store/node-digest.ts'
 import { absent, IntField, LongField } from '../store/node-store.ts'
 import { type Quota, type QuotaUse, wouldExceed } from '../quota/quota.ts'
@@ -147,8 +147,17 @@ export class OpPreparer {
       this.#exceedsQuota(path, { count: 1, bytes: request.dataLength })
     )
       return ErrorCode.QuotaExceeded
-    this.#create({ request, parent, path, aclId }, context, writer)
+    const cversion = this.#counterAfter(parent, markedSequence(bytes, cut + 1, pathEnd), context)
+    this.#create({ request, parent, path, aclId, cversion }, context, writer)
     return ErrorCode.Ok
+  }
+
+  /** Compatibility: a client with ADMIN on the parent can raise its sequence counter in one create. Apache ZooKeeper always adds one. */
+  #counterAfter(parent: PendingNode, marked: number, context: RequestContext): number {
+    const { cversion } = parent
+    const isRaised =
+      marked > cversion && cversion >= 0 && this.isAllowed(parent, Perms.admin, context)
+    return isRaised ? marked : (cversion + 1) | 0
   }
 
   #create(
@@ -157,15 +166,17 @@ export class OpPreparer {
       readonly parent: PendingNode
       readonly path: PathSpan
       readonly aclId: number
+      /** The parent's counter after the create. */
+      readonly cversion: number
     },
     context: RequestContext,
     writer: JuteWriter,
   ): void {
-    const { request, parent, path, aclId } = what
+    const { request, parent, path, aclId, cversion } = what
     const { digester } = this.#state
     this.#changes.edit(parent, context.zxid)
     parent.childCount++
-    parent.cversion = (parent.cversion + 1) | 0
+    parent.cversion = cversion
     parent.pzxid = context.zxid + this.#changes.zxidOffset
     this.#changes.commit(parent)
     const node = this.#changes.editNew(path.bytes, path.start, path.end, {

@@ -1,3 +1,4 @@
+import { spanEquals, utf8Decode, utf8Encode } from '@quorate/protocol'
 import type { WriteRequest } from './write-request.ts'
 
 /** A path as a span of bytes. */
@@ -29,4 +30,21 @@ export class SequentialPath {
 export function sequenceSuffix(cversion: number): string {
   const digits = String(Math.abs(cversion))
   return cversion < 0 ? `-${digits.padStart(9, '0')}` : digits.padStart(10, '0')
+}
+
+const markerPrefix = '.quorate-sequence-'
+const markerPrefixBytes = utf8Encode(markerPrefix)
+const digitCount = 10
+export const sequenceMax = 0x7fff_ffff
+
+/** The name of the child whose creation raises its parent's counter, so that `next` is the next sequence number (ADR 52). */
+export function sequenceMarker(next: number): string {
+  return markerPrefix + sequenceSuffix(next)
+}
+
+/** The number in the name `bytes[start, end)` if that is a {@link sequenceMarker}, and otherwise 0. */
+export function markedSequence(bytes: Uint8Array, start: number, end: number): number {
+  if (!spanEquals(markerPrefixBytes, bytes, start, end - digitCount)) return 0
+  const digits = utf8Decode(bytes.subarray(end - digitCount, end))
+  return /^\d+$/.test(digits) && Number(digits) <= sequenceMax ? Number(digits) : 0
 }
