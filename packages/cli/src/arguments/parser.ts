@@ -35,8 +35,9 @@ function split(syntax: Syntax<unknown>, args: readonly string[]): SplitLine | He
   if (!syntax.stopsAtOperand && args.slice(0, end).some(isHelp)) return helpOf(syntax, command)
   for (const name of Object.keys(syntax.options))
     command.on(`option:${name}`, (text?: string) => {
+      const isSeparate = text !== undefined && !args.includes(`--${name}=${text}`)
       // Otherwise `--output --dry-run` would run for real.
-      if (text !== undefined && /^--([a-z]|$)/.test(text) && args.includes(text))
+      if (isSeparate && /^--([a-z]|$)/.test(text) && args.includes(text))
         throw missingValue(syntax, name)
       textsByOption.delete(name.startsWith('no-') ? name.slice(3) : `no-${name}`)
       textsByOption.set(name, (textsByOption.get(name) ?? []).concat(text ?? []))

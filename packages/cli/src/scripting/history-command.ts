@@ -8,7 +8,7 @@ import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import type { Client } from '../connection/tool-session.ts'
 import { readZxid } from '../log/log-arguments.ts'
-import { readAclOption } from '../shell/acl-text.ts'
+import { aclOf, aclOption } from '../connection/acl-option.ts'
 import { dataText } from '../shell/data-text.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import type { Messages } from '../terminal/messages.ts'
@@ -62,11 +62,9 @@ Apache ZooKeeper keeps no history.`,
         read: whole({ min: 0 }),
         help: 'restore only if the node has this version (default: its version when the command starts)',
       },
-      acl: {
-        value: 'ACL',
-        read: readAclOption,
-        help: 'restore a deleted node, as a persistent node with these entries of the form scheme:id:cdrwa',
-      },
+      acl: aclOption(
+        'restore a deleted node, as a persistent node with these entries of the form scheme:id:cdrwa',
+      ),
       ...scriptOptions,
     },
     examples: [
@@ -76,7 +74,8 @@ Apache ZooKeeper keeps no history.`,
     ],
     exitCodes: exitCodesWith(101, 103, 110, 121),
     parse(values, operands, { given }): HistoryArguments {
-      const { limit = Infinity, restore: restored, 'if-version': version, acl } = values
+      const { limit = Infinity, restore: restored, 'if-version': version } = values
+      const acl = aclOf(values)
       for (const name of ['if-version', 'acl'] as const)
         if (restored === undefined && given.has(name)) throw new Error(`--${name} needs --restore`)
       if (version !== undefined && acl !== undefined)

@@ -1,5 +1,6 @@
 /** The value that `quorate set` or `create` writes: an argument, or standard input. */
 import { fstatSync } from 'node:fs'
+import type { TextOption } from '../arguments/syntax.ts'
 import { reasonOf } from '../backup/data-tool-error.ts'
 import { dataBytes } from '../shell/data-text.ts'
 import type { Messages } from '../terminal/messages.ts'
@@ -11,16 +12,35 @@ export type ValueSource = Uint8Array | 'standardInput'
 const valueBytesMax = 128 * 2 ** 20
 const noticeAfterMs = 3_000
 
+export const valueOption: TextOption = {
+  value: 'TEXT',
+  help: 'the value, taken literally even if it is "-" or looks like an option',
+}
+
+/** Joins `--value` to the next argument, so that the parser cannot mistake that for `--help`, `--` or another option. */
+export function withLiteralValue(args: readonly string[]): readonly string[] {
+  const joined = [...args]
+  for (let at = 0; at + 1 < joined.length && joined[at] !== '--'; at++)
+    if (joined[at] === '--value') joined.splice(at, 2, `--value=${joined[at + 1]}`)
+  return joined
+}
+
 /**
  * @returns undefined if there is no argument and standard input is a terminal
- * @throws Error for an argument that is not UTF-8
+ * @throws Error for an argument that is not UTF-8, and for two values
  */
-export function valueSourceOf(argument: string | undefined): ValueSource | undefined {
+export function valueSourceOf(
+  { value }: { readonly value: string | undefined },
+  operand: string | undefined,
+): ValueSource | undefined {
+  if (value !== undefined && operand !== undefined)
+    throw new Error('Give the value either after the path or with --value, but not both')
+  const argument = value ?? operand
   if (argument === undefined) return process.stdin.isTTY ? undefined : 'standardInput'
   // Node has already replaced the invalid bytes.
   if (argument.includes('\uFFFD'))
     throw new Error('The value is not valid UTF-8. Pass it on standard input')
-  return argument === '-' ? 'standardInput' : dataBytes(argument)
+  return operand === '-' ? 'standardInput' : dataBytes(argument)
 }
 
 /** @throws ScriptError VALUE_UNREADABLE */

@@ -1,5 +1,11 @@
 /** `quorate create`, `set` and `delete`. */
-import { type CreateOptions, Perms, type Stat, type ZooKeeperError } from '@quorate/client'
+import {
+  type Acl,
+  type CreateOptions,
+  Perms,
+  type Stat,
+  type ZooKeeperError,
+} from '@quorate/client'
 import { statFields } from '@quorate/client/internal'
 import { printableJson } from '@quorate/log'
 import { ttlMax } from '@quorate/protocol'
@@ -7,8 +13,8 @@ import type { Command } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { duration } from '../arguments/duration.ts'
 import { whole } from '../arguments/values.ts'
+import { aclOf, aclOption } from '../connection/acl-option.ts'
 import type { Client } from '../connection/tool-session.ts'
-import { readAclOption } from '../shell/acl-text.ts'
 import { deleteTree } from '../shell/commands/delete-all.ts'
 import { startProgress } from '../terminal/progress.ts'
 import { pathText } from './node-text.ts'
@@ -20,7 +26,7 @@ import {
   withoutDeadline,
 } from './script-command.ts'
 import { exitCodesWith, ScriptError } from './script-error.ts'
-import { readValue, valueSourceOf } from './value-input.ts'
+import { readValue, valueOption, valueSourceOf, withLiteralValue } from './value-input.ts'
 import { written } from './write-outcome.ts'
 
 const deleteBatchSize = 1000
@@ -39,7 +45,9 @@ export const create: Command = defineScript(
     description: `Creates a node and prints its path. If VALUE is "-", or is missing and standard
 input is not a terminal, the value is read from there. Pass '' for an empty one.`,
     operandsMax: 2,
+    normalize: withLiteralValue,
     options: {
+      value: valueOption,
       parents: { short: 'p', help: 'also create missing parents, with the same ACL' },
       sequential: { short: 's', help: 'append a rising number to the name' },
       container: { help: 'delete the node after its last child is deleted' },
@@ -48,11 +56,7 @@ input is not a terminal, the value is read from there. Pass '' for an empty one.
         read: duration({ maxMs: ttlMax }),
         help: 'delete the node when it is childless and unchanged for this long, such as 10m',
       },
-      acl: {
-        value: 'ACL',
-        read: readAclOption,
-        help: 'entries of the form scheme:id:cdrwa, separated by commas (default: open to all)',
-      },
+      acl: aclOption(),
       ...scriptOptions,
     },
     examples: [
@@ -62,10 +66,11 @@ input is not a terminal, the value is read from there. Pass '' for an empty one.
     ],
     exitCodes: { ...exitCodesWith(110, 121), 101: 'the parent does not exist' },
     parse(values, operands, { given }) {
-      const { parents: createParents, sequential, container, ttl, acl } = values
+      const { parents: createParents, sequential, container, ttl } = values
+      const acl = aclOf(values)
       if (container && (sequential || ttl !== undefined))
         throw new Error('--container cannot be combined with --sequential or --ttl')
-      if (createParents && acl?.every(({ perms }) => (perms & Perms.create) === 0) === true)
+      if (createParents && forbidsChildren(acl))
         throw new Error('The parents get the same ACL, so with --parents it must grant c (create)')
       const kind: CreateOptions = {
         createParents,
@@ -74,7 +79,7 @@ input is not a terminal, the value is read from there. Pass '' for an empty one.
         ...(ttl !== undefined && { ttl }),
         ...(acl !== undefined && { acl }),
       }
-      const source = valueSourceOf(operands[1]) ?? new Uint8Array(0)
+      const source = valueSourceOf(values, operands[1]) ?? new Uint8Array(0)
       return { ...scriptArgumentsOf(values, operands, given), kind, source }
     },
   }),
@@ -94,29 +99,39 @@ export const set: Command = defineScript(
     description: `Replaces the value of a node. If VALUE is "-" or missing, the value is read from
 standard input. With --json, it prints the new Stat.`,
     operandsMax: 2,
+    normalize: withLiteralValue,
     options: {
+      value: valueOption,
       'if-version': ifVersion,
-      create: { help: 'create the node and its parents if they are missing, open to all' },
+      create: { help: 'create the node and its parents if they are missing' },
+      acl: aclOption(),
       ...scriptOptions,
     },
-    examples: ['/app/mode active --create', '/app/config --if-version 3 < config.yaml'],
+    examples: ['/app/mode --value "$mode" --create', '/app/config --if-version 3 < config.yaml'],
     exitCodes: exitCodesWith(101, 103, 121),
     parse(values, operands, { given }) {
       const common = scriptArgumentsOf(values, operands, given)
       const { 'if-version': version = -1, create: mayCreate } = values
       if (mayCreate && version !== -1)
         throw new Error('--create cannot be combined with --if-version')
-      const source = valueSourceOf(operands[1])
+      if (!mayCreate && common.defaultAcl !== undefined)
+        throw new Error('--acl applies only to new nodes, so it needs --create')
+      const source = valueSourceOf(values, operands[1])
       if (source === undefined) throw new Error('Give a value, or pass it on standard input')
       return { ...common, version, mayCreate, source }
     },
   }),
   async (options, messages, output) => {
-    const { path, version, mayCreate } = options
+    const { path, version, mayCreate, defaultAcl: acl } = options
     const value = await readValue(options.source, messages)
-    const stat = await inSession(options, messages, (zk) =>
-      written(mayCreate ? setOrCreate(zk, path, value) : zk.set(path, value, { version }), value),
-    )
+    const stat = await inSession(options, messages, async (zk) => {
+      if (!mayCreate) return written(zk.set(path, value, { version }), value)
+      if (acl !== undefined && !isPublic(acl) && isPublic(await aclAt(zk, path)))
+        messages.warn(
+          `${path} exists and keeps its ACL, so anyone can read the value. Change the ACL with setAcl in "quorate shell".`,
+        )
+      return written(setOrCreate(zk, path, value, acl), value)
+    })
     if (options.isJson) output.line(printableJson({ path, ...statFields(stat) }))
   },
 )
@@ -171,16 +186,45 @@ async function createNode(zk: Client, path: string, value: Uint8Array, kind: Cre
   }
 }
 
-async function setOrCreate(zk: Client, path: string, value: Uint8Array): Promise<Stat> {
+async function setOrCreate(
+  zk: Client,
+  path: string,
+  value: Uint8Array,
+  acl: readonly Acl[] | undefined,
+): Promise<Stat> {
   try {
     return await zk.set(path, value)
   } catch (error) {
     if ((error as ZooKeeperError).code !== 'NoNode') throw error
   }
   try {
-    return (await zk.createWithStat(path, value, { createParents: true })).stat
-  } catch (error) {
-    if ((error as ZooKeeperError).code !== 'NodeExists') throw error
+    return (await zk.createWithStat(path, value, { createParents: !forbidsChildren(acl) })).stat
+  } catch (cause) {
+    const { code } = cause as ZooKeeperError
+    if (code === 'NoNode' && forbidsChildren(acl)) {
+      const message = `The parent of ${path} does not exist. It would get the same ACL, so that must grant c (create).`
+      throw new ScriptError(code, message, { cause })
+    }
+    if (code !== 'NodeExists') throw cause
     return zk.set(path, value)
+  }
+}
+
+function forbidsChildren(acl: readonly Acl[] | undefined): boolean {
+  return acl?.every(({ perms }) => (perms & Perms.create) === 0) === true
+}
+
+function isPublic(acl: readonly Acl[]): boolean {
+  return acl.some(({ id, perms }) => id.scheme === 'world' && (perms & Perms.read) !== 0)
+}
+
+/** Empty if the node is missing or unreadable. */
+async function aclAt(zk: Client, path: string): Promise<readonly Acl[]> {
+  try {
+    return (await zk.getAcl(path)).acl
+  } catch (error) {
+    const { code } = error as ZooKeeperError
+    if (code === 'NoNode' || code === 'NoAuth') return []
+    throw error
   }
 }

@@ -51,6 +51,26 @@ describe('the commands for scripts', { timeout: 60_000 }, () => {
     assert.equal(await printed('create /units', ''), '/units\n')
   })
 
+  it('store the text of --value literally', async () => {
+    await printed('create /literal --value -')
+    assert.equal(await zk.get('/literal'), '-')
+    for (const text of ['', '-', '--', '-h', '--help', '--json', '--value', '-v', '-a=b\nc']) {
+      await printed('set --value', text, '--json', '--', '/literal')
+      assert.equal(await zk.get('/literal'), text)
+    }
+    await printed('set /literal -- --value')
+    assert.equal(await zk.get('/literal'), '--value')
+  })
+
+  it('give the nodes that set creates the ACL of --acl, and warn of an open one that exists', async () => {
+    const args = '--create --acl ip:127.0.0.1:crw --acl ip:10.0.0.1:r'
+    await printed(`set /own/key x ${args}`)
+    await printed(`set /own/key y ${args}`)
+    for (const path of ['/own', '/own/key']) assert.equal((await zk.getAcl(path)).acl.length, 2)
+    await printed('set /open x --create')
+    assert.match((await run(`set /open x ${args}`)).notices.join(), /anyone can read/)
+  })
+
   it('create containers and TTL nodes', async () => {
     await printed('create /container x --container')
     await printed('create /ttl x --ttl 2h')
@@ -88,6 +108,10 @@ describe('the commands for scripts', { timeout: 60_000 }, () => {
       ['set /parent \uFFFD', 2, /not valid UTF-8/],
       ['create /acl x --acl world:anyone:rx', 2, /Invalid --acl/],
       ['create /acl/a x -p --acl world:anyone:r', 2, /must grant c/],
+      ['set /acl/a x --create --acl world:anyone:r', 101, /must grant c/],
+      ['set /parent x --acl world:anyone:r', 2, /needs --create/],
+      ['set /parent x --value y', 2, /not both/],
+      ['set /parent --value', 2, /needs a value/],
       ['lock /lock true', 2, /Put -- before the command/],
       ['lock /lock --', 2, /command after -- is empty/],
     ] as const) {
