@@ -7,6 +7,8 @@ import { DataToolError, reasonOf } from '../backup/data-tool-error.ts'
 import type { ConnectionSecurity } from './security-options.ts'
 
 export interface AdminRequest {
+  /** `--server`, if it has turned out to name client ports. A path in it is then a chroot, and not that of the admin commands. */
+  readonly connectString?: string
   readonly url: URL
   readonly credentials: ConnectionSecurity
   /** The longest time without any bytes from the server. */

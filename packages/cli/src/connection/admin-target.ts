@@ -34,6 +34,7 @@ export interface AdminTarget {
   readonly addresses: readonly HostPort[]
   /** What `--server` means as the address of an admin server. Undefined if it lists several hosts. */
   readonly direct: URL | undefined
+  readonly server: string
   readonly command: string
   readonly timeoutMs: number
   readonly flags: ConnectionFlags
@@ -62,7 +63,7 @@ export function adminTargetOf(
     ? []
     : parseConnectString(server.replace(/\/.*/s, '')).servers
   const direct = addresses.length > 1 ? undefined : directUrl(server, hasFlag(flags, 'tls'))
-  return { addresses, direct, command, timeoutMs, flags, demandsTls: isGiven(given, 'tls') }
+  return { addresses, direct, server, command, timeoutMs, flags, demandsTls: isGiven(given, 'tls') }
 }
 
 /** A path in the address replaces `/commands`, for a server that sets `admin.commandURL`. */
@@ -90,7 +91,7 @@ export async function requestTo(target: AdminTarget, messages: Messages): Promis
  * @throws DataToolError; ConnectionOptionError
  */
 export async function requestsTo(
-  { addresses, direct, command, timeoutMs, flags, demandsTls }: AdminTarget,
+  { addresses, direct, server, command, timeoutMs, flags, demandsTls }: AdminTarget,
   { warn }: Messages,
 ): Promise<readonly AdminRequest[]> {
   if (direct?.protocol === 'http:' && demandsTls)
@@ -104,6 +105,7 @@ export async function requestsTo(
   return found.map(({ url, servername }) => ({
     url: new URL(command.startsWith('/') ? command : `${url.pathname}/${command}`, url),
     timeoutMs,
+    ...(url !== direct && { connectString: server }),
     credentials: { ...credentials, ...(tls && servername && { tls: { servername, ...tls } }) },
   }))
 }

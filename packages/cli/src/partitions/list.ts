@@ -5,6 +5,7 @@ import { parseMembership } from '@quorate/server'
 import { labelsIn } from '@quorate/server/internal'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
+import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import {
   type Client,
   type SessionArguments,
@@ -53,6 +54,7 @@ and on the other nodes above the units.`,
 export const run: Command = defineCommand(syntax, work)
 
 function work(options: ListArguments, messages: Messages, output: TextOutput): Promise<void> {
+  warnOfIgnoredChroot(options.servers, messages)
   return withSession(options, messages, async (zk) => {
     const { group, listsUnits, isJson } = options
     const overview = await ask(zk, 'overview', {})

@@ -4,6 +4,7 @@ import type { UnitPlace } from '@quorate/partition'
 import { type Command, defineCommand } from '../arguments/command.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
+import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import {
   type SessionArguments,
   sessionArgumentsOf,
@@ -66,6 +67,7 @@ export const run: Command = defineCommand(syntax, work)
 
 function work(options: MoveArguments, messages: Messages, output: TextOutput): Promise<void> {
   const { unit, to, isJson } = options
+  warnOfIgnoredChroot(options.servers, messages)
   return withSession(options, messages, async (zk) => {
     const deadlineMs = performance.now() + options.waitMs
     let silentUntilMs = performance.now() + silenceMs

@@ -6,6 +6,7 @@ import { duration } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { ChrootPaths } from '../connection/chroot-paths.ts'
 import { checkedPath } from '../export/export-format.ts'
 import { durationText } from '../status/autopilot-lines.ts'
 import { alignedLines } from '../status/columns.ts'
@@ -78,7 +79,10 @@ export const run: Command = defineCommand(
   async ({ target, query, isJson }, messages, output) => {
     const request = await requestTo(target, messages)
     const timeoutMs = Math.min(request.timeoutMs + query.durationMs, 2 ** 31 - 1)
-    const usage = await callApi<TreeUsage>({ ...request, timeoutMs }, 'subtrees', query)
+    const paths = new ChrootPaths(request)
+    const asked = { ...query, path: paths.toServer(query.path) }
+    const usage = await callApi<TreeUsage>({ ...request, timeoutMs }, 'subtrees', asked)
+    for (const row of usage.subtrees) row.path = paths.toClient(row.path)
     printLines(output, isJson ? [printableJson(usage)] : tableOf(usage))
     for (const gap of gapsOf(usage)) messages.warn(gap)
     return usage.stoppedBy === null ? 0 : 1

@@ -1,12 +1,21 @@
 /** `quorate limits`, and its subcommands `list`, `set` and `remove`. */
-import type { LimitInUse, LimitList, LimitSetting, LimitSubject } from '@quorate/admin/contract'
+import type {
+  LimitInUse,
+  LimitList,
+  LimitSetting,
+  LimitSubject,
+  StoredLimit,
+} from '@quorate/admin/contract'
 import { printableJson } from '@quorate/log'
 import { type Command, defineCommand, defineGroup } from '../arguments/command.ts'
 import { defineSyntax, type Values } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
+import type { AdminRequest } from '../connection/admin-request.ts'
 import { adminOptions, adminTargetOf, requestTo } from '../connection/admin-target.ts'
+import { ChrootPaths, warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import { counted } from '../terminal/counted.ts'
+import type { Messages } from '../terminal/messages.ts'
 import { printLines } from '../terminal/text-output.ts'
 import { rateText, readSize, sizeText } from './amounts.ts'
 import { callApi, silentMembers } from './api-call.ts'
@@ -20,7 +29,10 @@ const subjectOptions = {
     help: 'the clients with this identity: digest:USER, sasl:PRINCIPAL or x509:SUBJECT',
   },
   address: { value: 'CIDR', help: 'the clients at this IP address or in this range' },
-  path: { value: 'PATH', help: 'the requests for this subtree' },
+  path: {
+    value: 'PATH',
+    help: 'the requests for this node and its descendants, within any chroot',
+  },
 } as const
 
 function subjectOf(values: Values<typeof subjectOptions>): LimitSubject {
@@ -32,6 +44,20 @@ function subjectOf(values: Values<typeof subjectOptions>): LimitSubject {
   if (kind === 'identity' && /^digest:.*:/s.test(values[kind]!))
     throw new Error('Invalid --identity: expected digest:USER, without a password')
   return { kind, subject: values[kind]! }
+}
+
+/** Limits are stored and listed with full paths. */
+function resolved<Limit extends LimitSubject>(
+  limit: Limit,
+  request: AdminRequest,
+  { say }: Messages,
+): Limit {
+  if (limit.kind !== 'path') return limit
+  const paths = new ChrootPaths(request)
+  const subject = paths.toServer(limit.subject)
+  if (subject !== limit.subject)
+    say(`In the chroot ${paths.chroot}, ${limit.subject} is ${subject}.`)
+  return { ...limit, subject }
 }
 
 const list = defineCommand(
@@ -49,7 +75,10 @@ on all members. For a limit that only reports, these are what it would have done
     }),
   }),
   async ({ target, isJson }, messages, output) => {
-    const answer = await callApi<LimitList>(await requestTo(target, messages), 'limits')
+    const request = await requestTo(target, messages)
+    const answer = await callApi<LimitList>(request, 'limits')
+    if (answer.limits.some(({ kind }) => kind === 'path'))
+      warnOfIgnoredChroot(request.connectString, messages)
     const head = ['KIND', 'SUBJECT', 'LIMIT', 'MODE', 'MATCHED/S', 'DELAYED/S', 'REFUSED/S']
     if (isJson) printLines(output, [printableJson(answer)])
     else if (answer.limits.length === 0) messages.say('No limits are set.')
@@ -116,15 +145,20 @@ a size fails with QuotaExceeded. Superusers and the ensemble's agents are exempt
       return { target: adminTargetOf(values, given, route), limit }
     },
   }),
-  async ({ target, limit }, messages) => {
+  async ({ target, limit: typed }, messages) => {
     const request = await requestTo(target, messages)
-    await callApi<LimitSetting>({ ...request, method: 'PUT', body: limit }, 'subject')
+    const limit = resolved(typed, request, messages)
+    const { warning } = await callApi<StoredLimit>(
+      { ...request, method: 'PUT', body: limit },
+      'subject',
+    )
     const scope = limit.isReportOnly
       ? 'It only reports.'
       : 'Each server enforces it on its own clients.'
     messages.say(
       `Set the limit of ${limit.kind} ${limit.subject}: ${measuresText(limit)}. ${scope}`,
     )
+    if (warning !== undefined) messages.warn(warning)
   },
 )
 
@@ -133,7 +167,7 @@ const remove = defineCommand(
     name: 'limits remove',
     usage: [`${subjectUsage} [options]`],
     description:
-      'Removes a limit. Name its subject as "quorate limits" lists it. Needs an administrator.',
+      'Removes a limit. Name its subject as "quorate limits" lists it, less any chroot.\nNeeds an administrator.',
     options: { ...subjectOptions, ...adminOptions },
     examples: ['--path /jobs --digest-user admin'],
     exitCodes,
@@ -142,8 +176,9 @@ const remove = defineCommand(
       limit: subjectOf(values),
     }),
   }),
-  async ({ target, limit }, messages) => {
+  async ({ target, limit: typed }, messages) => {
     const request = await requestTo(target, messages)
+    const limit = resolved(typed, request, messages)
     await callApi<LimitSubject>({ ...request, method: 'DELETE' }, 'subject', limit)
     messages.say(`Removed the limit of ${limit.kind} ${limit.subject}.`)
   },

@@ -8,6 +8,7 @@ import { duration } from '../arguments/duration.ts'
 import { defineSyntax } from '../arguments/syntax.ts'
 import { whole } from '../arguments/values.ts'
 import { adminOptions, adminTargetOf, requestsTo } from '../connection/admin-target.ts'
+import { warnOfIgnoredChroot } from '../connection/chroot-paths.ts'
 import { alignedLines, type Cell } from '../status/columns.ts'
 import { StandardOutput } from '../terminal/text-output.ts'
 import { rateText, sizeText } from './amounts.ts'
@@ -71,12 +72,16 @@ const frame = { start: '\u001B[H\u001B[J\u001B[?7l', end: '\u001B[?7h' }
 export const run: Command = defineCommand(syntax, async (options, messages, output) => {
   const { target, query, intervalMs, isOnce, isJson } = options
   const requests = await requestsTo(target, messages)
+  const notes: string[] = []
   const isScreen =
     !isOnce &&
     !isJson &&
     output instanceof StandardOutput &&
     process.stdout.isTTY &&
     process.env['TERM'] !== 'dumb'
+  // The screen would overwrite a warning.
+  const warn = isScreen ? (text: string): void => void notes.push(text) : messages.warn
+  warnOfIgnoredChroot(requests[0]!.connectString, { ...messages, warn })
   for (let round = 0, failureCount = 0; ; round++) {
     try {
       const traffic = await callApi<Traffic>(
@@ -85,7 +90,7 @@ export const run: Command = defineCommand(syntax, async (options, messages, outp
         query,
       )
       if (isJson) output.line(printableJson({ time: new Date().toISOString(), ...traffic }))
-      else if (isScreen) output.line(screenOf(traffic))
+      else if (isScreen) output.line(screenOf(traffic, notes))
       else output.line((round > 0 ? '\n' : '') + linesOf(traffic).join('\n'))
       output.flush()
     } catch (error) {
@@ -100,16 +105,16 @@ export const run: Command = defineCommand(syntax, async (options, messages, outp
 })
 
 /** Drops the least busy rows until the report fits the terminal's height. */
-function screenOf(traffic: Traffic): string {
+function screenOf(traffic: Traffic, notes: readonly string[]): string {
   let lines = linesOf(traffic)
-  const height = process.stdout.rows || Infinity
+  const height = (process.stdout.rows || Infinity) - notes.length
   for (let rows = 50; lines.length >= height && rows > 0; rows--)
     lines = linesOf({
       ...traffic,
       clients: traffic.clients.slice(0, rows),
       paths: traffic.paths.slice(0, rows),
     })
-  return frame.start + lines.join('\n') + frame.end
+  return frame.start + [...notes, ...lines].join('\n') + frame.end
 }
 
 const rateTitles = ['REQ/S', 'BYTES/S', 'EVENTS/S', 'TIME']

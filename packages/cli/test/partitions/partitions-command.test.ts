@@ -57,6 +57,13 @@ it('moves a unit, and lists it in its new group', async () => {
   )
 })
 
+it('says that it ignores a chroot', async () => {
+  for (const args of [['list'], ['move', '/a', '1']]) {
+    const { notices } = await runTool(run, [...args, '--server', `${server.connectString}/t`])
+    assert.match(notices[0], /not relative to the chroot \/t\./)
+  }
+})
+
 it('says why a unit cannot be moved', async () => {
   assert.match(await failure('move', '/t/missing', '1'), /^1 .*does not exist.*MOVE_REFUSED/)
   assert.match(await failure('move', '/t/ephemeral', '1'), /^1 .*top node is ephemeral/)

@@ -49,6 +49,20 @@ async function usageOf(server: string, ...args: string[]): Promise<TreeUsage> {
   return JSON.parse(output) as TreeUsage
 }
 
+it('takes and prints paths within a chroot, which the path of an admin server is not', async () => {
+  for (const [server, path, expected] of [
+    [`${stored.connectString}/app/live`, '/', ['/', '/deep']],
+    [`${stored.connectString}/app`, '/live', ['/live', '/live/deep']],
+    [`${new URL(stored.adminUrl).host}/commands`, '/app/live', ['/app/live', '/app/live/deep']],
+  ] as const) {
+    const { subtrees } = await usageOf(server, path, '--depth', '1')
+    assert.deepEqual(
+      subtrees.map((row) => row.path),
+      expected,
+    )
+  }
+})
+
 for (const [name, server] of [
   ['the stored tree', stored],
   ['a partitioned ensemble, with the watches of other members', first],

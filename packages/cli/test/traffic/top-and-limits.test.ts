@@ -130,6 +130,36 @@ it('refuses invalid limits, and changes by other users', async () => {
   assert.match(await outcome('set', '--identity', 'digest:a:b', ...rate), /^2 .*without a password/)
 })
 
+it('sets and removes a limit within a chroot, and says where paths are full ones', async () => {
+  const target = ['--server', `${asked.connectString}/private`, ...login]
+  for (const [path, full] of [
+    ['/hot', '/private/hot'],
+    ['/', '/private'],
+  ]) {
+    assert.match(await outcome('set', '--path', path, '--watches', '9', ...target), /clients\.\n$/)
+    assert.match(await outcome(...target), new RegExp(`path +${full} .*chroot /private`, 's'))
+    assert.match(await outcome('remove', '--path', path, ...target), /^0 /)
+  }
+  assert.match(await outcome('set', '--path', 'hot', '--watches', '9', ...target), /LIMIT_INVALID/)
+  assert.match((await runTool(top, ['--once', ...target])).notices.join(), /chroot \/private/)
+})
+
+it('refuses a pattern, and warns of other subjects that may match nothing', async () => {
+  await zk.create('/star*', '')
+  for (const [flag, subject, expected] of [
+    ['--path', '/private/*/x', /^1 .*Set one on \/private,.*LIMIT_INVALID/],
+    ['--path', '/star*', /^0 .*clients\.\n$/],
+    ['--path', '/{a,b}', /^0 .*does not exist/s],
+    ['--identity', 'digest:*', /without wildcards/],
+    ['--identity', 'digest:admin', /exempt/],
+    ['--identity', 'x509:CN=a, O=b', /in the form/],
+    ['--identity', 'x509:CN=a\\, b,O=c', /the scheme x509/],
+    ['--address', '10.1.0.0', /single address/],
+    ['--address', '10.1.0.0/16', /^0 .*clients\.\n$/],
+  ] as const)
+    assert.match(await outcome('set', flag, subject, '--watches', '9', ...administrator), expected)
+})
+
 it('names a member that does not answer', async () => {
   const lost = ensemble.members.findLast((one) => one.mode !== 'leader')!
   const server = ensemble.members.find((one) => one !== lost)!.connectString

@@ -62,6 +62,11 @@ export const limitSettingSchema = limitSubjectSchema.extend({
 })
 export type LimitSetting = z.infer<typeof limitSettingSchema>
 
+export const storedLimitSchema = limitSettingSchema.extend({
+  warning: z.string().optional().describe('Why the limit may match nothing'),
+})
+export type StoredLimit = z.infer<typeof storedLimitSchema>
+
 const limitInUseSchema = limitSettingSchema.extend({
   matchedPerSecond: z.number(),
   delayedPerSecond: z.number(),

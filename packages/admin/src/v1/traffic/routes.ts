@@ -7,6 +7,7 @@ import {
   limitListSchema,
   limitSettingSchema,
   limitSubjectSchema,
+  storedLimitSchema,
   trafficQuerySchema,
   trafficSchema,
 } from '../contract/traffic.ts'
@@ -15,6 +16,7 @@ import { browsablePrefixes } from '../sessions/partitioned-session.ts'
 import type { Users } from '../users/users.ts'
 import { limitsInUse, mergedTraffic, TrafficPoll } from './ensemble-traffic.ts'
 import { changeLimits, readLimits } from './stored-limits.ts'
+import { checkSubject } from './subject-check.ts'
 
 const schemas = {
   traffic: {
@@ -26,7 +28,7 @@ const schemas = {
   set: {
     summary: 'Set or replace the limit of an identity, an address range or a subtree',
     body: limitSettingSchema,
-    response: { 200: limitSettingSchema },
+    response: { 200: storedLimitSchema },
   },
   remove: {
     summary: 'Remove a limit',
@@ -68,15 +70,17 @@ export function registerTraffic(app: AdminApp, context: AdminContext, users: Use
       const message = `A limit needs at least one of ${limitMeasures.join(', ')}.`
       throw new HttpError(400, 'LIMIT_INVALID', message)
     }
-    await users.useAsSuperuser(request, (zk) =>
-      changeLimits(zk, (limits) => [
+    const warning = await users.useAsSuperuser(request, async (zk) => {
+      const doubt = await checkSubject(limit, zk, context)
+      await changeLimits(zk, (limits) => [
         ...limits.filter((it) => limitName(it) !== limitName(limit)),
         limit,
-      ]),
-    )
+      ])
+      return doubt
+    })
     // Only a valid subject is logged, because an invalid one may contain a password.
     logRequest(context, request, `set the limit ${JSON.stringify(limit)}`)
-    return limit
+    return { ...limit, warning }
   })
 
   app.delete('/v1/limits', { config, schema: schemas.remove }, async (request) => {

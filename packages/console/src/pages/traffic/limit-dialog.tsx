@@ -1,5 +1,5 @@
 /** The form that sets or replaces a limit. */
-import type { LimitSetting, LimitSubject } from '@quorate/admin/contract'
+import type { LimitSetting, LimitSubject, StoredLimit } from '@quorate/admin/contract'
 import { useState } from 'preact/hooks'
 import { request } from '../../api/request.ts'
 import { Confirmation } from '../../components/confirmation.tsx'
@@ -64,11 +64,11 @@ export function LimitDialog({ subjects, limits, reload, onClose }: LimitDialogPr
     const amounts = given.map(
       ({ key, unit }) => [key, Math.round(Number(texts[key]) * unit)] as const,
     )
-    await request('v1/limits', {
+    const { warning } = await request<StoredLimit>('v1/limits', {
       method: 'PUT',
       body: { kind, subject, isReportOnly, ...Object.fromEntries(amounts) },
     })
-    toast('The limit is set')
+    toast(warning === undefined ? 'The limit is set' : `The limit is set. ${warning}`)
   }
   return (
     <Confirmation

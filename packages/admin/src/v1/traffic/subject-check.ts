@@ -1,0 +1,53 @@
+/** Finds the subjects that are valid, but probably match nothing. Limits that are already stored are not checked again. */
+import { ZooKeeperError } from '@quorate/client'
+import type { AdminContext } from '../../admin-context.ts'
+import { HttpError } from '../../http-error.ts'
+import type { LimitSubject } from '../contract/traffic.ts'
+import type { UserClient } from '../users/user-client.ts'
+
+const lookup = { read: 'linearizable', deadlineMs: 5_000 } as const
+
+/**
+ * @returns a warning, or undefined
+ * @throws HttpError LIMIT_INVALID for a path that is meant as a pattern
+ */
+export async function checkSubject(
+  { kind, subject }: LimitSubject,
+  zk: UserClient,
+  context: AdminContext,
+): Promise<string | undefined> {
+  if (kind === 'path') return checkPath(subject, zk)
+  if (kind === 'identity') return identityWarning(subject, context)
+  return /^[\d.]+\.0$|::$/.test(subject)
+    ? `${subject} is a single address. For a range, add its prefix length, as in 10.1.0.0/16.`
+    : undefined
+}
+
+async function checkPath(path: string, zk: UserClient): Promise<string | undefined> {
+  try {
+    if ((await zk.exists(path, lookup)) !== null) return undefined
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError)) throw error
+    // A limit is most needed when the node's group is overloaded.
+    return `Could not check that ${path} exists (${error.code}).`
+  }
+  if (!path.includes('*'))
+    return `${path} does not exist. Check the path, which is matched literally.`
+  const parent = path.slice(0, path.lastIndexOf('/', path.indexOf('*'))) || '/'
+  const message = `${path} does not exist, and a limit takes no wildcards. Set one on ${parent}, which covers its descendants together, or one on each subtree.`
+  throw new HttpError(400, 'LIMIT_INVALID', message)
+}
+
+function identityWarning(subject: string, context: AdminContext): string | undefined {
+  const { aclSchemes, x509SuperUser } = context.config
+  const scheme = subject.split(':', 1)[0]!
+  const id = subject.slice(scheme.length + 1)
+  if (/\*|^\s|\s$/.test(id))
+    return `"${subject}" is matched literally, with its spaces and without wildcards.`
+  if (scheme === 'x509' && /^[^=]*$|(?:^|[^\\],)(?![A-Z\d.]+=)/.test(id))
+    return 'A subject is matched literally, in the form CN=app,O=Example. Copy it from "quorate top".'
+  const superuser = { digest: context.superDigest()?.split(':', 1)[0], x509: x509SuperUser }[scheme]
+  if (id === superuser) return `${subject} is the superuser, who is exempt from limits.`
+  if (aclSchemes?.has(scheme) === false) return `This server does not have the scheme ${scheme}.`
+  return undefined
+}
