@@ -51,7 +51,9 @@ export class SubtreeWriter {
     if (path === '/' || (await nodeExists(this.#zk, path))) return false
     await this.writeAncestor({ path: parentOf(path), acl })
     try {
-      await this.#zk.create(path, new Uint8Array(0), { acl: grant ? [...acl, grant] : acl })
+      // Only the chroot can still be missing. It must not get a temporary entry, which would stay.
+      const options = grant ? { acl: [...acl, grant] } : { acl, createParents: true }
+      await this.#zk.create(path, new Uint8Array(0), options)
     } catch (error) {
       if (hasCode(error, 'NodeExists')) return false
       throw error

@@ -126,6 +126,12 @@ describe('export and import', () => {
       assert.deepEqual((await zk.getAcl(path)).acl, acl)
   })
 
+  it('create a missing chroot with the missing parents', async () => {
+    const args = ['--to', '/a/app', '--server', `${server.connectString}/new/root`]
+    assert.deepEqual((await imported(sample, ...args)).notices, [])
+    assert.deepEqual(await zk.children('/new/root/a'), ['app'])
+  })
+
   it('never write a silently incomplete export', async () => {
     await using owner = new ZooKeeper(server.connectString)
     await owner.addAuth('digest', 'owner:secret')
