@@ -24,6 +24,7 @@ export {
   readHistoryCursor,
 } from './changes/serving/cursor.ts'
 export type { HistoryQuery } from './changes/serving/history-builder.ts'
+export { stampedAfter, stampedAt } from './changes/serving/stamp.ts'
 export { type Waiter, WaitLimits } from './changes/serving/wait-limits.ts'
 export {
   formatLimits,

@@ -49,7 +49,8 @@ export const commands: readonly Command[] = [
     runsWithoutQuorum: true,
     run: ({ traceMask }) => ({ tracemask: traceMask }),
   },
-  { names: ['hash'], run: server.hash },
+  // Compatibility: Apache ZooKeeper lets anyone run it. The difference of two digests is a checksum of the values written between them.
+  { names: ['hash'], restrictedLike: 'hash', run: server.hash },
   {
     names: ['initial_configuration', 'icfg'],
     run: (_, { context }) => settings.initialConfiguration(context),

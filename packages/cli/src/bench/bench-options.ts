@@ -1,5 +1,6 @@
 /** Parses and validates the options of `quorate bench`. */
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { aclOf, aclOption } from '../connection/acl-option.ts'
 import {
   type ConnectionFlags,
   connectionFlagsOf,
@@ -7,9 +8,10 @@ import {
   serverOption,
 } from '../connection/connection-flags.ts'
 import { parseListedServers } from '../connection/listed-servers.ts'
+import type { NodeAccess } from './key-space.ts'
 import type { Address } from './raw-session.ts'
 
-export interface BenchOptions {
+export interface BenchOptions extends NodeAccess {
   /** At least one. Modes with one connection use the first. */
   readonly servers: readonly Address[]
   readonly connectionCount: number
@@ -118,6 +120,7 @@ Modes:
       value: 'N,...',
       help: 'also report the CPU time, memory and disk writes of these server processes (Linux only)',
     },
+    acl: aclOption(),
     json: { help: 'print one line of JSON instead of a table' },
     server: serverOption('client addresses to spread the connections over'),
     ...securityOptions(),
@@ -149,6 +152,7 @@ Modes:
         intervalMs: values.interval,
         threadCount: values.threads,
         seed: values.seed,
+        acl: aclOf(values),
         path: values.path,
         timeoutSeconds: values.timeout,
         serverPids: pids.map((pid) => integer(1, 2 ** 31 - 1)(pid, '--server-pid')),

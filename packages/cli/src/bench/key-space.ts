@@ -3,6 +3,7 @@
  * request is encoded once and only its digits are patched.
  */
 import {
+  type Acl,
   createRequest,
   ErrorCode,
   getDataResponse,
@@ -21,12 +22,24 @@ const keysPerParent = 1_000
 const pathAt = 16
 const zero = 0x30
 
+export interface NodeAccess {
+  /** The ACL of the nodes that are created. Default: open to all. */
+  readonly acl?: readonly Acl[] | undefined
+}
+
 export class KeySpace {
   readonly root: string
   readonly keyCount: number
   readonly valueSize: number
+  readonly acl: readonly Acl[]
 
-  constructor(keyCount: number, valueSize: number, root = `/bench-${valueSize}`) {
+  constructor(
+    keyCount: number,
+    valueSize: number,
+    root = `/bench-${valueSize}`,
+    acl: readonly Acl[] = openAcl,
+  ) {
+    this.acl = acl
     this.root = root
     this.keyCount = keyCount
     this.valueSize = valueSize
@@ -68,7 +81,7 @@ export class KeySpace {
   }
 
   createTemplate(): KeyedRequest {
-    return new KeyedRequest(this, encodeCreate(this.path(0), value(this.valueSize)))
+    return new KeyedRequest(this, encodeCreate(this.path(0), value(this.valueSize), this.acl))
   }
 
   deleteTemplate(): KeyedRequest {
@@ -127,9 +140,9 @@ export class EachKey implements RequestSource {
 
 /** Creates the root and the parents, unless they exist. */
 export async function makeParents(session: RawSession, keys: KeySpace): Promise<void> {
-  await session.call(encodeCreate(keys.root, null), ErrorCode.NodeExists)
+  await session.call(encodeCreate(keys.root, null, keys.acl), ErrorCode.NodeExists)
   for (let parent = 0; parent < keys.parentCount; parent++) {
-    await session.call(encodeCreate(keys.parentPath(parent), null), ErrorCode.NodeExists)
+    await session.call(encodeCreate(keys.parentPath(parent), null, keys.acl), ErrorCode.NodeExists)
   }
 }
 
@@ -159,8 +172,8 @@ export async function ensureKeys(address: Address, keys: KeySpace): Promise<void
   await session.close()
 }
 
-function encodeCreate(path: string, data: Uint8Array | null): Uint8Array {
-  return encodeRequest(OpCode.create, createRequest, { path, data, acl: openAcl, flags: 0 })
+function encodeCreate(path: string, data: Uint8Array | null, acl: readonly Acl[]): Uint8Array {
+  return encodeRequest(OpCode.create, createRequest, { path, data, acl, flags: 0 })
 }
 
 /** A value that is not trivially compressible. */

@@ -34,7 +34,7 @@ function timed(measure: (options: BenchOptions) => Promise<Measured>): Mode {
 
 async function load(options: BenchOptions): Promise<Figures> {
   const { connectionCount, depth, readPercent, valueSize, keyCount, threadCount } = options
-  await ensureKeys(options.servers[0]!, new KeySpace(keyCount, valueSize))
+  await ensureKeys(options.servers[0]!, new KeySpace(keyCount, valueSize, undefined, options.acl))
   const ended = new AbortController()
   const end = (): void => ended.abort()
   process.once('SIGINT', end)
@@ -130,6 +130,6 @@ function fillOptionsOf(options: BenchOptions, root?: string): FillOptions {
     connectionCount,
     depth,
     serverPids,
-    keys: new KeySpace(keyCount, valueSize, root),
+    keys: new KeySpace(keyCount, valueSize, root, options.acl),
   }
 }

@@ -17,12 +17,12 @@ import {
 } from '@quorate/protocol'
 import type { RecordableHistogram } from 'node:perf_hooks'
 import { withTimedProgress } from '../terminal/polled-progress.ts'
-import { ensureKeys, KeySpace } from './key-space.ts'
+import { ensureKeys, KeySpace, type NodeAccess } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { type Address, encodeRequest, RawSession, within } from './raw-session.ts'
 import { sampleUsage, type Usage, usageBetween } from './usage.ts'
 
-export interface OutageOptions {
+export interface OutageOptions extends NodeAccess {
   readonly servers: readonly Address[]
   /** The number of writers. */
   readonly connectionCount: number
@@ -54,7 +54,7 @@ const pauseMs = 5
 /** @throws Error when a server has lost an acknowledged write */
 export async function runOutage(options: OutageOptions): Promise<OutageResult> {
   const { servers, connectionCount, valueSize, serverPids } = options
-  const keys = new KeySpace(connectionCount, valueSize, '/bench-outage')
+  const keys = new KeySpace(connectionCount, valueSize, '/bench-outage', options.acl)
   await ensureKeys(servers[0]!, keys)
   const acknowledgements = new Acknowledgements()
   const writers = Array.from(

@@ -1,13 +1,13 @@
 /** Watch fan-out: every connection watches every node, then each node is written once; all notifications are awaited. */
 import type { RecordableHistogram } from 'node:perf_hooks'
 import { withProgress } from '../terminal/polled-progress.ts'
-import { EachKey, ensureKeys, KeySpace } from './key-space.ts'
+import { EachKey, ensureKeys, KeySpace, type NodeAccess } from './key-space.ts'
 import { newLatencies, recordLatency } from './latencies.ts'
 import { runPipeline } from './pipeline.ts'
 import { type Address, RawSession } from './raw-session.ts'
 import { sampleUsage, type Usage, usageBetween } from './usage.ts'
 
-export interface WatchesOptions {
+export interface WatchesOptions extends NodeAccess {
   readonly servers: readonly Address[]
   readonly connectionCount: number
   /** Nodes that each connection watches. */
@@ -30,7 +30,7 @@ export interface WatchesResult {
 
 export async function runWatches(options: WatchesOptions): Promise<WatchesResult> {
   const { servers, connectionCount, rounds } = options
-  const keys = new KeySpace(options.keyCount, 100)
+  const keys = new KeySpace(options.keyCount, 100, undefined, options.acl)
   await ensureKeys(servers[0]!, keys)
   const writer = await RawSession.open(servers[0]!)
   const watchers = await RawSession.openMany(servers, connectionCount)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { ZooKeeper } from '@quorate/client'
 import { resolveConfig, Server } from '@quorate/server'
 import { fourLetterWord } from '../../../../harness/four-letter-words.ts'
 import { freePort } from '../../../../harness/ports.ts'
@@ -33,6 +34,17 @@ test('load counts replies and sums up their latencies', async () => {
   const figures = await measure('load', '--seconds', '0.2', '--warm-up', '0', '--reads', '50')
   assert.ok(Number(figures['operations']) > 0)
   assert.ok(Number(figures['p99Us']) >= Number(figures['p50Us']))
+})
+
+test('the nodes and their parents get the entries of every --acl', async () => {
+  const acl = ['--acl', 'ip:127.0.0.1:cdrwa', '--acl', 'ip:10.0.0.1:r']
+  await measure('load', '--seconds', '0.1', '--warm-up', '0', '--keys', '1', '--size', '7', ...acl)
+  await using zk = new ZooKeeper(`127.0.0.1:${server.port}`)
+  for (const path of ['/bench-7', '/bench-7/d0000', '/bench-7/d0000/n000'])
+    assert.deepEqual(
+      (await zk.getAcl(path)).acl.map(({ id }) => id.id),
+      ['127.0.0.1', '10.0.0.1'],
+    )
 })
 
 test('load runs on several threads', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { aclLines, parseAcl, parseAclWords, permsText } from '../../src/shell/acl-text.ts'
 
 const ids = [
@@ -17,7 +17,7 @@ const ids = [
   ['x509', 'CN=a\\,world:anyone,O=b\\\\'],
   ['x509', 'CN=system:node:a,O=system:nodes'],
   ['x509', 'CN=app+UID=7,1.2.840.113549.1.9.1=#1603614062'],
-].map(([scheme, id]) => ({ scheme: scheme!, id: id! }))
+].map(([scheme, id]) => ({ scheme, id }))
 
 it('any list of entries is read back from its text', () => {
   const entry = fc.tuple(fc.nat(31), fc.constantFrom(...ids)).map(([perms, id]) => ({ perms, id }))

@@ -145,3 +145,11 @@ describe('the secret of addauth', () => {
     assert.match((await runOn(server, script)).output, /digest: -bob/)
   })
 })
+
+it('fails without a change if a part of an ACL is invalid', async () => {
+  await runOn(server, 'create /whole')
+  for (const acl of ['world:anyone:r,bad', 'world:anyone:rx', 'world:anyone:r ip:10.0.0.1:a'])
+    for (const command of ['setAcl /whole', 'create /whole/child x'])
+      assert.equal((await runOn(server, `${command} ${acl}`)).hasSucceeded, false, acl)
+  assert.match((await runOn(server, 'getAcl /whole\nls /whole')).output, /: cdrwa\n\[\]/)
+})

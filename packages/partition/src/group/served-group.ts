@@ -5,6 +5,7 @@
  */
 import type { Clock } from '@quorate/consensus'
 import type { GroupService, ReplicaOptions } from '@quorate/replica'
+import { stampedAt } from '@quorate/replica/internal'
 import { ImageQueries } from '../backup/image-queries.ts'
 import { type CopyRecord, isServed } from '../model/records.ts'
 import { UnitFinder } from '../model/unit-finder.ts'
@@ -77,7 +78,7 @@ export class ServedGroup {
     const finder = new UnitFinder(parts.patterns, platform)
     this.#changed = new ChangedUnits(units, {
       later: (run) => parts.later(run),
-      position: () => parts.replica.changeJournal!.end,
+      position: () => stampedAt(parts.replica.changeJournal!),
     })
     this.#stopCounting = tree.observePaths((bytes, start, end) => {
       const unit = finder.unitOf(bytes, start, end)

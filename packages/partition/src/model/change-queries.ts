@@ -3,7 +3,7 @@ import type { Acl } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import type { GroupId, StatZxid } from './records.ts'
 
-/** A place in a group's journal: a position, and the number of changes of the next transaction that have been passed. */
+/** A place in a group's journal: a stamped position, and the number of changes of the next transaction that have been passed. */
 export interface GroupPosition {
   readonly zxid: StatZxid
   readonly digestHigh: number
@@ -64,7 +64,7 @@ export interface ReaderArgs {
 /** A unit that the root group has reached in a listing, but does not serve. */
 export interface ListedUnit {
   readonly unit: string
-  /** In a data group, the parent is a placeholder without its ACL. */
+  /** In a data group, the parent is a placeholder without its ACL. Only a root group of an earlier release sends false. */
   readonly mayListParent: boolean
 }
 

@@ -121,7 +121,9 @@ export class StreamSource implements Source {
       if (change.type === 'ready') endsListing = true
       else lastByPath.set(change.path, change)
     for (const change of batch) {
-      if (lastByPath.get(change.path) === change) this.#apply(change)
+      // A later change may open a node whose children the listing has left out.
+      const isUnlisted = change.type === 'existing' && change.error !== undefined
+      if (isUnlisted || lastByPath.get(change.path) === change) this.#apply(change)
       if (this.#isClosed) return
     }
     if (endsListing) copy.endLoad()

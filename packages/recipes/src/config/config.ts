@@ -5,6 +5,7 @@
  * 2. Every write also stores its version in `<path>/history/<version>`, in the same transaction. A version that another client wrote
  *    without a history entry gets one on the next write, if it is still the current version.
  * 3. Every write is conditional on the version that it was based on, so that no writer unknowingly overwrites another's change.
+ * 4. A history entry gets the ACL of the configuration's node. A writer that the history's ACL excludes writes only the value.
  */
 import {
   type CallOptions,
@@ -18,10 +19,12 @@ import { cache, type Cache } from '../cache/cache.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
 import { decodeValue, encodeValue } from '../foundation/coded-value.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'
+import { grantsMore, restrict } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
 import { codeOf, isTransient, mayHaveBeenApplied } from '../foundation/outcome.ts'
 import { RecipeError } from '../foundation/recipe-error.ts'
 import { areEqual, pauseMs } from '../counter/conditional-write.ts'
+import { type HistoryAcl, historyAclOf, readHistoryAcl } from './history-acl.ts'
 
 /** Options of {@link config}. */
 export interface ConfigOptions<V> {
@@ -351,30 +354,57 @@ export class Config<V> implements AsyncIterable<V>, AsyncDisposable {
     bytes: Uint8Array | null,
     limit: Limit,
   ): Promise<void> {
-    const transaction = this.#zk.transaction()
+    const zk = this.#zk
     if (present === undefined) {
-      transaction.create(this.path, bytes).create(this.#historyPath, null)
-      transaction.create(this.#versionPath(0), bytes)
-      await transaction.commit(limit.call)
+      const transaction = zk.transaction().create(this.path, bytes)
+      transaction.create(this.#historyPath, null, { acl: historyAclOf(zk.defaultAcl).ofParent })
+      await transaction.create(this.#versionPath(0), bytes).commit(limit.call)
       return
     }
-    const names = await this.#historyNames(limit)
+    try {
+      await this.#commitWithHistory(present, bytes, limit)
+    } catch (error) {
+      if (codeOf(error) !== 'NoAuth') throw error
+      if (!(await zk.children(this.path, limit.call)).includes(historyName)) throw error
+      await zk.set(this.path, bytes, { version: present.version, ...limit.call })
+    }
+  }
+
+  async #commitWithHistory(
+    present: Present,
+    bytes: Uint8Array | null,
+    limit: Limit,
+  ): Promise<void> {
+    const [names, acl] = await Promise.all([
+      this.#historyNames(limit),
+      readHistoryAcl(this.#zk, this.path, limit),
+    ])
+    if (acl.isComplete) await this.#restrictHistory(names, acl, limit)
+    const transaction = this.#zk.transaction()
     transaction.set(this.path, bytes, { version: present.version })
     if (names.length === 0 && (await this.#zk.exists(this.#historyPath, limit.call)) === null)
-      transaction.create(this.#historyPath, null)
+      transaction.create(this.#historyPath, null, { acl: acl.ofParent })
     // History entries above the current version belong to a node that this one was copied from, so the whole history is discarded.
     const isCopied = names.some((name) => Number(name) > present.version)
     if (isCopied) for (const name of names) transaction.delete(childPath(this.#historyPath, name))
     const kept = isCopied ? [] : [...names]
     if (!kept.includes(nameOf(present.version))) {
-      transaction.create(this.#versionPath(present.version), present.bytes)
+      transaction.create(this.#versionPath(present.version), present.bytes, { acl: acl.ofVersion })
       kept.push(nameOf(present.version))
     }
-    transaction.create(this.#versionPath(present.version + 1), bytes)
+    transaction.create(this.#versionPath(present.version + 1), bytes, { acl: acl.ofVersion })
     const { historyMax = historyMaxDefault } = this.#options
     const surplus = kept.slice(0, Math.max(0, kept.length + 1 - historyMax))
     for (const name of surplus) transaction.delete(childPath(this.#historyPath, name))
     await transaction.commit(limit.call)
+  }
+
+  /** The parent comes last, so that the next write continues after an interruption. */
+  async #restrictHistory(names: readonly string[], acl: HistoryAcl, limit: Limit): Promise<void> {
+    const [zk, parent] = [this.#zk, this.#historyPath]
+    if (!(await grantsMore(zk, parent, acl.ofParent, limit))) return
+    await Promise.all(names.map((it) => restrict(zk, childPath(parent, it), acl.ofVersion, limit)))
+    await restrict(zk, parent, acl.ofParent, limit)
   }
 
   #versionPath(version: number): string {

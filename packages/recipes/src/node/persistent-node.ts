@@ -22,6 +22,7 @@ import { encodeValue } from '../foundation/coded-value.ts'
 import { Condition } from '../foundation/condition.ts'
 import { ensureContainer, parentOf } from '../foundation/container.ts'
 import { onDeleted, untilDeleted } from '../foundation/deletion-watches.ts'
+import { restrict } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
 import {
   codeOf,
@@ -35,7 +36,7 @@ import { endBlock, removeNode, removeNodeIf } from '../foundation/removal.ts'
 export interface PersistentNodeOptions<C extends CodecChoice> {
   /** The codec of the value. Default 'utf8'. */
   readonly codec?: C
-  /** The node's ACL. Default: all permissions for all clients. */
+  /** The node's ACL. Default: the client's `defaultAcl`. */
   readonly acl?: readonly Acl[]
 }
 
@@ -67,7 +68,7 @@ export interface KeptNodeSettings<V> {
     readonly acl?: readonly Acl[]
   }
   /** A TTL node to create in the same transaction. Default: none. */
-  readonly with?: { readonly path: string; readonly ttlMs: number }
+  readonly with?: { readonly path: string; readonly ttlMs: number; readonly acl?: readonly Acl[] }
 }
 
 /** A requested value. Requests are compared by identity, even if their bytes are equal. */
@@ -273,8 +274,11 @@ export class PersistentNode<V> implements AsyncDisposable {
       this.#own(stat)
       return
     }
-    const { path, ttlMs: ttl } = other
-    const both = this.#zk.transaction().create(this.path, bytes, mode).create(path, null, { ttl })
+    const { path, ttlMs: ttl, ...acl } = other
+    const both = this.#zk
+      .transaction()
+      .create(this.path, bytes, mode)
+      .create(path, null, { ttl, ...acl })
     await both.commit(limit.call)
   }
 
@@ -287,6 +291,9 @@ export class PersistentNode<V> implements AsyncDisposable {
       this.#mayBeOurs = this.#isOurs(stat)
       if (this.#mayBeOurs) {
         this.#own(stat)
+        const { acl } = this.#settings.mode
+        if (acl !== undefined && this.#held === undefined)
+          await restrict(this.#zk, this.path, acl, limit)
         if (this.#held !== wanted) await this.#zk.set(this.path, wanted.bytes, limit.call)
         return true
       }

@@ -8,12 +8,14 @@ import {
   type CallOptions,
   childPath,
   type CodecChoice,
+  Perms,
   type ValueCodec,
   valueCodecOf,
   type ValueOf,
 } from '@quorate/client/core'
 import { type AbortSource, abortSource } from '../foundation/abort-source.ts'
 import { type AnyZooKeeper, type BytesClient, bytesClient } from '../foundation/bytes-client.ts'
+import { withPerms } from '../foundation/derived-acl.ts'
 import { Limit } from '../foundation/limit.ts'
 import { codeOf, isInNextSession, isTransientOrReadOnly } from '../foundation/outcome.ts'
 import { endBlock } from '../foundation/removal.ts'
@@ -41,12 +43,21 @@ export function persistentTtlNode<C extends CodecChoice = 'utf8'>(
   const client = bytesClient(zk)
   const codec = valueCodecOf(options.codec ?? 'utf8', client.world.platform)
   const acl = options.acl === undefined ? {} : { acl: options.acl }
+  // A client that may create the child must also be able to refresh it.
+  const childAcl = withPerms(options.acl ?? client.defaultAcl, {
+    holding: Perms.create,
+    added: Perms.write,
+  })
   const node = new PersistentNode(client, path, value, {
     codec: codec as ValueCodec<ValueOf<C>>,
     mode: { container: true, ...acl },
-    with: { path: childPath(path, touchedName), ttlMs: options.ttlMs },
+    with: { path: childPath(path, touchedName), ttlMs: options.ttlMs, acl: childAcl },
   })
-  return new PersistentTtlNode(client, node, options.ttlMs)
+  return new PersistentTtlNode(
+    client.chroot('/', { codec: 'bytes', defaultAcl: childAcl }),
+    node,
+    options.ttlMs,
+  )
 }
 
 /**

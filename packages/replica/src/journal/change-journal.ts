@@ -12,6 +12,7 @@ import {
   type Chunk,
   chunkHeadLength,
   chunkOf,
+  type EntryMoment,
   hasEntries,
   hasSameDigest,
   type JournalMarker,
@@ -132,17 +133,37 @@ export class ChangeJournal {
     return this.begin.zxid > 0 && writableFiles !== undefined ? this.begin : undefined
   }
 
+  /** The verdict on a position before {@link begin}. */
+  get missing(): 'expired' | 'gap' {
+    return this.gap === undefined ? 'expired' : 'gap'
+  }
+
+  /** Like {@link check}, but for the zxid alone. */
+  locate(zxid: Zxid): PositionCheck {
+    if (this.#open === undefined) return 'gap'
+    if (zxid > this.#position.zxid) return 'ahead'
+    return zxid < this.begin.zxid ? this.missing : 'ok'
+  }
+
   /** Whether the changes after a position can be read. */
   check(position: JournalPosition): PositionCheck {
     const { zxid } = position
-    const chunks = this.#chunks
-    if (this.#open === undefined) return 'gap'
+    const place = this.locate(zxid)
     // No transaction has the counter 0. A tree has such a zxid only from a snapshot, so other servers may never reach it.
-    if (zxid > this.#position.zxid)
-      return counterOf(zxid) === 0 && hasSameDigest(position, this.#position) ? 'ok' : 'ahead'
-    const last = zxid < chunks.begin.zxid ? undefined : chunks.lastPosition(chunks.at(zxid)!, zxid)
-    if (last !== undefined) return hasSameDigest(last, position) ? 'ok' : 'foreign'
-    return this.gap === undefined ? 'expired' : 'gap'
+    if (place === 'ahead' && counterOf(zxid) === 0 && hasSameDigest(position, this.#position))
+      return 'ok'
+    if (place !== 'ok') return place
+    const last = this.#chunks.lastPosition(this.#chunks.at(zxid)!, zxid)
+    if (last === undefined) return this.missing
+    return hasSameDigest(last, position) ? 'ok' : 'foreign'
+  }
+
+  /** The last entry after {@link begin} that is not after the zxid. */
+  lastEntry(zxid: Zxid): EntryMoment | undefined {
+    const open = this.#open
+    if (open !== undefined && hasEntries(open) && zxid >= open.lastZxid)
+      return { zxid: open.lastZxid, timeMs: open.lastMs }
+    return this.#chunks.lastEntry(Math.min(zxid, this.#position.zxid))
   }
 
   /** The entries after a zxid that {@link check} has accepted, oldest first. */

@@ -9,9 +9,13 @@ import { assertInvariant, type Platform, type Zxid } from '@quorate/protocol'
 import {
   type Chunk,
   type ChunkContent,
+  EntryField,
+  type EntryMoment,
+  hasEntries,
   hasSameDigest,
   isSamePosition,
   type JournalPosition,
+  lastEntryAt,
   lastPositionIn,
   readChunkContent,
   truncateChunk,
@@ -88,6 +92,20 @@ export class ChunkList {
     if (zxid === chunk.from.zxid) return chunk.from
     const content = this.contentOf(chunk)
     return content && lastPositionIn(chunk, content, zxid)
+  }
+
+  /** The last entry at or before the zxid, unless a gap lies between them. The times in a head are not always those of entries. */
+  lastEntry(zxid: Zxid): EntryMoment | undefined {
+    for (let chunk = this.at(zxid); chunk !== undefined; chunk = this.neighbour(chunk, -1)) {
+      if (zxid === chunk.from.zxid || !hasEntries(chunk)) continue
+      const content = this.contentOf(chunk)
+      if (content === undefined) break
+      const at = lastEntryAt(chunk, content, Math.min(zxid, chunk.lastZxid))
+      if (at < 0) continue
+      const timeMs = content.view.getFloat64(at + EntryField.timeMs)
+      return { zxid: content.view.getFloat64(at + EntryField.zxid), timeMs }
+    }
+    return undefined
   }
 
   /** Like {@link lastPosition}, if the chunk passes through the position. */

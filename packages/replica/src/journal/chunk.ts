@@ -41,6 +41,12 @@ export interface JournalPosition {
   readonly digestLow: number
 }
 
+/** The zxid and time of an entry's transaction. */
+export interface EntryMoment {
+  readonly zxid: Zxid
+  readonly timeMs: number
+}
+
 /** See `GroupMode.markerOf`. */
 export interface JournalMarker {
   /** The position after the marker's transaction. */

@@ -84,6 +84,7 @@ const opCodes: Readonly<Record<Operation['type'], number>> = {
   create: OpCode.create2,
   delete: OpCode.delete,
   setData: OpCode.setData,
+  getAcl: OpCode.getACL,
   setAcl: OpCode.setACL,
   getData: OpCode.getData,
   exists: OpCode.exists,
@@ -144,6 +145,7 @@ function encodeBody(writer: JuteWriter, operation: Operation): void {
     case 'removeWatches':
       return watchTypeRequest.encode(writer, { path: operation.path, type: operation.kind })
     case 'sync':
+    case 'getAcl':
     case 'getAllChildrenNumber':
     case 'getEphemerals':
       return pathRecord.encode(writer, operation)

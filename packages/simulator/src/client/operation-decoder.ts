@@ -138,6 +138,8 @@ function decodeRarer(code: number, reader: JuteReader): Operation {
       return { type: 'readChanges' }
     case OpCode.getHistory:
       return { type: 'getHistory' }
+    case OpCode.getACL:
+      return { type: 'getAcl', path: pathRecord.decode(reader).path }
     case OpCode.setACL: {
       const { path, acl } = setAclRequest.decode(reader)
       return { type: 'setAcl', path, acl: acl ?? [] }

@@ -71,7 +71,10 @@ export type Operation =
       readonly relativeZxid: Zxid
       readonly watches: WatchLists
     }
-  | { readonly type: 'sync' | 'getAllChildrenNumber' | 'getEphemerals'; readonly path: string }
+  | {
+      readonly type: 'sync' | 'getAcl' | 'getAllChildrenNumber' | 'getEphemerals'
+      readonly path: string
+    }
   | { readonly type: 'setAcl'; readonly path: string; readonly acl: readonly Acl[] }
   /** Only the client library sends these. The checker of streams examines what it returns. */
   | { readonly type: 'readChanges' | 'getHistory' }
@@ -203,6 +206,7 @@ export function describe(operation: Operation): string {
     case 'getChildren':
       return `${isLinearizable(operation) ? 'linearizable ' : ''}${operation.type} ${operation.path}${operation.watch ? ' watch' : ''}`
     case 'sync':
+    case 'getAcl':
     case 'setAcl':
     case 'getAllChildrenNumber':
     case 'getEphemerals':

@@ -6,6 +6,7 @@ import { type Acl, ChangeScope, Perms } from '@quorate/protocol'
 import { cursorText } from '../../../client/src/changes/cursor-text.ts'
 import { encodeStreamCursor } from '../../../partition/src/gateway/changes/cursors.ts'
 import { groupBeginning } from '../../../partition/src/model/change-queries.ts'
+import { ChangeJournal } from '../../../replica/src/journal/change-journal.ts'
 import { createClientWorld } from '../../src/client/client-world.ts'
 import { Host } from '../../src/host.ts'
 import type { BedOptions } from '../../src/partitions/bed/bed-options.ts'
@@ -194,15 +195,50 @@ test("an ACL that is tightened after a move hides the unit's earlier values", as
   })
 })
 
-test("a listing applies the parent's ACL to a top node, and shows no placeholder", async () => {
+test('a listing shows no placeholder, and no unit below a node that it may not list', async () => {
   await playWithUnits(standalone, async (_bed, zk) => {
     await zk.set(b, 'moved')
-    for (const path of [a, '/units']) await zk.setAcl(path, unreadable)
-    assert.deepEqual(await take(zk.changes('/units', { children: true, initial: true }), 3), [
-      'existing /units NoAuth',
-      `existing ${b} moved`,
-      'ready /units',
-    ])
+    await zk.create(`${a}/x`, 'open')
+    await zk.setAcl(a, unreadable)
+    const list = (from?: string) => zk.changes('/units', { recursive, initial: true, from })
+    const first = list()
+    assert.deepEqual(await take(first, 2), ['existing /units', `existing ${a} NoAuth`])
+    const { cursor } = first
+    assert.deepEqual(await take(first, 2), [`existing ${b} moved`, 'ready /units'])
+    await zk.setAcl('/units', unreadable)
+    assert.deepEqual(await take(list(), 2), ['existing /units NoAuth', 'ready /units'])
+    assert.deepEqual(await take(list(cursor), 2), ['acl /units NoAuth', 'ready /units'])
+  })
+})
+
+test('no cursor depends on a private value', async () => {
+  const runs: (string | undefined)[][] = []
+  for (const pin of ['123456', '654321'])
+    await playWithUnits(standalone, async (bed, zk) => {
+      for (const parent of ['', a, b]) await zk.create(`${parent}/pin`, pin, { acl: unreadable })
+      const streams = [a, '/units'].map((path) => zk.changes(path, { recursive, progress: true }))
+      await Promise.all(streams.map((stream) => stream.opened()))
+      const cursors = streams.map(({ cursor }) => cursor)
+      await bed.move(a, 2)
+      await zk.set(a, 'moved')
+      for (const stream of [...streams, ...streams])
+        cursors.push((await stream.next()).value!.cursor)
+      runs.push([...cursors, (await zk.history(a, { limit: 1 })).next])
+    })
+  assert.deepEqual(runs[0], runs[1])
+})
+
+test('a saved cursor with a digest resumes', async () => {
+  await playWithUnits(standalone, async (bed, zk) => {
+    const ends = mock.getter(ChangeJournal.prototype, 'end')
+    await cursorOf(zk, a)
+    const positions = new Map([[1, { ...ends.mock.calls.at(-1)!.result!, index: 0 }]])
+    ends.mock.restore()
+    const subject = { path: a, scope: ChangeScope.subtree, unit: a, isAboveUnits: false }
+    const layoutId = bed.servers[0].node!.placement.layout!.id ?? 0
+    const from = cursorText(encodeStreamCursor(subject, { layoutId, positions, listed: undefined }))
+    await zk.set(a, 'later')
+    assert.deepEqual(await take(zk.changes(a, { recursive, from }), 1), [`changed ${a} later`])
   })
 })
 

@@ -3,7 +3,7 @@
  *
  *     head      byte 2 · byte kind · long layoutId · int subjectHash
  *     stream    head · int count · position* [· string listed]
- *     position  int group · long zxid · long digest · int index
+ *     position  int group · long zxid · long stamp · int index
  *     history   head · int group · buffer before · int oldestGroup · long oldestZxid
  */
 import {

@@ -18,6 +18,7 @@ import {
   listingOf,
   readCursor,
   readHistoryCursor,
+  stampedAt,
 } from '@quorate/replica/internal'
 import { absent } from '@quorate/tree'
 import { refused } from '../../channel/call-codec.ts'
@@ -50,7 +51,7 @@ export function changeQueries(
       takes: { path: 'string' },
       run: ({ path }) =>
         units.patterns.unitOf(path) === undefined || units.serves(path)
-          ? succeeded({ position: { ...journal.end, index: 0 } })
+          ? succeeded({ position: { ...stampedAt(journal), index: 0 } })
           : notServed,
     },
     readChanges: {
@@ -96,7 +97,7 @@ function readChanges(
   const { from, identities } = args
   const scope = { path: platform.utf8Encode(args.path), scope: args.scope }
   const listing = args.listing && listingOf(scope, platform.utf8Encode(args.listing.listed))
-  const position = from.zxid === 0 && begin.zxid === 0 ? begin : from
+  const position = from.zxid === 0 && begin.zxid === 0 ? stampedAt(parts.journal, 0) : from
   const cursor = encodeCursor(cursorAt(position, listing ?? undefined, from.index))
   const view = new StreamView(parts, args)
   const push = (payload: Uint8Array): void => {
@@ -120,7 +121,7 @@ function readHistory(
   const { journal, units } = parts
   const { identities, limit, stateBefore } = args
   // The first page starts at the present even if it has to wait, because the unit may leave meanwhile.
-  const position = stateBefore === 0 ? journal.end : journal.begin
+  const position = stampedAt(journal, (stateBefore === 0 ? journal.end : journal.begin).zxid)
   const before =
     args.before === null
       ? encodeHistoryCursor({ ...position, index: 0, oldestZxid: stateBefore })

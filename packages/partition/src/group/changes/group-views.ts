@@ -8,7 +8,7 @@
 import { type Acl, Perms, type Zxid } from '@quorate/protocol'
 import type { ReplicaOptions } from '@quorate/replica'
 import type { ChangeJournal, GroupView } from '@quorate/replica/internal'
-import { isAllowed } from '@quorate/tree'
+import { absent, isAllowed } from '@quorate/tree'
 import {
   type ChangeQueries,
   type DepartedNodes,
@@ -152,18 +152,12 @@ export class StreamView extends ReaderView<StreamArgs> implements GroupView {
   lists(bytes: Uint8Array): Place {
     const { part } = this.args.listing!
     if (part === 'none') return 'stop'
+    if (part !== 'served' && !part.mayListParent) return 'skip'
     if (part !== 'served') return this.parts.units.has(part.unit) ? 'node' : 'stop'
     const path = this.text(bytes)
     const place = this.#placeIfServed(path)
     if (place === 'stop') this.#unlisted = path
     return place
-  }
-
-  mayListParentOf(path: Uint8Array): boolean | undefined {
-    const { part } = this.args.listing!
-    return typeof part === 'object' && this.text(path) === part.unit
-      ? part.mayListParent
-      : undefined
   }
 
   /** Call it in the event that has built the page. */
@@ -210,7 +204,7 @@ export class StreamView extends ReaderView<StreamArgs> implements GroupView {
   #unitsFrom(unit: string): ListedUnit[] {
     const { tree, platform } = this.parts.units
     const parent = unit.slice(0, unit.lastIndexOf('/')) || '/'
-    const mayListParent = this.allows(tree.acl(findNode(tree, parent)), Perms.read)
+    const mayListParent = this.#mayReach(unit)
     const [top, after] = [platform.utf8Encode(parent), platform.utf8Encode(unit)]
     const found = [{ unit, mayListParent }]
     let length = 0
@@ -227,7 +221,19 @@ export class StreamView extends ReaderView<StreamArgs> implements GroupView {
   #interruptedUnit(): string | undefined {
     const { listed, hiddenUntil = listed } = this.args.listing!
     const unit = this.#unservedUnit(hiddenUntil)
-    return unit !== undefined && hiddenUntil !== endOfUnit(unit) ? unit : undefined
+    if (unit === undefined || hiddenUntil === endOfUnit(unit)) return undefined
+    return this.#mayReach(unit) ? unit : undefined
+  }
+
+  /** Whether the reader may list each of the stream's nodes above the unit. A cursor does not prove that. */
+  #mayReach(unit: string): boolean {
+    const { tree } = this.parts.units
+    for (let path = unit; path.length > this.args.path.length;) {
+      path = path.slice(0, path.lastIndexOf('/')) || '/'
+      const node = findNode(tree, path)
+      if (node === absent || !this.allows(tree.acl(node), Perms.read)) return false
+    }
+    return true
   }
 
   #unservedUnit(path: string): string | undefined {

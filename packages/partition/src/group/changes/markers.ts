@@ -1,5 +1,5 @@
 /** What a group's journal records besides changes. Markers depend only on the tree, so a replay and every replica make the same ones. */
-import type { JournalMarker } from '@quorate/replica/internal'
+import { type JournalMarker, stampedAfter } from '@quorate/replica/internal'
 import type { ControlChange, Tree } from '@quorate/tree'
 import type { Marker, Placed } from '../../model/change-queries.ts'
 import { type CopyRecord, isServed, type StatZxid } from '../../model/records.ts'
@@ -39,7 +39,8 @@ export function markersAfter(markers: readonly JournalMarker[], zxid: StatZxid):
 function parse(marker: JournalMarker): Placed {
   let parsed = parsedByMarker.get(marker)
   if (parsed === undefined) {
-    const { position, timeMs, text } = marker
+    const { timeMs, text } = marker
+    const position = stampedAfter({ zxid: marker.position.zxid, timeMs })
     parsed = { ...(JSON.parse(text) as Marker), position: { ...position, index: 0 }, timeMs }
     parsedByMarker.set(marker, parsed)
   }

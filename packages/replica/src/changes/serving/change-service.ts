@@ -23,11 +23,13 @@ import {
   readHistoryCursor,
   refusalOfCursor,
 } from './cursor.ts'
+import { CursorCheck, type CursorProblem } from './cursor-check.ts'
 import { HistoryBuilder, type HistoryQuery } from './history-builder.ts'
 import { IdleStreams } from './idle-streams.ts'
-import type { CursorProblem, PageQuery } from './page-builder.ts'
+import type { PageQuery } from './page-builder.ts'
 import { asPending, emptyPage } from './page-writer.ts'
 import { type Job, ReadScheduler, type SchedulerPorts } from './read-scheduler.ts'
+import { stampedAt } from './stamp.ts'
 import { type StreamPage, StreamPages } from './stream-pages.ts'
 import { scopeHash } from './stream-scope.ts'
 import { WaitLimits } from './wait-limits.ts'
@@ -72,6 +74,7 @@ export class ChangeService {
   readonly #parts: ChangeServiceParts
   readonly #source: ChangeSource
   readonly #scheduler: ReadScheduler
+  readonly #cursors: CursorCheck
   readonly #pages: StreamPages
   readonly #idle: IdleStreams<PendingStream>
   readonly #limits: WaitLimits
@@ -82,6 +85,7 @@ export class ChangeService {
     this.#parts = parts
     this.#source = source
     this.#scheduler = new ReadScheduler(source, parts.ports)
+    this.#cursors = new CursorCheck(source.journal, parts.clock)
     this.#pages = new StreamPages(source, (costBytes) => this.#scheduler.charge(costBytes))
     this.#idle = new IdleStreams(source.journal)
     this.#limits = new WaitLimits(source.limits)
@@ -92,7 +96,7 @@ export class ChangeService {
     const listing = request.lists ? listingOf(request) : undefined
     const cursor =
       request.cursor === null
-        ? cursorAt(this.#source.journal.end, listing)
+        ? cursorAt(stampedAt(this.#source.journal), listing)
         : readCursor(request.cursor)
     if (cursor === undefined) return emptyPage(refusalOfCursor(request.cursor!))
     if (!fitsScope(cursor, request)) return emptyPage(ChangeStatus.invalid)
@@ -100,7 +104,7 @@ export class ChangeService {
     const isAdmitted = isFree || this.#scheduler.admits(request.reader)
     const page = isAdmitted ? this.#build(request, cursor) : 'queued'
     if (typeof page === 'object' && !(request.waits && isIdle(page))) return this.#delivered(page)
-    if (page === 'expired' || page === 'foreign' || page === 'gap')
+    if (page === 'expired' || page === 'foreign' || page === 'gap' || page === 'throttled')
       return emptyPage(this.#statusOf(page))
     if (!this.#limits.add(request)) return emptyPage(ChangeStatus.tooManyStreams)
     const stream = this.#addPending(request, cursor)
@@ -155,7 +159,10 @@ export class ChangeService {
     }
     const run = (): void => {
       const builder = new HistoryBuilder(this.#source, query)
-      const page = scheduler.measure(() => builder.build(before))
+      const page = scheduler.measure(() => {
+        const from = before && this.#cursors.admit(before, job.isSynced)
+        return typeof from === 'string' ? from : builder.build(from)
+      })
       scheduler.charge(builder.costBytes)
       if (typeof page === 'object') this.#addWriters(page, answer, withoutWriters)
       else if (page === 'ahead' && !job.isSynced) scheduler.enqueueAfterSync(job)
@@ -209,9 +216,12 @@ export class ChangeService {
     for (const request of this.#pendingByRequest.keys()) this.cancel(request)
   }
 
-  #build(request: StreamRequest, cursor: Cursor): StreamPage | CursorProblem {
+  #build(request: StreamRequest, cursor: Cursor, isSynced = false): StreamPage | CursorProblem {
     const { identities } = request.reader
-    return this.#scheduler.measure(() => this.#pages.build(request, cursor, identities))
+    return this.#scheduler.measure(() => {
+      const from = this.#cursors.admit(cursor, isSynced)
+      return typeof from === 'string' ? from : this.#pages.build(request, from, identities)
+    })
   }
 
   #delivered({ bytes, count }: StreamPage): Uint8Array {
@@ -254,7 +264,7 @@ export class ChangeService {
 
   #continue(stream: PendingStream): void {
     const { request, ifIdle } = stream
-    const page = this.#build(request, stream.cursor)
+    const page = this.#build(request, stream.cursor, stream.isSynced)
     if (page === 'ahead' && !stream.isSynced) return this.#scheduler.enqueueAfterSync(stream)
     if (typeof page === 'object' && ifIdle !== 'end' && isIdle(page)) {
       // If the request ended here, the next one would be queued too, and many idle streams would use up the budget for ever.
@@ -270,7 +280,7 @@ export class ChangeService {
   #statusOf(problem: CursorProblem): number {
     if (problem === 'ahead' || problem === 'foreign') return ChangeStatus.foreign
     const mayArrive = problem === 'gap' && this.#parts.ports.changePeers?.isFilling !== false
-    return mayArrive ? ChangeStatus.later : ChangeStatus.expired
+    return mayArrive || problem === 'throttled' ? ChangeStatus.later : ChangeStatus.expired
   }
 
   #historyRefusal(status: number): HistoryPage {

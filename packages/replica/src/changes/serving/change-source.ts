@@ -58,8 +58,6 @@ export interface GroupView {
   hiddenUntil?: Uint8Array | undefined
   /** The page lists only this subtree of the stream's nodes. The listing has not passed its end. */
   readonly listedTop?: Uint8Array | undefined
-  /** Whether the reader may list the node's parent. Undefined if the parent's ACL in this tree decides. */
-  mayListParentOf?(path: Uint8Array): boolean | undefined
   /** `skip` leaves out the node and its descendants. `stop` ends the page before the node. */
   lists?(path: Uint8Array): 'node' | 'skip' | 'stop'
   /** Whether the latest ACL of a node that has left the group since `zxid` grants `perms`. Undefined if it has not left. `path` is a view. */

@@ -1,9 +1,11 @@
 /**
  * The cursors of streams and of histories. Clients keep them for days and present them to any server, so the layout is a stored format.
  *
- *     head     byte version · long zxid · long digest · int index
+ *     head     byte version · long zxid · long stamp · int index
  *     stream   head [· int scopeHash · the last listed path, without a length]
  *     history  head · long oldestZxid
+ *
+ * A position carries its stamp in the fields of the digest, which is what earlier releases put there.
  */
 import {
   ChangeStatus,

@@ -23,8 +23,8 @@ import { absent } from '@quorate/tree'
 import type { JournalReader } from '../../journal/journal-reader.ts'
 import type { ChangeReader, ChangeSource, GroupView } from './change-source.ts'
 import { encodeHistoryCursor, type HistoryCursor } from './cursor.ts'
-import type { CursorProblem } from './page-builder.ts'
 import { ReaderAccess } from './reader-access.ts'
+import { stampedAfter } from './stamp.ts'
 
 export interface HistoryQuery {
   readonly reader: ChangeReader
@@ -59,11 +59,9 @@ export class HistoryBuilder {
     this.#access = new ReaderAccess(source, query.reader.identities, query.view)
   }
 
-  /** The records have no addresses and identities yet. */
-  build(before: HistoryCursor | undefined): HistoryPage | CursorProblem {
+  /** The records have no addresses and identities yet. @param before a cursor that `CursorCheck` has admitted */
+  build(before: HistoryCursor | undefined): HistoryPage {
     const { journal } = this.#source
-    const verdict = before === undefined ? 'ok' : journal.check(before)
-    if (verdict !== 'ok') return verdict
     this.#oldestZxid = before?.oldestZxid ?? 0
     const entries = journal.readBefore((before?.zxid ?? this.#newestZxid()) + 1)
     const next = this.#addChanges(entries, before)
@@ -189,7 +187,7 @@ export class HistoryBuilder {
   }
 
   #cursorAt(entries: JournalReader, index: number): HistoryCursor {
-    return { ...entries.position, index, oldestZxid: this.#oldestZxid }
+    return { ...stampedAfter(entries), index, oldestZxid: this.#oldestZxid }
   }
 }
 

@@ -6,6 +6,7 @@
  */
 import type { ChangeJournal } from '../../journal/change-journal.ts'
 import type { JournalPosition } from '../../journal/chunk.ts'
+import { stampedAfter, stampedAt } from './stamp.ts'
 import { visitCoveringHashes } from './stream-scope.ts'
 
 export interface IdleStream {
@@ -30,7 +31,7 @@ export class IdleStreams<S extends IdleStream> {
   /** @param stream has read up to the journal's end */
   add(stream: S): void {
     this.scan()
-    if (this.#streamsByHash.size === 0) this.#position = { ...this.#journal.end }
+    if (this.#streamsByHash.size === 0) this.#position = stampedAt(this.#journal)
     const streams = this.#streamsByHash.get(stream.hash)
     if (streams === undefined) this.#streamsByHash.set(stream.hash, new Set([stream]))
     else streams.add(stream)
@@ -62,12 +63,10 @@ export class IdleStreams<S extends IdleStream> {
     if (position.zxid < journal.begin.zxid) return this.wakeIf(() => true)
     const entries = journal.readAfter(position.zxid)
     while (this.#streamsByHash.size > 0 && entries.nextEntry()) {
-      position.zxid = entries.zxid - 1
+      this.#position.zxid = entries.zxid - 1
       while (entries.nextChange())
         visitCoveringHashes(entries.bytes, entries.pathStart, entries.pathEnd, this.#wakeAll)
-      position.zxid = entries.zxid
-      position.digestHigh = entries.digestHigh
-      position.digestLow = entries.digestLow
+      this.#position = stampedAfter(entries)
     }
     this.scannedBytes += entries.scannedBytes
     if (entries.isBroken) this.wakeIf(() => true)

@@ -5,8 +5,10 @@
  * 2. During a listing, only the changes of listed paths are sent. Nodes are listed only at the present position, so the reader's copy of
  *    the listed part is exact after each page.
  * 3. A cursor names no path that the reader may not see.
+ * 4. A listing descends only through nodes that the reader may read, as a walk with getChildren would.
  */
 import { ChangePageFlag, ChangeScope, type Zxid } from '@quorate/protocol'
+import { absent } from '@quorate/tree'
 import { comesAfter } from '@quorate/tree/internal'
 import type { JournalPosition } from '../../journal/chunk.ts'
 import type { JournalReader } from '../../journal/journal-reader.ts'
@@ -17,16 +19,15 @@ import {
   type GroupView,
 } from './change-source.ts'
 import { type Cursor, cursorAt, type Listing } from './cursor.ts'
+import type { CursorProblem } from './cursor-check.ts'
 import type { PageWriter } from './page-writer.ts'
-import type { ReaderAccess, Visibility } from './reader-access.ts'
+import type { ReaderAccess } from './reader-access.ts'
+import { stampedAfter } from './stamp.ts'
 import { covers, type StreamScope } from './stream-scope.ts'
 
 export interface PageQuery extends StreamScope {
   readonly view?: GroupView | undefined
 }
-
-/** Why a cursor cannot be served now. A `gap` may still be filled from another member. */
-export type CursorProblem = 'ahead' | 'expired' | 'foreign' | 'gap'
 
 /** Listing a node takes about as long as reading this much of the journal. */
 const listedNodeCostBytes = 1_024
@@ -39,7 +40,7 @@ export class PageBuilder implements JournalPosition {
   flags = 0
   /** The work of reading, as for `ChangeLimits.turnBytes`. */
   costBytes = 0
-  /** The nodes after the cursor's last listed path, up to this one, have been passed, and the reader may see none of them. */
+  /** The nodes after the cursor's last listed path, up to this one, have been passed, and the group's view has skipped them. */
   hiddenUntil: Uint8Array | undefined
   readonly #source: ChangeSource
   readonly #query: PageQuery
@@ -52,8 +53,8 @@ export class PageBuilder implements JournalPosition {
   constructor(parts: {
     readonly source: ChangeSource
     readonly query: PageQuery
+    /** `CursorCheck` has admitted it. */
     readonly cursor: Cursor
-    readonly hiddenUntil: Uint8Array | undefined
     readonly access: ReaderAccess
     readonly out: PageWriter
   }) {
@@ -61,7 +62,7 @@ export class PageBuilder implements JournalPosition {
     this.zxid = cursor.zxid
     this.digestHigh = cursor.digestHigh
     this.digestLow = cursor.digestLow
-    this.hiddenUntil = parts.hiddenUntil
+    this.hiddenUntil = parts.query.view?.hiddenUntil
     this.#index = cursor.index
     this.#listing = cursor.listing
     this.#source = source
@@ -78,15 +79,12 @@ export class PageBuilder implements JournalPosition {
 
   build(): CursorProblem | undefined {
     const { journal } = this.#source
-    const verdict = journal.check(this)
-    if (verdict !== 'ok') return verdict
     const entries = journal.readAfter(this.zxid)
     const outcome = this.#addChanges(entries)
     this.costBytes += entries.scannedBytes
     if (outcome === 'stopped') return undefined
     if (outcome !== 'caught-up') return outcome
-    const { end } = journal
-    if (end.zxid > this.zxid) this.#moveTo(end)
+    this.zxid = Math.max(this.zxid, journal.end.zxid)
     if (this.#listing === undefined) this.flags = ChangePageFlag.caughtUp
     else if (!this.#isFull() && this.#addNodes(this.#listing)) {
       this.flags = ChangePageFlag.caughtUp | ChangePageFlag.endsListing
@@ -128,7 +126,7 @@ export class PageBuilder implements JournalPosition {
       out.addChange(change, visibility === 'full')
       out.addCursor(this, index + 1, this.#listing)
     }
-    this.#moveTo(change)
+    this.#moveTo(stampedAfter(change))
     if (out.count > countBefore) out.endTransaction(this)
     return true
   }
@@ -162,11 +160,10 @@ export class PageBuilder implements JournalPosition {
       const path = tree.znodes.pathCopy(node)
       const place = view?.lists?.(path) ?? 'node'
       if (place === 'stop') return false
-      const visibility = place === 'skip' ? 'hidden' : this.#visibilityOfNode(node, path)
-      this.hiddenUntil = visibility === 'hidden' ? path : undefined
-      if (visibility === 'hidden') continue
+      this.hiddenUntil = place === 'skip' ? path : undefined
+      if (place === 'skip') continue
       this.#listing = { scopeHash, path }
-      this.#out.addExisting(tree, path, visibility === 'full' ? node : undefined, this.zxid)
+      this.#out.addExisting(tree, path, this.#access.mayRead(node) ? node : undefined, this.zxid)
       this.#out.addCursor(this, 0, this.#listing)
     }
     return true
@@ -176,17 +173,9 @@ export class PageBuilder implements JournalPosition {
     const { path: top, scope, view } = this.#query
     if (scope === ChangeScope.node) return false
     if (scope === ChangeScope.children && path.length > top.length) return false
-    return view?.lists?.(path) !== 'skip'
-  }
-
-  /** Anyone may learn whether the stream's own node exists, as from the error of a getData. */
-  #visibilityOfNode(node: number, path: Uint8Array): Visibility {
-    if (this.#access.mayRead(node)) return 'full'
-    const mayList =
-      path.length === this.#query.path.length ||
-      (this.#query.view?.mayListParentOf?.(path) ??
-        this.#access.mayRead(this.#source.tree.znodes.parent(node)))
-    return mayList ? 'unreadable' : 'hidden'
+    if (view?.lists?.(path) === 'skip') return false
+    const node = this.#source.tree.znodes.find(path, 0, path.length)
+    return node !== absent && this.#access.mayRead(node)
   }
 
   #moveTo({ zxid, digestHigh, digestLow }: JournalPosition): void {

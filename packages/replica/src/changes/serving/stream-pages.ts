@@ -1,10 +1,11 @@
-/** Produces the encoded pages of streams. Its two caches only save work: a page means the same with and without them. */
+/** Produces the encoded pages of streams. Its cache only saves work: a page means the same with and without it. */
 import { bytesEqual, type Zxid } from '@quorate/protocol'
 import type { Identity } from '@quorate/tree'
 import { isSamePosition } from '../../journal/chunk.ts'
 import type { ChangeSource } from './change-source.ts'
-import { type Cursor, encodeCursor } from './cursor.ts'
-import { type CursorProblem, PageBuilder, type PageQuery } from './page-builder.ts'
+import type { Cursor } from './cursor.ts'
+import type { CursorProblem } from './cursor-check.ts'
+import { PageBuilder, type PageQuery } from './page-builder.ts'
 import { PageWriter } from './page-writer.ts'
 import { ReaderAccess } from './reader-access.ts'
 
@@ -24,19 +25,12 @@ interface SharedPage {
   readonly page: StreamPage
 }
 
-/** The memory for the progress of listings through hidden nodes. The oldest is forgotten first, and its listing repeats some work. */
-const hiddenBytesMax = 4 * 1_048_576
-const hiddenEntryBytes = 256
-
 export class StreamPages {
   readonly #source: ChangeSource
   readonly #charge: (costBytes: number) => void
   readonly #out: PageWriter
   /** The last page, if no decision in it depended on the reader. Readers of the same changes ask for it one after another. */
   #shared: SharedPage | undefined
-  /** `PageBuilder.hiddenUntil` by cursor and identities. The cursor itself must not carry that path. */
-  readonly #hiddenByKey = new Map<string, Uint8Array>()
-  #hiddenBytes = 0
 
   constructor(source: ChangeSource, charge: (costBytes: number) => void) {
     this.#source = source
@@ -55,8 +49,7 @@ export class StreamPages {
     const out = this.#out
     const access = new ReaderAccess(source, identities, query.view)
     const { view } = query
-    const hiddenUntil = view === undefined ? this.#takeHidden(from, identities) : view.hiddenUntil
-    const builder = new PageBuilder({ source, query, cursor: from, hiddenUntil, access, out })
+    const builder = new PageBuilder({ source, query, cursor: from, access, out })
     out.clear()
     const problem = builder.build()
     this.#charge(builder.costBytes)
@@ -69,8 +62,6 @@ export class StreamPages {
         ? { query, from, builtAtZxid: source.tree.position, page }
         : undefined
     if (view !== undefined) view.hiddenUntil = builder.hiddenUntil
-    else if (builder.hiddenUntil !== undefined)
-      this.#keepHidden(cursor, identities, builder.hiddenUntil)
     return page
   }
 
@@ -80,31 +71,4 @@ export class StreamPages {
     if (!isSamePosition(shared.from, from) || shared.from.index !== from.index) return false
     return shared.query.scope === scope && bytesEqual(shared.query.path, path)
   }
-
-  #takeHidden(cursor: Cursor, identities: readonly Identity[]): Uint8Array | undefined {
-    if (cursor.listing === undefined || this.#hiddenByKey.size === 0) return undefined
-    return this.#removeHidden(keyOf(cursor, identities))
-  }
-
-  #keepHidden(cursor: Cursor, identities: readonly Identity[], path: Uint8Array): void {
-    const key = keyOf(cursor, identities)
-    this.#removeHidden(key)
-    for (const oldest of this.#hiddenByKey.keys()) {
-      if (this.#hiddenBytes < hiddenBytesMax) break
-      this.#removeHidden(oldest)
-    }
-    this.#hiddenByKey.set(key, path)
-    this.#hiddenBytes += hiddenEntryBytes + key.length + path.length
-  }
-
-  #removeHidden(key: string): Uint8Array | undefined {
-    const path = this.#hiddenByKey.get(key)
-    this.#hiddenByKey.delete(key)
-    if (path !== undefined) this.#hiddenBytes -= hiddenEntryBytes + key.length + path.length
-    return path
-  }
-}
-
-function keyOf(cursor: Cursor, identities: readonly Identity[]): string {
-  return encodeCursor(cursor).join() + JSON.stringify(identities)
 }

@@ -12,7 +12,7 @@ import {
   utf8Decode,
 } from '@quorate/protocol'
 import * as fc from 'fast-check'
-import { create, remove, setAcl, setData } from '../../replica-fixture.ts'
+import { create, remove, setData } from '../../replica-fixture.ts'
 import {
   caughtUp,
   createOp,
@@ -94,7 +94,11 @@ describe('changes', () => {
     const journal = leader.member.changeJournal!
     const countBefore = journal.status().readChunkCount
     owner.page()
-    assert.equal(journal.status().readChunkCount - countBefore, 1)
+    assert.equal(
+      journal.status().readChunkCount - countBefore,
+      2,
+      "the cursor's chunk and the next",
+    )
   })
 
   test('values near jute.maxbuffer arrive whole, one per page', () => {
@@ -212,24 +216,22 @@ describe('a listing', () => {
     assert.ok(readCount > 900 && readCount < 1_070, `each name is read about once: ${readCount}`)
   })
 
-  test('passes hidden nodes without naming them in a cursor', () => {
-    const { leader, writer } = scene({ limits: { listedNodes: 1 } })
-    put(writer, '/app/p', 'x', ownerAcl)
-    for (let i = 0; i < 5; i++) put(writer, `/app/p/secret${i}`, 'x', ownerAcl)
-    put(writer, '/app/p/visible')
-    const reader = new StreamClient(leader)
-    const pages = Array.from({ length: 5 }, () => reader.page({ flags: lists }))
-    for (const { cursor } of pages) assert.ok(!Buffer.from(cursor!).includes('secret'))
-    setAcl(writer, '/app/p/secret1', openAcl)
-    const changes = [...pages, ...reader.pages()].flatMap((page) => page.changes)
-    assert.deepEqual(changes.map(lineOf), [
-      'existing /app',
-      'existing /app/p ?',
-      'acl /app/p/secret1 x',
-      'existing /app/p/visible x',
-    ])
-    assert.deepEqual(reader.lines({ cursor: changes[2].cursorSuffix }), [lineOf(changes[3])])
-  })
+  for (const storedIds of [[], [1]])
+    test(`stops at a node that the reader may not list${storedIds.length > 0 ? ', in a stored tree' : ''}`, () => {
+      const { leader, owner, writer } = scene({ storedIds, limits: { listedNodes: 1 } })
+      put(writer, '/app/p', 'x', ownerAcl)
+      for (const path of ['/app/p/a', '/app/p/a/b', '/app/p/c', '/app/q']) put(writer, path)
+      const reader = new StreamClient(leader, { flags: lists })
+      assert.deepEqual(reader.lines(), ['existing /app', 'existing /app/p ?', 'existing /app/q x'])
+      const children = (path: string): string[] =>
+        reader.lines({ cursor: null, path, scope: ChangeScope.children })
+      assert.deepEqual(children('/app/p'), ['existing /app/p ?'])
+      assert.deepEqual(children('/app/p/a'), ['existing /app/p/a x', 'existing /app/p/a/b x'])
+      const { cursorSuffix: cursor } = owner
+        .changes({ flags: lists })
+        .find(({ path }) => path === '/app/p/a')!
+      assert.deepEqual(reader.lines({ cursor }), ['existing /app/q x'])
+    })
 })
 
 /** Also checks that no effect arrives twice, or before the node. */

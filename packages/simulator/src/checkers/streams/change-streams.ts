@@ -38,7 +38,7 @@ const endingCodes: ReadonlySet<string> = new Set([
  * 3. A listing, amended by the changes that arrive during it, is the state of the nodes at `ready`.
  * 4. Neither a progress item nor a cursor is past a change that the reader was not given.
  * 5. Values are withheld exactly as the ACLs demand.
- * 6. No genuine cursor is foreign or invalid. It expires only if it is before the beginning of its server's history.
+ * 6. No genuine cursor is foreign or invalid. It expires only if its server's history has no change at or before it.
  * 7. Every reader catches up after the faults.
  * 8. A node's history has the same changes, newest first.
  *
@@ -105,6 +105,12 @@ export class ChangeStreams implements Checker {
     this.#noteBeginning(client)
   }
 
+  /** A server verifies a cursor by the last change at or before it. */
+  #mayExpire({ beginZxid, position }: Reader): boolean {
+    const changes = [...this.#changes.byLane.values()].flat()
+    return beginZxid > 0 && !changes.some(({ zxid }) => zxid > beginZxid && zxid <= position.zxid)
+  }
+
   /** A gateway may ask any replica. */
   #noteBeginning(client: string): void {
     const reader = this.#readers.get(client)
@@ -140,7 +146,7 @@ export class ChangeStreams implements Checker {
         return position.caughtUp(reader.syncingCount)
       case 'failed':
         if (event.code === 'CursorExpired')
-          return reader.beginZxid > position.zxid
+          return this.#mayExpire(reader)
             ? undefined
             : `its server has every change after ${formatZxid(reader.beginZxid)}`
         // A gateway cannot start a stream while one of its groups has no quorum.

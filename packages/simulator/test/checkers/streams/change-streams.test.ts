@@ -176,9 +176,9 @@ const failed = (code: string, server = 'server1', beginZxid = 0): string =>
     streamed({ type: 'failed', code }),
   ])
 
-test('a genuine cursor fails only if its server no longer has the changes after it', () => {
+test('a genuine cursor fails only if its server no longer has the last change before it', () => {
   assert.equal(failed('CursorExpired', 'server1', 5), 'correct')
-  assert.match(failed('CursorExpired', 'server1', 3), /has every change after 3/)
+  assert.match(failed('CursorExpired', 'server1', 2), /has every change after 2/)
   assert.match(failed('CursorExpired', 'server2', 5), /has every change after 0/)
   assert.match(failed('CursorForeign'), /no fault can cause that/)
 })

@@ -86,7 +86,8 @@ const configFaults: readonly PlantedFault[] = [
     edits: [
       {
         file: 'recipes/src/config/config.ts',
-        original: 'transaction.create(this.#versionPath(present.version + 1), bytes)',
+        original:
+          'transaction.create(this.#versionPath(present.version + 1), bytes, { acl: acl.ofVersion })',
         planted: '',
       },
     ],

@@ -11,7 +11,7 @@ const faults: readonly PlantedFault[] = [
       {
         file: pageBuilder,
         original: "if (outcome === 'stopped') return undefined",
-        planted: `if (outcome === 'stopped' && this.#isFull()) this.#moveTo(journal.end)
+        planted: `if (outcome === 'stopped' && this.#isFull()) this.#moveTo(stampedAfter(journal.lastEntry(Infinity)))
           if (outcome === 'stopped') return undefined`,
       },
     ],
@@ -35,7 +35,7 @@ const faults: readonly PlantedFault[] = [
       {
         file: pageBuilder,
         original: "if (outcome === 'stopped') return undefined",
-        planted: `if (outcome === 'stopped' && this.#out.count === 0) this.#moveTo(journal.end)
+        planted: `if (outcome === 'stopped' && this.#out.count === 0) this.#moveTo(stampedAfter(journal.lastEntry(Infinity)))
           if (outcome === 'stopped') return undefined`,
       },
     ],
