@@ -49,8 +49,7 @@ export const commands: readonly Command[] = [
     runsWithoutQuorum: true,
     run: ({ traceMask }) => ({ tracemask: traceMask }),
   },
-  // Compatibility: Apache ZooKeeper lets anyone run it. The difference of two digests is a checksum of the values written between them.
-  { names: ['hash'], restrictedLike: 'hash', run: server.hash },
+  { names: ['hash'], run: server.hash },
   {
     names: ['initial_configuration', 'icfg'],
     run: (_, { context }) => settings.initialConfiguration(context),

@@ -73,7 +73,7 @@ describe('admin commands with the default whitelist', () => {
   })
 
   it('reveals paths and changes state only for an administrator', async () => {
-    for (const name of ['dump', 'hash', 'wchc', 'wchp', 'crst', 'srst', 'stmk?traceMask=1']) {
+    for (const name of ['dump', 'wchc', 'wchp', 'crst', 'srst', 'stmk?traceMask=1']) {
       const url = `${server.adminUrl}/commands/${name}`
       const anonymous = await send(url)
       assert.deepEqual([anonymous.status, anonymous.json['code']], [401, 'AUTHENTICATION_REQUIRED'])
