@@ -1,6 +1,7 @@
 /** The arguments of `quorate log`. */
 import { pathProblem, type Zxid } from '@quorate/protocol'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { readTime } from '../arguments/time.ts'
 import { namesDirectory } from '../offline/data-directory.ts'
 import type { LogFilter } from './log-filter.ts'
 
@@ -108,19 +109,5 @@ export function readZxid(text: string, option: string): Zxid {
   if (Number.isSafeInteger(zxid)) return zxid
   throw new Error(
     `${option} ${text} is not a valid zxid. Use a form such as 0x1a or 26, with an epoch below 2^21`,
-  )
-}
-
-/** The zone is required, so that the command means the same on every machine. */
-export function readTime(text: string, flag: string): number {
-  const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(?:Z|[+-]\d\d:\d\d)$/.exec(
-    text,
-  )?.[1]
-  const timeMs = Date.parse(text.replace(' ', 'T'))
-  // Date.parse turns 31 February into a day in March.
-  if (day !== undefined && Number.isFinite(timeMs) && new Date(day).toISOString().startsWith(day))
-    return timeMs
-  throw new Error(
-    `Invalid ${flag} "${text}": expected a time with its zone, such as 2026-03-01T14:30:00Z`,
   )
 }

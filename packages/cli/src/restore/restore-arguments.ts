@@ -2,9 +2,10 @@
 import { existsSync } from 'node:fs'
 import type { Zxid } from '@quorate/protocol'
 import { defineSyntax, type Syntax } from '../arguments/syntax.ts'
+import { readTime } from '../arguments/time.ts'
 import { whole } from '../arguments/values.ts'
 import { checkInputName } from '../backup/piped-input.ts'
-import { readTime, readZxid } from '../log/log-arguments.ts'
+import { readZxid } from '../log/log-arguments.ts'
 
 export interface RestoreArguments {
   readonly backup: string
