@@ -22,6 +22,7 @@ export async function withInputFile<T>(
       file.write(chunk)
       progress.update({ done: (bytes += chunk.length), unit: 'bytes' })
     }
+    file.finish()
     progress.end()
     return await work(file.path)
   } finally {

@@ -21,6 +21,7 @@ export class PrivateFile {
   readonly path: string
   readonly #directory: string
   readonly #descriptor: number
+  #isOpen = true
   readonly #interrupted = (signal: NodeJS.Signals): void => {
     this.close()
     process.kill(process.pid, signal)
@@ -44,9 +45,19 @@ export class PrivateFile {
     this.#writing(() => writeFileSync(this.#descriptor, data))
   }
 
-  publish(path: string): void {
+  /** Ends the writing. A mount of an object store shows a file's content, or reports a failed upload, only when the file is closed. */
+  finish(): void {
+    if (!this.#isOpen) return
     this.#writing(() => {
       fsyncSync(this.#descriptor)
+      this.#isOpen = false
+      closeSync(this.#descriptor)
+    })
+  }
+
+  publish(path: string): void {
+    this.finish()
+    this.#writing(() => {
       try {
         linkSync(this.path, path)
       } catch (error) {
@@ -62,7 +73,7 @@ export class PrivateFile {
   /** Removes the temporary name. Call it once. */
   close(): void {
     for (const signal of stopSignals) process.off(signal, this.#interrupted)
-    closeSync(this.#descriptor)
+    if (this.#isOpen) closeSync(this.#descriptor)
     rmSync(this.path, { force: true })
   }
 

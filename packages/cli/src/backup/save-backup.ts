@@ -78,6 +78,7 @@ async function downloadVerified(
   file: PrivateFile,
 ): Promise<{ readonly zxid: Zxid; readonly description: string }> {
   const { zxid: statedZxid, bytes } = await downloadSnapshot(download, file)
+  file.finish()
   const backup = verifyBackup(file.path, statedZxid)
   const { zxid, nodeCount } = backup
   checkBackupConsistent(backup, zxid)
