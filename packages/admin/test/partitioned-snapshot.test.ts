@@ -11,9 +11,14 @@ import { writePartitionedSnapshot } from '../src/snapshots/partitioned-snapshot.
 
 test('a backup starts again, at most twice, if a group loses its image', async (t) => {
   const lines = 'forceSync=no\nquorate.partitions=/t/*\nquorate.partitions.groups=1'
-  const config = standaloneConfig(temporaryDirectory(), lines)
-  const server = await startServer({ config, log: new LineLog() })
+  const config = standaloneConfig(
+    temporaryDirectory(),
+    `${lines}\nquorate.backup.dir=${temporaryDirectory()}`,
+  )
+  const log = new LineLog()
+  const server = await startServer({ config, log })
   t.after(() => server.stop())
+  await log.until('BACKUP_SAVED')
   await create(server, '/t', '/t/a')
   await placed(server, ['/t/a'])
   const operations = server.operations!
@@ -35,7 +40,10 @@ test('a backup starts again, at most twice, if a group loses its image', async (
   lossesLeft = 2
   const { path } = await writePartitionedSnapshot(context)
   assert.deepEqual(
-    readdirSync(dirname(path)).filter((name) => name.includes('backup')),
+    readdirSync(dirname(path)).filter((name) => name.includes('backup-')),
     [basename(path)],
   )
+  lossesLeft = 2
+  await operations.backups!.takeNow()
+  assert.ok(lossesLeft < 0)
 })

@@ -1,13 +1,10 @@
 /** Writes the whole tree of a partitioned ensemble as one ordinary snapshot, and stops or resumes writes for a merge. */
 import type { BackupParts } from '@quorate/partition'
 import type { Zxid } from '@quorate/protocol'
-import { writeMergedSnapshot } from '@quorate/server/internal'
+import { isGroupFailure, writeMergedSnapshot } from '@quorate/server/internal'
 import type { AdminContext } from '../admin-context.ts'
-import type { HttpError } from '../http-error.ts'
+import { HttpError } from '../http-error.ts'
 import { refusal } from './snapshot-refusal.ts'
-
-/** A replica closes its image when its group changes leader, which the balancer may cause at any time. */
-const attemptsMax = 3
 
 export function isPartitioned(context: AdminContext): boolean {
   return context.requireOperations().partitions !== undefined
@@ -24,16 +21,18 @@ export async function writePartitionedSnapshot(
   const { disk } = context.requireOperations().snapshots
   const { openConsistentImage } = await import('@quorate/partition')
   const place = { disk, dataDir: context.config.dataDir, signal: context.closing }
-  for (let attempt = 1; ; attempt++) {
-    const image = await openConsistentImage(parts).catch((cause: unknown) => {
-      throw failure('Cannot take a consistent snapshot', cause)
-    })
-    try {
-      return { zxid: image.zxid, path: await writeMergedSnapshot(image, place), isTemporary: true }
-    } catch (cause) {
-      if (!isGroupFailure(cause) || attempt === attemptsMax)
-        throw failure('Cannot write the snapshot', cause)
-    }
+  try {
+    const { image, path } = await writeMergedSnapshot(
+      async () => ({
+        image: await openConsistentImage(parts).catch((cause: unknown) => {
+          throw failure('Cannot take a consistent snapshot', cause)
+        }),
+      }),
+      place,
+    )
+    return { zxid: image.zxid, path, isTemporary: true }
+  } catch (cause) {
+    throw cause instanceof HttpError ? cause : failure('Cannot write the snapshot', cause)
   }
 }
 
@@ -54,10 +53,6 @@ function backupPartsOf(context: AdminContext): BackupParts {
       'This server is not partitioned, so there is nothing to merge.',
     )
   return partitions.node
-}
-
-function isGroupFailure(cause: unknown): boolean {
-  return (cause as { readonly code?: unknown }).code === 'PARTITION_BACKUP_FAILED'
 }
 
 function failure(action: string, cause: unknown): HttpError {

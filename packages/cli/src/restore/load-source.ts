@@ -1,5 +1,5 @@
 /** Loads the state to restore: the backup, advanced by the logs if there are any. */
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import {
   BackupError,
@@ -23,17 +23,20 @@ import type { Messages } from '../terminal/messages.ts'
 import { backupPorts, loadBackup } from '../backup/load-backup.ts'
 import { dataDirectoryOf } from '../offline/data-directory.ts'
 import { withDiskProgress } from '../offline/tool-disk.ts'
+import { checkClocks, latestTimeOf } from './clock-steps.ts'
 import type { RestoreArguments } from './restore-arguments.ts'
 import {
+  checkOrigin,
   chooseBackup,
   describeRanges,
-  endOf,
   explainGap,
   formatTime,
   highestZxidOf,
 } from './scheduled-backups.ts'
 
 const replayLabel = 'Replaying the logs'
+/** The root, `/zookeeper`, and its `config` and `quota`. */
+const systemNodeCount = 4
 
 export interface Source {
   readonly state: BackupState
@@ -45,6 +48,8 @@ export interface Source {
 interface Input extends Pick<RestoreArguments, 'backup' | 'logs' | 'toZxid' | 'toTimeMs'> {
   /** For archived logs: how far each group's log must reach. */
   readonly completeZxids?: GroupZxids
+  /** Whether a manifest says that the snapshot has a cut section. */
+  readonly isPartitioned?: boolean
 }
 
 /** @throws BackupError, or the error of the scratch store */
@@ -83,20 +88,40 @@ async function loadScheduled(
   const { path, manifest } = chosen
   const { isPartitioned, zxid, ends } = manifest
   messages.say(`The backups can restore ${describeRanges(backups)}. Using ${path}.`)
+  const { toZxid, toTimeMs } = options
+  if (toTimeMs !== undefined) checkClocks(chosen, backups, toTimeMs, messages)
   const input = {
     backup: join(path, snapshotName(zxid)),
     logs: isPartitioned || ends[0]! > zxid ? [path] : [],
-    toZxid: options.toZxid,
-    // The groups' logs were archived one after the other, so they end at different moments.
-    toTimeMs: options.toTimeMs ?? (isPartitioned ? endOf(chosen) : undefined),
+    toZxid,
+    toTimeMs: toTimeMs ?? (isPartitioned ? latestTimeOf(chosen, messages) : undefined),
     completeZxids: ends,
+    isPartitioned,
   }
+  // A snapshot that is truncated between two of its sections still has valid checksums.
+  const bytes = statSync(input.backup, { throwIfNoEntry: false })?.size ?? manifest.bytes
+  if (bytes < manifest.bytes)
+    throw incomplete(input.backup, `has only ${bytes} of its ${manifest.bytes} bytes`)
   try {
     const { state, sourceZxid } = await load(input, scratch, messages)
+    const doubt = checkOrigin(chosen, backups, state.tree.znodes.count <= systemNodeCount)
+    if (doubt !== undefined) messages.warn(doubt)
+    const { newestChangeMs } = state.summary
+    if (newestChangeMs > (toTimeMs ?? Infinity))
+      messages.warn(
+        `A clock was wrong: the snapshot is dated before the requested time, but has a change of ${formatTime(newestChangeMs)}. That change is restored too.`,
+      )
     return { state, sourceZxid: Math.max(sourceZxid, highestZxidOf(backups)) }
   } catch (error) {
     throw explainGap(error, chosen, backups)
   }
+}
+
+function incomplete(snapshot: string, problem: string): BackupError {
+  return new BackupError(
+    'BACKUP_DAMAGED',
+    `${snapshot} ${problem}. Copy the file again, or name the folder of an earlier backup.`,
+  )
 }
 
 async function load(
@@ -116,6 +141,8 @@ async function load(
   const replay = await withDiskProgress(replayLabel, () =>
     runSettling(point.replay(state), scratch),
   )
+  if (replay === undefined && options.isPartitioned === true)
+    throw incomplete(path, "lacks the section that records where each group's log continues")
   if (replay === undefined)
     return { state, sourceZxid: await replayOneLog(state, scratch, options, messages) }
   for (const group of replay.groups) reportGroup(group, messages)
@@ -168,6 +195,10 @@ function reportGroup(replayed: ReplayedGroup, { say, warn }: Messages): void {
   const name = group === 0 ? 'Root group' : `Group ${group}`
   const time = lastTimeMs === undefined ? '' : `, up to ${formatTime(lastTimeMs)}`
   say(`${name}: replayed ${counted(count, 'transaction')} from ${folder}${time}.`)
+  if (replayed.hasClockGoneBack)
+    warn(
+      `${name} may stop early, because a clock was set back: its log has later transactions that are dated before the requested time. Check with "quorate log". To include them, use a later backup, or omit --to-time.`,
+    )
   if (stoppedBy !== undefined)
     warn(
       `${name} stops before the requested time. By another group's clock, a move of ${JSON.stringify(stoppedBy)} had not got that far. To include the move, pass a later time.`,

@@ -1,24 +1,25 @@
 /** Chooses the backup to restore from the directory of scheduled backups. Each refusal names what can be restored. */
 import { dirname } from 'node:path'
-import { BackupError, LogError, restoreEpochMargin, TxnLogReader } from '@quorate/log'
-import { archivedLogDirectory, type StoredBackup } from '@quorate/log/internal'
-import { epochOf, formatZxid, JuteReader, txnHeader, type Zxid } from '@quorate/protocol'
-import { backupPorts } from '../backup/load-backup.ts'
+import { BackupError, restoreEpochMargin } from '@quorate/log'
+import { archivedLogDirectory, compareZxids, type StoredBackup } from '@quorate/log/internal'
+import { epochOf, formatZxid, type Zxid } from '@quorate/protocol'
+import { archivedTxns, groupsOf } from './archived-log.ts'
 import type { RestoreArguments } from './restore-arguments.ts'
 
 type Limit = Pick<RestoreArguments, 'toZxid' | 'toTimeMs'>
-/** Oldest first, and not empty. */
+/** In the order of `findBackups`, and not empty. */
 type Backups = readonly StoredBackup[]
 
 /** @throws BackupError BACKUP_AMBIGUOUS, BACKUP_POINT_UNREACHABLE */
 export function chooseBackup(backups: Backups, { toZxid, toTimeMs }: Limit): StoredBackup {
-  const histories = [...Map.groupBy(backups, ({ manifest }) => manifest.history).values()]
+  const histories = historiesOf(backups)
   checkSuccession(histories, toTimeMs !== undefined)
   if (toZxid !== undefined) return chooseByZxid(backups, toZxid)
   if (toTimeMs === undefined) return histories.at(-1)!.toSorted(byProgress).at(-1)!
-  const covering = backups.filter(
-    ({ manifest }) => manifest.fromMs <= toTimeMs && toTimeMs <= manifest.untilMs,
-  )
+  // A backup during which the clock jumped ahead also claims the times that were skipped. The nearest start is the true one.
+  const covering = backups
+    .toSorted((a, b) => a.manifest.fromMs - b.manifest.fromMs)
+    .filter(({ manifest }) => manifest.fromMs <= toTimeMs && toTimeMs <= manifest.untilMs)
   // Consecutive backups overlap briefly, and only one of them may be intact.
   const isIntact = (backup: StoredBackup): boolean =>
     covering.length === 1 || toTimeMs < (firstGapOf(backup)?.timeMs ?? Infinity)
@@ -30,9 +31,36 @@ export function chooseBackup(backups: Backups, { toZxid, toTimeMs }: Limit): Sto
   )
 }
 
+function historiesOf(backups: Backups): readonly Backups[] {
+  return [...Map.groupBy(backups, ({ manifest }) => manifest.history).values()]
+}
+
+/**
+ * A time, or the epochs that a wipe has left, can select the history of an ensemble that has lost its data.
+ * @param isEmpty whether the restored tree has only the system nodes
+ * @returns a warning, unless the history is the first or comes from a restore
+ * @throws BackupError BACKUP_AMBIGUOUS
+ */
+export function checkOrigin(
+  chosen: StoredBackup,
+  all: Backups,
+  isEmpty: boolean,
+): string | undefined {
+  const histories = historiesOf(all)
+  const at = histories.findIndex((each) => each.includes(chosen))
+  const folder = dirname(chosen.path)
+  if (isEmpty && histories.length > 1)
+    throw ambiguous(
+      `The tree in ${folder} is empty, and the directory has other backups`,
+      histories,
+    )
+  if (at === 0 || isRestored(histories[at]!, histories[at - 1]!)) return undefined
+  return `${folder} does not continue the history before it, and may be of an ensemble that has lost its data. The histories are: ${describeHistories(histories)}.`
+}
+
 /** Zxids decide, because the backups may come from members whose clocks differ. */
 function byProgress(a: StoredBackup, b: StoredBackup): number {
-  return a.manifest.ends[0]! - b.manifest.ends[0]! || endOf(a) - endOf(b)
+  return compareZxids(a.manifest.ends, b.manifest.ends)
 }
 
 /** The latest time that the backup can restore. */
@@ -72,14 +100,30 @@ export function formatTime(timeMs: number): string {
  */
 function checkSuccession(histories: readonly Backups[], isByTime: boolean): void {
   const follows = (later: Backups, earlier: Backups): boolean =>
-    earlier.every((each) => endOf(each) < later[0]!.manifest.fromMs) &&
-    (isByTime || epochIn(later[0]!) - epochIn(earlier.at(-1)!) >= restoreEpochMargin / 2)
+    earlier.at(-1)!.manifest.untilMs < later[0]!.manifest.fromMs &&
+    (isByTime || isRestored(later, earlier))
   if (histories.slice(1).every((later, at) => follows(later, histories[at]!))) return
-  const choices = histories.map((each) => `${dirname(each[0]!.path)} (${describeRanges(each)})`)
-  throw new BackupError(
-    'BACKUP_AMBIGUOUS',
-    `The directory holds the backups of more than one ensemble. Name one of these instead: ${choices.join('; ')}.`,
+  throw ambiguous(
+    'The directory holds the backups of more than one ensemble, or of one whose data was wiped, rolled back or copied',
+    histories,
   )
+}
+
+function isRestored(later: Backups, earlier: Backups): boolean {
+  return epochIn(later[0]!) - epochIn(earlier.at(-1)!) >= restoreEpochMargin / 2
+}
+
+function ambiguous(problem: string, histories: readonly Backups[]): BackupError {
+  const message = `${problem}. Name one of these instead: ${describeHistories(histories)}.`
+  return new BackupError('BACKUP_AMBIGUOUS', message)
+}
+
+function describeHistories(histories: readonly Backups[]): string {
+  const texts = histories.map((each) => {
+    const { path, manifest } = each.at(-1)!
+    return `${dirname(path)} (${describeRanges(each)}, last snapshot ${manifest.bytes} bytes)`
+  })
+  return texts.join('; ')
 }
 
 function epochIn({ manifest }: StoredBackup): number {
@@ -126,21 +170,15 @@ interface Gap {
 }
 
 function firstGapOf(backup: StoredBackup): Gap | undefined {
-  return Object.keys(backup.manifest.ends)
-    .flatMap((group) => gapIn(backup, Number(group)) ?? [])
+  return groupsOf(backup)
+    .flatMap((group) => gapIn(backup, group) ?? [])
     .toSorted((a, b) => a.timeMs - b.timeMs)[0]
 }
 
-function gapIn({ path, manifest }: StoredBackup, group: number): Gap | undefined {
-  const directory = archivedLogDirectory(path, group)
-  const log = new TxnLogReader({ ...backupPorts, directory, after: manifest.starts[group] ?? 0 })
-  let timeMs = 0
-  try {
-    while (log.next()) timeMs = txnHeader.decode(new JuteReader(log.bytes, log.start, log.end)).time
-  } catch (error) {
-    if (!(error instanceof LogError)) throw error
-  } finally {
-    log.close()
-  }
-  return log.zxid < manifest.ends[group]! ? { directory, zxid: log.zxid, timeMs } : undefined
+function gapIn(backup: StoredBackup, group: number): Gap | undefined {
+  const { starts, ends } = backup.manifest
+  let last = { zxid: starts[group] ?? 0, timeMs: 0 }
+  for (const txn of archivedTxns(backup, group)) last = txn
+  const directory = archivedLogDirectory(backup.path, group)
+  return last.zxid < ends[group]! ? { directory, ...last } : undefined
 }

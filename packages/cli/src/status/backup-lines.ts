@@ -10,7 +10,9 @@ export function backupsOf(members: readonly AssessedMember[]): Backups | undefin
   const ageOf = ({ last }: Backups): number => last?.logAgeMs ?? Number.MAX_VALUE
   return members
     .flatMap(({ serving }) => serving?.backups ?? [])
-    .toSorted((a, b) => ageOf(a) - ageOf(b))[0]
+    .toSorted(
+      (a, b) => ageOf(a) - ageOf(b) || Number(a.state === 'ok') - Number(b.state === 'ok'),
+    )[0]
 }
 
 export function backupLines(backups: Backups | undefined): readonly string[] {

@@ -1,6 +1,14 @@
 /** Ensembles of real processes take their own backups, are destroyed, and are restored by the steps of docs/operations/backup.md. */
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  readdirSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Backups } from '@quorate/admin/contract'
@@ -103,6 +111,61 @@ test('a destroyed --join ensemble is restored to a chosen second', options, asyn
   await untilArchived(directory)
   assert.equal(readdirSync(directory).length, 2)
   assert.deepEqual(backupsIn(directory).slice(0, old.length), old)
+})
+
+test('no member takes over on an empty mount point', options, async () => {
+  const [directory, away] = [join(scratch, 'mount'), join(scratch, 'unmounted')]
+  const configuration = [`quorate.backup.dir=${directory}`, ...schedule, ...admin]
+  await using ensemble = await Ensemble.create({ voters: ['quorate', 'quorate'], configuration })
+  const { members } = ensemble
+  await startAll(members)
+  await untilArchived(directory)
+  renameSync(directory, away)
+  mkdirSync(directory)
+  for (const { program } of members) await program.awaitOutput(/BACKUP_FAILED.*are gone/)
+  assert.match((await runTool(statusCommand, [members[0].address])).output, /Backups are failing/)
+  const [origin] = await members[0].program.awaitOutput(/http:\/\/127\.0\.0\.1:\d+/)
+  const metrics = async (): Promise<string> => await (await fetch(`${origin}/metrics`)).text()
+  await until(async () => /^quorate_backup_failing 1/m.test(await metrics()), wait)
+  assert.deepEqual(readdirSync(directory), [])
+  renameSync(away, directory)
+  await untilArchived(directory)
+  assert.equal(readdirSync(directory).length, 1)
+})
+
+test('a member whose own directory is far behind keeps the history', options, async () => {
+  const purging = ['snapCount=10', 'autopurge.purgeInterval=1s', 'preAllocSize=16']
+  const voters = ['quorate', 'quorate', 'quorate'] as const
+  await using ensemble = await Ensemble.create({ voters, configuration: purging })
+  const [first, second, third] = ensemble.members
+  const [stale, recent] = [join(scratch, 'stale'), join(scratch, 'recent')]
+  first.configure('quorate.backup.dir', stale)
+  second.configure('quorate.backup.dir', recent)
+  for (const member of [first, second]) member.configure('quorate.backup.interval', '6s')
+  await startAll([first, third])
+  await using zk = new ZooKeeper(third.address)
+  await zk.create('/t', '')
+  await untilArchived(stale)
+  await second.start()
+  const hasEvidence = ({ dataDirectory }: typeof first, zxid: number): boolean => {
+    const path = join(dataDirectory, 'version-2/backups.json')
+    return (
+      existsSync(path) &&
+      Number(/"proven":{"0":(\d+)/.exec(readFileSync(path, 'utf8'))?.[1]) >= zxid
+    )
+  }
+  await until(() => hasEvidence(second, 1), wait)
+  await first.kill()
+  // More than the leader keeps in memory, so the first member needs a snapshot.
+  for (let i = 0; i < 30; i++) await Promise.all(Array.from({ length: 20 }, () => zk.set('/t', '')))
+  const { mzxid } = await zk.set('/t', 'last')
+  await third.program.awaitOutput(/PURGED/)
+  await first.start()
+  await until(() => hasEvidence(first, mzxid), wait)
+  await second.kill()
+  await first.program.awaitOutput(/BACKUP_ARCHIVE_ENDED.*no longer has/)
+  await untilArchived(stale)
+  assert.equal(new Set([...readdirSync(stale), ...readdirSync(recent)]).size, 1)
 })
 
 test('one member archives the groups that it does not host', options, async (t) => {

@@ -6,7 +6,7 @@ export type BackupErrorCode =
   | 'BACKUP_INCONSISTENT'
   /** The logs do not continue the backup: a file is missing or damaged, or belongs to another history. */
   | 'BACKUP_LOG_GAP'
-  /** The requested zxid or time is before the backup, or is not in the logs. */
+  /** The requested zxid or time is before the backup, is not in the logs, or is ambiguous because a clock was set back. */
   | 'BACKUP_POINT_UNREACHABLE'
   /** The directory holds the scheduled backups of several ensembles. Name the `history-*` folder of one. */
   | 'BACKUP_AMBIGUOUS'

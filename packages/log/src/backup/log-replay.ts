@@ -2,6 +2,7 @@
 import { formatZxid, OpCode, type Platform, readLong, txnType, type Zxid } from '@quorate/protocol'
 import { listLogs, partitionGuardName } from '../disk/data-directories.ts'
 import type { Disk } from '../disk/disk.ts'
+import { groupsDirectory } from '../disk/partition-marker.ts'
 import { asError, LogError } from '../log-error.ts'
 import { TxnLogReader } from '../txn-log/txn-log-reader.ts'
 import { BackupError } from './backup-error.ts'
@@ -40,7 +41,7 @@ export function replayLogs(state: BackupState, options: ReplayOptions): Replay {
 /** Like {@link replayLogs}, but pauses regularly. */
 export function* replayLogsInSteps(state: BackupState, options: ReplayOptions): BackupWork<Replay> {
   const { tree } = state
-  const { disk, directory, toZxid = Infinity, toTimeMs = Infinity } = options
+  const { disk, directory, completeZxid, toZxid = Infinity, toTimeMs = Infinity } = options
   const newestLog = listLogs(disk, directory).at(-1)
   if (newestLog === undefined)
     throw new BackupError(
@@ -49,10 +50,11 @@ export function* replayLogsInSteps(state: BackupState, options: ReplayOptions): 
     )
   // The zxid of a partitioned ensemble's backup is not a point in any one log, so the replay could find nothing and seem complete.
   const isOpenEnded = toZxid === Infinity && toTimeMs === Infinity
-  if (isOpenEnded && disk.list(directory).includes(partitionGuardName))
-    throw partitionedLogs(options)
+  if (isOpenEnded && isPartitioned(options)) throw partitionedLogs(options)
   let lastTimeMs = timeOf(tree.lastZxid, options)
-  if (toZxid < tree.lastZxid || toTimeMs < (lastTimeMs ?? state.summary.newestChangeMs))
+  // A scheduled backup knows its time. Its nodes may keep the dates of a clock that was ahead long before.
+  const newestChangeMs = completeZxid === undefined ? state.summary.newestChangeMs : 0
+  if (toZxid < tree.lastZxid || toTimeMs < (lastTimeMs ?? newestChangeMs))
     throw unreachable(
       `The backup at zxid 0x${formatZxid(tree.lastZxid)} is newer than the requested point. Use an older backup.`,
     )
@@ -68,7 +70,6 @@ export function* replayLogsInSteps(state: BackupState, options: ReplayOptions): 
       if (++count % txnsPerStep === 0 || tree.storage?.isFlushDue === true) yield
     }
     const last = `0x${formatZxid(tree.lastZxid)}`
-    const { completeZxid } = options
     const isAtEnd = reader.zxid === tree.lastZxid
     if (isAtEnd && tree.lastZxid < Math.min(completeZxid ?? 0, toZxid))
       throw new Error(`they end there, and not at zxid 0x${formatZxid(completeZxid!)}`)
@@ -81,7 +82,11 @@ export function* replayLogsInSteps(state: BackupState, options: ReplayOptions): 
       throw unreachable(
         `The logs end at zxid ${last}, before the requested time. Add the later log files, or omit the time to replay all of these.`,
       )
-    return { count, lastTimeMs, highestZxid: Math.max(newestLog.zxid, lastReadableZxid(reader)) }
+    // A time before the restored state comes from a clock that was behind, and does not compete with it.
+    const fromMs = lastTimeMs ?? newestChangeMs
+    const rival = readRemainder(reader, { fromMs, toMs: options.toTimeMs ?? -Infinity })
+    if (rival !== undefined) throw clockWentBack({ first: tree.lastZxid, last: rival })
+    return { count, lastTimeMs, highestZxid: Math.max(newestLog.zxid, reader.zxid) }
   } catch (cause) {
     throw cause instanceof BackupError || tree.storage?.failure !== undefined
       ? cause
@@ -89,6 +94,12 @@ export function* replayLogsInSteps(state: BackupState, options: ReplayOptions): 
   } finally {
     reader.close()
   }
+}
+
+/** The logs of a scheduled backup have no guard file. */
+function isPartitioned({ disk, directory }: ReplayOptions): boolean {
+  const groups = groupsDirectory(directory.replace(/\/version-2\/*$/, ''))
+  return disk.list(directory).includes(partitionGuardName) || disk.list(groups).length > 0
 }
 
 function partitionedLogs({ directory }: ReplayOptions): BackupError {
@@ -113,14 +124,36 @@ function timeOf(zxid: Zxid, options: ReplayOptions): number | undefined {
   }
 }
 
-/** Damage after the requested point does not prevent a restore: that damage may be why the restore is needed. */
-function lastReadableZxid(reader: TxnLogReader): Zxid {
+/**
+ * Damage after the requested point does not prevent a restore: that damage may be why the restore is needed.
+ * @returns the last transaction that is dated within the range
+ */
+function readRemainder(
+  reader: TxnLogReader,
+  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+): Zxid | undefined {
+  let found: Zxid | undefined
   try {
-    while (reader.next());
+    while (reader.next()) {
+      const timeMs = readLong(reader.bytes, reader.start + timeAt)
+      if (timeMs > 0 && fromMs <= timeMs && timeMs <= toMs) found = reader.zxid
+    }
   } catch (error) {
     if (!(error instanceof LogError)) throw error
   }
-  return reader.zxid
+  return found
+}
+
+function clockWentBack({
+  first,
+  last,
+}: {
+  readonly first: Zxid
+  readonly last: Zxid
+}): BackupError {
+  return unreachable(
+    `A clock was set back, so the requested time names no single point in the logs. Pass --to-zxid 0x${formatZxid(last)} for the last transaction that is dated at or before it, or --to-zxid 0x${formatZxid(first)} to stop before the first one that is dated later.`,
+  )
 }
 
 function gap(reached: Zxid, cause: unknown): BackupError {

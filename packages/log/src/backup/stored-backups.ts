@@ -36,6 +36,10 @@ export interface BackupManifest {
   readonly starts: GroupZxids
   /** How far the logs reached at `untilMs`, for the groups that existed then. */
   readonly ends: GroupZxids
+  /** Those of the transactions in `starts` that the logs had. Release 0.5.0 wrote neither this field nor the next. */
+  readonly checksums?: Readonly<Record<number, number>>
+  /** One more than that of the directory's previous backup. It orders the backups of an idle ensemble. */
+  readonly sequence?: number
 }
 
 export interface StoredBackup {
@@ -44,7 +48,7 @@ export interface StoredBackup {
 }
 
 export interface FoundBackups {
-  /** Oldest first. */
+  /** By history, and within each the oldest state first, whatever the clocks said. */
   readonly backups: readonly StoredBackup[]
   /** A sentence for each manifest that is damaged, unreadable or of a newer format. */
   readonly problems: readonly string[]
@@ -82,7 +86,19 @@ export function findBackups(disk: Disk, directory: string): FoundBackups {
   }
   const names = disk.list(directory)
   attempt(directory, () => visit(directory, names))
-  return { backups: backups.toSorted((a, b) => a.manifest.fromMs - b.manifest.fromMs), problems }
+  return { backups: backups.toSorted(compareBackups), problems }
+}
+
+function compareBackups({ manifest: a }: StoredBackup, { manifest: b }: StoredBackup): number {
+  if (a.history !== b.history) return a.history < b.history ? -1 : 1
+  const order = compareZxids(a.starts, b.starts) || (a.sequence ?? 0) - (b.sequence ?? 0)
+  return order || a.fromMs - b.fromMs
+}
+
+/** Orders two moments of one history. The root group comes first, and its log records which other groups exist. */
+export function compareZxids(a: GroupZxids, b: GroupZxids): number {
+  const groups = Object.keys({ ...a, ...b }).map(Number)
+  return groups.map((group) => (a[group] ?? 0) - (b[group] ?? 0)).find((it) => it !== 0) ?? 0
 }
 
 function readManifest(disk: Disk, path: string): BackupManifest {
@@ -100,12 +116,15 @@ export function parseManifest(text: string): BackupManifest | undefined {
   try {
     const found = JSON.parse(text) as BackupManifest
     const { serverId, zxid, bytes, fromMs, untilMs, starts, ends } = found
+    const optional = [found.sequence ?? 0, ...Object.values(found.checksums ?? {})]
     const zxids = [starts, ends].flatMap((each) => [each[0], ...Object.values(each)])
     const isValid =
       found.format === 1 &&
       typeof found.history === 'string' &&
       typeof found.isPartitioned === 'boolean' &&
-      [serverId, zxid, bytes, ...zxids].every((each) => isWhole(each, Number.MAX_SAFE_INTEGER)) &&
+      [serverId, zxid, bytes, ...zxids, ...optional].every((each) =>
+        isWhole(each, Number.MAX_SAFE_INTEGER),
+      ) &&
       [fromMs, untilMs].every((each) => isWhole(each, timeMsMax))
     return isValid ? found : undefined
   } catch {

@@ -66,6 +66,8 @@ export interface ReplayedGroup {
   readonly lastTimeMs: number | undefined
   /** The unit whose move has ended the replay before the requested time. That happens only if the groups' clocks differ. */
   readonly stoppedBy: string | undefined
+  /** Whether transactions after the end of the replay are dated before the requested time. */
+  readonly hasClockGoneBack: boolean
 }
 
 export interface PartitionedReplay {
@@ -262,8 +264,8 @@ export class PointInTime {
     this.#highestZxid = Math.max(this.#highestZxid, end)
     if (stoppedBy !== undefined && this.#toTimeMs === Infinity)
       throw endsEarly(rootGroup, root.span, `group ${group} shows a later move`)
-    const isOpen =
-      span.lateRunFrom(start?.zxid ?? 0) === undefined && !this.#isComplete(group, span)
+    const late = span.lateRunFrom(start?.zxid ?? 0)
+    const isOpen = late === undefined && !this.#isComplete(group, span)
     if (group !== rootGroup && isOpen) {
       const positions = root.span.lateRunFrom(rootStart.zxid)?.positions
       const isShort =
@@ -273,11 +275,13 @@ export class PointInTime {
       if (isShort) throw endsEarly(group, span, 'they end there, but the group has committed more')
     }
     const { count, lastTimeMs } = replay
-    return { group, folder: span.folder, count, lastTimeMs, stoppedBy }
+    const hasClockGoneBack = late !== undefined && late.last < span.last
+    return { group, folder: span.folder, count, lastTimeMs, stoppedBy, hasClockGoneBack }
   }
 
   #checkStart({ group, span, stop }: GroupPlan, start: Zxid, newestChangeMs: number): void {
-    const isTimeUnknown = start < span.first
+    // A scheduled backup knows its time. Its nodes may keep the dates of a clock that was ahead long before.
+    const isTimeUnknown = start < span.first && this.#options.completeZxids === undefined
     if (stop <= start || (isTimeUnknown && newestChangeMs > this.#toTimeMs))
       throw startIsTooNew(group)
   }

@@ -37,7 +37,12 @@ import { HardStateFile } from './hard-state-file.ts'
 import { HistoryEpochs } from './history-epochs.ts'
 import { type GatedImage, HistoryImageGate } from './history-image-gate.ts'
 import { HistoryLog } from './history-log.ts'
-import { type HistoryLogOptions, historySizes, openHistoryLog } from './history-log-reader.ts'
+import {
+  type HistoryLogOptions,
+  historySizes,
+  indexHistoryLog,
+  openHistoryLog,
+} from './history-log-reader.ts'
 import { HistoryStateReceiver, openSpool, type Reception } from './history-state-receiver.ts'
 import type { HistoryObserver } from '../composition/server-driver.ts'
 import type { MemberHistory } from './member-history.ts'
@@ -277,6 +282,10 @@ export class DiskHistory extends DeprecatedHistoryMembers implements MemberHisto
   readAfter(after: Zxid): ProposalReader | undefined {
     const range = { after, upTo: this.#log.durableZxid }
     return this.#attempt(() => openHistoryLog(this.#directories, range))
+  }
+
+  indexToward(zxid: Zxid): boolean {
+    return indexHistoryLog(this.#directories, zxid)
   }
 
   sizesAfter(after: Zxid): { readonly snapshotBytes: number; readonly logBytes: number } {

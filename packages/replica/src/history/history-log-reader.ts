@@ -13,6 +13,7 @@ import {
   isSuccessor,
   listLogs,
   listSnapshots,
+  LogFileReader,
   type LogPlaces,
   TxnLogReader,
 } from '@quorate/log'
@@ -41,6 +42,7 @@ export interface HistoryRange {
  * that the leader has written since it loaded its history. An Apache ZooKeeper leader may send a DIFF from disk in this case.
  */
 const searchBytesMax = 64 * 1_048_576
+const indexSliceBytes = 4 * 1_048_576
 
 /** Returns undefined if the log does not continue from `after`, or if the search would take too long. */
 export function openHistoryLog(
@@ -60,6 +62,29 @@ export function openHistoryLog(
   if (counterOf(range.after) === 0 && !isEnd && reader.peek() === range.after + 1) return reader
   reader.close()
   return undefined
+}
+
+/**
+ * Indexes one more slice of the file that holds `zxid`, so that a reader which can wait finds it in a file of any size.
+ * @returns false if there was nothing to do
+ */
+export function indexHistoryLog(options: HistoryLogOptions, zxid: Zxid): boolean {
+  const { disk, logDirectory, platform, places } = options
+  let reader: LogFileReader | undefined
+  try {
+    if (places === undefined || searchBytes(options, zxid) <= searchBytesMax) return false
+    const { path } = listLogs(disk, logDirectory).findLast((log) => log.zxid <= zxid)!
+    const from = places.find(path, Infinity)
+    reader = new LogFileReader(disk, path, platform, from)
+    const endOffset = (from?.offset ?? 0) + indexSliceBytes
+    while (reader.offset < endOffset && reader.next()) places.add(path, reader)
+    return places.find(path, Infinity) !== from
+  } catch {
+    // The file is damaged or has been purged, which the caller's next read reports as a gap.
+    return false
+  } finally {
+    reader?.close()
+  }
 }
 
 function searchBytes({ disk, logDirectory, places }: HistoryLogOptions, zxid: Zxid): number {

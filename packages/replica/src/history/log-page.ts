@@ -10,9 +10,17 @@ export interface LogCursor {
 }
 
 export type LogPageHead =
-  /** `tail` is before `committedZxid` if the page is full, or if later transactions are not durable here yet. */
-  | { readonly type: 'records'; readonly tail: LogCursor; readonly committedZxid: Zxid }
-  /** The log does not reach back to the requested place. */
+  | {
+      readonly type: 'records'
+      /** It is before `committedZxid` if the page is full, or if later transactions are not durable here yet. */
+      readonly tail: LogCursor
+      readonly committedZxid: Zxid
+      /** That of the requested transaction, if the log has it. */
+      readonly checksum?: number | undefined
+      /** The requested transaction cannot be read yet, and has not been compared. Ask again. */
+      readonly isPending?: true
+    }
+  /** The log does not reach back to the requested place, which may or may not be in this replica's history. */
   | { readonly type: 'gap' }
   /** The requested place is not in this replica's history. */
   | { readonly type: 'foreign' }
@@ -26,6 +34,8 @@ export interface LogPage {
 export interface PagedLog {
   readonly durableZxid: Zxid
   readAfter(after: Zxid): ProposalReader | undefined
+  /** See `indexHistoryLog`. */
+  indexToward(zxid: Zxid): boolean
 }
 
 /** A page ends with the record that reaches this size. It is read in one event-loop iteration. */
@@ -41,17 +51,33 @@ export function readLogPage(
   // A zxid with the counter 0 marks the start of an epoch, and other replicas may not have it.
   if (after.zxid > committedZxid && counterOf(after.zxid) > 0) return emptyPage({ type: 'foreign' })
   const last = Math.min(committedZxid, log.durableZxid)
+  const unmoved = { type: 'records', tail: after, committedZxid } as const
+  if (after.zxid > last ? counterOf(after.zxid) > 0 : log.indexToward(after.zxid))
+    return emptyPage({ ...unmoved, isPending: true })
   const reader = after.zxid > last ? undefined : log.readAfter(after.zxid)
   try {
     // The reader starts on the requested transaction, if the log has it.
-    const isOnTail = reader && txnZxid(reader.bytes, reader.start, reader.end) === after.zxid
-    if (isOnTail === true && after.checksum !== undefined)
-      if (platform.adler32(1, reader.bytes, reader.start, reader.end) !== after.checksum)
-        return emptyPage({ type: 'foreign' })
-    if (after.zxid >= last) return emptyPage({ type: 'records', tail: after, committedZxid })
+    const checksum =
+      reader !== undefined && txnZxid(reader.bytes, reader.start, reader.end) === after.zxid
+        ? platform.adler32(1, reader.bytes, reader.start, reader.end)
+        : undefined
+    if (checksum !== undefined && checksum !== (after.checksum ?? checksum))
+      return emptyPage({ type: 'foreign' })
+    if (after.zxid >= last) return emptyPage({ ...unmoved, checksum })
     const page = reader && fill(reader, last, platform)
-    if (page === undefined) return emptyPage({ type: 'gap' })
-    return { head: { type: 'records', tail: page.tail, committedZxid }, records: page.records }
+    if (page === undefined)
+      return emptyPage({ type: beginsAfter(log, after.zxid) ? 'foreign' : 'gap' })
+    return { head: { ...unmoved, tail: page.tail, checksum }, records: page.records }
+  } finally {
+    reader?.close()
+  }
+}
+
+/** Whether the tree was still empty after this transaction, as it is after a wipe that has left the epochs. */
+function beginsAfter(log: PagedLog, zxid: Zxid): boolean {
+  const reader = counterOf(zxid) > 0 ? log.readAfter(0) : undefined
+  try {
+    return reader?.next() === true && reader.zxid > zxid
   } finally {
     reader?.close()
   }

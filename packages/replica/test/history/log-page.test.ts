@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { MemoryDisk, rethrow, TxnLog } from '@quorate/log'
+import { LogPlaces, MemoryDisk, rethrow, TxnLog } from '@quorate/log'
 import { encode, OpCode, purePlatform, type SessionId, txn } from '@quorate/protocol'
-import { openHistoryLog } from '../../src/history/history-log-reader.ts'
+import { indexHistoryLog, openHistoryLog } from '../../src/history/history-log-reader.ts'
 import { type LogCursor, readLogPage } from '../../src/history/log-page.ts'
+
+/** A checksum that is quick for large records. */
+function sumOfHeader(_seed: number, bytes: Uint8Array, start: number): number {
+  return purePlatform.adler32(1, bytes, start, start + 32)
+}
 
 /** Reads a log that has the zxids 3 to 9. */
 function readerOf({ time = 0, durableZxid = 9, dataBytes = 1 } = {}) {
-  const [disk, platform] = [new MemoryDisk(), purePlatform]
+  const [disk, platform] = [new MemoryDisk(), { ...purePlatform, adler32: sumOfHeader }]
   disk.makeDirectory('/log')
   const writer = new TxnLog(disk, '/log', { platform })
   for (let zxid = 3; zxid <= 9; zxid++) {
@@ -16,10 +21,17 @@ function readerOf({ time = 0, durableZxid = 9, dataBytes = 1 } = {}) {
     writer.append(zxid, encode(txn, { header, body, digest: undefined }))
   }
   writer.close(rethrow)
-  const files = { disk, platform, dataDirectory: '/log', logDirectory: '/log' }
+  const files = {
+    disk,
+    platform,
+    dataDirectory: '/log',
+    logDirectory: '/log',
+    places: new LogPlaces(),
+  }
+  const indexToward = (zxid: number) => indexHistoryLog(files, zxid)
   const readAfter = (after: number) => openHistoryLog(files, { after, upTo: durableZxid })
   return (after: LogCursor, committedZxid: number) =>
-    readLogPage({ durableZxid, readAfter }, { after, committedZxid }, platform).head
+    readLogPage({ durableZxid, readAfter, indexToward }, { after, committedZxid }, platform).head
 }
 
 function tailOf(head: ReturnType<ReturnType<typeof readerOf>>): LogCursor {
@@ -36,6 +48,13 @@ it('ends a page before transactions that are not committed, not durable or too m
 
 it('reports a log that no longer has the next transaction', () => {
   assert.deepEqual(readerOf()({ zxid: 1 }, 9), { type: 'gap' })
+})
+
+it('finds a transaction in a large file after several slices', () => {
+  const read = readerOf({ dataBytes: 10_000_000 })
+  const pending = { type: 'records', tail: { zxid: 8 }, committedZxid: 9, isPending: true }
+  assert.deepEqual(read({ zxid: 8 }, 9), pending)
+  assert.equal(tailOf(read({ zxid: 8 }, 9)).zxid, 9)
 })
 
 it('does not continue the log of another history', () => {

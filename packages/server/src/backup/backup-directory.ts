@@ -54,6 +54,11 @@ export interface OpenBackup extends StoredBackup {
   readonly tailByGroup: Map<number, LogCursor>
 }
 
+export interface NewestBackup extends StoredBackup {
+  /** Absent if files of the backup are missing or damaged. */
+  readonly tailByGroup?: OpenBackup['tailByGroup']
+}
+
 const chunkBytes = 1_048_576
 /** One long fsync would look like a hang. */
 const chunksPerSync = 16
@@ -71,18 +76,22 @@ export class BackupDirectory {
     this.#settings = settings
   }
 
-  /** The history's newest backup, or undefined if there is none or files of it are missing. */
-  newest(history: string): OpenBackup | undefined {
+  /** The names in the directory, which need not exist. */
+  list(): readonly string[] {
+    return this.#disk.list(this.#settings.directory)
+  }
+
+  newest(history: string): NewestBackup | undefined {
     const backup = this.#backupsOf(history).at(-1)
     if (backup === undefined) return undefined
     const { path, manifest } = backup
     if (fileSize(this.#disk, join(path, snapshotName(manifest.zxid))) !== manifest.bytes)
-      return undefined
+      return backup
     const names = [...Object.keys(manifest.starts), ...this.#disk.list(groupsDirectory(path))]
     const tailByGroup = new Map<number, LogCursor>()
     for (const group of new Set([...names, ...Object.keys(manifest.ends)].map(Number))) {
       const tail = this.#tailOf(backup, group)
-      if (tail === undefined || tail.zxid < (manifest.ends[group] ?? 0)) return undefined
+      if (tail === undefined || tail.zxid < (manifest.ends[group] ?? 0)) return backup
       tailByGroup.set(group, tail)
     }
     return { ...backup, tailByGroup }
@@ -180,7 +189,8 @@ export class BackupDirectory {
   /** Undefined if the last file is damaged. */
   #tailOf({ path, manifest }: StoredBackup, group: number): LogCursor | undefined {
     const file = listLogs(this.#disk, archivedLogDirectory(path, group)).at(-1)
-    if (file === undefined) return { zxid: manifest.starts[group] ?? 0 }
+    if (file === undefined)
+      return { zxid: manifest.starts[group] ?? 0, checksum: manifest.checksums?.[group] }
     let reader: LogFileReader | undefined
     try {
       reader = new LogFileReader(this.#disk, file.path, platform)

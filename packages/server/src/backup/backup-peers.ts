@@ -1,4 +1,5 @@
 /** How the members that have a backup directory learn each other's state, and agree on the one that takes the backups. */
+import type { GroupZxids } from '@quorate/log/internal'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import type { NoAnswer } from '../ensemble/peer-questions.ts'
 import { carefulAnswerMs } from '../maintenance/peers.ts'
@@ -15,6 +16,10 @@ export interface MemberReport {
   /** Its last failure, unless it has succeeded since. */
   readonly failure?: { readonly atMs: number; readonly message: string } | undefined
   readonly record?: HistoryRecord | undefined
+  /** See `BackupLineage`. */
+  readonly proven?: GroupZxids | undefined
+  /** See `BackupVolume`. */
+  readonly lostDirectory?: string | undefined
 }
 
 /** A member that has not failed comes first, and otherwise the one that failed longest ago. Then the active one, and then the lowest ID. */
@@ -41,7 +46,7 @@ const backupMsMax = 6 * 3_600_000
 export class BackupPeers {
   /** The ready members' answers to the last survey. */
   reports: readonly MemberReport[] = []
-  /** The surveys in a row in which a member that may be running gave no answer. */
+  /** The surveys in a row in which a member that may be running gave no answer, or knew a history but was not ready. */
   incompleteSurveyCount = 0
   readonly #ensemble: Ensemble | undefined
   readonly #apacheLeaderId: () => number | undefined
@@ -65,9 +70,12 @@ export class BackupPeers {
     if (typeof report === 'object' && report.isActive) return (this.reports = [report])
     const ids = [...memberships.committed.memberById.keys()].filter((id) => id !== config.serverId)
     const answers = await Promise.all(ids.map((id) => this.#ask(id)))
-    const isComplete = !answers.includes('silent') && !answers.includes('unsupported')
-    this.incompleteSurveyCount = isComplete ? 0 : this.incompleteSurveyCount + 1
     const reports = answers.filter((each) => typeof each === 'object')
+    const isComplete =
+      !answers.includes('silent') &&
+      !answers.includes('unsupported') &&
+      reports.every(({ isReady, record }) => isReady || record === undefined)
+    this.incompleteSurveyCount = isComplete ? 0 : this.incompleteSurveyCount + 1
     return (this.reports = reports.filter(({ isReady }) => isReady))
   }
 

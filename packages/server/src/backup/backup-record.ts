@@ -3,12 +3,21 @@
  * lost with the data and removed by a restore. The history is how they tell their own backups from others in the same directory.
  */
 import { randomBytes } from 'node:crypto'
+import { dirname } from 'node:path'
 import { type Disk, restoreEpochMargin, versionDirectory, writeFileAtomically } from '@quorate/log'
-import { backupRecordName, historyPattern, type StoredBackup } from '@quorate/log/internal'
+import {
+  backupRecordName,
+  compareZxids,
+  type GroupZxids,
+  historyPattern,
+  type StoredBackup,
+} from '@quorate/log/internal'
+import type { LogCursor } from '@quorate/replica/internal'
 import { whenDone } from '../disk/node-disk.ts'
 import { readSmallFile } from '../storage/data-engine.ts'
 import type { LastBackup } from './backup-status.ts'
 import { compactTime } from './compact-time.ts'
+import { locationOf } from './data-location.ts'
 
 export interface HistoryRecord {
   readonly format: 1
@@ -20,12 +29,29 @@ export interface HistoryRecord {
   readonly archivedUntilMs?: number | undefined
 }
 
+/** The part of the file that describes only this member. Release 0.5.0 did not write it. */
+interface LocalRecord {
+  readonly location?: string | undefined
+  readonly folder?: string | undefined
+  readonly anchor?: LogCursor | undefined
+  readonly proven?: GroupZxids | undefined
+}
+
+type StoredRecord = HistoryRecord & { readonly local?: LocalRecord | undefined }
+
 const clockErrorMsMax = 60_000
+const fileBytesMax = 1_048_576
 
 export class BackupRecord {
+  /** The last folder of a history that this member has seen in its backup directory. */
+  folder: string | undefined
+  /** A recent transaction of the data that this record describes. */
+  anchor: LogCursor | undefined
   readonly #disk: Disk
   readonly #directory: string
   #current: HistoryRecord | undefined
+  #proven: GroupZxids | undefined
+  #location: string | undefined
   #savedKey: string | undefined
 
   constructor(disk: Disk, dataDir: string) {
@@ -38,13 +64,43 @@ export class BackupRecord {
     return this.#current
   }
 
-  load(): void {
+  /** How far the current history's archive is the past of any data that has the anchor. */
+  get proven(): GroupZxids | undefined {
+    return this.#current && this.#proven
+  }
+
+  /** @returns `copied` if the file was written in another place, and is therefore ignored */
+  load(serverId: number): 'copied' | undefined {
     try {
-      const text = readSmallFile(this.#disk, this.#directory, backupRecordName)
-      this.#current = recordOf(JSON.parse(text ?? 'null'))
+      this.#location = locationOf(this.#directory)
+      const text = readSmallFile(this.#disk, this.#directory, backupRecordName, fileBytesMax)
+      const stored = JSON.parse(text ?? 'null') as StoredRecord
+      const record = recordOf(stored)
+      if (record === undefined) return undefined
+      const { location = this.#location, folder, anchor, proven } = stored.local ?? {}
+      if (location !== this.#location) return 'copied'
+      this.#current = record
+      if (typeof folder === 'string') this.folder = folder
+      else if (record.last?.serverId === serverId) this.folder = dirname(record.last.path)
+      if (anchor === undefined || !Number.isSafeInteger(anchor.zxid)) return undefined
+      this.anchor = anchor
+      // The anchor says nothing about later transactions.
+      this.prove(record.history, proven && { ...proven, 0: Math.min(proven[0]!, anchor.zxid) })
     } catch {
       // The other members know the history. Without them a new one begins, and the old backups are kept.
     }
+    return undefined
+  }
+
+  /** Notes that the data descends from this point of that history's archive. */
+  prove(history: string | undefined, zxids: GroupZxids | undefined): void {
+    if (history !== this.#current?.history || zxids?.[0] === undefined) return
+    if (!Object.values(zxids).every(Number.isSafeInteger)) return
+    if (this.#proven === undefined || compareZxids(zxids, this.#proven) > 0) this.#proven = zxids
+  }
+
+  dropProof(): void {
+    this.#proven = undefined
   }
 
   /** Forgets the history if the data has been restored or recovered since. */
@@ -57,6 +113,7 @@ export class BackupRecord {
   begin(epoch: number): HistoryRecord {
     const startedAtMs = Math.max(Date.now(), (this.#current?.startedAtMs ?? 0) + 1)
     const history = `history-${compactTime(startedAtMs)}-${randomBytes(3).toString('hex')}`
+    this.#proven = { 0: 0 }
     return (this.#current = { format: 1, history, startedAtMs, epoch })
   }
 
@@ -64,8 +121,9 @@ export class BackupRecord {
   merge(value: unknown, epoch: number): void {
     const [own, other] = [this.#current, recordOf(value)]
     if (other === undefined || !isOfEpoch(other, epoch)) return
-    if (own === undefined || own.history < other.history) this.#current = { ...other, epoch }
-    else this.#add(other)
+    if (own !== undefined && own.history >= other.history) return this.#add(other)
+    this.#current = { ...other, epoch }
+    this.dropProof()
   }
 
   stored({ path, manifest }: StoredBackup): void {
@@ -74,13 +132,15 @@ export class BackupRecord {
     this.#add({ history, last: { timeMs, zxid, bytes, serverId, path }, archivedUntilMs })
   }
 
-  /** Writes the file if more than the end of the archive has changed. A failure is repaired by the next call. */
+  /** Writes the file if more than the time of the archive's end has changed. A failure is repaired by the next call. */
   async save(): Promise<void> {
     const current = this.#current
-    const key = current && `${current.history} ${current.epoch} ${current.last?.timeMs}`
+    const { folder, anchor, proven } = this
+    const local: LocalRecord = { location: this.#location, folder, anchor, proven }
+    const key = current && JSON.stringify([current.history, current.epoch, current.last, local])
     if (key === undefined || key === this.#savedKey) return
     const path = `${this.#directory}/${backupRecordName}`
-    const bytes = Buffer.from(`${JSON.stringify(current)}\n`)
+    const bytes = Buffer.from(`${JSON.stringify({ ...current, local })}\n`)
     const writing = whenDone((done) => writeFileAtomically(this.#disk, path, bytes, done))
     this.#savedKey = await writing.then(
       () => key,
@@ -109,8 +169,8 @@ function isOfEpoch(record: HistoryRecord, epoch: number): boolean {
 }
 
 function recordOf(value: unknown): HistoryRecord | undefined {
-  const record = value as HistoryRecord | null | undefined
-  if (record?.format !== 1 || !historyPattern.test(record.history)) return undefined
+  const { local: _local, ...record } = (value ?? {}) as StoredRecord
+  if (record.format !== 1 || !historyPattern.test(record.history)) return undefined
   const { startedAtMs, epoch, last, archivedUntilMs = 0 } = record
   const numbers = last === undefined ? [] : [last?.timeMs, last?.zxid, last?.bytes, last?.serverId]
   const areNumbers = [startedAtMs, epoch, archivedUntilMs, ...numbers].every(Number.isSafeInteger)

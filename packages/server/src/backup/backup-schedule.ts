@@ -15,10 +15,12 @@ import { describeDiskError } from '../disk/disk-full.ts'
 import type { Ensemble } from '../ensemble/ensemble.ts'
 import type { LogSink } from '../logging/server-log.ts'
 import type { ServerHealth } from '../monitoring/server-health.ts'
+import { BackupLineage } from './backup-lineage.ts'
 import { BackupPeers, isPreferred, type MemberReport } from './backup-peers.ts'
 import { BackupRecord } from './backup-record.ts'
 import { BackupSource, type SourceParts } from './backup-source.ts'
 import type { BackupStatus, ScheduledBackups } from './backup-status.ts'
+import { BackupVolume, VolumeError } from './backup-volume.ts'
 import { BackupWriter } from './backup-writer.ts'
 import { DirectoryProcess } from './directory-process.ts'
 
@@ -40,6 +42,9 @@ const retryMsMax = 1_800_000
 /** As in the alert `QuorateBackupOverdue`. */
 const overdueGraceMs = 600_000
 const flushMsMax = 1_000
+const refreshWaitMsMax = 1_000
+/** A backup that begins further in the future cannot restore the present, so a new one is due. */
+const clockErrorMsMax = 1_000
 /** One failed round is normal during an election. */
 const failedRoundsMin = 2
 const failedRoundsPerLog = 60
@@ -57,6 +62,8 @@ export class BackupSchedule implements ScheduledBackups {
   readonly #directory: DirectoryProcess
   readonly #record: BackupRecord
   readonly #peers: BackupPeers
+  readonly #lineage: BackupLineage
+  readonly #volume: BackupVolume
   #isActive = false
   #writer: BackupWriter | undefined
   #taking: Promise<void> | undefined
@@ -83,6 +90,9 @@ export class BackupSchedule implements ScheduledBackups {
     })
     this.#record = new BackupRecord(parts.snapshots.disk, dataDir)
     this.#peers = new BackupPeers(ensemble, () => driver.replica.inspection.apacheLeaderId)
+    const [record, peers, directory] = [this.#record, this.#peers, this.#directory]
+    this.#lineage = new BackupLineage(record, this.#source)
+    this.#volume = new BackupVolume({ settings, record, peers, directory })
   }
 
   get status(): BackupStatus {
@@ -108,7 +118,10 @@ export class BackupSchedule implements ScheduledBackups {
   }
 
   start(): void {
-    this.#record.load()
+    if (this.#record.load(this.#serverId) === 'copied')
+      this.#warnEnded(
+        `${this.#parts.dataDir} has been copied or moved, and must not write into the backups of the original. Those are kept, and a new history begins unless another member continues them.`,
+      )
     void this.#run()
   }
 
@@ -122,7 +135,10 @@ export class BackupSchedule implements ScheduledBackups {
   /** Archives the last transactions before a planned stop, if the directory allows that at once. It never rejects. */
   async flush(): Promise<void> {
     if (!this.#isReady || this.#failedRoundCount > 0) return
-    const archived = this.#writer?.archive().catch(() => {})
+    const archived = this.#writer?.archive().then(
+      () => this.#checkpoint(),
+      () => {},
+    )
     await Promise.race([archived, delay(flushMsMax, undefined, { ref: false })])
   }
 
@@ -138,12 +154,20 @@ export class BackupSchedule implements ScheduledBackups {
   /** Answers another member. Resolves with undefined if the question is not about backups. */
   async answer(question: unknown): Promise<object | undefined> {
     const { type, from } = (question ?? {}) as { readonly type?: unknown; readonly from?: unknown }
-    if (type === 'backups') this.#peers.askedBy(Number(from))
-    if (type !== 'backup') return type === 'backups' ? this.#report : undefined
+    if (type === 'backups') return await this.#reportTo(Number(from))
+    if (type !== 'backup') return undefined
     return await this.#takeHere().then(
       () => ({}),
       (error: unknown) => ({ problem: describeDiskError(error) }),
     )
+  }
+
+  async #reportTo(serverId: number): Promise<MemberReport> {
+    this.#peers.askedBy(serverId)
+    // After an election, a member that has received a snapshot depends on the evidence of the others.
+    if (this.#isReady && !this.#lineage.isCurrent)
+      await Promise.race([this.#refresh(), delay(refreshWaitMsMax, undefined, { ref: false })])
+    return this.#report
   }
 
   get #isReady(): boolean {
@@ -165,6 +189,8 @@ export class BackupSchedule implements ScheduledBackups {
       isRunning: this.#taking !== undefined,
       failure: this.#archiveFailure ?? this.#backupFailure,
       record: this.#record.current,
+      proven: isReady ? this.#lineage.proven : undefined,
+      lostDirectory: this.#volume.lostDirectory,
     }
   }
 
@@ -173,11 +199,23 @@ export class BackupSchedule implements ScheduledBackups {
     while (!signal.aborted) {
       const isReady = this.#isReady
       const bytes = isReady ? await this.#round() : 0
-      if (isReady) await this.#save()
+      if (isReady) await this.#checkpoint()
       const isHurried = !isReady || bytes >= busyBytes
       const pauseMs = Math.min(this.#periodMs, isHurried ? busyPeriodMs : Infinity)
       await delay(pauseMs, undefined, { signal, ref: false }).catch(() => {})
     }
+  }
+
+  /** A log that cannot be read is reported by the member that archives it. */
+  async #refresh(): Promise<void> {
+    if (this.#isReady) await this.#lineage.refresh().catch(() => {})
+  }
+
+  /** Saves the record with an anchor that covers all that has been archived. */
+  async #checkpoint(): Promise<void> {
+    const { anchor, proven } = this.#record
+    if ((proven?.[0] ?? 0) > (anchor?.zxid ?? 0)) await this.#refresh()
+    await this.#save()
   }
 
   #save(): Promise<void> {
@@ -193,25 +231,36 @@ export class BackupSchedule implements ScheduledBackups {
       const isNext = rivals.length === 0 && this.#peers.active === undefined
       if (isNext && !this.#awaitsHistory) await this.#claim()
     } else if (rivals.some(({ isActive }) => isActive || this.#taking === undefined)) this.#resign()
+    if (!this.#isActive && this.#isReady) await this.#inspectVolume()
     if (!this.#isActive || !this.#isReady) return 0
     const bytes = await this.#archive()
     const newest = this.#writer?.newest
     if (newest === undefined || this.#taking !== undefined) return bytes
-    const ageMs = Math.abs(Date.now() - (newest?.manifest.fromMs ?? 0))
-    const isDue = newest === null || ageMs >= this.#parts.settings.intervalMs
+    const ageMs = Date.now() - (newest?.manifest.fromMs ?? 0)
+    const isDue =
+      newest === null || ageMs < -clockErrorMsMax || ageMs >= this.#parts.settings.intervalMs
     if (isDue && newest !== null) this.#endedEarlyCount = 0
     if (!isDue) this.#backupFailure = undefined
     else if (performance.now() >= this.#nextAttemptAtMs) this.#take().catch(() => {})
     return bytes
   }
 
+  async #inspectVolume(): Promise<void> {
+    const { current } = this.#record
+    if (current?.last === undefined || !this.#volume.isUnchecked(current.history)) return
+    await this.#volume.check(current.history).catch(() => {})
+    if (!this.#isActive) this.#directory.close()
+  }
+
   async #survey(): Promise<readonly MemberReport[]> {
+    await this.#refresh()
     const reports = await this.#peers.survey(this.#isActive)
     // Without a leader, the tree may be loading and have no epoch.
     if (!this.#isReady) return reports
     const { epoch } = this.#source
     this.#record.enterEpoch(epoch)
     for (const { record } of reports) this.#record.merge(record, epoch)
+    for (const { record, proven } of reports) this.#record.prove(record?.history, proven)
     return reports
   }
 
@@ -242,7 +291,10 @@ export class BackupSchedule implements ScheduledBackups {
       retainCount: this.#parts.settings.retainCount,
       source: this.#source,
       directory: this.#directory,
-      ended: (backup, reason) => this.#archiveEnded(backup, reason),
+      volume: this.#volume,
+      lineage: this.#lineage,
+      ended: (backup) => this.#archiveEnded(backup),
+      diverged: () => this.#diverged(history),
     }))
   }
 
@@ -256,24 +308,34 @@ export class BackupSchedule implements ScheduledBackups {
       this.#archiveFailure = undefined
       return bytes
     } catch (error) {
-      if (!this.#isReady || ++this.#failedRoundCount < failedRoundsMin) return 0
+      if (!this.#isReady) return 0
+      const countMin = error instanceof VolumeError ? failedRoundsMin : 0
+      this.#failedRoundCount = Math.max(this.#failedRoundCount + 1, countMin)
+      if (this.#failedRoundCount < failedRoundsMin) return 0
       const isLogged = this.#failedRoundCount % failedRoundsPerLog === failedRoundsMin
       this.#archiveFailure = this.#failed('The log could not be archived', error, isLogged)
       return 0
     }
   }
 
-  #archiveEnded({ path, manifest }: StoredBackup, reason: 'gap' | 'foreign'): void {
-    const cause =
-      reason === 'gap'
-        ? 'this server no longer has the transactions that follow'
-        : 'they do not match the data of this server. The backups so far are kept, and a new history begins'
-    const message = `The logs in ${path} end at ${new Date(manifest.untilMs).toISOString()}, because ${cause}. A new backup follows.`
-    this.#parts.log.write({ level: 'warn', code: 'BACKUP_ARCHIVE_ENDED', message })
+  #archiveEnded({ path, manifest }: StoredBackup): void {
+    this.#warnEnded(
+      `The logs in ${path} end at ${new Date(manifest.untilMs).toISOString()}, because this server no longer has the transactions that follow. A new backup follows.`,
+    )
     this.#endedEarlyCount++
-    if (reason === 'gap') return
+  }
+
+  #diverged(history: string): void {
+    this.#warnEnded(
+      `Nothing shows that the data of this server continues the backups of ${history}. It may have been wiped, rolled back or replaced. Those backups are kept, and a new history begins.`,
+    )
+    this.#endedEarlyCount++
     this.#record.begin(this.#source.epoch)
     this.#closeWriter()
+  }
+
+  #warnEnded(message: string): void {
+    this.#parts.log.write({ level: 'warn', code: 'BACKUP_ARCHIVE_ENDED', message })
   }
 
   async #takeHere(): Promise<void> {
@@ -296,7 +358,7 @@ export class BackupSchedule implements ScheduledBackups {
       const backup = await writer.take()
       const { zxid, bytes } = backup.manifest
       this.#record.stored(writer.newest ?? backup)
-      await this.#save()
+      await this.#checkpoint()
       this.#failedBackupCount = 0
       this.#backupFailure = undefined
       this.#parts.log.write({

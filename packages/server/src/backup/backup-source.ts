@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { assertInvariant, epochOf, type Zxid } from '@quorate/protocol'
 import type { LogCursor, LogPage } from '@quorate/replica/internal'
 import type { GroupZxids } from '@quorate/log/internal'
-import { writeMergedSnapshot } from '../partitions/merged-snapshot.ts'
+import { type MergedImage, writeMergedSnapshot } from '../partitions/merged-snapshot.ts'
 import type { PartitionHost } from '../partitions/partition-host.ts'
 import type { ReplicaDriver } from '../replica-driver.ts'
 import type { RequestedSnapshots } from '../storage/requested-snapshots.ts'
@@ -27,8 +27,12 @@ export interface SourceSnapshot {
 
 /** A member that needs longer to catch up with the leader leaves the backups to another one. */
 const answerMsMax = 10_000
+/** A replica forgets a read when its term ends. */
+const repeatMs = 500
 const moveWaitMsMax = 30_000
 const movePollMs = 50
+const pendingPollMs = 5
+const pendingPollsMax = 2_000
 /** The start of an epoch that no log reaches. A page after it is empty, and only reports the last committed zxid. */
 const beyondLog: LogCursor = { zxid: 2 ** 52 }
 
@@ -42,8 +46,12 @@ export class BackupSource {
     this.#signal = signal
   }
 
+  get lastZxid(): Zxid {
+    return this.#parts.driver.replica.lastZxid
+  }
+
   get epoch(): number {
-    return epochOf(this.#parts.driver.replica.lastZxid)
+    return epochOf(this.lastZxid)
   }
 
   get isPartitioned(): boolean {
@@ -69,6 +77,13 @@ export class BackupSource {
     return page
   }
 
+  /** The place of a transaction, by default the last committed one. It has a checksum if the log has the transaction. */
+  async cursorAt(group: number, at?: Zxid): Promise<LogCursor> {
+    const zxid = at ?? (await this.#committedZxid(group))
+    const { head } = await this.readLog(group, { zxid })
+    return { zxid, checksum: head.type === 'records' ? head.checksum : undefined }
+  }
+
   /** The snapshot has every transaction that was committed before this call. */
   async takeSnapshot(): Promise<SourceSnapshot> {
     const { snapshots, partitions } = this.#parts
@@ -80,11 +95,17 @@ export class BackupSource {
     throw new Error(`Cannot write a snapshot: ${reason}`)
   }
 
-  /** A restore rebuilds a moved unit from the whole move in its new group's log, so the snapshot is taken between moves. */
-  async #takeMerged({ node }: PartitionHost): Promise<SourceSnapshot> {
-    const { openConsistentImage } = await import('@quorate/partition')
+  async #takeMerged(partitions: PartitionHost): Promise<SourceSnapshot> {
     const { dataDir, snapshots } = this.#parts
     const { disk } = snapshots
+    const place = { disk, dataDir, signal: this.#signal }
+    const { path, image, starts } = await writeMergedSnapshot(() => this.#open(partitions), place)
+    return { path, zxid: image.zxid, starts, release: () => disk.remove(path) }
+  }
+
+  /** A restore rebuilds a moved unit from the whole move in its new group's log, so the snapshot is taken between moves. */
+  async #open({ node }: PartitionHost): Promise<{ image: MergedImage; starts: GroupZxids }> {
+    const { openConsistentImage } = await import('@quorate/partition')
     const signal = this.#signal
     const isSettled = (): boolean =>
       node.placement.layout !== undefined &&
@@ -101,8 +122,7 @@ export class BackupSource {
       if (record === undefined) throw new Error('A group has a replica of release 0.4 or earlier')
       if (isDuringMove) continue
       for (const { id, zxid } of record.groups) starts[id] = zxid
-      const path = await writeMergedSnapshot(image, { disk, dataDir, signal })
-      return { path, zxid: image.zxid, starts, release: () => disk.remove(path) }
+      return { image, starts }
     }
     throw new Error('A unit is being moved between groups, and the backup waits for that')
   }
@@ -114,7 +134,20 @@ export class BackupSource {
   }
 
   /** Resolves with undefined if the replica does not answer in time. */
-  #readReplica(group: number, after: LogCursor, serverId?: number): Promise<LogPage | undefined> {
+  async #readReplica(
+    group: number,
+    after: LogCursor,
+    serverId?: number,
+  ): Promise<LogPage | undefined> {
+    for (let count = 0; count < pendingPollsMax; count++) {
+      const page = await this.#ask(group, after, serverId)
+      if (page?.head.type !== 'records' || page.head.isPending !== true) return page
+      await delay(pendingPollMs, undefined, { ref: false })
+    }
+    return undefined
+  }
+
+  #ask(group: number, after: LogCursor, serverId?: number): Promise<LogPage | undefined> {
     this.#signal.throwIfAborted()
     const { driver, partitions } = this.#parts
     const { promise, resolve } = Promise.withResolvers<LogPage | undefined>()
@@ -132,6 +165,11 @@ export class BackupSource {
     }
     // Requests are served between two pages.
     setImmediate(() => driver.enter(read))
-    return promise.finally(() => clearTimeout(timer))
+    const repeat = (): void => (this.#signal.aborted ? resolve(undefined) : driver.enter(read))
+    const repeater = group === 0 ? setInterval(repeat, repeatMs).unref() : undefined
+    return promise.finally(() => {
+      clearTimeout(timer)
+      clearInterval(repeater)
+    })
   }
 }

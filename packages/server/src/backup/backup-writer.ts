@@ -5,23 +5,33 @@
  * 2. A backup is continued until the next one covers the same time, so every moment can be restored from one of them.
  * 3. The root group is archived first. The data groups' logs then have everything that its checkpoints and moves refer to.
  * 4. Old backups are removed only after a new one has been verified.
+ * 5. Nothing is added or removed without evidence that the server's data continues the history.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { restoreEpochMargin } from '@quorate/log'
 import type { BackupManifest, StoredBackup } from '@quorate/log/internal'
 import { epochOf, type Zxid } from '@quorate/protocol'
-import type { OpenBackup } from './backup-directory.ts'
+import type { NewestBackup, OpenBackup } from './backup-directory.ts'
+import type { BackupLineage } from './backup-lineage.ts'
 import type { BackupSource } from './backup-source.ts'
+import type { BackupVolume } from './backup-volume.ts'
 import { DirectoryError, type DirectoryProcess } from './directory-process.ts'
 
 export interface WriterParts {
   readonly history: string
   readonly serverId: number
   readonly retainCount: number
-  readonly source: Pick<BackupSource, 'isPartitioned' | 'dataGroups' | 'readLog' | 'takeSnapshot'>
+  readonly source: Pick<
+    BackupSource,
+    'isPartitioned' | 'dataGroups' | 'readLog' | 'cursorAt' | 'takeSnapshot'
+  >
   readonly directory: Pick<DirectoryProcess, 'call'>
-  /** The logs of this backup cannot be continued. With `foreign`, they are not from this server's history. */
-  readonly ended: (backup: StoredBackup, reason: 'gap' | 'foreign') => void
+  readonly volume: Pick<BackupVolume, 'check'>
+  readonly lineage: Pick<BackupLineage, 'proven' | 'continues' | 'extended'>
+  /** The transactions that follow the logs of this backup have been purged. */
+  readonly ended: (backup: StoredBackup) => void
+  /** The server's data does not continue the history, or nothing shows that it does. The writer has closed itself. */
+  readonly diverged: () => void
 }
 
 /** This bounds the memory of the transactions on their way to the directory. */
@@ -58,18 +68,26 @@ export class BackupWriter {
 
   async take(): Promise<StoredBackup> {
     const { history, retainCount } = this.#parts
+    await this.#readNewest()
     // The folder comes first, so that an unusable directory costs no snapshot.
     const path = await this.#call('begin', history)
     let backup: StoredBackup
     try {
-      backup = { path, manifest: await this.#store(path) }
+      const manifest = await this.#store(path)
+      // The data or the directory may have been replaced since the last round.
+      const sequence = ((await this.#readNewest())?.manifest.sequence ?? 0) + 1
+      backup = { path, manifest: { ...manifest, sequence } }
       await this.#call('writeManifest', backup)
     } catch (error) {
       await this.#call('remove', path).catch(() => {})
       throw error
     }
-    const starts = Object.entries(backup.manifest.starts)
-    const tailByGroup = new Map(starts.map(([group, zxid]) => [Number(group), { zxid }]))
+    const { starts, checksums } = backup.manifest
+    this.#parts.lineage.extended(history, starts)
+    const groups = Object.keys(starts).map(Number)
+    const tailByGroup = new Map(
+      groups.map((it) => [it, { zxid: starts[it]!, checksum: checksums?.[it] }]),
+    )
     this.#open = [...(this.#open ?? []).slice(-1), { ...backup, tailByGroup }]
     // The schedule reports a failure, because it archives again soon.
     await this.archive().catch(() => {})
@@ -90,21 +108,37 @@ export class BackupWriter {
     const fromMs = Date.now()
     try {
       const { zxid, starts } = snapshot
+      const checksums: Record<number, number> = {}
+      for (const group of Object.keys(starts).map(Number)) {
+        const { checksum } = await source.cursorAt(group, starts[group])
+        if (checksum !== undefined) checksums[group] = checksum
+      }
       const bytes = await this.#call('store', path, { path: snapshot.path, zxid })
       const { isPartitioned } = source
       const taken = { history, serverId, isPartitioned, zxid, bytes }
-      return { format: 1, ...taken, fromMs, untilMs, starts, ends: starts }
+      return { format: 1, ...taken, fromMs, untilMs, starts, ends: starts, checksums }
     } finally {
       snapshot.release()
     }
   }
 
+  /** Closes the writer unless the server's data continues what the directory has. */
+  async #readNewest(): Promise<NewestBackup | undefined> {
+    if (this.#isClosed) throw closedError()
+    await this.#parts.volume.check(this.history)
+    const newest = await this.#call('newest', this.history)
+    if (await this.#parts.lineage.continues(newest)) return newest
+    this.#diverge()
+    return undefined
+  }
+
   async #archive(): Promise<number> {
     try {
-      if (this.#isStale) {
-        const found = await this.#call('newest', this.history)
+      if (this.#isStale || this.#parts.lineage.proven === undefined) {
+        const found = await this.#readNewest()
         const isUsable = found?.manifest.isPartitioned === this.#parts.source.isPartitioned
-        this.#open = isUsable ? [found] : []
+        const tailByGroup = found?.tailByGroup
+        this.#open = isUsable && tailByGroup !== undefined ? [{ ...found, tailByGroup }] : []
         this.#isStale = false
       }
       let bytes = 0
@@ -143,6 +177,7 @@ export class BackupWriter {
     if (unavailable !== undefined) throw unavailable
     const manifest = { ...backup.manifest, untilMs, ends }
     await this.#call('writeManifest', { path: backup.path, manifest })
+    this.#parts.lineage.extended(this.history, ends)
     this.#open = this.#open!.map((each) => (each === backup ? { ...backup, manifest } : each))
     return bytes
   }
@@ -185,12 +220,21 @@ export class BackupWriter {
 
   #end(backup: OpenBackup, reason: 'gap' | 'foreign'): 0 {
     this.#open = this.#open!.filter((each) => each !== backup)
-    this.#parts.ended(backup, reason)
+    if (reason === 'gap') this.#parts.ended(backup)
+    else this.#diverge()
     return 0
   }
 
+  #diverge(): void {
+    if (this.#isClosed) return
+    this.close()
+    this.#parts.diverged()
+  }
+
   readonly #call: DirectoryProcess['call'] = (name, ...args) =>
-    this.#isClosed
-      ? Promise.reject(new Error('This server has stopped taking backups'))
-      : this.#parts.directory.call(name, ...args)
+    this.#isClosed ? Promise.reject(closedError()) : this.#parts.directory.call(name, ...args)
+}
+
+function closedError(): Error {
+  return new Error('This server has stopped taking the backups of that history')
 }

@@ -5,14 +5,41 @@ import { type Disk, SnapshotWriter, versionDirectory } from '@quorate/log'
 import type { openConsistentImage } from '@quorate/partition'
 import { nativePlatform } from '../platform/native-platform.ts'
 
+export type MergedImage = Awaited<ReturnType<typeof openConsistentImage>>
+
+interface Place {
+  readonly disk: Disk
+  readonly dataDir: string
+  readonly signal: AbortSignal
+}
+
+/** A replica closes its image when its group changes leader, which the balancer may cause at any time. */
+const attemptsMax = 3
+
 /**
- * Closes the image. The caller removes the file. Recovery does too, because of its name.
- * @returns the file's path
+ * The caller removes the file. Recovery does too, because of its name.
+ * @param open called again if a group loses its image
+ * @returns the file's path, and the last result of `open`, whose image is closed
  */
-export async function writeMergedSnapshot(
-  image: Awaited<ReturnType<typeof openConsistentImage>>,
-  place: { readonly disk: Disk; readonly dataDir: string; readonly signal: AbortSignal },
-): Promise<string> {
+export async function writeMergedSnapshot<Opened extends { readonly image: MergedImage }>(
+  open: () => Promise<Opened>,
+  place: Place,
+): Promise<Opened & { readonly path: string }> {
+  for (let attempt = 1; ; attempt++) {
+    const opened = await open()
+    try {
+      return { ...opened, path: await write(opened.image, place) }
+    } catch (error) {
+      if (!isGroupFailure(error) || attempt === attemptsMax) throw error
+    }
+  }
+}
+
+export function isGroupFailure(error: unknown): boolean {
+  return (error as { readonly code?: unknown }).code === 'PARTITION_BACKUP_FAILED'
+}
+
+async function write(image: MergedImage, place: Place): Promise<string> {
   const writer = new SnapshotWriter(place.disk, versionDirectory(place.dataDir), image, {
     platform: nativePlatform,
     cut: image.cutSection,

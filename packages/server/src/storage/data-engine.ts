@@ -125,11 +125,16 @@ export function writeRestoreMarker(disk: Disk, dataDir: string, zxid: Zxid, done
 const smallFileBytesMax = 1_048_576
 
 /** The text of a file, or undefined if it does not exist. */
-export function readSmallFile(disk: Disk, directory: string, name: string): string | undefined {
+export function readSmallFile(
+  disk: Disk,
+  directory: string,
+  name: string,
+  bytesMax: number = smallFileBytesMax,
+): string | undefined {
   if (!disk.list(directory).includes(name)) return undefined
   const file = disk.openForRead(`${directory}/${name}`)
   try {
-    const bytes = Buffer.alloc(Math.min(file.size(), smallFileBytesMax))
+    const bytes = Buffer.alloc(Math.min(file.size(), bytesMax))
     return bytes.toString('utf8', 0, file.read(bytes, 0, bytes.length, 0))
   } finally {
     file.close()

@@ -13,7 +13,7 @@ function recordOf(content: string): BackupRecord {
   disk.makeDirectory('/data/version-2')
   writeFileAtomically(disk, '/data/version-2/backups.json', Buffer.from(content), rethrow)
   const record = new BackupRecord(disk, '/data')
-  record.load()
+  record.load(0)
   return record
 }
 
@@ -25,6 +25,19 @@ it('keeps its history through elections, but not through a restore', () => {
   record.enterEpoch(2_200)
   record.merge(stored, 2_200)
   assert.equal(record.current, undefined)
+})
+
+it('expects the folder of the last backup that an earlier release took here', () => {
+  assert.equal(recordOf(text.replace('/b', '/backups/history/b')).folder, '/backups/history')
+})
+
+it('trusts its proof only up to its anchor, and only for its history', () => {
+  const local = '"local":{"location":"/data/version-2","anchor":{"zxid":7},"proven":{"0":9,"1":2}}'
+  const record = recordOf(text.replace('{', `{${local},`))
+  assert.deepEqual([record.current, record.proven], [stored, { 0: 7, 1: 2 }])
+  record.merge(recordOf(text).begin(0), 0)
+  record.prove(stored.history, { 0: 9 })
+  assert.equal(record.proven, undefined)
 })
 
 it('ignores a file that is damaged or names no valid folder', () => {

@@ -60,7 +60,6 @@ test('a restart continues the backup, and other data begins a new history', opti
   assert.equal(continued.manifest.ends[0], newest.manifest.zxid)
   assert.ok(continued.manifest.untilMs >= newest.manifest.fromMs - 1)
 
-  // The copy is behind the archive, as after the rollback of a virtual machine.
   const third = await start(t, directory, copy, 'quorate.backup.retainCount=1')
   assert.match((await third.log.until('BACKUP_ARCHIVE_ENDED')).message, /a new history begins/)
   await third.backups.takeNow()
@@ -95,12 +94,8 @@ test('a directory that hangs delays neither writes nor the stop', options, async
   fs.mkdirSync(folder)
   execFileSync('mkfifo', [join(folder, 'backup.json')])
   const taking = assert.rejects(server.backups.takeNow(), /cancelled|stopped/)
-  // The server reads all manifests when it has written the new one, to remove old backups.
-  const manifests = (): string[] =>
-    fs
-      .readdirSync(directory, { recursive: true, encoding: 'utf8' })
-      .filter((it) => it.endsWith('.json'))
-  await until(() => manifests().length === 3, { timeoutMs: 60_000 })
+  // The server reads all manifests before it adds a backup.
+  await until(() => server.backups.status.isRunning, { timeoutMs: 60_000 })
   await server.write(10)
   await server.stop()
   await taking

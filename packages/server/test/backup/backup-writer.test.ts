@@ -37,10 +37,18 @@ async function writerWith(committed: (number | 'gap' | 'down')[], failing = new 
       isPartitioned: true,
       dataGroups: [1, 2],
       readLog,
+      cursorAt: () => Promise.resolve({ zxid: 5 }),
       takeSnapshot: () => Promise.resolve({ path: '/s', zxid: 5, starts, release }),
     },
     directory: { call } as WriterParts['directory'],
-    ended: (_backup, reason) => calls.push(`ended ${reason}`),
+    volume: { check: () => Promise.resolve() },
+    lineage: {
+      proven: starts,
+      continues: () => Promise.resolve(!(failing.has('evidence') && calls.includes('store'))),
+      extended() {},
+    },
+    ended: () => calls.push('ended'),
+    diverged: () => calls.push('diverged'),
   })
   await writer.archive()
   await writer.take()
@@ -64,7 +72,7 @@ it('archives the other groups while one is down, and claims no later time', asyn
 it('ends a backup whose log has been purged', async () => {
   const { writer, calls } = await writerWith([7, 'gap', 9])
   await writer.archive()
-  assert.deepEqual(calls, ['append 0', 'ended gap'])
+  assert.deepEqual(calls, ['append 0', 'ended'])
   assert.equal(writer.newest, null)
 })
 
@@ -72,7 +80,14 @@ it('removes a backup that cannot be stored, and no older one', async () => {
   const { writer, calls, failing } = await writerWith([5, 5, 5])
   failing.add('store')
   await assert.rejects(writer.take(), /full/)
-  assert.deepEqual(calls, ['begin', 'store', 'release', 'remove'])
+  assert.deepEqual(calls, ['newest', 'begin', 'store', 'release', 'remove'])
+})
+
+it('adds no backup if the data was replaced while it was taken', async () => {
+  const { writer, calls, failing } = await writerWith([5, 5, 5])
+  failing.add('evidence')
+  await assert.rejects(writer.take(), /stopped taking/)
+  assert.equal(calls.at(-1), 'diverged')
 })
 
 it('reads the directory again after a failed write', async () => {

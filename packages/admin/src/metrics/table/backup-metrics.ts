@@ -20,6 +20,11 @@ export const backupMetrics: MetricGroup = {
       ({ config }) => secondsOf(config.backup?.intervalMs),
     ),
     gauge(
+      'quorate_backup_failing',
+      '1 while backups or the archiving of the log fail, for example because their volume is gone, otherwise 0.',
+      ({ inspection }) => inspection?.backups && Number(inspection.backups.problem !== undefined),
+    ),
+    gauge(
       'quorate_backup_active',
       '1 on the member that takes the backups, otherwise 0.',
       ({ inspection }) => inspection?.backups && Number(inspection.backups.isActive),

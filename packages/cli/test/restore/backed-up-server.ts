@@ -1,0 +1,218 @@
+/** A real server with scheduled backups in this process, and the disasters that can befall it. Each write adds one numbered node. */
+import * as fs from 'node:fs'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { ZooKeeper } from '@quorate/client'
+import type { StoredBackup } from '@quorate/log/internal'
+import { utf8Encode } from '@quorate/protocol'
+import { resolveConfig, type RunningServer, startServer } from '@quorate/server'
+import { freePorts } from '../../../../harness/ports.ts'
+import { until } from '../../../../harness/wait.ts'
+import { BackupDirectory } from '../../../server/src/backup/backup-directory.ts'
+import type { BackupStatus } from '../../../server/src/backup/backup-status.ts'
+import { DirectoryError, DirectoryProcess } from '../../../server/src/backup/directory-process.ts'
+import { LineLog } from '../../../server/test/line-log.ts'
+import { placed } from '../../../server/test/partitions/placed-units.ts'
+import { temporaryDirectory } from '../../../server/test/server-fixture.ts'
+import { loadBackup } from '../../src/backup/load-backup.ts'
+import { run } from '../../src/restore/restore-command.ts'
+import { runTool } from '../tool-run.ts'
+import { backupsIn } from './archive.ts'
+
+/** The numbers of the writes that a tree has. */
+export type State = readonly number[]
+
+export interface Restored {
+  /** Undefined if the command has refused. */
+  readonly state: State | undefined
+  readonly notices: string
+}
+
+export const partitioned = 'quorate.partitions=/t/*\nquorate.partitions.groups=1'
+const wait = { timeoutMs: 60_000 }
+
+export class BackedUpServer {
+  readonly root = temporaryDirectory()
+  readonly volume = join(this.root, 'volume')
+  readonly directory = join(this.volume, 'backups')
+  readonly log = new LineLog()
+  dataDir = join(this.root, 'data')
+  state: State = []
+  clockOffsetMs = 0
+  isMounted = true
+  readonly #lines: string
+  readonly #calls: Promise<unknown>[] = []
+  #server: RunningServer | undefined
+  #writeCount = 0
+
+  /** @param lines with `quorate.consensus`, the server is an ensemble of one member, and each start begins an epoch */
+  static async start(t: TestContext, lines = ''): Promise<BackedUpServer> {
+    const member = lines.includes('consensus')
+      ? `standaloneEnabled=false\nserver.1=127.0.0.1:${(await freePorts(2)).join(':')}`
+      : ''
+    const server = new BackedUpServer(t, `${lines}\n${member}`)
+    await server.start()
+    await server.log.until('BACKUP_SAVED')
+    return server
+  }
+
+  private constructor(t: TestContext, lines: string) {
+    this.#lines = lines
+    fs.mkdirSync(this.dataDir)
+    fs.writeFileSync(join(this.dataDir, 'myid'), '1')
+    const { now } = Date
+    Date.now = () => now() + this.clockOffsetMs
+    // A child process for each start would take most of the time, and have another clock.
+    const files = new BackupDirectory({
+      directory: this.directory,
+      serverId: 1,
+      dataDirectories: [],
+    })
+    const call = (name: keyof BackupDirectory, ...args: unknown[]): Promise<unknown> => {
+      const work = Promise.resolve().then((): unknown => Reflect.apply(files[name], files, args))
+      this.#calls.push(work)
+      return work.catch((error: unknown) => Promise.reject(new DirectoryError(String(error))))
+    }
+    t.mock.method(DirectoryProcess.prototype, 'call', call)
+    t.after(() => this.stop().finally(() => (Date.now = now)))
+  }
+
+  get status(): BackupStatus {
+    return this.#server!.operations!.backups!.status
+  }
+
+  get histories(): readonly string[] {
+    const names = backupsIn(this.directory).map(({ manifest }) => manifest.history)
+    return [...new Set(names)].map((name) => join(this.directory, name))
+  }
+
+  async start(): Promise<void> {
+    const path = join(this.root, 'zoo.cfg')
+    const text = `dataDir=${this.dataDir}\nclientPort=0\nclientPortAddress=127.0.0.1\nforceSync=no\npreAllocSize=16\ntickTime=200\ninitLimit=100\nsyncLimit=100\nmaxSessionTimeout=60000
+quorate.backup.dir=${this.directory}\nquorate.backup.retainCount=2\nquorate.backup.interval=999d\n${this.#lines}`
+    fs.writeFileSync(path, text)
+    const { config } = resolveConfig({ file: { path, text } })
+    const server = (this.#server = await startServer({ config, log: this.log }))
+    await until(
+      () =>
+        server.mode !== undefined && server.operations!.inspection.health?.notReady === undefined,
+      wait,
+    )
+  }
+
+  /** Unless it `archives`, the last writes may be missing from the backups, as after a crash. */
+  async stop({ archives = false } = {}): Promise<void> {
+    if (archives) await this.#server?.operations!.maintenance.drainForStop()
+    await this.#server?.stop()
+    this.#server = undefined
+    await Promise.allSettled(this.#calls.splice(0))
+  }
+
+  async write(count = 1): Promise<void> {
+    await using zk = new ZooKeeper(`127.0.0.1:${this.#server!.port}`)
+    for (const path of this.state.length === 0 ? ['/t', '/t/u'] : [])
+      await zk.createIfAbsent(path, '')
+    if (this.#lines.includes(partitioned)) await placed(this.#server!, ['/t/u'])
+    for (let i = 0; i < count; i++) {
+      await zk.create(`/t/u/${++this.#writeCount}`, '')
+      this.state = [...this.state, this.#writeCount]
+    }
+  }
+
+  /** A time by the server's clock that is after all writes so far, and before all later ones. */
+  async mark(): Promise<string> {
+    const timeMs = Date.now()
+    await until(() => Date.now() > timeMs + 1, wait)
+    return new Date(timeMs).toISOString()
+  }
+
+  async backUp(): Promise<StoredBackup> {
+    await this.#server!.operations!.backups!.takeNow()
+    const { message } = this.log.lines.findLast(({ code }) => code === 'BACKUP_SAVED')!
+    return backupsIn(/backup (\S+),/.exec(message)![1])[0]
+  }
+
+  /** Writes, and then deletes the root group's logs and snapshots of everything before. */
+  async purge(): Promise<void> {
+    const old = this.#dataFiles(false)
+    for (let i = 0; i < 2; i++) {
+      await this.write()
+      await this.#server!.operations!.snapshots.take()
+    }
+    for (const path of old) fs.rmSync(path, { force: true })
+    // The attempt stands for the next round, which is up to ten seconds away.
+    await this.backUp().catch(() => {})
+    await this.write()
+  }
+
+  /** An unmounted volume leaves an empty mount point. The next mount fails if anything was written there. */
+  async setMounted(isMounted: boolean): Promise<void> {
+    if (isMounted === this.isMounted) return
+    await until(() => this.#server === undefined || !this.status.isRunning, wait)
+    const away = join(this.root, 'away')
+    this.isMounted = isMounted
+    if (isMounted) return fs.renameSync(away, this.volume)
+    fs.renameSync(this.volume, away)
+    fs.mkdirSync(this.volume)
+  }
+
+  /** As a clean-up job does, which leaves the epochs and the record of the backups. */
+  wipe(): void {
+    for (const path of this.#dataFiles(true)) fs.rmSync(path)
+    // Raft refuses to start with only its own state.
+    for (const name of this.#lines.includes('raft') ? ['consensusState', 'currentEpoch'] : [])
+      fs.rmSync(join(this.dataDir, 'version-2', name))
+    this.state = []
+  }
+
+  /** @returns a function that puts the present files back in place, as the rollback of a virtual machine does */
+  saveDisk(): () => void {
+    const [copy, state] = [this.copyData(), this.state]
+    return () => {
+      for (const parent of [this.dataDir, join(this.dataDir, 'version-2')])
+        for (const name of fs.readdirSync(parent))
+          if (name !== 'version-2') fs.rmSync(join(parent, name), { recursive: true })
+      fs.cpSync(copy, this.dataDir, { recursive: true })
+      this.state = state
+    }
+  }
+
+  copyData(): string {
+    const copy = temporaryDirectory()
+    fs.cpSync(this.dataDir, copy, { recursive: true })
+    return copy
+  }
+
+  /** Restores into a new directory. */
+  restore(from: string, ...args: string[]): Promise<Restored> {
+    const dataDir = temporaryDirectory()
+    return this.#restore([from, dataDir, ...args], dataDir)
+  }
+
+  async restoreInPlace(from: string): Promise<void> {
+    const args = [from, join(this.root, 'zoo.cfg'), '--replace']
+    const { state, notices } = await this.#restore(args, this.dataDir)
+    if (state === undefined) throw new Error(notices)
+    this.state = state
+  }
+
+  async #restore(args: readonly string[], dataDir: string): Promise<Restored> {
+    const result = await runTool(run, args)
+    const notices = result.notices.join('\n')
+    if (result.code !== 0) return { state: undefined, notices }
+    const folder = join(dataDir, 'version-2')
+    const name = fs.readdirSync(folder).find((each) => each.startsWith('snapshot.'))!
+    const { znodes } = (await loadBackup(join(folder, name), undefined)).tree
+    const find = (path: string): number => znodes.find(utf8Encode(path), 0, path.length)
+    const all = Array.from({ length: this.#writeCount }, (_, i) => i + 1)
+    return { state: all.filter((each) => find(`/t/u/${each}`) !== find('/missing')), notices }
+  }
+
+  #dataFiles(includesGroups: boolean): readonly string[] {
+    const pattern = /version-2\/(?:log|snapshot)\.[\da-f]+$/
+    return fs
+      .readdirSync(this.dataDir, { recursive: true, encoding: 'utf8' })
+      .filter((name) => pattern.test(name) && (includesGroups || !name.startsWith('groups')))
+      .map((name) => join(this.dataDir, name))
+  }
+}
