@@ -69,6 +69,7 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
     ['stored-tree', 35, 'heavy', { command: 'npm run -s test:stored' }],
     ['cases/general', 185, 'light', cases('.', 22_500)],
     ['cases/production', 100, 'light', cases('production', 22_700, 'kubernetes')],
+    ['cases/safeguards', 150, 'light', cases('safeguards', 22_900)],
     ['accept/kazoo-partitioned', 80, 'alone', kazoo({ passed: 297, server: '.ci/partitioned-kazoo-server' }, 'eventlet_handler', 'gevent_handler', 'test_partitioner')],
     ['accept/node-zookeeper', 75, 'light', acceptance('node-zookeeper', { passed: 14 })],
     ['accept/taskflow', 15, 'light', acceptance('taskflow', { passed: 35 })],
