@@ -69,6 +69,7 @@ async function work(path: string, options: ImportArguments, messages: Messages):
           ? ''
           : `, and ${verb} ${counted(writer.existingCount, 'existing node')}`
       messages.say(`Created ${counted(writer.createdCount, 'node')} at ${root}${others}.`)
+      checkCounters(writer, outline, options)
     })
   } finally {
     file.close()
@@ -137,6 +138,19 @@ async function createAncestors(
   const path = parentOf(root)
   if (await writer.writeAncestor({ path, acl, sequence: sequenceAfter(root, false) }))
     say(`Created the missing parent ${path} with ${acl ? 'the given' : 'an open'} ACL.`)
+}
+
+/** The counters for a file of version 1 are only guessed from names, so a warning is enough there. */
+function checkCounters(
+  { lowCounters }: SubtreeWriter,
+  { version }: Outline,
+  { sequenceStepsMax }: ImportArguments,
+): void {
+  if (lowCounters.length === 0 || version === 1 || sequenceStepsMax === 0) return
+  throw new DataToolError(
+    'IMPORT_INCOMPLETE',
+    `All nodes were imported, but ${counted(lowCounters.length, 'sequence counter')} stayed too low. The warnings have the remedy. To accept low counters, pass --sequence-steps 0.`,
+  )
 }
 
 function incomplete(

@@ -18,7 +18,7 @@ after(() => server.close())
 
 const run = (...args: string[]) => runTool(quorate, [...args, '--server', server.connectString])
 
-/** @returns the warnings */
+/** @returns the warnings and errors */
 async function imported(
   version: number,
   entries: { path: string; sequence?: number }[],
@@ -30,7 +30,7 @@ async function imported(
     JSON.stringify({ format: 'quorate-export', version, root: nodes[0].path, nodes }),
   )
   const { code, notices } = await run('import', file, '--existing', 'skip', ...args)
-  assert.equal(code, 0, notices.join())
+  assert.equal(code, notices.join().includes('IMPORT_INCOMPLETE') ? 1 : 0, notices.join())
   return notices.join()
 }
 
@@ -84,12 +84,18 @@ it('treats a marker with a lower or invalid number as an ordinary child', async 
 it('raises a counter one by one without ADMIN, up to --sequence-steps', async () => {
   await zk.create('/steps', '', { acl: [{ ...openAcl[0], perms: Perms.all & ~Perms.admin }] })
   const nodes = [{ path: '/steps', sequence: 600 }]
-  assert.match(await imported(2, nodes, '--sequence-steps', '9'), /--sequence-steps 599/)
+  assert.match(
+    await imported(2, nodes, '--sequence-steps', '9'),
+    /--sequence-steps 599.*INCOMPLETE/,
+  )
   assert.equal(await imported(2, nodes), '')
   assert.equal(await nextIn('/steps'), 600)
 })
 
-it('warns of an existing node whose ACL keeps its counter low', async () => {
+it('fails if an ACL keeps a counter low, unless the counter is guessed or waived', async () => {
   await zk.create('/closed', '', { acl: [{ ...openAcl[0], perms: Perms.read }] })
-  assert.match(await imported(2, [{ path: '/closed', sequence: 5 }]), /counter of \/closed.*NoAuth/)
+  const nodes = [{ path: '/closed', sequence: 5 }]
+  assert.match(await imported(2, nodes), /counter of \/closed.*NoAuth.*INCOMPLETE/)
+  assert.match(await imported(2, nodes, '--sequence-steps', '0'), /NoAuth(?!.*INCOMPLETE)/)
+  assert.match(await imported(1, nodes), /NoAuth(?!.*INCOMPLETE)/)
 })
