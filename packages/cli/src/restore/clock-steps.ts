@@ -62,6 +62,11 @@ export function checkClocks(
     const doubt = doubtIn(chosen, group, { toTimeMs, archivedMs })
     if (doubt !== undefined) return warn(`A clock was wrong: ${doubt} than the requested time.`)
   }
+  const { repeated } = chosen.manifest
+  if (repeated !== undefined && repeated.fromMs <= toTimeMs && toTimeMs <= repeated.untilMs)
+    warn(
+      `A clock was set back from ${formatTime(repeated.untilMs)} to ${formatTime(repeated.fromMs)}, so it may have shown the requested time twice. The restored state may be newer than you intend. Check it with "quorate log".`,
+    )
 }
 
 /** Describes the first transaction up to the end of the replay whose date cannot be right. */

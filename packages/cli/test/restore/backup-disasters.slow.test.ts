@@ -54,8 +54,6 @@ class Disasters {
 
   async stepClock(choice: number): Promise<void> {
     this.#server.clockOffsetMs = offsetsMs[choice % offsetsMs.length]
-    // A backup by a clock that is behind claims earlier times, and retention removes the ones that contradict it.
-    if (this.#server.clockOffsetMs < 0) for (const mark of this.#marks) mark.state = undefined
     await this.write(choice)
   }
 

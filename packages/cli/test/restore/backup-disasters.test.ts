@@ -137,6 +137,21 @@ for (const [side, offsetMs, expected] of [
     assert.match((await server.restore(server.directory, '--to-time', time)).notices, expected)
   })
 
+test('a restore warns about a time that the clock has shown twice', options, async (t) => {
+  const server = await BackedUpServer.start(t)
+  const time = await server.mark()
+  await server.backUp()
+  server.clockOffsetMs = -monthMs
+  await server.write()
+  // Retention removes the backups from before the step.
+  for (let i = 0; i < 3; i++) await server.backUp()
+  server.clockOffsetMs = 0
+  const later = await server.mark()
+  await server.stop({ archives: true })
+  assert.match((await server.restore(server.directory, '--to-time', time)).notices, /twice/)
+  assert.equal((await server.restore(server.directory, '--to-time', later)).notices, '')
+})
+
 test('a partitioned backup without its cut section is refused', options, async (t) => {
   const server = await BackedUpServer.start(t, partitioned)
   await server.write()

@@ -40,6 +40,8 @@ export interface BackupManifest {
   readonly checksums?: Readonly<Record<number, number>>
   /** One more than that of the directory's previous backup. It orders the backups of an idle ensemble. */
   readonly sequence?: number
+  /** The times that a clock shows twice, because it was set back during this backup or an earlier one. */
+  readonly repeated?: { readonly fromMs: number; readonly untilMs: number }
 }
 
 export interface StoredBackup {
@@ -115,7 +117,7 @@ function readManifest(disk: Disk, path: string): BackupManifest {
 export function parseManifest(text: string): BackupManifest | undefined {
   try {
     const found = JSON.parse(text) as BackupManifest
-    const { serverId, zxid, bytes, fromMs, untilMs, starts, ends } = found
+    const { serverId, zxid, bytes, fromMs, untilMs, starts, ends, repeated = found } = found
     const optional = [found.sequence ?? 0, ...Object.values(found.checksums ?? {})]
     const zxids = [starts, ends].flatMap((each) => [each[0], ...Object.values(each)])
     const isValid =
@@ -125,7 +127,7 @@ export function parseManifest(text: string): BackupManifest | undefined {
       [serverId, zxid, bytes, ...zxids, ...optional].every((each) =>
         isWhole(each, Number.MAX_SAFE_INTEGER),
       ) &&
-      [fromMs, untilMs].every((each) => isWhole(each, timeMsMax))
+      [fromMs, untilMs, repeated.fromMs, repeated.untilMs].every((each) => isWhole(each, timeMsMax))
     return isValid ? found : undefined
   } catch {
     return undefined

@@ -38,6 +38,8 @@ export interface WriterParts {
 const fileBytes = 4 * 1_048_576
 const syncPollMs = 20
 const syncPollsMax = 500
+/** The clocks of two members may differ by this much. */
+const clockErrorMsMax = 1_000
 
 export class BackupWriter {
   readonly history: string
@@ -75,8 +77,11 @@ export class BackupWriter {
     try {
       const manifest = await this.#store(path)
       // The data or the directory may have been replaced since the last round.
-      const sequence = ((await this.#readNewest())?.manifest.sequence ?? 0) + 1
-      backup = { path, manifest: { ...manifest, sequence } }
+      const previous = (await this.#readNewest())?.manifest
+      const sequence = (previous?.sequence ?? 0) + 1
+      const repeated = previous && repeatedTimes(previous)
+      const isRepeated = repeated !== undefined && manifest.fromMs <= repeated.untilMs
+      backup = { path, manifest: { ...manifest, sequence, ...(isRepeated && { repeated }) } }
       await this.#call('writeManifest', backup)
     } catch (error) {
       await this.#call('remove', path).catch(() => {})
@@ -157,6 +162,7 @@ export class BackupWriter {
   async #extend(backup: OpenBackup): Promise<number> {
     // A transaction of this very millisecond may still follow.
     const untilMs = Date.now() - 1
+    const repeated = repeatedTimes(backup.manifest)
     const groups = [0]
     const ends: Record<number, Zxid> = {}
     let bytes = 0
@@ -175,7 +181,7 @@ export class BackupWriter {
       if (group === 0) groups.push(...this.#parts.source.dataGroups)
     }
     if (unavailable !== undefined) throw unavailable
-    const manifest = { ...backup.manifest, untilMs, ends }
+    const manifest = { ...backup.manifest, untilMs, ends, ...(repeated && { repeated }) }
     await this.#call('writeManifest', { path: backup.path, manifest })
     this.#parts.lineage.extended(this.history, ends)
     this.#open = this.#open!.map((each) => (each === backup ? { ...backup, manifest } : each))
@@ -233,6 +239,16 @@ export class BackupWriter {
 
   readonly #call: DirectoryProcess['call'] = (name, ...args) =>
     this.#isClosed ? Promise.reject(closedError()) : this.#parts.directory.call(name, ...args)
+}
+
+/** Widens the manifest's range if the clock has been set back since it was written. */
+function repeatedTimes({ untilMs, repeated }: BackupManifest): BackupManifest['repeated'] {
+  const nowMs = Date.now()
+  if (nowMs >= untilMs - clockErrorMsMax) return repeated
+  return {
+    fromMs: Math.min(nowMs, repeated?.fromMs ?? nowMs),
+    untilMs: Math.max(untilMs, repeated?.untilMs ?? untilMs),
+  }
 }
 
 function closedError(): Error {
