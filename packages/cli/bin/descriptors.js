@@ -23,7 +23,9 @@ function descriptorsOf(pid) {
   const directory = `/proc/${pid}/fd`
   return orNone(() => fs.readdirSync(directory)).flatMap((name) => {
     const link = `${directory}/${name}`
-    return orNone(() => [{ fd: Number(name), target: fs.readlinkSync(link), mode: fs.lstatSync(link).mode }])
+    return orNone(() => [
+      { fd: Number(name), target: fs.readlinkSync(link), mode: fs.lstatSync(link).mode },
+    ])
   })
 }
 
