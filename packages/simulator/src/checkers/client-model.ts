@@ -10,6 +10,7 @@ import type {
   ChangeReported,
   ClientOpened,
   Connected,
+  Dialled,
   Invoked,
   Notified,
   Refused,
@@ -106,10 +107,11 @@ export class ClientModel {
     return [...this.#calls.values()].some(({ isSettled }) => !isSettled)
   }
 
-  dialled(server: string, atUs: number): string | undefined {
+  dialled({ server, busyServers = [] }: Dialled, atUs: number): string | undefined {
     // A client that is connected dials only the other servers.
     const choiceCount = this.#servers.length - Math.min(1, this.#connectionCount)
-    const again = server === this.#lastServer && choiceCount > 1
+    const isAnotherFree = this.#servers.some((it) => it !== server && !busyServers.includes(it))
+    const again = server === this.#lastServer && choiceCount > 1 && isAnotherFree
     this.#lastServer = server
     this.#wasLastDialBeside = this.#connectionCount > 0
     if (again) return this.#says(`connects to ${server} twice in a row`)

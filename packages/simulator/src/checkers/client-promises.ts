@@ -18,7 +18,7 @@ const checkIntervalUs = 500 * usPerMs
  * 3. Every watch event on the wire is delivered once to each listener that waits for it, in the wire order of events and replies.
  * 4. The reported session state is accurate. Connected and disconnected match the wire. Expired is reported promptly when a server says so,
  *    or after 4/3 of the timeout in silence.
- * 5. The client never dials the same server twice in a row if there are others, and registers all watches first on each new connection.
+ * 5. The client never dials the same server twice in a row if another is free, and registers all watches first on each new connection.
  */
 export class ClientPromises implements Checker {
   readonly name = 'client-promises'
@@ -82,7 +82,7 @@ function observeClient(
 ): string | undefined {
   switch (observation.type) {
     case 'dialled':
-      return client.dialled(observation.server, atUs)
+      return client.dialled(observation, atUs)
     case 'called':
       client.called(observation, atUs)
       return undefined

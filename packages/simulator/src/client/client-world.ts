@@ -37,9 +37,11 @@ const noticeFrame = concatBytes([encode(int, noticeBody.length), noticeBody])
 
 export function createClientWorld(parts: ClientWorldParts): ClientWorld {
   const writes = new Map<number, SentRequest>()
+  const serverByLink = new Map<TappedLink, string>()
   return {
     transport: {
-      dial: ({ host: server }, listener) => new TappedLink(parts, server, { listener, writes }),
+      dial: ({ host: server }, listener) =>
+        new TappedLink(parts, server, { listener, writes, serverByLink }),
     },
     clock: createClock(parts),
     random: parts.random,
@@ -68,6 +70,8 @@ function createClock({ host, turns }: ClientWorldParts): Clock {
 interface LinkParts {
   readonly listener: LinkListener
   readonly writes: Map<number, SentRequest>
+  /** The client's open links. */
+  readonly serverByLink: Map<TappedLink, string>
 }
 
 class TappedLink implements Link {
@@ -78,7 +82,11 @@ class TappedLink implements Link {
   readonly #turns: PromiseTurns
   #isOver = false
 
-  constructor(parts: ClientWorldParts, server: string, { listener, writes }: LinkParts) {
+  constructor(
+    parts: ClientWorldParts,
+    server: string,
+    { listener, writes, serverByLink }: LinkParts,
+  ) {
     const { host, network, turns, observe } = parts
     this.#parts = parts
     this.#listener = listener
@@ -94,7 +102,9 @@ class TappedLink implements Link {
       drained: () => {},
       closed: (cause) => this.#closed(cause),
     }
-    observe({ type: 'dialled', client: host.name, server })
+    for (const link of serverByLink.keys()) if (link.#isOver) serverByLink.delete(link)
+    observe({ type: 'dialled', client: host.name, server, busyServers: [...serverByLink.values()] })
+    serverByLink.set(this, server)
     parts.tapped(this.#tap)
   }
 

@@ -308,6 +308,8 @@ export interface Dialled {
   readonly type: 'dialled'
   readonly client: string
   readonly server: string
+  /** The servers that the client is still dialling, or is connected to. */
+  readonly busyServers?: readonly string[]
 }
 
 /** A method of a real client was called. */

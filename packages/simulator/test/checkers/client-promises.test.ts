@@ -330,6 +330,8 @@ test('client-promises: another server is tried after one that was lost', () => {
   const lost = [disconnected, stateTold('disconnected')]
   assert.equal(judge(start, lost, [dialled('server2')]), undefined)
   assert.match(judge(start, lost, [dialled('server1')])!, /twice in a row/)
+  const besideOthers = { ...dialled('server1'), busyServers: ['server2', 'server3'] }
+  assert.equal(judge(start, lost, [besideOthers]), undefined)
   // The first dial belongs to a move that failed.
   assert.equal(judge(start, [dialled('server2')], lost, [dialled('server2')]), undefined)
 })

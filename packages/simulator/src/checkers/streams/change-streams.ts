@@ -51,6 +51,7 @@ export class ChangeStreams implements Checker {
     'historyRead',
     'retained',
     'connected',
+    'disconnected',
     'faultsEnded',
     'ended',
   ]
@@ -59,6 +60,11 @@ export class ChangeStreams implements Checker {
   readonly #beginZxidByServer = new Map<string, Zxid>()
   /** A client may still be reading from its previous server. */
   readonly #lastServersByClient = new Map<string, readonly string[]>()
+  /** A client's process has further sessions, such as one that queries outcomes. */
+  readonly #openByConnection = new Map<
+    number,
+    { readonly client: string; readonly server: string }
+  >()
   #haveFaultsEnded = false
 
   constructor(committed: CommittedTree, lanes: Lanes = singleLane) {
@@ -74,8 +80,10 @@ export class ChangeStreams implements Checker {
       const { client, server } = observation
       const previous = this.#lastServersByClient.get(client)?.slice(-1) ?? []
       this.#lastServersByClient.set(client, [...previous, server])
+      this.#openByConnection.set(observation.connection, observation)
       this.#noteBeginning(client)
-    }
+    } else if (observation.type === 'disconnected')
+      this.#openByConnection.delete(observation.connection)
     if (observation.type === 'ended') return this.#ended()
     if (observation.type === 'historyRead') return this.#historyRead(observation)
     if (observation.type !== 'streamed') return undefined
@@ -115,7 +123,9 @@ export class ChangeStreams implements Checker {
   #noteBeginning(client: string): void {
     const reader = this.#readers.get(client)
     if (reader === undefined) return
-    const servers = this.#lastServersByClient.get(client) ?? []
+    const servers = [...(this.#lastServersByClient.get(client) ?? [])]
+    for (const open of this.#openByConnection.values())
+      if (open.client === client) servers.push(open.server)
     for (const [server, zxid] of this.#beginZxidByServer)
       if (this.#changes.lanes !== singleLane || servers.includes(server))
         reader.beginZxid = Math.max(reader.beginZxid, zxid)
