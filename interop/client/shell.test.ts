@@ -46,7 +46,7 @@ const conversations: Readonly<Record<string, readonly string[]>> = {
     'addauth digest alice:secret',
     'create /locked x auth::cdrwa',
     'getAcl -s /locked',
-    'setAcl -s /locked world:anyone:r,digest:x:y:z',
+    'setAcl -s /locked world:anyone:r,digest:x:y:r',
     'set /locked y',
     'create /bad x nonsense:x:cdrwa',
     'delete /locked',

@@ -72,7 +72,7 @@ async function attemptsOnEveryPort(role: Role): Promise<Attempt[]> {
     { name: 'an expired certificate', change: await issued(ca, { notAfter: inDays(-1) }), refusal: [tls, /has expired/] },
     { name: 'a certificate that is not valid yet', change: await issued(ca, { notBefore: inDays(1) }), refusal: [tls, /not valid yet/] },
     { name: 'a revoked certificate', change: { certificate: revoked }, hasCrl: true, refusal: [tls, /is revoked/] },
-    { name: 'a CA that the CRL does not cover', change: await issued(trusts[other].ca), hasCrl: true, refusal: [tls, /no revocation list/] },
+    { name: 'a foreign CA while revocation is checked', change: await issued(trusts[other].ca), hasCrl: true, refusal: [tls, untrusted] },
     { name: 'a certificate for another host', change: await issued(ca, { hosts: ['other.example'] }), refusal: [tls, /not (for|name) 127\.0\.0\.1/] },
     { name: 'a certificate only for accepting connections', change: await issued(ca, { usage: ['server'] }), refusal: [tls, /key usage/] },
     { name: 'a disabled TLS version', change: { tls: { ca: ca.cert, maxVersion: 'TLSv1.2' } }, refusal: [tls, /no TLS version in common/] },

@@ -178,7 +178,10 @@ describe('a conversion that is interrupted', () => {
     assert.throws(() => conversion.run(() => assert.fail('read-only')), /read-only/)
     assert.throws(() => abortConversion(disk, servers), /can no longer be aborted/)
     assert.throws(() => convert(disk, servers, requestFor('paxos')), /a different conversion/)
-    assert.throws(() => convert(disk, [second], requestFor('raft')), /also needs servers 1, 3/)
+    assert.throws(
+      () => convert(disk, [second], requestFor('raft')),
+      /also needs servers 1 \(s1\), 3 \(s3\)/,
+    )
   })
 
   it('resumes from the files of format 1', async () => {
