@@ -32,8 +32,12 @@ export function simulate(...runs: readonly string[]): Check {
   }
 }
 
-export function released(check: string): Check {
-  return { command: `TREE=$PWD ../shared/released/${check}`, needs: ['shared'] }
+/** @param firstPort the first of 100 ports that no other suite uses. A check picks its ports long before it listens on them. */
+export function released(check: string, firstPort: number): Check {
+  return {
+    command: `TREE=$PWD PORT_BASE=${firstPort} ../shared/released/${check}`,
+    needs: ['shared'],
+  }
 }
 
 /** @param firstPort the first of 200 ports that no other suite uses. The test kit uses the cases' default range. */

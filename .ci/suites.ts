@@ -44,8 +44,8 @@ const rowsByStage: Readonly<Record<Stage, (rotation: Rotation) => readonly Row[]
 
   tests: () => [
     ['tests', 275, 'alone', { command: 'npm test', files: testsOfKind('fast') }],
-    ['released/api', 35, 'light', released('check-api')],
-    ['released/data', 100, 'light', released('check-data')],
+    ['released/api', 35, 'light', released('check-api', 32_100)],
+    ['released/data', 100, 'light', released('check-data', 32_200)],
   ],
 
   always: (rotation) => [
