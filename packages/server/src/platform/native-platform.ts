@@ -9,6 +9,7 @@ import { crc32 as nativeCrc32 } from 'node:zlib'
 import { adler32, crc32, type Platform, utf8Decode, utf8Encode } from '@quorate/protocol'
 import { seedPathHash } from '@quorate/tree'
 import { vectorAdler32 } from './vector-adler32.ts'
+import { vectorCrc32, vectorCrcBytesMin } from './vector-crc32.ts'
 
 seedPathHash(randomInt(2 ** 32))
 
@@ -17,7 +18,8 @@ const adlerNativeFrom = 160
 const copyNativeFrom = 80
 const decodeNativeFrom = 14
 
-/** Compiled when it is first needed. */
+/** Compiled when they are first needed. */
+let longCrc32: typeof crc32 | undefined
 let nativeAdler32: typeof adler32 | undefined
 
 /** Buffer's decoder works on any Uint8Array when it is called as a plain function, which saves making a Buffer. */
@@ -32,10 +34,17 @@ function span(bytes: Uint8Array, start: number, end: number): Uint8Array {
   return start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end)
 }
 
+function zlibCrc32(seed: number, bytes: Uint8Array, start: number, end: number): number {
+  return nativeCrc32(span(bytes, start, end), seed)
+}
+
 export const nativePlatform: Platform = {
   crc32(seed, bytes, start, end) {
     if (end - start < crcNativeFrom) return crc32(seed, bytes, start, end)
-    return nativeCrc32(span(bytes, start, end), seed)
+    if (end - start < vectorCrcBytesMin) return zlibCrc32(seed, bytes, start, end)
+    // On ARM, zlib uses the processor's CRC instructions.
+    longCrc32 ??= (process.arch === 'x64' && vectorCrc32()) || zlibCrc32
+    return longCrc32(seed, bytes, start, end)
   },
   adler32(seed, bytes, start, end) {
     if (end - start < adlerNativeFrom) return adler32(seed, bytes, start, end)

@@ -1,11 +1,21 @@
 /**
- * The subset of WebAssembly's binary format (core specification 2.0, chapter 5) that one vector loop needs. WebAssembly is the only way to
+ * The subset of WebAssembly's binary format (core specification 2.0, chapter 5) that the checksums need. WebAssembly is the only way to
  * use SIMD instructions without a compiler or a binary for each platform.
  *
  * Instructions are nested as in the folded text format: an instruction's operands are its arguments, and are emitted first.
  */
 export type Code = readonly number[]
 type Instruction = (...operands: Code[]) => Code
+type Load = (address: Code, offset?: number) => Code
+type Store = (address: Code, value: Code, offset?: number) => Code
+
+function load(...bytes: number[]): Load {
+  return (address, offset = 0) => [...address, ...bytes, 0, ...number(offset)]
+}
+
+function store(...bytes: number[]): Store {
+  return (address, value, offset) => load(...bytes)([...address, ...value], offset)
+}
 
 function instruction(...bytes: number[]): Instruction {
   return (...operands) => [...operands.flat(), ...bytes]
@@ -25,10 +35,19 @@ export const doWhile = (body: readonly Code[], condition: Code): Code =>
 
 export const i32 = (value: number): Code => [0x41, ...number(value)]
 export const i32Add: Instruction = instruction(0x6a)
+export const i32Subtract: Instruction = instruction(0x6b)
+export const i32And: Instruction = instruction(0x71)
+export const i32Xor: Instruction = instruction(0x73)
+export const i32ShiftLeft: Instruction = instruction(0x74)
+export const i32ShiftRight: Instruction = instruction(0x76)
 export const i32IsLess: Instruction = instruction(0x49)
+export const i32Load: Load = load(0x28)
+export const i32LoadByte: Load = load(0x2d)
+export const i32Store: Store = store(0x36)
 
-export const v128Load: Instruction = instruction(0xfd, 0x00, 0, 0)
-export const v128Store: Instruction = instruction(0xfd, 0x0b, 0, 0)
+export const v128Load: Load = load(0xfd, 0x00)
+export const v128Store: Store = store(0xfd, 0x0b)
+export const v128Xor: Instruction = instruction(0xfd, 0x51)
 export const i16x8OfLowBytes: Instruction = instruction(0xfd, 0x89, 0x01)
 export const i16x8OfHighBytes: Instruction = instruction(0xfd, 0x8a, 0x01)
 export const i16x8Add: Instruction = instruction(0xfd, 0x8e, 0x01)
