@@ -61,7 +61,6 @@ const sliceCost = 1_000
 const sliceMsMax = 5
 /** A client's unanswered reads may be expected to return this much. */
 const expectedReplyBytesMax = 2 * 1_048_576
-const stallMs = 250
 /** A client that a rate delays sends several requests each time it is woken. */
 const sleepMsMin = 5
 /** Clients give up after two thirds of their session timeout without input, and kazoo after a third with an unanswered ping. */
@@ -293,7 +292,7 @@ export class Admission implements AdmissionView {
     if (windows.length === 0) return
     const counts = windows.map((it) => it.addedCount)
     this.#isWatchingStalls = true
-    this.#ports.after(stallMs, () => {
+    this.#ports.after(Math.max(...windows.map(({ stallMs }) => stallMs)), () => {
       this.#isWatchingStalls = false
       for (const [at, window] of windows.entries())
         if (window.addedCount === counts[at] && !window.queue.isEmpty) window.forgetAll()

@@ -15,6 +15,8 @@ const slackFactor = 8
 export class LightClients {
   /** The factor by which queues may be longer now. */
   slack = 1
+  /** Whether a light client has lately been active beside a heavy one. */
+  isActive = false
   readonly #costs = new Float64Array(1_024)
   #periodEndMs = -Infinity
   #seenAtMs = -Infinity
@@ -28,12 +30,14 @@ export class LightClients {
   advance(nowMs: number): void {
     if (nowMs < this.#periodEndMs) return
     const hadHeavy = this.#hasHeavy
-    this.#hasHeavy = this.#costs.some((cost) => cost >= lightCostMax)
+    const heaviest = Math.max(...this.#costs)
+    this.#hasHeavy = heaviest >= lightCostMax
+    // Clients that are all being held back send little too, but none sends much less than the others.
+    const costMax = Math.min(lightCostMax, heaviest / 8)
     // In the period in which a load begins, its clients still look light.
-    if (hadHeavy && this.#costs.some((cost) => cost > 0 && cost < lightCostMax))
-      this.#seenAtMs = nowMs
-    this.slack =
-      hadHeavy && this.#hasHeavy && nowMs - this.#seenAtMs > rememberedMs ? slackFactor : 1
+    if (hadHeavy && this.#costs.some((cost) => cost > 0 && cost < costMax)) this.#seenAtMs = nowMs
+    this.isActive = nowMs - this.#seenAtMs <= rememberedMs
+    this.slack = hadHeavy && this.#hasHeavy && !this.isActive ? slackFactor : 1
     this.#periodEndMs = nowMs + periodMs
     this.#costs.fill(0)
   }

@@ -1,13 +1,14 @@
 /**
- * Bounds the cost of the writes that this server has in flight to one log, so that the leader's queue stays short. A deeper queue adds
- * latency for every client, and no throughput.
+ * Bounds the cost of the writes that this server has in flight to one log while a light client is active, so that it does not wait behind
+ * a long queue. At other times the window is open.
  *
  * The size follows the latency, as the window of FAST TCP does (Wei et al., 2006): it covers what the network and the disks take without
- * load, plus a little queued work. Every server sees the same queue in its latency, so servers need not coordinate.
+ * load, plus one efficient batch. Every server sees the same queue in its latency, so servers need not coordinate.
  *
  * 1. One write at a time is timed. It measures the unloaded latency if hardly any other was in flight at any time with it.
- * 2. While the window limits writers, it drains every few seconds for such a measurement. Servers do that at the same wall-clock time.
- * 3. Writes that make no progress are forgotten, so that a client that does not read its replies cannot block the window.
+ * 2. Under load, the window drains now and then for such a measurement. Servers do that at the same wall-clock time.
+ * 3. The window starts open, and opens again when the disks or the network have become slower.
+ * 4. Writes that make no progress are forgotten, so that a client that does not read its replies cannot block the window.
  */
 import { FairQueue, type Share } from './fair-queue.ts'
 
@@ -27,30 +28,30 @@ export interface WriteShare extends Share {
   forgottenCount: number
 }
 
-/** The work that may queue, in the units of `writeCost`. */
-const queuedCost = 2_000
-/** With group commit, a write also waits for part of the fsync before its own. */
-const groupCommitFactor = 1.5
+/** The work that may queue, in the units of `writeCost`. Smaller batches would cost throughput. */
+const queuedCost = 8_000
+/** With group commit, a write also waits for the fsync before its own. */
+const groupCommitFactor = 2
 const probeLoadMax = 500
-const probeIntervalMs = 2_000
+const probeIntervalMsMin = 1_024
 /** A measurement leaves the log idle for about one unloaded latency, so measurements are at least this many apart. */
-const latenciesPerProbe = 50
+const latenciesPerProbe = 64
 /** A timed write that takes longer is replaced, because its client may not be reading. */
-const timedMsMax = 1_000
-const sizeMax = 256 * queuedCost
+const timedMsMax = 2_000
+const stallMsMin = 250
 
 export class WriteWindow {
   readonly queue: FairQueue = new FairQueue()
   /** The number of writes that have entered. */
   addedCount = 0
   readonly #clock: WindowClock
-  readonly #queues: { readonly slack: number }
-  #size = 12 * queuedCost
+  readonly #light: { readonly isActive: boolean }
+  #size = Infinity
   #load = 0
   #peakLoad = 0
   #generation = 0
   #latencyMs = 0
-  #unloadedMs = 0
+  #unloadedMs = Infinity
   /** The client of the timed write, and how many of its writes are answered up to that one. */
   #timed: WriteShare | undefined
   #timedCount = 0
@@ -60,13 +61,17 @@ export class WriteWindow {
   #probedAtWallMs = 0
   #isDraining = false
 
-  /** @param queues `slack` multiplies the work that may queue */
-  constructor(clock: WindowClock, queues: { readonly slack: number }) {
-    this.#queues = queues
+  constructor(clock: WindowClock, light: { readonly isActive: boolean }) {
+    this.#light = light
     this.#clock = clock
   }
 
   readonly hasRoom = (): boolean => this.#load < (this.#isDraining ? probeLoadMax : this.#size)
+
+  /** Call {@link forgetAll} if clients wait, and no write has entered for this long. */
+  get stallMs(): number {
+    return Math.max(stallMsMin, 2 * this.#latencyMs)
+  }
 
   /** Adds a write if the client may go ahead. Otherwise the client waits in {@link queue}. */
   take(share: WriteShare, cost: number): boolean {
@@ -114,6 +119,7 @@ export class WriteWindow {
 
   forgetAll(): void {
     this.#generation++
+    this.#size = Infinity
     this.#load = 0
     this.#timed = undefined
     this.#isDraining = false
@@ -128,31 +134,32 @@ export class WriteWindow {
 
   #resize(): void {
     const { nowMs, wallMs } = this.#clock
-    const sampleMs = nowMs - this.#timedAtMs
+    const latencyMs = (this.#latencyMs = nowMs - this.#timedAtMs)
     const peakLoad = this.#peakLoad
     this.#timed = undefined
     if (peakLoad < this.#probeLoad || (this.#isDraining && this.#probeLoad > 0)) {
-      const before = this.#unloadedMs
-      // One stall says little about the usual latency.
-      this.#unloadedMs = before + (Math.min(sampleMs, 3 * before + 5) - before) / 4
+      if (latencyMs > 2 * this.#unloadedMs + 10) this.#size = Infinity
+      this.#unloadedMs = latencyMs
       this.#probedAtWallMs = wallMs
-      const wasDraining = this.#isDraining
       this.#isDraining = false
-      if (wasDraining) return
     }
-    this.#latencyMs += (sampleMs - this.#latencyMs) / 4
-    const ratio = (groupCommitFactor * this.#unloadedMs) / Math.max(this.#latencyMs, 0.1)
-    const size = Math.min(
-      queuedCost * this.#queues.slack + Math.min(peakLoad, this.#size) * Math.min(ratio, 2),
-      sizeMax,
-    )
-    if (size > this.#size || peakLoad > queuedCost) this.#size = size
-    this.#isDraining ||= !this.queue.isEmpty && this.#isProbeDue(wallMs)
+    this.#unloadedMs = Math.min(this.#unloadedMs, latencyMs)
+    const ratio = (groupCommitFactor * this.#unloadedMs) / Math.max(latencyMs, 0.1)
+    const size = queuedCost + Math.min(peakLoad, this.#size) * ratio
+    if (!this.#light.isActive) this.#size = Infinity
+    else if (peakLoad >= queuedCost) {
+      if (size > this.#size || size < peakLoad) this.#size = size
+      this.#isDraining ||= this.#isProbeDue(wallMs)
+    }
   }
 
+  /** Intervals are powers of two, so that servers with different measurements still drain together. */
   #isProbeDue(wallMs: number): boolean {
+    const leastMs = Math.max(probeIntervalMsMin, latenciesPerProbe * this.#unloadedMs)
+    const intervalMs = 2 ** Math.ceil(Math.log2(leastMs))
     const last = this.#probedAtWallMs
-    if (Math.abs(wallMs - last) < latenciesPerProbe * this.#unloadedMs) return false
-    return Math.floor(wallMs / probeIntervalMs) !== Math.floor(last / probeIntervalMs)
+    return (
+      Math.abs(wallMs - last) > intervalMs / 2 && wallMs % intervalMs <= 2 * this.#latencyMs + 1
+    )
   }
 }

@@ -1,52 +1,94 @@
+/** The write window in front of a model of a replicated log, in virtual time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { writeCost } from '../../src/admission/costs.ts'
 import { type WriteShare, WriteWindow } from '../../src/admission/write-window.ts'
 
-/** A log with group commit: a batch takes an fsync and the work for its writes, and is answered at once. */
-function flooded(fsyncMs: number, usPerCost: number) {
-  const clock = { nowMs: 0, wallMs: 0 }
-  const window = new WriteWindow(clock, { slack: 1 })
-  const cost = 100
-  let batch: WriteShare[] = []
-  const shares = Array.from({ length: 4 }, () => {
-    const wake = (): void => {
-      while (window.take(share, cost)) batch.push(share)
-    }
-    const share: WriteShare = {
-      tag: 0,
-      wake,
-      window: undefined,
-      generation: 0,
-      count: 0,
-      load: 0,
-      forgottenCount: 0,
-    }
-    return share
-  })
-  for (const share of shares) share.wake()
-  const latenciesMs: number[] = []
-  const counts = new Map(shares.map((it) => [it, 0]))
-  while (clock.nowMs < 30_000) {
-    const latencyMs = fsyncMs + Math.round((batch.length * cost * usPerCost) / 1_000)
-    clock.wallMs = clock.nowMs += latencyMs
-    latenciesMs.push(latencyMs)
-    for (const share of batch) {
-      window.answered(share)
-      counts.set(share, counts.get(share)! + 1)
-    }
-    batch = []
-    window.queue.serve(window.hasRoom)
-  }
-  return { latencyMs: Math.max(...latenciesMs.slice(-20)), counts: [...counts.values()] }
+interface Conditions {
+  readonly fsyncMs: number | ((nowMs: number) => number)
+  readonly rttMs?: number
+  readonly valueBytes?: number
+  readonly hasLightClient?: boolean
 }
 
-test('the queue stays short on a slow processor, and floods get equal shares', () => {
-  const { latencyMs, counts } = flooded(1, 3)
-  assert.ok(latencyMs <= 20, `${latencyMs} ms`)
+/**
+ * Four clients keep 250 writes in flight each. A write takes its cost in processor time, shares the next fsync, and is answered a round
+ * trip later. The first two seconds are not counted.
+ */
+function flood({ fsyncMs, rttMs = 0, valueBytes = 10_000, hasLightClient = true }: Conditions) {
+  const clock = { nowMs: 0, wallMs: 0 }
+  const window = new WriteWindow(clock, { isActive: hasLightClient })
+  const cost = writeCost(valueBytes)
+  const writes: { share: WriteShare; sentMs: number; answeredMs: number }[] = []
+  const fsync = { startMs: -1, endMs: 0, count: 0 }
+  const waiting = new Set<WriteShare>()
+  let busyUntilMs = 0
+  const send = (share: WriteShare): void => {
+    while (share.count < 250 && !waiting.has(share)) {
+      if (!window.take(share, cost)) return void waiting.add(share)
+      busyUntilMs = Math.max(busyUntilMs, clock.nowMs) + cost / 1_000
+      if (busyUntilMs > fsync.startMs) {
+        fsync.startMs = Math.max(busyUntilMs, fsync.endMs)
+        fsync.endMs = fsync.startMs + (typeof fsyncMs === 'number' ? fsyncMs : fsyncMs(clock.nowMs))
+        if (clock.nowMs >= 2_000) fsync.count++
+      }
+      writes.push({ share, sentMs: clock.nowMs, answeredMs: fsync.endMs + rttMs })
+    }
+  }
+  const shares = Array.from({ length: 4 }, () => {
+    const wake = (): void => void (waiting.delete(share) && send(share))
+    // prettier-ignore
+    const share: WriteShare = { tag: 0, wake, window: undefined, generation: 0, count: 0, load: 0, forgottenCount: 0 }
+    return share
+  })
+  for (const share of shares) send(share)
+  const counts = shares.map(() => 0)
+  let [count, waitedMs] = [0, 0]
+  while (clock.nowMs < 10_000) {
+    const { share, sentMs, answeredMs } = writes.shift()!
+    clock.nowMs = clock.wallMs = answeredMs
+    window.answered(share)
+    window.queue.serve(window.hasRoom)
+    send(share)
+    if (clock.nowMs < 2_000) continue
+    counts[shares.indexOf(share)]++
+    count++
+    waitedMs += answeredMs - sentMs
+  }
+  return { count, counts, perFsync: count / fsync.count, latencyMs: waitedMs / count }
+}
+
+test('beside a light client, the queue stays short and floods get equal shares', () => {
+  const { latencyMs, counts } = flood({ fsyncMs: 1 })
+  assert.ok(latencyMs <= 15, `${latencyMs} ms`)
   assert.ok(Math.min(...counts) > 0.95 * Math.max(...counts), counts.join(', '))
 })
 
-test('the window grows with the latency of a slow disk', () => {
-  const { latencyMs } = flooded(40, 1)
-  assert.ok(latencyMs >= 55 && latencyMs <= 80, `${latencyMs} ms`)
+test('without a light client, all writes share one round trip', () => {
+  const { count } = flood({ fsyncMs: 1, rttMs: 199, hasLightClient: false })
+  assert.ok(count >= 0.97 * 40 * 1_000, `${count} writes in 40 round trips`)
+})
+
+for (const valueBytes of [10_000, 100_000])
+  test(`writes of ${valueBytes} bytes keep their throughput at any fsync time and distance`, () => {
+    for (const fsyncMs of [0.2, 2, 20, 100])
+      for (const rttMs of [0, 2, 100]) {
+        const [open, limited] = [false, true].map((hasLightClient) =>
+          flood({ fsyncMs, rttMs, valueBytes, hasLightClient }),
+        )
+        assert.ok(
+          limited.count >= 0.9 * open.count,
+          `fsync ${fsyncMs} ms, round trip ${rttMs} ms: ${limited.count} of ${open.count}`,
+        )
+      }
+  })
+
+test('writes share fsyncs again soon after the disk has become slow', () => {
+  const { perFsync } = flood({ fsyncMs: (nowMs) => (nowMs < 1_500 ? 1 : 100) })
+  assert.ok(perFsync >= 400, `${perFsync} writes per fsync`)
+})
+
+test('the queue becomes short again after the disk has recovered', () => {
+  const { latencyMs } = flood({ fsyncMs: (nowMs) => (nowMs < 1_500 ? 20 : 1) })
+  assert.ok(latencyMs <= 15, `${latencyMs} ms`)
 })
